@@ -240,7 +240,8 @@ void Object::append(std::string key, Value value) {
 bool Object::erase(std::string_view key) {
   const Value* const found = find(key);
   if (!found) return false;
-  entries_.erase(std::ranges::find(entries_, found, [](const Entry& entry) { return &entry.second; }));
+  entries_.erase(
+      std::ranges::find(entries_, found, [](const Entry& entry) { return &entry.second; }));
   return true;
 }
 

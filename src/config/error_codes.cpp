@@ -12,14 +12,12 @@ constexpr ErrorCode kCodes[] = {
      "it lacks quotes."},
     {"E0102", "not UTF-8 text",
      "The file is UTF-16, holds bytes that are no UTF-8, NUL or control characters, or has the "
-     "line "
-     "ends of old Macs. Save it as plain UTF-8."},
+     "line ends of old Macs. Save it as plain UTF-8."},
     {"E0103", "no space in the indentation",
      "YAML is indented with plain spaces only, not with tabs or no-break spaces."},
     {"E0104", "anchor or alias",
      "`&name` and `*name` are not supported. Write the part out, or share it by a "
-     "routeConfiguration or a "
-     "placeholder."},
+     "routeConfiguration or a placeholder."},
     {"E0105", "tag",
      "`!!type` and `!name` are not supported; all values are texts until an option reads them."},
     {"E0106", "name given twice", "A map holds the same name twice; one of the two would be lost."},
@@ -33,8 +31,7 @@ constexpr ErrorCode kCodes[] = {
     {"E0202", "option missing", "A required option is not given, or is empty."},
     {"E0203", "wrong type",
      "The value cannot be read as what the option takes: a number, true or false, a duration "
-     "(`500ms`, `5s`, "
-     "`1m30s`), a size (`64KB`), a list."},
+     "(`500ms`, `5s`, `1m30s`), a size (`64KB`), a list."},
     {"E0204", "out of range",
      "The number, duration or size is below the minimum or above the maximum of the option."},
     {"E0205", "not one of the values",
@@ -46,12 +43,10 @@ constexpr ErrorCode kCodes[] = {
      "The text is no valid expression of its language; the column says where."},
     {"E0209", "placeholder without value",
      "`{{name}}` is defined neither by `-D name=value` nor in application.properties nor in the "
-     "environment, and has "
-     "no default."},
+     "environment, and has no default."},
     {"E0210", "placeholder cannot be read",
      "`{{` without `}}`, properties that lead back to themselves, or `{{!name}}` of a property "
-     "that is neither true "
-     "nor false."},
+     "that is neither true nor false."},
     {"E0211", "application.properties cannot be read",
      "The file is no UTF-8 text, or one of its lines is no property."},
     {"E0212", "wrong property",
@@ -62,8 +57,7 @@ constexpr ErrorCode kCodes[] = {
      "no text file."},
     {"E0214", "year of the week",
      "A warning: `YYYY` in a date is the year that the week belongs to, on some days of December "
-     "and "
-     "January another one than `yyyy`."},
+     "and January another one than `yyyy`."},
     {"E0215", "looks like a misspelt option",
      "A warning: parameters that are no options of `http:` become the query of its URL, and this "
      "one is nearly the name of an option."},
@@ -104,8 +98,7 @@ constexpr ErrorCode kCodes[] = {
      "`apiProperty` and `corsHeaders` know a few keys; a key of `security` must be defined."},
     {"E0319", "specification cannot be used",
      "`openApi` names no readable OpenAPI 3 document in JSON or YAML, or one whose operations have "
-     "no "
-     "route that starts from `direct:` and the operationId."},
+     "no route that starts from `direct:` and the operationId."},
     // What the engine finds when it builds the routes.
     {"E0401", "unknown component",
      "The part of the URI before the first `:` names no component of this build, nor one of "
@@ -167,8 +160,8 @@ std::string error_codes_page() {
   std::string out =
       "# Configuration errors\n\n"
       "Messages of `drom validate` and of a start that was refused (exit code 78) carry one of "
-      "these codes, which "
-      "do not change. Each message names the place, shows the line and says what to change.\n\n"
+      "these codes, which do not change. Each message names the place, shows the line and says "
+      "what to change.\n\n"
       "| Code | Title | What it means |\n|---|---|---|\n";
   for (const ErrorCode& entry : kCodes) {
     out += "| `" + std::string(entry.code) + "` | " + std::string(entry.title) + " | " +

@@ -121,8 +121,7 @@ TEST_F(Validation, SaysWhatIsWrongWithAValue) {
             "E0203 'size' of queue must be a whole number, not '99999999999999999999'");
   EXPECT_EQ(problem({written("wait", "5 parsecs")}),
             "E0203 'wait' of queue must be a duration, not '5 parsecs' | write it like 500ms, 5s, "
-            "1m30s, 2h, or as a "
-            "number of milliseconds");
+            "1m30s, 2h, or as a number of milliseconds");
   EXPECT_EQ(
       problem({written("bytes", "10 XB")}),
       "E0203 'bytes' of queue must be a size, not '10 XB' | write it like 512, 64KB, 10MB, 1GB");

@@ -40,9 +40,9 @@ std::string index_page(const std::vector<ReferenceEntry>& entries) {
       "# Reference\n\n"
       "Made from the option specs of this build. `drom doc NAME` shows the same in a terminal; "
       "`drom schema` prints [routes.schema.json](routes.schema.json), by which editors complete "
-      "and check route "
-      "files. Error codes are explained in [errors.md](errors.md). [camel.md](camel.md) lists the "
-      "components, steps, languages and data formats of Camel, with what is here for each.\n";
+      "and check route files. Error codes are explained in [errors.md](errors.md). "
+      "[camel.md](camel.md) lists the components, steps, languages and data formats of Camel, with "
+      "what is here for each.\n";
   const ReferenceEntry* before = nullptr;
   for (const ReferenceEntry& entry : entries) {
     if (!before || before->kind != entry.kind)

@@ -295,8 +295,7 @@ TEST_F(YamlReader, ReportsUnknownNames) {
             "collect rows, and a route that reads them together");
   EXPECT_EQ(step_problems("      - setBody: {groovy: x}\n"),
             "E0303@4:19 the language 'groovy' is known in Camel, not supported yet | register a "
-            "C++ function and call it by "
-            "`process: {ref: name}`");
+            "C++ function and call it by `process: {ref: name}`");
   EXPECT_EQ(step_problems("      - setBody: {expression: {simpel: x}}\n"),
             "E0307@4:32 unknown expression language 'simpel' | did you mean 'simple'?");
   EXPECT_EQ(step_problems("      - marshal: {csv: {}}\n"),

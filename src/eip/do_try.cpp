@@ -127,10 +127,8 @@ ConfigSpec do_try_spec() {
   spec.title = "Do Try";
   spec.doc =
       "Handles errors of its steps on the spot: the first doCatch that names the error takes it, "
-      "and "
-      "the message goes on after the block. The route's error handler is off inside; an error that "
-      "no "
-      "doCatch takes fails the block and goes there.";
+      "and the message goes on after the block. The route's error handler is off inside; an error "
+      "that no doCatch takes fails the block and goes there.";
   spec.steps = StepsRule::required;
   spec.clauses = {catch_clause(), finally_clause()};
   spec.example =

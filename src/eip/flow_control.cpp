@@ -103,8 +103,7 @@ ConfigSpec throw_spec() {
   spec.title = "Throw Exception";
   spec.doc =
       "Fails the message. onException and doCatch find the error by `exceptionType`; Java names "
-      "that "
-      "stand for network errors and timeouts count as such, all others as rejected.";
+      "that stand for network errors and timeouts count as such, all others as rejected.";
   OptionSpec type = option("exceptionType", OptionType::text,
                            "Name of the error, by habit a Java class.", "java.lang.Exception");
   type.example = "java.lang.IllegalArgumentException";
@@ -123,10 +122,8 @@ ConfigSpec rollback_spec() {
   spec.title = "Rollback";
   spec.doc =
       "Undoes the transaction. By default the message fails with a RollbackExchangeException, "
-      "which "
-      "rolls back like any error; with markRollbackOnly it ends without an error, so that nothing "
-      "is "
-      "redelivered.";
+      "which rolls back like any error; with markRollbackOnly it ends without an error, so that "
+      "nothing is redelivered.";
   spec.options = {
       option("message", OptionType::text, "What the error says, with ${...} filled in."),
       option("markRollbackOnly", OptionType::boolean,

@@ -207,13 +207,10 @@ ConfigSpec idempotent_consumer_spec() {
   spec.title = "Idempotent Consumer";
   spec.doc =
       "Runs its steps once per key, however often a message is delivered. A message whose key is "
-      "known "
-      "skips the steps and goes on after the block. With a SQL repository inside `transacted`, key "
-      "and "
-      "effect commit together: the inbox. If the message fails, the key is given back, so that a "
-      "redelivery is not a duplicate. Give the step an id or a name: keys are kept under it, and "
-      "an id "
-      "made by the engine changes when the route does.";
+      "known skips the steps and goes on after the block. With a SQL repository inside "
+      "`transacted`, key and effect commit together: the inbox. If the message fails, the key is "
+      "given back, so that a redelivery is not a duplicate. Give the step an id or a name: keys "
+      "are kept under it, and an id made by the engine changes when the route does.";
   OptionSpec expression =
       required_option("expression", OptionType::expression,
                       "The key that tells messages apart; evaluated once, before the steps.");
@@ -228,8 +225,7 @@ ConfigSpec idempotent_consumer_spec() {
              "The consumer under which keys are kept; by default route id and step id."),
       option("eager", OptionType::boolean,
              "Takes the key before the steps, so that the same message at the same time is a "
-             "duplicate; "
-             "false takes it afterwards.",
+             "duplicate; false takes it afterwards.",
              "true"),
       option(
           "skipDuplicate", OptionType::boolean,

@@ -57,10 +57,8 @@ ConfigSpec log_spec() {
   spec.title = "Log";
   spec.doc =
       "Writes a line to the log. The message is a template: `${body}`, `${header.x}` and all of "
-      "simple. "
-      "Bodies and headers are printed only where the template names them; secrets of endpoints "
-      "never "
-      "appear.";
+      "simple. Bodies and headers are printed only where the template names them; secrets of "
+      "endpoints never appear.";
   OptionSpec message =
       required_option("message", OptionType::text, "The line, with ${...} filled in.");
   message.example = "order ${header.id} accepted";

@@ -50,12 +50,9 @@ ConfigSpec multicast_spec() {
   spec.title = "Multicast";
   spec.doc =
       "Sends a copy of the message through each of its child steps and merges the replies, by "
-      "default "
-      "by keeping the last. A branch that fails fails the whole step after the others had their "
-      "turn; "
-      "with stopOnException, or inside a transaction, the first failure ends it. Put several steps "
-      "of "
-      "one branch into `pipeline`.";
+      "default by keeping the last. A branch that fails fails the whole step after the others had "
+      "their turn; with stopOnException, or inside a transaction, the first failure ends it. Put "
+      "several steps of one branch into `pipeline`.";
   spec.options = {
       option("aggregationStrategy", OptionType::reference,
              "How replies are merged: a registered strategy, or one of Camel's by class name."),
@@ -68,8 +65,8 @@ ConfigSpec multicast_spec() {
              "Accepted for Camel's sake; replies are always merged in the order written.", "false"),
       option("shareUnitOfWork", OptionType::boolean,
              "The branches answer for the whole: when an error handler has dealt with the error of "
-             "one branch, the "
-             "message behind the step ends as well, and useOriginalMessage brings back the whole.",
+             "one branch, the message behind the step ends as well, and useOriginalMessage brings "
+             "back the whole.",
              "false"),
   };
   spec.steps = StepsRule::required;

@@ -11,8 +11,7 @@ ConfigSpec process_spec() {
   spec.title = "Process";
   spec.doc =
       "Calls a C++ function with the exchange. Register it by name with Registry::bind_processor, "
-      "or "
-      "give it directly in the C++ DSL.";
+      "or give it directly in the C++ DSL.";
   OptionSpec ref = option("ref", OptionType::reference, "Name of the registered function.");
   ref.example = "priceOrder";
   spec.options.push_back(std::move(ref));
@@ -27,8 +26,7 @@ ConfigSpec bean_spec() {
   spec.title = "Bean";
   spec.doc =
       "Calls a C++ function with the exchange, by the name under which it was registered: "
-      "`name.method` "
-      "when a method is given and such a name exists, else `name`.";
+      "`name.method` when a method is given and such a name exists, else `name`.";
   spec.options.push_back(option("method", OptionType::text, "Second half of the name."));
   spec.example = "- bean:\n    ref: prices\n    method: add\n";
   return spec;

@@ -145,13 +145,10 @@ ConfigSpec split_spec() {
   spec.title = "Split";
   spec.doc =
       "Cuts a message into parts and runs its steps for each. The message that goes on after the "
-      "block "
-      "is the original one, or what `aggregationStrategy` makes of the parts. A part that fails "
-      "fails "
-      "the whole step after the others had their turn; with stopOnException, or inside a "
-      "transaction, "
-      "the first failure ends it. Parts carry the properties CamelSplitIndex, CamelSplitSize and "
-      "CamelSplitComplete.";
+      "block is the original one, or what `aggregationStrategy` makes of the parts. A part that "
+      "fails fails the whole step after the others had their turn; with stopOnException, or inside "
+      "a transaction, the first failure ends it. Parts carry the properties CamelSplitIndex, "
+      "CamelSplitSize and CamelSplitComplete.";
   OptionSpec delimiter = option("delimiter", OptionType::text,
                                 "Where texts are cut, literally; `false` leaves texts whole.", ",");
   delimiter.example = ";";
@@ -174,8 +171,8 @@ ConfigSpec split_spec() {
              "Ends at the first part that fails, without starting the others.", "false"),
       option("shareUnitOfWork", OptionType::boolean,
              "The parts answer for the whole: when an error handler has dealt with the error of "
-             "one part, the "
-             "message behind the step ends as well, and useOriginalMessage brings back the whole.",
+             "one part, the message behind the step ends as well, and useOriginalMessage brings "
+             "back the whole.",
              "false"),
   };
   spec.inline_expression = "expression";

@@ -66,10 +66,9 @@ ConfigSpec to_d_spec() {
   spec.title = "To Dynamic";
   spec.doc =
       "Sends the message to an endpoint whose URI is computed per message. The scheme must be "
-      "written "
-      "in the URI (`kafka:${header.topic}`) or be listed in allowedSchemes; separators in computed "
-      "values are escaped, so that a message can fill in a name but not add options, and what a "
-      "message has filled in is no expression and no placeholder.";
+      "written in the URI (`kafka:${header.topic}`) or be listed in allowedSchemes; separators in "
+      "computed values are escaped, so that a message can fill in a name but not add options, and "
+      "what a message has filled in is no expression and no placeholder.";
   OptionSpec uri = required_option("uri", OptionType::text, "The endpoint, with ${...} filled in.");
   uri.example = "seda:${header.queue}";
   spec.options.push_back(std::move(uri));

@@ -192,12 +192,9 @@ ConfigSpec transacted_spec() {
   spec.title = "Transacted";
   spec.doc =
       "Makes its steps one transaction: SQL steps, the keys of idempotentConsumer and outbox rows "
-      "on the "
-      "same data source commit together or not at all; sends to the outside go out after the "
-      "commit. An "
-      "error rolls back, and a redelivery runs the whole block again. Without `steps` it takes the "
-      "rest "
-      "of the route.";
+      "on the same data source commit together or not at all; sends to the outside go out after "
+      "the commit. An error rolls back, and a redelivery runs the whole block again. Without "
+      "`steps` it takes the rest of the route.";
   OptionSpec ref =
       option("ref", OptionType::text,
              "What happens when there is a transaction already: PROPAGATION_REQUIRED joins it, "

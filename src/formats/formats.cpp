@@ -77,8 +77,7 @@ ConfigSpec unmarshal_spec() {
   spec.title = "Unmarshal";
   spec.doc =
       "Reads the body by a data format into values that expressions can look into. What cannot be "
-      "read "
-      "fails with kind data, and the body keeps its original bytes.";
+      "read fails with kind data, and the body keeps its original bytes.";
   spec.options = {
       option("allowNullBody", OptionType::boolean, "An empty body is no error.", "false")};
   spec.clauses = {json_format_spec()};

@@ -59,8 +59,7 @@ ConfigSpec json_format_spec() {
   spec.title = "JSON";
   spec.doc =
       "JSON text to value trees and back. 64-bit integers and decimals keep their digits. There "
-      "are no "
-      "Java classes here: whatever unmarshalType would be, the result is a tree.";
+      "are no Java classes here: whatever unmarshalType would be, the result is a tree.";
   spec.options = {
       enum_option("library",
                   {"Jackson", "jackson", "Gson", "gson", "Fastjson", "fastjson", "Johnzon",

@@ -82,7 +82,8 @@ ConfigSpec param_spec() {
                  {"path", "query", "header", "body", "formData"}),
           text("description", "What it is, for people."),
           flag("required", "Whether a request must have it.", "true"),
-          text("defaultValue", "The value of a query, header or formData parameter that is missing."),
+          text("defaultValue",
+               "The value of a query, header or formData parameter that is missing."),
           example(text("dataType",
                        "string, integer, number, boolean, array, file, or the name of "
                        "a type.",
@@ -199,8 +200,8 @@ ConfigSpec rest_spec() {
   out.doc =
       "A service over HTTP: operations of paths, each sent to an endpoint. The server is that of "
       "platform-http; the message that the endpoint leaves behind is the answer. "
-      "`restConfiguration` "
-      "says what all services share, and where their OpenAPI document is served.";
+      "`restConfiguration` says what all services share, and where their OpenAPI document is "
+      "served.";
   out.options = shared_options({text("tag", "The tag of its operations in the OpenAPI document.")});
   for (const std::string& verb : rest_verbs()) out.clauses.push_back(verb_spec(verb));
   out.clauses.push_back(contract_spec());

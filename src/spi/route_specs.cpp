@@ -46,8 +46,7 @@ std::vector<OptionSpec> redelivery_options(bool defaults) {
              "The part of the wait that is random: 0.15 is 15 % to either side.", fallback("0.15")),
       option(p + "delayPattern", OptionType::text,
              "Waits by attempt, such as 5:1000;10:5000: from the 5th redelivery on one second, "
-             "from the 10th "
-             "five seconds."),
+             "from the 10th five seconds."),
       option(p + "allowRedeliveryWhileStopping", OptionType::boolean,
              "False gives up waiting redeliveries as soon as the engine stops.", fallback("true")),
       one_of(p + "retriesExhaustedLogLevel",

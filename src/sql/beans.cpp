@@ -13,8 +13,8 @@ ConfigSpec sqlite_spec() {
   spec.title = "SQLite data source";
   spec.doc =
       "One SQLite file as a data source: one connection writes, a few others read beside it. Use "
-      "it for "
-      "programs on one machine; the outbox and the inbox work in it as they do in PostgreSQL.";
+      "it for programs on one machine; the outbox and the inbox work in it as they do in "
+      "PostgreSQL.";
   spec.options = {
       {.name = "file",
        .doc =

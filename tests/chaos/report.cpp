@@ -33,11 +33,9 @@ std::string table(const std::vector<CampaignReport>& reports) {
   std::string out;
   line(out,
        "| Store | Kills | Other faults | Events | Kept sends | Rolled back or refused | Unknown "
-       "commits | "
-       "Replayed | "
-       "Lost | Phantom | Torn | Reordered | Double effects | Missing effects | Stuck | "
-       "Duplicate deliveries | Recovery p50 / max | Commit to sink p99 / max | Drain max | "
-       "Time |");
+       "commits | Replayed | Lost | Phantom | Torn | Reordered | Double effects | Missing effects "
+       "| Stuck | Duplicate deliveries | Recovery p50 / max | Commit to sink p99 / max | Drain max "
+       "| Time |");
   line(out, "|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|---|");
   for (const CampaignReport& r : reports) {
     size_t others = 0;
@@ -45,8 +43,7 @@ std::string table(const std::vector<CampaignReport>& reports) {
     const Verdict& v = r.verdict;
     line(out,
          "| %s | %zu | %zu | %zu | %zu | %zu | %zu | %llu | %zu | %zu | %zu | %zu | %zu | %zu | "
-         "%zu | "
-         "%zu | %.2f / %.2f s | %.2f / %.2f s | %.2f s | %.0f s |",
+         "%zu | %zu | %.2f / %.2f s | %.2f / %.2f s | %.2f s | %.0f s |",
          r.name.c_str(), r.kills, others, v.events, r.sends, v.rolled_back, v.unknown,
          static_cast<unsigned long long>(r.replays), v.lost + v.vanished, v.phantom, v.torn,
          v.reordered + v.skipped, v.duplicate_effects, v.missing_effects, v.stuck, v.duplicates,
@@ -87,8 +84,7 @@ std::string last_line(uint64_t seed, const std::vector<CampaignReport>& reports,
   std::string out;
   line(out,
        "drom-chaos: seed %llu, %zu kills, %zu other faults, %zu events, %zu kept sends: %s, %zu "
-       "duplicate "
-       "deliveries, recovery max %.1f s%s%s",
+       "duplicate deliveries, recovery max %.1f s%s%s",
        static_cast<unsigned long long>(seed), kills, others, events, sends, sum.summary().c_str(),
        sum.duplicates, recovery,
        problems ? (", " + std::to_string(problems) + " problems").c_str() : "",

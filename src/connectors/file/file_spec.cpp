@@ -247,15 +247,12 @@ ConfigSpec file_spec() {
   spec.title = "File";
   spec.doc =
       "Reads files from a directory, or writes files into it. Reading: each file is one exchange, "
-      "its "
-      "content the body (bytes), its name and attributes in the headers CamelFileName, "
+      "its content the body (bytes), its name and attributes in the headers CamelFileName, "
       "CamelFileNameOnly, CamelFileLength, CamelFileLastModified, CamelFileAbsolutePath and "
-      "others; "
-      "it moves away only when the route has ended well, so a crash means that it is read again. "
-      "Writing: the file appears under its name complete and on the disk, or not at all. Names "
-      "stay "
-      "below the directory, and symbolic links below it are not followed. From file: to file: a "
-      "file keeps its name and its folders; one that exists there is replaced (fileExist).";
+      "others; it moves away only when the route has ended well, so a crash means that it is read "
+      "again. Writing: the file appears under its name complete and on the disk, or not at all. "
+      "Names stay below the directory, and symbolic links below it are not followed. From file: to "
+      "file: a file keeps its name and its folders; one that exists there is replaced (fileExist).";
   spec.syntax = "file:directoryName";
   spec.consumes = spec.produces = true;
   add_common(spec.options);

@@ -125,8 +125,7 @@ Options time_options() {
       wait("connectionRequestTimeout", "How long to wait for a free connection.", "10s"),
       wait("responseTimeout",
            "How long sending and the whole answer may take, per attempt; for files and streams, "
-           "each "
-           "part of them.",
+           "each part of them.",
            "30s"),
       total,
       wait("connectionTimeToLive", "How long an unused connection is kept.", "60s"),
@@ -332,19 +331,17 @@ ConfigSpec producer_spec() {
       "Sends each exchange as an HTTP request; the answer becomes its message, with the headers of "
       "the answer and CamelHttpResponseCode. Options that are not listed here are query parameters "
       "and are sent on. Unlike Camel, no header of the message chooses the target, the path or the "
-      "method: say httpMethod, and use toD for targets that vary. Where a step "
-      "has set CamelHttpMethod, CamelHttpUri, CamelHttpPath or CamelHttpQuery to choose another "
-      "request than the one that would go out, none does (not with bridgeEndpoint, which goes by "
-      "them). Other headers are sent, "
-      "but for those of the "
-      "connection, of the engine (Camel*, kafka.* and the like), Accept-Encoding, and what no step "
-      "has set: credentials of the caller (option forwardCredentials) and of other servers, and "
-      "what belongs to another body or request, such as ETag and Range. An answer outside "
-      "okStatusCodeRange "
-      "fails the exchange: 408, 425, 429 and 5xx are worth another try, with Retry-After honoured; "
-      "other codes are not. Code and body of the answer are then in the properties "
-      "CamelHttpResponseCode and CamelHttpResponseBody. A certificate that is wrong, expired or "
-      "from an unknown authority is not worth another try either.";
+      "method: say httpMethod, and use toD for targets that vary. Where a step has set "
+      "CamelHttpMethod, CamelHttpUri, CamelHttpPath or CamelHttpQuery to choose another request "
+      "than the one that would go out, none does (not with bridgeEndpoint, which goes by them). "
+      "Other headers are sent, but for those of the connection, of the engine (Camel*, kafka.* and "
+      "the like), Accept-Encoding, and what no step has set: credentials of the caller (option "
+      "forwardCredentials) and of other servers, and what belongs to another body or request, such "
+      "as ETag and Range. An answer outside okStatusCodeRange fails the exchange: 408, 425, 429 "
+      "and 5xx are worth another try, with Retry-After honoured; other codes are not. Code and "
+      "body of the answer are then in the properties CamelHttpResponseCode and "
+      "CamelHttpResponseBody. A certificate that is wrong, expired or from an unknown authority is "
+      "not worth another try either.";
   spec.syntax = "http://host:port/path";
   spec.produces = true;
   spec.free_parameters = true;

@@ -101,10 +101,9 @@ ConfigSpec log_spec() {
   spec.title = "Log";
   spec.doc =
       "Writes each message to the log, or, with groupSize or groupInterval, how many messages "
-      "there "
-      "were and how fast. Headers, properties, variables and members of a structured body whose "
-      "names say that they are secrets (authorization, cookie, password, token, secret ...) are "
-      "masked. For a text of your own use the log step.";
+      "there were and how fast. Headers, properties, variables and members of a structured body "
+      "whose names say that they are secrets (authorization, cookie, password, token, secret ...) "
+      "are masked. For a text of your own use the log step.";
   spec.syntax = "log:loggerName";
   spec.produces = true;
   OptionSpec level = {.name = "level",

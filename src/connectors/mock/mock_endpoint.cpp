@@ -47,8 +47,7 @@ ConfigSpec mock_spec() {
   spec.title = "Mock";
   spec.doc =
       "Keeps the messages that are sent to it, for tests: `drom test` and C++ tests say what "
-      "should "
-      "come and ask afterwards. At most 100000 messages are kept; all are counted.";
+      "should come and ask afterwards. At most 100000 messages are kept; all are counted.";
   spec.syntax = "mock:name";
   spec.produces = true;
   spec.options = {

@@ -132,10 +132,8 @@ TEST_P(ForeignDb, FlagsHeadersTopicsAndTimesCanBeMapped) {
                    "DEFAULT false)"
       : mysql()
           ? "CREATE TABLE events (id bigint AUTO_INCREMENT PRIMARY KEY, payload blob, headers "
-            "json, "
-            "topic varchar(100), tenant varchar(100), visible_at datetime(3), published boolean "
-            "NOT "
-            "NULL DEFAULT false)"
+            "json, topic varchar(100), tenant varchar(100), visible_at datetime(3), published "
+            "boolean NOT NULL DEFAULT false)"
           : "CREATE TABLE events (id INTEGER PRIMARY KEY AUTOINCREMENT, payload BLOB, headers "
             "TEXT, topic TEXT, tenant TEXT, visible_at TEXT, published BOOLEAN NOT NULL "
             "DEFAULT 0)");

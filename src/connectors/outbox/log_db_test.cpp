@@ -188,9 +188,8 @@ TEST_P(LogModeDb, ADelayedRowWaitsAndHoldsNobodyBack) {
 }
 
 TEST_P(LogModeDb, ARowThatHasExpiredIsDeadAndHoldsNobodyBack) {
-  run("INSERT INTO outbox_x_log (key, payload, expires_at) VALUES ('k', 'old', now() - interval "
-      "'1 second'), ('k', 'soon', now() + interval '300 milliseconds'), ('k', '3', now() + "
-      "interval "
+  run("INSERT INTO outbox_x_log (key, payload, expires_at) VALUES ('k', 'old', now() - interval '1 "
+      "second'), ('k', 'soon', now() + interval '300 milliseconds'), ('k', '3', now() + interval "
       "'1 hour')");
   bool away = true;
   start([&](const Exchange&) -> std::optional<Error> {

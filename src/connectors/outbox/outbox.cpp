@@ -74,16 +74,13 @@ std::vector<OptionSpec> common_part() {
        .example = "sales.outbox"},
       {.name = "mode",
        .type = OptionType::enumeration,
-       .doc =
-           "How the table is used. On `to` by default as the route of this process does that reads "
-           "it, else claim. claim: relays share the keys, "
-           "and mark or delete what is sent. log (PostgreSQL): rows go to TABLE_log and are never "
-           "changed, one relay at a time reads them in the order of their commits, and tables are "
-           "emptied as a whole; rows that fail go on in TABLE. Long transactions and high rates do "
-           "not make the tables grow. cdc (PostgreSQL with wal_level=logical): as log, but the "
-           "relay "
-           "is told of the rows by a replication slot, and reads the tables only while it has "
-           "none.",
+       .doc = "How the table is used. On `to` by default as the route of this process does that "
+              "reads it, else claim. claim: relays share the keys, and mark or delete what is "
+              "sent. log (PostgreSQL): rows go to TABLE_log and are never changed, one relay at a "
+              "time reads them in the order of their commits, and tables are emptied as a whole; "
+              "rows that fail go on in TABLE. Long transactions and high rates do not make the "
+              "tables grow. cdc (PostgreSQL with wal_level=logical): as log, but the relay is told "
+              "of the rows by a replication slot, and reads the tables only while it has none.",
        .fallback = "claim",
        .values = {"claim", "log", "cdc"}},
       {.name = "createTable",
@@ -126,8 +123,7 @@ std::vector<OptionSpec> producer_part() {
       {.name = "headers",
        .type = OptionType::list,
        .doc = "Headers to store: names, prefixes with a star, or a star for all except credentials "
-              "and "
-              "headers of one hop; content-type, traceparent and tracestate always travel.",
+              "and headers of one hop; content-type, traceparent and tracestate always travel.",
        .fallback = "*",
        .example = "tenant,x-*"},
       {.name = "tableless",
@@ -213,12 +209,10 @@ std::vector<OptionSpec> relay_part() {
        .minimum = 1},
       {.name = "failurePolicy",
        .type = OptionType::enumeration,
-       .doc = "What happens after the last attempt, or at once when the payload is wrong or "
-              "refused for "
-              "good: skip (or deadLetter) makes the row dead and goes on with its key, park keeps "
-              "the key waiting "
-              "for a "
-              "person, block tries for ever and keeps the key waiting.",
+       .doc =
+           "What happens after the last attempt, or at once when the payload is wrong or refused "
+           "for good: skip (or deadLetter) makes the row dead and goes on with its key, park keeps "
+           "the key waiting for a person, block tries for ever and keeps the key waiting.",
        .fallback = "skip",
        .values = {"skip", "deadLetter", "park", "block"}},
       {.name = "retryDead",
@@ -229,12 +223,10 @@ std::vector<OptionSpec> relay_part() {
        .minimum = 0},
       {.name = "sentPolicy",
        .type = OptionType::enumeration,
-       .doc =
-           "What happens to delivered rows: mark keeps them as sent for sentRetention, delete "
-           "removes "
-           "them at once and is faster, archive moves them to TABLE_archive. A table that is not "
-           "ours is marked where it has sentColumn or statusColumn, and Debezium's is deleted "
-           "from otherwise.",
+       .doc = "What happens to delivered rows: mark keeps them as sent for sentRetention, delete "
+              "removes them at once and is faster, archive moves them to TABLE_archive. A table "
+              "that is not ours is marked where it has sentColumn or statusColumn, and Debezium's "
+              "is deleted from otherwise.",
        .fallback = "mark",
        .values = {"mark", "delete", "archive"}},
       {.name = "sentRetention",
@@ -262,15 +254,13 @@ std::vector<OptionSpec> relay_part() {
       {.name = "lease",
        .type = OptionType::duration,
        .doc = "How long a relay keeps its share of the keys without a sign of life, before others "
-              "take "
-              "over (not SQLite files, where the lock of a dead process is free at once).",
+              "take over (not SQLite files, where the lock of a dead process is free at once).",
        .fallback = "10s",
        .minimum = 100},
       {.name = "maxPollDelay",
        .type = OptionType::duration,
        .doc = "Longest pause between two looks at an idle table; writers in this process wake the "
-              "relay "
-              "at once.",
+              "relay at once.",
        .fallback = "1s",
        .minimum = 1},
   };
@@ -282,18 +272,14 @@ ConfigSpec outbox_spec() {
   spec.title = "Outbox";
   spec.doc =
       "A table of events beside the business data (transactional outbox). `to: outbox:orders` "
-      "inserts "
-      "the message as a row in the current transaction: the event exists exactly when the business "
-      "change does. `from: outbox:orders` is the relay: it hands every committed row to its route "
-      "and "
-      "marks it as sent when the route has ended well, retries with growing waits when it failed, "
-      "and "
-      "keeps events of one key in order, also with several relays. Delivery is at least once: "
-      "after a "
-      "crash an event may come again, with the same eventId, which an idempotentConsumer takes as "
-      "key. "
-      "Other programs, in any language, insert with a plain INSERT INTO outbox_orders (key, type, "
-      "payload). Bodies that are neither text nor bytes are stored as JSON text.";
+      "inserts the message as a row in the current transaction: the event exists exactly when the "
+      "business change does. `from: outbox:orders` is the relay: it hands every committed row to "
+      "its route and marks it as sent when the route has ended well, retries with growing waits "
+      "when it failed, and keeps events of one key in order, also with several relays. Delivery is "
+      "at least once: after a crash an event may come again, with the same eventId, which an "
+      "idempotentConsumer takes as key. Other programs, in any language, insert with a plain "
+      "INSERT INTO outbox_orders (key, type, payload). Bodies that are neither text nor bytes are "
+      "stored as JSON text.";
   spec.syntax = "outbox:name";
   spec.consumes = spec.produces = true;
   for (auto part : {common_part(), outbox::format_options(), producer_part(), relay_part(),

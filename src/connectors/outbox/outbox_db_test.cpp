@@ -401,14 +401,12 @@ TEST_P(OutboxDb, AWriterWakesTheRelayAtOnce) {
 }
 
 TEST_P(OutboxDb, ALargeBacklogInOneBatchNeverBlocksItsOwnMarks) {  // C02
-  run(mysql() ? "INSERT INTO outbox_x (`key`, payload) SELECT concat('k', seq % 50), 'p' FROM "
-                "seq_1_to_2000"
-      : postgres()
-          ? "INSERT INTO outbox_x (key, payload) SELECT 'k' || i % 50, 'p' FROM "
-            "generate_series(1, 2000) AS i"
-          : "INSERT INTO outbox_x (key, payload) WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL "
-            "SELECT i + 1 "
-            "FROM n WHERE i < 2000) SELECT 'k' || i % 50, 'p' FROM n");
+  run(mysql()      ? "INSERT INTO outbox_x (`key`, payload) SELECT concat('k', seq % 50), 'p' FROM "
+                     "seq_1_to_2000"
+      : postgres() ? "INSERT INTO outbox_x (key, payload) SELECT 'k' || i % 50, 'p' FROM "
+                     "generate_series(1, 2000) AS i"
+                   : "INSERT INTO outbox_x (key, payload) WITH RECURSIVE n(i) AS (SELECT 1 UNION "
+                     "ALL SELECT i + 1 FROM n WHERE i < 2000) SELECT 'k' || i % 50, 'p' FROM n");
   options.policy.read_max = 2000;
   start();
   ASSERT_TRUE(wait_for(2000));
@@ -750,8 +748,7 @@ TEST_P(OutboxServerDb, RelaysShareTheKeysAndTakeOverWhenOneLeaves) {
                2 &&
            number(
                "SELECT min(n) FROM (SELECT count(*) AS n FROM drom_lease WHERE bucket >= 0 AND "
-               "owner <> '' "
-               "GROUP BY owner) AS c") == 32;
+               "owner <> '' GROUP BY owner) AS c") == 32;
   })) << "each takes half";
   for (int i = 0; i < 200; ++i) send("b", "key" + std::to_string(i % 40));
   ASSERT_TRUE(wait_for(200));

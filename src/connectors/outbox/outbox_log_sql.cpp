@@ -52,8 +52,7 @@ std::string name_of(std::string_view table) {
 
 constexpr std::string_view kHeldAt =
     "CASE h.status WHEN 'parked' THEN 'infinity'::timestamptz WHEN 'due' THEN CASE WHEN h.delay > "
-    "0 "
-    "THEN now() + h.delay * interval '1 millisecond' END END";
+    "0 THEN now() + h.delay * interval '1 millisecond' END END";
 
 // Rows that hold back later ones of their key; delayed ones are outside of its order.
 constexpr std::string_view kUnsent = "w.status IN ('due', 'parked') AND w.available_at IS NULL";
@@ -131,8 +130,8 @@ WHERE h.id = 0 OR l.id IS NOT NULL ORDER BY h.n)",
       {{"table", table}, {"held_at", std::string(kHeldAt)}});
   out.mark = fill(
       "INSERT INTO {table}_log_mark (serial, s1, s2, last_id, system, lsn, nth) VALUES "
-      "($1::bigint, "
-      "$2::text, $3::text, $4::bigint, nullif($5::text, ''), $6::text::pg_lsn, $7::bigint)",
+      "($1::bigint, $2::text, $3::text, $4::bigint, nullif($5::text, ''), $6::text::pg_lsn, "
+      "$7::bigint)",
       {{"table", table}});
   out.last_mark = "SELECT serial, s1, s2, last_id, system, lsn, nth FROM " + table +
                   "_log_mark ORDER BY serial DESC LIMIT 1";

@@ -298,8 +298,7 @@ Statements make_mysql_statements(const TableShape& shape, SentPolicy sent) {
   } else {
     out.insert = "INSERT INTO " + shape.sql_table +
                  " (event_id, `key`, type, payload, payload_bytes, headers, available_at, "
-                 "expires_at) VALUES "
-                 "(coalesce($1, CAST(uuid() AS CHAR)), $2, $3, $4, $5, $6, " +
+                 "expires_at) VALUES (coalesce($1, CAST(uuid() AS CHAR)), $2, $3, $4, $5, $6, " +
                  timestamp_after("$7") + ", " + timestamp_after("$8") + ")";
     out.read_all = read_statement(shape, Reading::all);
     out.read_some = read_statement(shape, Reading::some);

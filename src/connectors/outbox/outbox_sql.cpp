@@ -420,8 +420,7 @@ VALUES (coalesce($1{text}, {uuid}), $2{text}, $3{text}, $4{text}, $5{bytes}, $6{
   if (postgres)
     out.before_read =
         "SELECT set_config('enable_sort', 'off', true), set_config('enable_bitmapscan', 'off', "
-        "true), "
-        "set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)";
+        "true), set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)";
   out.read_all = read_statement(dialect, table, Reading::all, ordering);
   out.read_some = read_statement(dialect, table, Reading::some, ordering);
   out.read_untried = read_statement(dialect, table, Reading::untried, ordering);

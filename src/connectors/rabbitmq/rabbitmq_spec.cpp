@@ -91,8 +91,7 @@ ConfigSpec endpoint_spec() {
       "ends well when the broker has confirmed the message and it has reached a queue. A message "
       "is acknowledged after its route, with everything that the route has committed; it may come "
       "again after a crash, so give the receiver an idempotentConsumer. What is declared is "
-      "durable "
-      "and takes further arguments as parameters: arg.queue.NAME, arg.exchange.NAME, "
+      "durable and takes further arguments as parameters: arg.queue.NAME, arg.exchange.NAME, "
       "arg.binding.NAME, arg.dlq.NAME (of deadLetterQueue) and arg.consumer.NAME, with Camel's "
       "durable, autoDelete and exclusive among the names.";
   spec.syntax = "rabbitmq:exchangeName";

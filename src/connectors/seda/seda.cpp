@@ -55,13 +55,11 @@ ConfigSpec seda_spec() {
   spec.title = "SEDA";
   spec.doc =
       "A bounded in-memory queue between routes of one engine. The sender goes on at once, or "
-      "waits "
-      "for the reply of a request; the receiving route works at its own pace, on a copy of the "
-      "message and outside the sender's unit of work. Inside a transacted block the message is "
-      "sent "
-      "after the commit. The queue is drained when the engine stops and lost when the process is "
-      "killed: use outbox: where a message must survive. A message whose route fails is not queued "
-      "again: give that route a dead letter channel.";
+      "waits for the reply of a request; the receiving route works at its own pace, on a copy of "
+      "the message and outside the sender's unit of work. Inside a transacted block the message is "
+      "sent after the commit. The queue is drained when the engine stops and lost when the process "
+      "is killed: use outbox: where a message must survive. A message whose route fails is not "
+      "queued again: give that route a dead letter channel.";
   spec.syntax = "seda:name";
   spec.consumes = spec.produces = true;
   spec.options = {

@@ -43,13 +43,11 @@ OptionSpec flag(std::string name, std::string doc, std::string fallback) {
 std::vector<OptionSpec> common_part() {
   return {
       {.name = "query",
-       .doc =
-           "The statement, or file:NAME / classpath:NAME of a file that holds it. Values: :#name "
-           "from "
-           "the fields of the body, the headers or the variables, :#${expression}, # by position, "
-           ":#in:name for a list inside IN ( ). Fields of an HTTP request are no headers here, "
-           "parameters of its path and query are. Parameters of other tools (?, $1, :id, @id) are "
-           "errors.",
+       .doc = "The statement, or file:NAME / classpath:NAME of a file that holds it. Values: "
+              ":#name from the fields of the body, the headers or the variables, :#${expression}, "
+              "# by position, :#in:name for a list inside IN ( ). Fields of an HTTP request are no "
+              "headers here, parameters of its path and query are. Parameters of other tools (?, "
+              "$1, :id, @id) are errors.",
        .example = "select * from orders where id = :#id",
        .required = true,
        .path = true},
@@ -77,8 +75,7 @@ std::vector<OptionSpec> producer_part() {
       {.name = "outputType",
        .type = OptionType::enumeration,
        .doc = "SelectList gives a list of objects, SelectOne an object, or the plain value when "
-              "there is one "
-              "column; StreamList is the same as SelectList.",
+              "there is one column; StreamList is the same as SelectList.",
        .fallback = "SelectList",
        .values = {"SelectList", "SelectOne", "StreamList"}},
       {.name = "outputHeader",
@@ -149,12 +146,10 @@ ConfigSpec sql_spec() {
   spec.title = "SQL";
   spec.doc =
       "Runs a statement as a step, or polls a query as a source. Values are always bound, never "
-      "pasted into "
-      "the text. In a transacted block the statement is part of its transaction. A query replaces "
-      "the body "
-      "by its rows and sets the header CamelSqlRowCount; other statements keep the body and set "
-      "CamelSqlUpdateCount. Unlike Camel, no header can replace the statement (CamelSqlQuery is "
-      "ignored).";
+      "pasted into the text. In a transacted block the statement is part of its transaction. A "
+      "query replaces the body by its rows and sets the header CamelSqlRowCount; other statements "
+      "keep the body and set CamelSqlUpdateCount. Unlike Camel, no header can replace the "
+      "statement (CamelSqlQuery is ignored).";
   spec.syntax = "sql:query";
   spec.consumes = spec.produces = true;
   for (auto part : {common_part(), producer_part(), consumer_part()})

@@ -127,9 +127,8 @@ ConfigSpec timer_spec() {
   spec.title = "Timer";
   spec.doc =
       "Starts a route at regular intervals, with an empty body. A tick that falls into the time "
-      "when "
-      "the route still works on the one before is not lost and not piled up: all that were missed "
-      "become one.";
+      "when the route still works on the one before is not lost and not piled up: all that were "
+      "missed become one.";
   spec.syntax = "timer:timerName";
   spec.consumes = true;
   spec.options = {

@@ -10,9 +10,9 @@ ConfigSpec postgres_spec() {
   spec.title = "PostgreSQL data source";
   spec.doc =
       "A PostgreSQL server as a data source: a pool of connections, statements prepared once, a "
-      "batch in one "
-      "round trip. Everything that libpq's url and its PG* environment variables can say works "
-      "here. Behind PgBouncer and other poolers statements are sent with their text each time.";
+      "batch in one round trip. Everything that libpq's url and its PG* environment variables can "
+      "say works here. Behind PgBouncer and other poolers statements are sent with their text each "
+      "time.";
   spec.options = {
       {.name = "url",
        .doc = "A libpq URI or a list of keywords; the options below win over it.",

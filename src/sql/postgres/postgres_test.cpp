@@ -179,13 +179,11 @@ TEST_F(PostgresTest, ReportsASessionThatIsKilledInAStatement) {
   std::optional<Result<Rows>> out;
   harness.spawn(run_into(*database, "SELECT pg_sleep(600) AS killed_in_a_statement", out));
   while (one("SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query LIKE 'SELECT "
-             "pg_sleep(600) AS "
-             "killed_in_a%'") != Value(1)) {
+             "pg_sleep(600) AS killed_in_a%'") != Value(1)) {
   }
   schema->admin(
       "SELECT pg_terminate_backend(pid, 5000) FROM pg_stat_activity WHERE query LIKE 'SELECT "
-      "pg_sleep(600) "
-      "AS killed_in_a%' AND pid <> pg_backend_pid()");
+      "pg_sleep(600) AS killed_in_a%' AND pid <> pg_backend_pid()");
   while (!out) one("SELECT 1");
   ASSERT_FALSE(*out);
   EXPECT_EQ(out->error().kind, ErrorKind::not_connected);
@@ -283,8 +281,7 @@ TEST_F(PostgresTest, NeverReusesASessionWhoseStatementWasCancelled) {
       harness.io(), run_into(*single, "SELECT pg_sleep(600) AS cancelled_statement", out),
       asio::bind_cancellation_slot(cancel.slot(), [&](std::exception_ptr) { ended = true; }));
   while (one("SELECT count(*) FROM pg_stat_activity WHERE state = 'active' AND query LIKE 'SELECT "
-             "pg_sleep(600) AS "
-             "cancelled_st%'") != Value(1)) {
+             "pg_sleep(600) AS cancelled_st%'") != Value(1)) {
   }
   cancel.emit(asio::cancellation_type::terminal);
   harness.settle();
@@ -295,8 +292,7 @@ TEST_F(PostgresTest, NeverReusesASessionWhoseStatementWasCancelled) {
   harness.run(single->close());
   schema->admin(
       "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE query LIKE 'SELECT "
-      "pg_sleep(600) AS "
-      "cancelled_st%' AND pid <> pg_backend_pid()");
+      "pg_sleep(600) AS cancelled_st%' AND pid <> pg_backend_pid()");
 }
 
 async<> wait_for(Database& database, std::string channel, bool& woken) {
