@@ -1,6 +1,5 @@
 #include "eip/send_captured.hpp"
 
-#include "eip/send.hpp"
 #include "spi/send_targets.hpp"
 #include "spi/step_support.hpp"
 

@@ -5,6 +5,7 @@
 
 #include "config/properties.hpp"
 #include "connectors/outbox/lock_watch.hpp"
+#include "connectors/outbox/options.hpp"
 #include "connectors/outbox/outbox_endpoint.hpp"
 #include "connectors/outbox/subscribers.hpp"
 #include "engine/uri.hpp"

@@ -2,8 +2,8 @@
 
 #include <boost/asio/io_context.hpp>
 
-#include "connectors/http/connection.hpp"
 #include "connectors/http/public_address.hpp"
+#include "connectors/http/target.hpp"
 
 namespace drom::http {
 namespace {

@@ -1,8 +1,8 @@
 #include "connectors/http/admission.hpp"
 
-#include "connectors/http/answer_stream.hpp"
 #include "connectors/http/content_coding.hpp"
 #include "connectors/http/cors.hpp"
+#include "connectors/http/decoded_stream.hpp"
 #include "connectors/http/header_rules.hpp"
 #include "connectors/http/negotiation.hpp"
 

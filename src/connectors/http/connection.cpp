@@ -32,17 +32,6 @@ milliseconds time_left(const Clock& clock, SteadyTime end) {
 
 }  // namespace
 
-std::string Target::authority() const {
-  std::string out = host.find(':') == std::string::npos ? host : "[" + host + "]";
-  if (port != (tls ? 443 : 80)) out += ":" + std::to_string(port);
-  return out;
-}
-
-std::string Target::place() const {
-  const std::string name = host.find(':') == std::string::npos ? host : "[" + host + "]";
-  return name + ":" + std::to_string(port);
-}
-
 Connection::Connection(asio::io_context& io, Sweep& sweep)
     : io_(io),
       wire_(std::make_shared<Wire>(io)),

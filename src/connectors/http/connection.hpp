@@ -12,6 +12,7 @@
 #include "connectors/http/deadline.hpp"
 #include "connectors/http/message_reader.hpp"
 #include "connectors/http/proxy.hpp"
+#include "connectors/http/target.hpp"
 #include "connectors/http/tls.hpp"
 #include "connectors/http/upload.hpp"
 #include "connectors/http/wire.hpp"
@@ -22,16 +23,6 @@
 #include "drom/rt/clock.hpp"
 
 namespace drom::http {
-
-struct Target {
-  bool tls = false;
-  std::string host;  // without the brackets of IPv6
-  uint16_t port = 80;
-  bool public_only = false;       // connect to no address of a private network
-  std::string authority() const;  // "host:port", the port only when it is not the default
-  std::string place() const;      // "host:port", always
-  friend bool operator==(const Target&, const Target&) = default;
-};
 
 // How a target is reached.
 struct Way {

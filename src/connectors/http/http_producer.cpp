@@ -1,6 +1,6 @@
 #include "connectors/http/http_producer.hpp"
 
-#include "connectors/http/answer_stream.hpp"
+#include "connectors/http/decoded_stream.hpp"
 #include "connectors/http/file_body.hpp"
 #include "connectors/http/header_rules.hpp"
 #include "connectors/http/outgoing.hpp"

@@ -5,7 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "connectors/http/connection.hpp"
+#include "connectors/http/target.hpp"
+#include "drom/base/error.hpp"
 
 namespace drom::http {
 

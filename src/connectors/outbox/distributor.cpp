@@ -2,7 +2,7 @@
 
 #include "connectors/outbox/log_admin.hpp"
 #include "connectors/outbox/outbox_log_sql.hpp"
-#include "connectors/outbox/outbox_store.hpp"
+#include "connectors/outbox/prepare.hpp"
 #include "connectors/outbox/subscribers.hpp"
 
 namespace drom::outbox {

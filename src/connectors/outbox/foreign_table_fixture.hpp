@@ -6,6 +6,7 @@
 #include <map>
 #include <regex>
 
+#include "connectors/outbox/options.hpp"
 #include "connectors/outbox/outbox_endpoint.hpp"
 #include "connectors/outbox/table_check.hpp"
 #include "support/sql_fixture.hpp"

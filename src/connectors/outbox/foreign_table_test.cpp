@@ -4,6 +4,7 @@
 
 #include <gtest/gtest.h>
 
+#include "connectors/outbox/options.hpp"
 #include "connectors/outbox/outbox_endpoint.hpp"
 #include "drom/base/json.hpp"
 #include "support/harness.hpp"

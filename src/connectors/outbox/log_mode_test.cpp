@@ -1,6 +1,7 @@
 // Log mode without a database: which options go together, and what is bound into its statements.
 #include <gtest/gtest.h>
 
+#include "connectors/outbox/options.hpp"
 #include "connectors/outbox/outbox_endpoint.hpp"
 #include "connectors/outbox/outbox_log_sql.hpp"
 #include "drom/base/json.hpp"

@@ -2,6 +2,7 @@
 
 #include "connectors/outbox/cdc_slot.hpp"
 #include "connectors/outbox/distributor.hpp"
+#include "connectors/outbox/options.hpp"
 #include "connectors/outbox/outbox_endpoint.hpp"
 #include "connectors/outbox/subscribers.hpp"
 #include "drom/spi/registry.hpp"

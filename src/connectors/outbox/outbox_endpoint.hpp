@@ -62,10 +62,6 @@ inline TableShape shape_of(const OutboxOptions& options) {
   return out;
 }
 
-// The options of `outbox:` endpoints, for the engine and for programs that work on the same tables.
-ConfigSpec endpoint_spec();
-Result<OutboxOptions> read_options(const Config& config);
-
 // How the routes of this engine read their tables, for writers that are not told how.
 using RelayModes = std::map<std::pair<const sql::Database*, std::string>, Mode>;
 

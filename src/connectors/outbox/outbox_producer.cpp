@@ -4,7 +4,7 @@
 #include "connectors/outbox/log_admin.hpp"
 #include "connectors/outbox/outbox_endpoint.hpp"
 #include "connectors/outbox/outbox_log_sql.hpp"
-#include "connectors/outbox/outbox_store.hpp"
+#include "connectors/outbox/prepare.hpp"
 #include "drom/rt/unit_of_work.hpp"
 
 namespace drom::outbox {

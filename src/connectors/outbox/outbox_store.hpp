@@ -12,10 +12,6 @@
 
 namespace drom::outbox {
 
-// Creates the tables when they do not exist and `create` is set, and checks that they have the
-// columns we need. Errors of kind config say what to do.
-async<Result<void>> prepare_tables(sql::Database& database, std::string table, bool create);
-
 struct StoreOptions {
   TableShape shape;   // resolved
   std::string owner;  // unique per opened consumer

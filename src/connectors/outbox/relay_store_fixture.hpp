@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "connectors/outbox/outbox_store.hpp"
+#include "connectors/outbox/prepare.hpp"
 #include "connectors/outbox/relay_store.hpp"
 #include "machines/outbox_relay_sim_store.hpp"
 #include "support/sql_fixture.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "connectors/outbox/outbox_sql.hpp"
-#include "connectors/outbox/outbox_store.hpp"
+#include "connectors/outbox/prepare.hpp"
 #include "drom/model/headers.hpp"
 
 namespace drom::outbox {

@@ -1,0 +1,11 @@
+// The options of `outbox:` endpoints, for the engine and for programs that work on the same tables.
+#pragma once
+
+#include "connectors/outbox/outbox_endpoint.hpp"
+
+namespace drom::outbox {
+
+ConfigSpec endpoint_spec();
+Result<OutboxOptions> read_options(const Config& config);
+
+}  // namespace drom::outbox

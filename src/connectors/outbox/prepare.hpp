@@ -1,0 +1,14 @@
+// Makes the tables of an outbox ready for a relay or a writer. Shard thread.
+#pragma once
+
+#include <string>
+
+#include "drom/sql/database.hpp"
+
+namespace drom::outbox {
+
+// Creates the tables when they do not exist and `create` is set, and checks that they have the
+// columns we need. Errors of kind config say what to do.
+async<Result<void>> prepare_tables(sql::Database& database, std::string table, bool create);
+
+}  // namespace drom::outbox
