@@ -18,8 +18,8 @@ file(GLOB sources CONFIGURE_DEPENDS *_bench.cpp)
 foreach(source ${sources})
   get_filename_component(name ${source} NAME_WE)
   add_executable(${name} ${source})
-  target_link_libraries(${name} PRIVATE drom drom_bench_bare benchmark::benchmark
+  target_link_libraries(${name} PRIVATE drom drom_switches drom_bench_bare benchmark::benchmark
     benchmark::benchmark_main)
-  target_include_directories(${name} PRIVATE ${CMAKE_SOURCE_DIR}/tests)
+  target_include_directories(${name} PRIVATE ${PROJECT_SOURCE_DIR}/tests)
   target_precompile_headers(${name} REUSE_FROM drom_pch_asio)
 endforeach()

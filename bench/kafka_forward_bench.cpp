@@ -13,8 +13,8 @@
 #include <map>
 
 #include "bare/stores.hpp"
+#include "connectors/kafka/test/kafka_admin.hpp"
 #include "observe/counters.hpp"
-#include "support/kafka_admin.hpp"
 
 namespace drom::bench {
 namespace {

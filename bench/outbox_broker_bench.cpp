@@ -19,7 +19,7 @@
 #include <unordered_map>
 
 #include "bare/stores.hpp"
-#include "support/kafka_admin.hpp"
+#include "connectors/kafka/test/kafka_admin.hpp"
 
 namespace drom::bench {
 namespace {

@@ -5,7 +5,7 @@
 #include <libpq-fe.h>
 
 #include "bare/stores.hpp"
-#include "connectors/outbox/outbox_log_sql.hpp"
+#include "outbox/table/log_sql.hpp"
 
 namespace drom::bench {
 namespace {

@@ -2,7 +2,7 @@
 // into a step that only counts, against a bare loop of the very same claims and marks. Promises: 70
 // % of the bare loop on PostgreSQL, 60 % on MariaDB and SQLite.
 #include "bare/stores.hpp"
-#include "connectors/outbox/outbox_sql.hpp"
+#include "outbox/table/sql.hpp"
 
 namespace drom::bench {
 namespace {

@@ -2,7 +2,7 @@
 // idempotentConsumer over drom.sqlIdempotentRepository, fed by a source that always has messages,
 // against a bare loop of the same inserts in transactions of the same size. Promise: 60 %.
 #include "bare/stores.hpp"
-#include "sql/sql_idempotent_repository.hpp"
+#include "sql/inbox/sql_idempotent_repository.hpp"
 
 namespace drom::bench {
 namespace {

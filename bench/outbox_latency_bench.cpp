@@ -12,7 +12,7 @@
 
 #include "bare/paced_source.hpp"
 #include "bare/stores.hpp"
-#include "connectors/outbox/outbox_sql.hpp"
+#include "outbox/table/sql.hpp"
 
 namespace drom::bench {
 namespace {

@@ -10,14 +10,14 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
 endif()
 
 # No machine path in a binary: __FILE__ and debug lines are relative to the repository.
-add_compile_options(-ffile-prefix-map=${CMAKE_SOURCE_DIR}/=)
+add_compile_options(-ffile-prefix-map=${PROJECT_SOURCE_DIR}/=)
 
 if(DROM_SANITIZE)
   add_compile_options(-fsanitize=${DROM_SANITIZE} -fno-omit-frame-pointer
     -fno-sanitize-recover=all)
   add_link_options(-fsanitize=${DROM_SANITIZE})
   if(DROM_SANITIZE MATCHES thread)
-    add_library(drom_c11_threads OBJECT ${CMAKE_SOURCE_DIR}/tests/support/tsan_c11_threads.cpp)
+    add_library(drom_c11_threads OBJECT ${PROJECT_SOURCE_DIR}/tests/support/tsan_c11_threads.cpp)
     link_libraries($<BUILD_INTERFACE:drom_c11_threads>)
   endif()
 endif()
@@ -30,14 +30,9 @@ endif()
 # Libraries that nothing of ours calls are not loaded; relocations in the short form.
 add_link_options("$<$<CONFIG:Release>:-Wl,--as-needed,-z,pack-relative-relocs>")
 
-# drom_is_cold(TARGET), drom_sources_are_cold(FILE...): code that runs once. Inlining would only make
+# drom_sources_are_cold(FILE...): code that runs once. Inlining would only make
 # the program larger. (Not -Os: that does not go with the shared precompiled headers.)
 set(DROM_COLD "$<$<CONFIG:Release>:-mllvm=-inline-threshold=20>")
-function(drom_is_cold target)
-  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
-    target_compile_options(${target} PRIVATE ${DROM_COLD})
-  endif()
-endfunction()
 function(drom_sources_are_cold)
   if(CMAKE_CXX_COMPILER_ID STREQUAL Clang AND ARGN)
     set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS ${DROM_COLD})

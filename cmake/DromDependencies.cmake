@@ -32,8 +32,6 @@ function(drom_optional option header library without)
 endfunction()
 drom_optional(DROM_MYSQL mariadb/mysql.h mariadb "no MariaDB and MySQL data sources")
 drom_optional(DROM_BROTLI brotli/decode.h brotlidec "HTTP bodies in the coding br are refused")
-drom_optional(DROM_RABBITMQ amqp_ssl_socket.h rabbitmq "no RabbitMQ endpoints")
-drom_optional(DROM_KAFKA librdkafka/rdkafka.h rdkafka "no Kafka endpoints")
 # Users of the library must compile with these too: the library carries Asio's own code.
 set(DROM_PUBLIC_DEFINITIONS
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED BOOST_BEAST_SEPARATE_COMPILATION)
@@ -43,6 +41,7 @@ find_package(CLI11 REQUIRED)
 if(DROM_TESTS)
   enable_testing()
   find_package(GTest REQUIRED)
+  find_package(Python3 REQUIRED COMPONENTS Interpreter)
 endif()
 if(DROM_BENCH)
   find_package(benchmark REQUIRED)
@@ -50,14 +49,12 @@ endif()
 
 add_library(drom_options INTERFACE)
 target_include_directories(drom_options INTERFACE
-  ${CMAKE_SOURCE_DIR}/include ${CMAKE_SOURCE_DIR}/src)
+  ${PROJECT_SOURCE_DIR}/include ${PROJECT_SOURCE_DIR}/src ${PROJECT_BINARY_DIR}/include)
 target_compile_options(drom_options INTERFACE -Wall -Wextra -Wpedantic -Wnon-virtual-dtor -Wshadow)
 target_compile_definitions(drom_options INTERFACE
   ${DROM_PUBLIC_DEFINITIONS}
   SPDLOG_FMT_EXTERNAL $<$<BOOL:${DROM_POSTGRES}>:DROM_POSTGRES=1>
   $<$<BOOL:${DROM_MYSQL}>:DROM_MYSQL=1>
   $<$<BOOL:${DROM_BROTLI}>:DROM_BROTLI=1>
-  $<$<BOOL:${DROM_RABBITMQ}>:DROM_RABBITMQ=1>
-  $<$<BOOL:${DROM_KAFKA}>:DROM_KAFKA=1>
   DROM_VERSION="${PROJECT_VERSION}")
 target_link_libraries(drom_options INTERFACE ${DROM_LINK_LIBRARIES})

@@ -14,23 +14,29 @@ target_compile_features(drom INTERFACE cxx_std_20)
 install(TARGETS drom EXPORT dromedary-targets
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR}
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
-install(DIRECTORY ${CMAKE_SOURCE_DIR}/include/drom DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/drom DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}
   FILES_MATCHING PATTERN "*.hpp")
 install(EXPORT dromedary-targets NAMESPACE drom:: DESTINATION ${DROM_CONFIG_DIR})
-configure_package_config_file(${CMAKE_SOURCE_DIR}/cmake/dromedary-config.cmake.in
-  ${CMAKE_BINARY_DIR}/dromedary-config.cmake INSTALL_DESTINATION ${DROM_CONFIG_DIR})
+configure_package_config_file(${PROJECT_SOURCE_DIR}/cmake/dromedary-config.cmake.in
+  ${PROJECT_BINARY_DIR}/dromedary-config.cmake INSTALL_DESTINATION ${DROM_CONFIG_DIR})
 # 0.x: every minor version may break.
-write_basic_package_version_file(${CMAKE_BINARY_DIR}/dromedary-config-version.cmake
+write_basic_package_version_file(${PROJECT_BINARY_DIR}/dromedary-config-version.cmake
   COMPATIBILITY SameMinorVersion)
-install(FILES ${CMAKE_BINARY_DIR}/dromedary-config.cmake
-  ${CMAKE_BINARY_DIR}/dromedary-config-version.cmake DESTINATION ${DROM_CONFIG_DIR})
+install(FILES ${PROJECT_BINARY_DIR}/dromedary-config.cmake
+  ${PROJECT_BINARY_DIR}/dromedary-config-version.cmake DESTINATION ${DROM_CONFIG_DIR})
 
 if(TARGET drom_exe)
   install(TARGETS drom_exe RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 endif()
-install(FILES ${CMAKE_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
 foreach(folder examples docs)
-  if(EXISTS ${CMAKE_SOURCE_DIR}/${folder})
-    install(DIRECTORY ${CMAKE_SOURCE_DIR}/${folder} DESTINATION ${CMAKE_INSTALL_DOCDIR})
+  if(EXISTS ${PROJECT_SOURCE_DIR}/${folder})
+    install(DIRECTORY ${PROJECT_SOURCE_DIR}/${folder} DESTINATION ${CMAKE_INSTALL_DOCDIR})
   endif()
+endforeach()
+# The guides of the plugins keep their paths, so that links between the pages work.
+file(GLOB guides CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} README.md src/*/*/README.md)
+foreach(guide ${guides})
+  cmake_path(GET guide PARENT_PATH folder)
+  install(FILES ${guide} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${folder})
 endforeach()

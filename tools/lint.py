@@ -9,19 +9,17 @@ import sys
 from pathlib import Path
 
 import lint_coroutines
+from lint_layers import LAYERS, check_plugin_names, connector_names, forbidden, layer_of
 from lint_text import blank, line_of
 
-# The rooms, lowest first: a room includes only itself and rooms before it.
-LAYERS = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe", "sql", "formats",
-          "eip", "engine", "dsl", "connectors", "admin", "app"]
-CONNECTORS_NEVER = {"eip", "engine", "dsl"}
 # Third-party headers that a public header may pull into a user's program.
 PUBLIC_THIRD_PARTY = {"boost/asio/awaitable.hpp"}
+GENERATED = ("generated/", "drom/endpoints")  # headers that the build writes
 LINES_MAX = 500
 LONG_FILES = {  # why it is better in one piece
     "src/sql/database_conformance_test.cpp": "the one suite that every database must pass",
     "src/engine/catalog_names.cpp": "the one table of Camel's names, a name a line",
-    "src/connectors/outbox/outbox_db_test.cpp": "the relay's cases, each on all databases by one fixture",
+    "src/outbox/relay/claim_db_test.cpp": "the relay's cases, each on all databases by one fixture",
 }
 # Tests and their helpers beside the sources.
 TEST_ENDINGS = ("_test.cpp", "_test.py", "_fixture.hpp", "_test_support.hpp", "_conformance.hpp")
@@ -74,18 +72,7 @@ class Problem:
 
 
 def is_test(path: str) -> bool:
-    return path.startswith("tests/") or path.endswith(TEST_ENDINGS)
-
-
-def layer_of(path: str):
-    """The room of a file, or None for what stands outside or above all rooms."""
-    match = re.match(r"(?:src|include/drom)/(\w+)/", path)
-    return match.group(1) if match else None
-
-
-def connector_of(path: str):
-    match = re.match(r"(?:src|include/drom)/connectors/(\w+)[/.]", path)
-    return match.group(1) if match else None
+    return path.startswith("tests/") or "/test/" in path or path.endswith(TEST_ENDINGS)
 
 
 def resolve(path: str, name: str, files):
@@ -100,7 +87,7 @@ def resolve(path: str, name: str, files):
 def check_includes(path: str, text: str, files):
     layer = layer_of(path)
     if layer and layer not in LAYERS:
-        yield 1, "layer", f"unknown room '{layer}': give it a place in LAYERS of tools/lint.py"
+        yield 1, "layer", f"unknown layer '{layer}': give it a place in LAYERS of tools/lint_layers.py"
         return
     for match in INCLUDE.finditer(text):
         line, (kind, name) = line_of(text, match.start(2)), match.groups()
@@ -113,7 +100,7 @@ def check_includes(path: str, text: str, files):
             continue
         target = resolve(path, name, files)
         if target is None:
-            if path.startswith(("src/", "include/")):
+            if path.startswith(("src/", "include/")) and not name.startswith(GENERATED):
                 yield line, "unknown-include", f"no file \"{name}\" under include/, src/ or tests/"
             continue
         if path.startswith("include/") and not target.startswith("include/"):
@@ -122,16 +109,8 @@ def check_includes(path: str, text: str, files):
             continue
         if is_test(target):
             yield line, "layer", f"product code includes the test helper {target}"
-        other = layer_of(target)
-        if not other or other not in LAYERS:
-            continue
-        if LAYERS.index(other) > LAYERS.index(layer):
-            yield line, "layer", f"{layer} includes {other}, which is a higher room"
-        elif layer == "connectors":
-            if other in CONNECTORS_NEVER:
-                yield line, "layer", f"a connector includes {other}: it may use spi, machines, sql and below"
-            elif other == "connectors" and connector_of(target) != connector_of(path):
-                yield line, "layer", f"connector {connector_of(path)} includes connector {connector_of(target)}"
+        if why := forbidden(path, target):
+            yield line, "layer", why
 
 
 def is_declaration(code: str, start: int) -> bool:
@@ -145,7 +124,7 @@ def is_declaration(code: str, start: int) -> bool:
 
 def check_banned(path: str, code: str):
     for rule, (pattern, allowed, message) in BANNED.items():
-        if any(path.startswith(a) or path.endswith(a) for a in allowed):
+        if any(path.startswith(a) or path.endswith(a) for a in allowed) or ("tests/" in allowed and "/test/" in path):
             continue
         for match in re.finditer(pattern, code, re.MULTILINE):
             if rule == "sleep" and is_declaration(code, match.start()):
@@ -207,6 +186,7 @@ def check_cycles(files):
 def lint(files):
     """All problems of a repository given as {path: text}."""
     problems = list(check_cycles(files))
+    connectors = connector_names(files)
     for path, text in sorted(files.items()):
         if path.startswith(("tests/fuzz/corpus/", "tests/golden/")) or path == "LICENSE":
             continue
@@ -215,6 +195,8 @@ def lint(files):
             found += check_text(path, text)
         if path.endswith((".hpp", ".cpp")):
             found += check_cpp(path, text, files)
+            if not is_test(path):
+                found += check_plugin_names(path, text, connectors)
         lines = text.split("\n")
         for line, rule, message in found:
             excuse = ALLOWED.search(lines[line - 1]) or ALLOWED.search(lines[max(line - 2, 0)])

@@ -29,13 +29,20 @@ def coroutine(statements: str) -> str:
 
 
 BAD = [
+    ("plugin-name", "src/engine/a.cpp", 'f("http:");\n'),
+    ("plugin-name", "src/sql/a.cpp", 'f("http.status");\n'),
+    ("plugin-name", "src/eip/steps/a.cpp", 'f("CamelHttpPath");\n'),
+    ("layer", "src/dsl/a.cpp", '#include "connectors/http/http.hpp"\n'),
+    ("layer", "src/rest/a.cpp", '#include "connectors/http/http.hpp"\n'),
+    ("layer", "src/formats/csv/a.cpp", '#include "eip/steps.hpp"\n'),
+    ("layer", "src/outbox/machine/a.cpp", '#include "drom/rt/clock.hpp"\n'),
     ("layer", "src/model/m.cpp", '#include "drom/spi/scope.hpp"\n'),
     ("layer", "src/spi/s.cpp", '#include "engine/plan.hpp"\n'),
     ("layer", "src/connectors/kafka/kafka.cpp", '#include "engine/plan.hpp"\n'),
     ("layer", "src/connectors/kafka/kafka.cpp", '#include "eip/steps.hpp"\n'),
     ("layer", "src/connectors/kafka/kafka.cpp", '#include "connectors/http/http.hpp"\n'),
-    ("layer", "src/eip/choice.cpp", '#include "support/harness.hpp"\n'),
-    ("layer", "src/eip/choice.cpp", '#include "eip/eip_fixture.hpp"\n'),
+    ("layer", "src/eip/steps/choice.cpp", '#include "support/harness.hpp"\n'),
+    ("layer", "src/eip/steps/choice.cpp", '#include "eip/eip_fixture.hpp"\n'),
     ("layer", "src/attic/old.cpp", "int main_room();\n"),
     ("unknown-include", "src/base/b.cpp", '#include "drom/base/nowhere.hpp"\n'),
     ("include-cycle", "include/drom/base/a.hpp", HEADER + '#include "drom/base/a.hpp"\n'),
@@ -103,6 +110,9 @@ BAD = [
 ]
 
 GOOD = [
+    ("src/eip/a.cpp", '  spec.example = "http://host";  // "http:"\n'),
+    ("src/net/http/wire/a.cpp", 'f("http://");\n'),
+    ("src/rest/a.cpp", 'f("CamelHttpPath");\n'),
     ("src/eip/a.cpp", '#include "eip/steps.hpp"\n#include "drom/rt/clock.hpp"\n#include <string>\n'),
     ("src/app/main.cpp", '#include "engine/plan.hpp"\n#include "connectors/http/http.hpp"\n'),
     ("src/connectors/kafka/kafka.cpp", '#include "drom/spi/scope.hpp"\n'),
@@ -160,7 +170,7 @@ class LintTest(unittest.TestCase):
 
     def test_each_rule_has_a_bad_sample(self):
         source = "".join((Path(__file__).parent / name).read_text(encoding="utf-8")
-                         for name in ("lint.py", "lint_coroutines.py"))
+                         for name in ("lint.py", "lint_coroutines.py", "lint_layers.py"))
         rules = set(lint.BANNED) | set(re.findall(r'(?:yield \w[^"\n]*, |yield \(|Problem\([^"\n]*, )"([a-z-]+)"', source))
         self.assertGreater(len(rules), 18)
         self.assertEqual(rules - {rule for rule, _, _ in BAD}, set())

@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "connectors/outbox/outbox_sql.hpp"
+#include "outbox/table/sql.hpp"
 
 namespace drom::bench {
 namespace {

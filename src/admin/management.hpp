@@ -4,8 +4,8 @@
 // the start can be watched. No secrets and no message data are shown. Shard thread only.
 #pragma once
 
-#include "connectors/http/server.hpp"
 #include "drom/engine/engine.hpp"
+#include "net/http/server/server.hpp"
 
 namespace drom {
 

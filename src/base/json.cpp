@@ -4,6 +4,7 @@
 #include <charconv>
 #include <cmath>
 
+#include "base/base64.hpp"
 #include "base/utf8.hpp"
 
 namespace drom {
@@ -163,17 +164,6 @@ void append_escaped(std::string& out, std::string_view text) {
   out += '"';
 }
 
-void append_base64(std::string& out, std::string_view bytes) {
-  constexpr char kAlphabet[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-  for (size_t i = 0; i < bytes.size(); i += 3) {
-    uint32_t group = 0;
-    const size_t n = std::min<size_t>(3, bytes.size() - i);
-    for (size_t j = 0; j < 3; ++j)
-      group = group << 8 | (j < n ? static_cast<unsigned char>(bytes[i + j]) : 0U);
-    for (size_t j = 0; j < 4; ++j) out += j <= n ? kAlphabet[group >> (18 - 6 * j) & 63] : '=';
-  }
-}
-
 void newline(std::string& out, int indent) {
   if (indent < 0) return;
   out += '\n';
@@ -206,7 +196,7 @@ void append(std::string& out, const Value& value, int indent) {
     case Value::Kind::bytes:
       if (value.is_readable()) return append_escaped(out, value.letters());
       out += '"';
-      append_base64(out, value.as_bytes()->view());
+      out += encode_base64(value.as_bytes()->view());
       out += '"';
       return;
     case Value::Kind::list: {

@@ -151,7 +151,7 @@ std::string show_number(OptionType type, int64_t value) {
   return std::to_string(value);
 }
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   constexpr size_t kMost = 60;
   if (text.size() <= kMost) return "'" + std::string(text) + "'";
   size_t end = kMost;

@@ -34,6 +34,6 @@ std::string_view type_hint(OptionType type);
 // A number of the option's kind for a message: "1m30s", "64KB", "5".
 std::string show_number(OptionType type, int64_t value);
 // 'text', shortened.
-std::string quoted(std::string_view text);
+std::string in_quotes(std::string_view text);
 
 }  // namespace drom

@@ -48,6 +48,7 @@ size_t option_start(std::string_view text, size_t at) {
 }
 
 bool is_url(std::string_view text) {
+  // lint: allow(plugin-name) the grammar of web addresses
   return text.starts_with("http:") || text.starts_with("https:") || text.find(":http://") != npos ||
          text.find(":https://") != npos;
 }
@@ -139,6 +140,7 @@ class UriResolver {
     const size_t start = placeholder_size(head, 0);
     const bool set = fill(head.substr(0, start), As::written);
     const std::string whole = out_ + std::string(head.substr(start));
+    // lint: allow(plugin-name) the grammar of web addresses
     const bool url = whole.find("http://") != npos || whole.find("https://") != npos;
     return fill(head.substr(start), url ? As::url_path : As::written) &&
            (set || start < head.size());
@@ -232,6 +234,7 @@ std::string one_line(std::string_view text) {
     if (is_url(text)) return true;
     if (option_start(text, next(at)) == 0) return false;
     const std::string_view between = text.substr(at + 1, next(at) - at - 1);
+    // lint: allow(plugin-name) SQL text is not escaped as a URI is
     return between.empty() || between.find('\n') != npos || !text.starts_with("sql:");
   };
   while (at != npos && !begins_options()) at = text.find('?', at + 1);
@@ -274,6 +277,7 @@ std::string escape_option_value(std::string_view value) {
 }
 
 std::string whole_url(std::string_view scheme, std::string_view url) {
+  // lint: allow(plugin-name) the grammar of web addresses
   const bool whole = url.empty() || url.starts_with("http://") || url.starts_with("https://");
   return (whole ? std::string() : std::string(scheme) + "://") + std::string(url);
 }

@@ -397,9 +397,10 @@ class ConfigBuilder {
   std::string shown_wrong(const OptionSpec& option, const OptionText& written,
                           const std::string& text) const {
     if (option.secret) return "";
-    if (written.text == text) return ", not " + quoted(text);
-    if (is_secret_name(written.text)) return ", not what " + quoted(written.text) + " stands for";
-    return ", not " + quoted(text) + " (from " + quoted(written.text) + ")";
+    if (written.text == text) return ", not " + in_quotes(text);
+    if (is_secret_name(written.text))
+      return ", not what " + in_quotes(written.text) + " stands for";
+    return ", not " + in_quotes(text) + " (from " + in_quotes(written.text) + ")";
   }
 
   void report(std::string code, const OptionText& written, std::string what, std::string hint) {

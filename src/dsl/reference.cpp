@@ -67,7 +67,7 @@ std::vector<ReferenceEntry> reference_entries(const Registry& registry) {
     out.push_back({ReferenceKind::component, info.spec(), info.aliases});
   }
   for (const std::string& name : registry.step_names())
-    out.push_back({ReferenceKind::step, registry.step(name)->spec(), {}});
+    out.push_back({ReferenceKind::step, registry.step_spec(name), {}});
   for (const std::string& type : registry.bean_types()) {
     const BeanInfo& info = *registry.bean_type(type);
     out.push_back({ReferenceKind::bean, info.spec(), info.aliases});

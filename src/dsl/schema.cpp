@@ -157,7 +157,7 @@ std::string route_file_schema(const Registry& registry) {
   Object definitions;
   Object steps;
   for (const std::string& name : registry.step_names()) {
-    definitions.set("step." + name, schema::node(registry.step(name)->spec()));
+    definitions.set("step." + name, schema::node(registry.step_spec(name)));
     steps.set(name, reference("step." + name));
   }
   List schemes;

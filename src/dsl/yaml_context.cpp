@@ -7,8 +7,8 @@ namespace drom {
 const ConfigSpec* YamlContext::step_spec(const std::string& name) {
   const auto found = specs_.find(name);
   if (found != specs_.end()) return &found->second;
-  const StepInfo* const info = registry.step(name);
-  return info ? &specs_.emplace(name, info->spec()).first->second : nullptr;
+  if (!registry.step(name)) return nullptr;
+  return &specs_.emplace(name, registry.step_spec(name)).first->second;
 }
 
 void YamlContext::error(const char* code, const Location& where, std::string what,

@@ -3,7 +3,7 @@
 #include <array>
 #include <exception>
 
-#include "eip/convert_body.hpp"
+#include "eip/body_type.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {

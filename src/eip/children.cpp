@@ -1,26 +1,17 @@
 #include "eip/children.hpp"
 
 #include <algorithm>
-#include <array>
 
 namespace drom {
 namespace {
 
-constexpr std::array<std::string_view, 17> kPure = {
-    "setBody",        "transform",    "setHeader",     "setHeaders",     "setProperty",
-    "setVariable",    "removeHeader", "removeHeaders", "removeProperty", "removeProperties",
-    "removeVariable", "log",          "stop",          "choice",         "filter",
-    "pipeline",       "step",
-};
-
-bool pure(const StepSpec& spec) {
-  if (std::find(kPure.begin(), kPure.end(), spec.name) == kPure.end()) return false;
-  const auto all_pure = [](const std::vector<StepSpec>& specs) {
-    return std::all_of(specs.begin(), specs.end(), pure);
-  };
-  return all_pure(spec.steps) &&
-         std::all_of(spec.clauses.begin(), spec.clauses.end(),
-                     [&](const StepSpec& clause) { return all_pure(clause.steps); });
+bool all_pure(const std::vector<StepSpec>& specs, const Registry& registry) {
+  const auto holds_pure = [&](const StepSpec& node) { return all_pure(node.steps, registry); };
+  return std::ranges::all_of(specs, [&](const StepSpec& spec) {
+    const StepInfo* const info = registry.step(spec.name);
+    return info && info->traits.pure && holds_pure(spec) &&
+           std::ranges::all_of(spec.clauses, holds_pure);
+  });
 }
 
 class PlainGroup final : public Processor {
@@ -34,13 +25,15 @@ class PlainGroup final : public Processor {
 
 }  // namespace
 
-bool may_be_plain(const Pipeline& children, const std::vector<StepSpec>& specs) {
-  return children.plain() && std::all_of(specs.begin(), specs.end(), pure);
+bool may_be_plain(const Pipeline& children, const std::vector<StepSpec>& specs,
+                  const Registry& registry) {
+  return children.plain() && all_pure(specs, registry);
 }
 
-Step step_of(std::unique_ptr<Pipeline> children, const std::vector<StepSpec>& specs) {
+Step step_of(std::unique_ptr<Pipeline> children, const std::vector<StepSpec>& specs,
+             const Registry& registry) {
   if (!children) return Step();
-  if (may_be_plain(*children, specs))
+  if (may_be_plain(*children, specs, registry))
     return Step(std::make_unique<PlainGroup>(std::move(children)));
   return Step(std::unique_ptr<AsyncProcessor>(std::move(children)));
 }

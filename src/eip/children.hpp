@@ -12,9 +12,11 @@ namespace drom {
 // is a pure rewriting of the message. A plain step is redelivered as a whole; steps that can fail
 // for reasons of their own (process, unmarshal, convertBodyTo, throwException ...) keep their own
 // place in error handling, so a step around them must be a waiting one.
-bool may_be_plain(const Pipeline& children, const std::vector<StepSpec>& specs);
+bool may_be_plain(const Pipeline& children, const std::vector<StepSpec>& specs,
+                  const Registry& registry);
 
 // A step that is nothing but its children.
-Step step_of(std::unique_ptr<Pipeline> children, const std::vector<StepSpec>& specs);
+Step step_of(std::unique_ptr<Pipeline> children, const std::vector<StepSpec>& specs,
+             const Registry& registry);
 
 }  // namespace drom

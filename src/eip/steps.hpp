@@ -1,4 +1,5 @@
-// The steps of this room. Each has its own pair of files; the header says when to use it.
+// Registers the built-in steps. The build writes the function: it calls register_NAME_step() for
+// each file steps/NAME.cpp.
 #pragma once
 
 namespace drom {

@@ -46,9 +46,9 @@ class Rows {
 };
 
 bool has_clause(const Registry& registry, std::string_view step, std::string_view name) {
-  const StepInfo* const info = registry.step(step);
-  return info && std::ranges::any_of(info->spec().clauses,
-                                     [&](const ConfigSpec& clause) { return clause.name == name; });
+  return registry.step(step) &&
+         std::ranges::any_of(registry.step_spec(step).clauses,
+                             [&](const ConfigSpec& clause) { return clause.name == name; });
 }
 
 bool is_anything(const Registry& registry, std::string_view name) {

@@ -64,15 +64,15 @@ std::string path_option(const ConfigSpec& spec) {
 
 std::vector<OptionText> endpoint_options(const EndpointUri& uri,
                                          const std::vector<OptionText>& parameters,
-                                         const ConfigSpec& spec, const PropertySource& properties,
-                                         const Location& where) {
+                                         const ComponentInfo& component, const ConfigSpec& spec,
+                                         const PropertySource& properties, const Location& where) {
   std::vector<OptionText> out;
   const std::string path = path_option(spec);
   if (!path.empty() && !uri.path.empty())
     out.push_back(option_text(path, path == "httpUri" ? uri.target : uri.path, where));
   // All parameters behind `stub:kafka:orders` are those of the endpoint that it stands for.
   const auto is_foreign = [&](const std::string& name) {
-    return uri.scheme == "stub" && !uri.path.empty() && same_option(name, path);
+    return component.stands_in && !uri.path.empty() && same_option(name, path);
   };
   for (const auto& [name, value] : uri.query)
     if (!is_foreign(name)) out.push_back(option_text(name, value, where));

@@ -14,8 +14,8 @@ namespace drom {
 // all endpoints of a component.
 std::vector<OptionText> endpoint_options(const EndpointUri& uri,
                                          const std::vector<OptionText>& parameters,
-                                         const ConfigSpec& spec, const PropertySource& properties,
-                                         const Location& where);
+                                         const ComponentInfo& component, const ConfigSpec& spec,
+                                         const PropertySource& properties, const Location& where);
 
 // Those of the stub that stands in for an endpoint: its name alone. `path_option` is the option of
 // the real endpoint that stands behind `scheme:`; a route may write it as a parameter.

@@ -10,9 +10,8 @@
 
 #include "drom/rt/body_stream.hpp"
 #include "drom/rt/manual_clock.hpp"
-#include "engine/builder.hpp"
+#include "engine/context.hpp"
 #include "engine/engine_env.hpp"
-#include "engine/rest_routes.hpp"
 #include "engine/start_report.hpp"
 #include "engine/start_when_there.hpp"
 #include "observe/listening.hpp"
@@ -47,10 +46,15 @@ class Engine::Impl {
         rng(options.seed ? options.seed : entropy_seed()),
         env(clock(), rng, *properties, instance_name(options, rng)),
         tasks(io, clock(), *log),
-        builder(std::make_unique<Builder>(
-            BuilderServices{io, clock(), *log, rng, env, *properties, diagnostics, registry,
-                            stop_source, counters, options.will_start},
-            options.stub_schemes)),
+        context(
+            std::make_unique<EngineContext>(EngineContext::Services{{io, clock(), *log, rng, env},
+                                                                    *properties,
+                                                                    diagnostics,
+                                                                    registry,
+                                                                    stop_source,
+                                                                    counters,
+                                                                    options.will_start},
+                                            options.stub_schemes)),
         stop_asked(clock().make_alarm()) {}
 
   Clock& clock() { return the_clock; }
@@ -58,7 +62,7 @@ class Engine::Impl {
   async<Result<void>> start();
   async<> stop();
   void source_known();
-  async<Result<void>> run_hooks(std::vector<Builder::Hook>& hooks);
+  async<Result<void>> run_hooks(std::vector<EngineContext::Hook>& hooks);
   async<bool> wait_for_loops(bool internal, SteadyTime deadline);
   async<> stop_loops();
   Clock& start_clock() {
@@ -87,8 +91,8 @@ class Engine::Impl {
   Counters counters;
   StopSource stop_source;
   TaskGroup tasks;
-  std::unique_ptr<Builder> builder;
-  ProducerCache sends{*builder, UriAuthor::program};
+  std::unique_ptr<EngineContext> context;
+  ProducerCache sends{*context, UriAuthor::program};
   ContextSpec spec;
   std::vector<BuiltRoute> routes;
   std::vector<std::unique_ptr<RouteLoop>> loops;
@@ -102,8 +106,8 @@ class Engine::Impl {
   bool built = false, started = false, stopped = false, abandoned = false;
 };
 
-async<Result<void>> Engine::Impl::run_hooks(std::vector<Builder::Hook>& hooks) {
-  for (Builder::Hook& hook : hooks) {
+async<Result<void>> Engine::Impl::run_hooks(std::vector<EngineContext::Hook>& hooks) {
+  for (EngineContext::Hook& hook : hooks) {
     async<Result<void>> work = serving ? start_when_there(hook, *stop_asked, *log) : hook.work();
     Result<void> started_hook = co_await std::move(work);
     if (!started_hook) {
@@ -131,18 +135,18 @@ async<Result<void>> Engine::Impl::start() {
   DROM_ASSERT(built);
   if (started) co_return Result<void>();
   started = true;
-  Result<void> result = co_await run_hooks(builder->bean_starts());
+  Result<void> result = co_await run_hooks(context->bean_starts());
   if (!result) co_return result;
-  for (auto& [key, entry] : builder->producers()) {
-    result = co_await builder->open_producer(entry);
+  for (auto& [key, entry] : context->endpoints().producers()) {
+    result = co_await context->endpoints().open_producer(entry);
     if (!result) co_return result;
   }
   attach_inline(result);
   if (!result) co_return result;
-  result = co_await run_hooks(builder->starts());
+  result = co_await run_hooks(context->starts());
   if (!result) co_return result;
   const auto make = [] { return std::make_shared<TransactionTable>(); };
-  const TransactionTable& transactions = builder->shared<TransactionTable>(make);
+  const TransactionTable& transactions = context->shared<TransactionTable>(make);
   for (BuiltRoute& route : routes) {
     if (!route.consumer || !route.auto_startup) continue;
     LoopServices services{clock(),
@@ -175,7 +179,7 @@ void Engine::Impl::source_known() {
       started_routes.push_back({route.runner->id(), route.uri, state == RouteState::started});
   }
   const Listening& listening =
-      builder->shared<Listening>([] { return std::make_shared<Listening>(); });
+      context->shared<Listening>([] { return std::make_shared<Listening>(); });
   log->info("drom", start_report(started_routes, listening.servers));
 }
 
@@ -231,11 +235,11 @@ async<> Engine::Impl::stop() {
   for (BuiltRoute& route : routes)
     if (route.inline_consumer) route.inline_consumer->detach();
   std::vector<async<>> closing;  // together: each may wait for its server
-  for (auto& [key, entry] : builder->producers())
+  for (auto& [key, entry] : context->endpoints().producers())
     if (entry.open) closing.push_back(entry.producer->close());
   co_await run_all(std::move(closing));
   co_await sends.close();
-  std::vector<Builder::StopHook>& hooks = builder->stops();
+  std::vector<EngineContext::StopHook>& hooks = context->stops();
   for (auto hook = hooks.rbegin(); hook != hooks.rend(); ++hook) co_await hook->work();
 }
 
@@ -328,7 +332,7 @@ Log& Engine::log() { return *impl_->log; }
 Clock& Engine::clock() { return impl_->clock(); }
 ManualClock* Engine::manual_clock() { return impl_->manual.get(); }
 asio::io_context& Engine::io() { return impl_->io; }
-BuildContext& Engine::context() { return *impl_->builder; }
+BuildContext& Engine::context() { return *impl_->context; }
 
 void Engine::add(ContextSpec more) {
   ContextSpec& spec = impl_->spec;
@@ -352,8 +356,9 @@ void Engine::add(ContextSpec more) {
 bool Engine::build() {
   DROM_ASSERT(!impl_->built);
   impl_->built = true;
-  expand_rests(impl_->spec, *impl_->properties, impl_->diagnostics);
-  impl_->routes = impl_->builder->build(impl_->spec);
+  for (const ExpanderInfo& expander : impl_->registry.expanders())
+    expander.expand(impl_->spec, *impl_->properties, impl_->diagnostics);
+  impl_->routes = impl_->context->planner().build(impl_->spec);
   for (BuiltRoute& route : impl_->routes)
     if (route.auto_startup && route.runner) route.runner->counters().state = RouteState::starting;
   return !impl_->diagnostics.has_errors();

@@ -4,7 +4,7 @@
 
 namespace drom {
 
-async<Result<void>> start_when_there(Builder::Hook& hook, Alarm& stop, Log& log) {
+async<Result<void>> start_when_there(EngineContext::Hook& hook, Alarm& stop, Log& log) {
   constexpr milliseconds kPauseMax{2000};
   milliseconds pause{100};
   for (bool first = true;; first = false) {

@@ -15,7 +15,7 @@ class WhenThere : public ::testing::Test {
     co_return Result<void>();
   }
   Result<void> start(int failures, ErrorKind kind) {
-    Builder::Hook hook{"data source 'shop'", [=, this] { return open(failures, kind); }};
+    EngineContext::Hook hook{"data source 'shop'", [=, this] { return open(failures, kind); }};
     return harness.run(start_when_there(hook, *stop, harness.captured));
   }
 

@@ -6,19 +6,20 @@
 namespace drom {
 namespace {
 
-constexpr std::string_view kDirect = "direct:";
-
 std::string_view without_query(std::string_view uri) { return uri.substr(0, uri.find('?')); }
 
 class Search {
  public:
-  explicit Search(const ContextSpec& context) : context_(context) {}
+  Search(const ContextSpec& context, const Registry& registry)
+      : context_(context), registry_(registry) {}
 
   bool in(const std::vector<StepSpec>& steps) {
     return std::ranges::any_of(steps, [this](const StepSpec& step) {
-      if (step.name == "transacted" || in(step.steps) || in(step.clauses)) return true;
+      const StepInfo* const info = registry_.step(step.name);
+      if ((info && info->traits.opens_unit) || in(step.steps) || in(step.clauses)) return true;
       const std::string_view uri = without_query(step.text("uri"));
-      return uri.starts_with(kDirect) && seen_.emplace(uri).second && behind(uri);
+      const ComponentInfo* const target = registry_.component(uri.substr(0, uri.find(':')));
+      return target && target->calls_route && seen_.emplace(uri).second && behind(uri);
     });
   }
 
@@ -30,13 +31,14 @@ class Search {
   }
 
   const ContextSpec& context_;
+  const Registry& registry_;
   std::set<std::string, std::less<>> seen_;
 };
 
 }  // namespace
 
-bool has_unit(const RouteSpec& route, const ContextSpec& context) {
-  return Search(context).in(route.steps);
+bool has_unit(const RouteSpec& route, const ContextSpec& context, const Registry& registry) {
+  return Search(context, registry).in(route.steps);
 }
 
 }  // namespace drom

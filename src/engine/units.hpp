@@ -1,11 +1,11 @@
 // Which routes work in transactions. Load time, pure.
 #pragma once
 
-#include "drom/spi/route_spec.hpp"
+#include "drom/spi/registry.hpp"
 
 namespace drom {
 
 // The route has a `transacted` block, or calls a route of the context (direct) that has one.
-bool has_unit(const RouteSpec& route, const ContextSpec& context);
+bool has_unit(const RouteSpec& route, const ContextSpec& context, const Registry& registry);
 
 }  // namespace drom

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "drom/app.hpp"
+
 namespace drom {
 namespace {
 
@@ -26,6 +28,8 @@ RouteSpec route(const std::string& from, std::vector<StepSpec> steps) {
 }
 
 TEST(Units, AreFoundInAllStepsAndInCalledRoutes) {
+  Registry registry;
+  register_builtin(registry);
   ContextSpec context;
   context.routes = {
       route("kafka:plain", {step("log"), to("direct:plain")}),
@@ -38,7 +42,7 @@ TEST(Units, AreFoundInAllStepsAndInCalledRoutes) {
   };
   std::vector<std::string> found;
   for (const RouteSpec& one : context.routes)
-    if (has_unit(one, context)) found.emplace_back(one.from.text("uri"));
+    if (has_unit(one, context, registry)) found.emplace_back(one.from.text("uri"));
   EXPECT_EQ(found, (std::vector<std::string>{"kafka:own", "kafka:calls", "direct:middle",
                                              "direct:end", "seda:end"}));
 }

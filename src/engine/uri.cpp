@@ -12,8 +12,10 @@ bool is_name(char c) {
 
 // http: and https:, also behind another scheme (webhook:https://...).
 bool is_url(std::string_view text) {
+  // lint: allow(plugin-name) the grammar of web addresses
   if (text.starts_with("http:") || text.starts_with("https:")) return true;
   text.remove_prefix(std::min(text.find(':'), text.size() - 1) + 1);
+  // lint: allow(plugin-name) the grammar of web addresses
   return text.starts_with("http://") || text.starts_with("https://");
 }
 

@@ -90,6 +90,7 @@ Result<WallTime> source_time(const Frame& frame, const DateCommand& command) {
       return time_in(find_named(exchange, NamedPlace::property, command.name), command.name);
     case Source::file: break;
   }
+  // lint: allow(plugin-name) date:file belongs to the simple language
   return time_in(exchange.message.headers.find("CamelFileLastModified"), "CamelFileLastModified");
 }
 

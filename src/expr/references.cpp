@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "generated/header_names.hpp"
+
 namespace drom::expr {
 namespace {
 
@@ -39,23 +41,12 @@ class Metadata final : public Node {
   std::string ours_;
 };
 
-// "CamelKafkaTopic" is kafka.topic; names of headers have no case. Empty: nobody's.
+// Maps a Camel header name to ours, ignoring case: CamelKafkaTopic -> kafka.topic. Empty if no
+// connector owns it.
 std::string metadata_name(std::string_view name) {
-  struct Prefix {
-    std::string_view camel;
-    std::string_view ours;
-  };
-  constexpr Prefix kPrefixes[] = {{"CamelKafka", "kafka."},
-                                  {"CamelSpringRabbitmq", "rabbitmq."},
-                                  {"CamelRabbitmq", "rabbitmq."},
-                                  {"CamelVertxPlatformHttp", "CamelHttp"}};
-  for (const Prefix& prefix : kPrefixes) {
-    if (name.size() <= prefix.camel.size() ||
-        !iequals(name.substr(0, prefix.camel.size()), prefix.camel))
-      continue;
-    const std::string_view rest = name.substr(prefix.camel.size());
-    return std::string(prefix.ours).append(iequals(rest, "ExchangeName") ? "exchange" : rest);
-  }
+  for (const auto& [camel, ours] : kCamelPrefixes)
+    if (iequals(name.substr(0, camel.size()), camel))
+      return std::string(ours).append(name.substr(camel.size()));
   return {};
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "generated/header_names.hpp"
 #include "model/header_nature.hpp"
 
 namespace drom {
@@ -87,10 +88,7 @@ HeaderOrigin received_origin(std::string_view name) {
 }
 
 bool is_engine_header(std::string_view name) {
-  static constexpr std::string_view kPrefixes[] = {
-      "Camel", "org.apache.camel", "drom.", "kafka.", "rabbitmq.", "amqp.", "redis.",
-      "nats.", "outbox.",          "http.", "file.",  "sql."};
-  for (const std::string_view prefix : kPrefixes)
+  for (const std::string_view prefix : kReservedPrefixes)
     if (starts_with_ignoring_case(name, prefix)) return true;
   return false;
 }

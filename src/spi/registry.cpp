@@ -30,6 +30,30 @@ void Registry::add(BeanInfo info) {
   bean_types_[info.type] = std::move(info);
 }
 
+void Registry::add_format(FormatInfo info) { formats_[info.name] = std::move(info); }
+
+void Registry::add_expander(ExpanderInfo info) {
+  std::erase_if(expanders_, [&](const ExpanderInfo& other) { return other.name == info.name; });
+  expanders_.push_back(std::move(info));
+}
+
+const FormatInfo* Registry::format(std::string_view name) const { return find_in(formats_, name); }
+
+const ComponentInfo* Registry::stand_in() const {
+  for (const auto& [scheme, info] : components_)
+    if (info.stands_in) return &info;
+  return nullptr;
+}
+
+ConfigSpec Registry::step_spec(std::string_view name) const {
+  const StepInfo* const info = step(name);
+  DROM_ASSERT(info);
+  ConfigSpec spec = info->spec();
+  if (info->traits.takes_format)
+    for (const auto& [ignored, format] : formats_) spec.clauses.push_back(format.spec());
+  return spec;
+}
+
 const ComponentInfo* Registry::component(std::string_view scheme) const {
   if (const auto* found = find_in(components_, scheme)) return found;
   const auto* target = find_in(aliases_, scheme);
@@ -45,6 +69,7 @@ const BeanInfo* Registry::bean_type(std::string_view type) const {
 }
 
 std::vector<std::string> Registry::component_names() const { return keys(components_); }
+std::vector<std::string> Registry::format_names() const { return keys(formats_); }
 std::vector<std::string> Registry::step_names() const { return keys(steps_); }
 std::vector<std::string> Registry::bean_types() const { return keys(bean_types_); }
 

@@ -155,6 +155,7 @@ ConfigSpec verb_spec(const std::string& name) {
   ConfigSpec to;
   to.name = "to";
   to.doc = "The endpoint that answers, mostly `direct:name`.";
+  // lint: allow(plugin-name) an example
   to.options = {required(example(text("uri", "The endpoint."), "direct:orders"))};
   to.scalar = "uri";
   to.parameters = true;

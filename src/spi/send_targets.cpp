@@ -1,76 +1,8 @@
 #include "spi/send_targets.hpp"
 
-#include "config/secrets.hpp"
-#include "drom/base/json.hpp"
 #include "drom/spi/endpoint.hpp"
 
 namespace drom {
-namespace {
-
-constexpr std::string_view kKept = "kept.";  // begins their names in the row
-// What a step has set for the target alone: the row has its credentials for no other reason.
-constexpr std::string_view kSent = "kept.sent";
-
-bool begins(std::string_view name, std::string_view prefix) {
-  return name.size() > prefix.size() && iequals(name.substr(0, prefix.size()), prefix);
-}
-
-bool is_set_by_step(const Headers::Entry& entry) {
-  return entry.origin == HeaderOrigin::route || entry.origin == HeaderOrigin::server;
-}
-
-bool may_keep(std::string_view name, const Value& value) {
-  // Addresses of requests may hold credentials.
-  if (begins(name, "CamelHttp") || is_private_header(name) || is_secret_name(name)) return false;
-  return !value.is_list() && !value.is_object();
-}
-
-}  // namespace
-
-void keep_local_headers(Headers& headers) {
-  Headers out;
-  Object sent;
-  for (const Headers::Entry& entry : headers) {
-    const auto& [name, value] = entry;
-    if (begins(name, kKept)) continue;  // nobody outside writes them
-    if (!stays_behind(entry))
-      out.append(name, value, entry.origin);
-    else if (is_set_by_step(entry) && !is_engine_header(name))
-      sent.append(name, value);
-    else if (may_keep(name, value))
-      out.append(std::string(kKept) + name, value);
-  }
-  if (!sent.empty()) out.append(std::string(kSent), Value(std::move(sent)));
-  headers = std::move(out);
-}
-
-void restore_local_headers(Headers& headers) {
-  // Of the row, which has them for its own sake.
-  headers.erase("outbox.key");
-  headers.erase("outbox.type");
-  const Headers stored = std::exchange(headers, Headers());
-  for (const Headers::Entry& entry : stored) {
-    const auto& [name, value] = entry;
-    if (const Object* const sent = name == kSent ? value.as_object() : nullptr) {
-      for (const auto& [own, text] : *sent) headers.set(own, text);
-      continue;
-    }
-    const std::string_view own =
-        begins(name, kKept) ? std::string_view(name).substr(kKept.size()) : std::string_view(name);
-    // Parameters of a request are marked as such. Metadata stays here by its name, and a step may
-    // have set it (CamelFileName).
-    const bool parameter = own.size() < name.size() && !is_engine_header(own);
-    headers.set(own, value, parameter ? HeaderOrigin::parameter : entry.origin);
-  }
-}
-
-void hide_credentials(Value& row_headers) {
-  Result<Value> headers =
-      row_headers.is_object() ? Result<Value>(row_headers) : read_json(row_headers.letters());
-  if (!headers || !headers->is_object() || !headers->as_object()->find(kSent)) return;
-  headers->object().set(kSent, "xxxxx");
-  row_headers = Value(to_json(*headers));
-}
 
 SendTargets& SendTargets::of(BuildContext& context) {
   return context.shared<SendTargets>([] { return std::make_shared<SendTargets>(); });

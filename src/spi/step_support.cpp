@@ -38,13 +38,18 @@ OptionSpec enum_option(std::string name, std::vector<std::string> values, std::s
 }
 
 Config clause_config(const ConfigSpec& spec, const StepSpec& clause, BuildContext& context) {
+  return node_config(spec, clause.options, clause.where, context);
+}
+
+Config node_config(const ConfigSpec& spec, const std::vector<OptionText>& options,
+                   const Location& where, BuildContext& context) {
   std::vector<OptionText> own;
-  for (const OptionText& written : clause.options) {
+  for (const OptionText& written : options) {
     const auto same = [&](const OptionSpec& common) { return common.name == written.name; };
     const auto& common = common_options();
     if (std::none_of(common.begin(), common.end(), same)) own.push_back(written);
   }
-  return Config::validate(spec, own, clause.where, context.properties(), context.diagnostics());
+  return Config::validate(spec, own, where, context.properties(), context.diagnostics());
 }
 
 bool is_disabled(const StepSpec& clause, BuildContext& context) {

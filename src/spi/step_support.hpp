@@ -22,6 +22,8 @@ OptionSpec bounded(OptionSpec spec, int64_t minimum, int64_t maximum);
 // The validated options of a clause (when, doCatch, json ...). `id`, `description`, `note` and
 // `disabled` may stand at every node and are left out here.
 Config clause_config(const ConfigSpec& spec, const StepSpec& clause, BuildContext& context);
+Config node_config(const ConfigSpec& spec, const std::vector<OptionText>& options,
+                   const Location& where, BuildContext& context);
 // `disabled: true` on a clause, placeholders resolved.
 bool is_disabled(const StepSpec& clause, BuildContext& context);
 

@@ -1,6 +1,6 @@
 #include "sql/beans.hpp"
 
-#include "sql/kept_sends.hpp"
+#include "sql/send_keeper.hpp"
 #include "sql/sql.hpp"
 #include "sql/sqlite/sqlite_database.hpp"
 
@@ -274,8 +274,13 @@ void bind_database(const std::string& name, std::shared_ptr<Database> database,
   context.registry().bind<Database>(name, database);
   context.on_start("data source '" + name + "'", [database] { return database->open(); });
   context.on_stop("data source '" + name + "'", [database] { return database->close(); });
-  if (config.has("outbox"))
-    keep_sends(name, config.text("outbox"), config.where("outbox"), *database, context);
+  if (!config.has("outbox")) return;
+  if (const auto* keeper = context.registry().find<SendKeeper>(SendKeeper::kName))
+    keeper->keep(name, config.text("outbox"), config.where("outbox"), *database, context);
+  else
+    context.diagnostics().error("E0409", config.where("outbox"),
+                                "this program has no outbox connector",
+                                "leave the option out, or call register_builtin()");
 }
 
 BeanInfo sqlite_bean() { return {"drom.sqlite", sqlite_spec, make_sqlite_bean, {}}; }

@@ -1,16 +1,14 @@
 # The evidence: drom-chaos kills and disturbs real engines on real databases and judges what is left
 # (docs/guide/evidence.md). It holds the engine itself (`drom-chaos engine run FILE...`), with a hook
 # behind its failpoints that `drom` does not have.
-add_library(drom_chaos_parts OBJECT child.cpp history.cpp fault_proxy.cpp http_io.cpp)
+add_library(drom_chaos_parts STATIC child.cpp history.cpp fault_proxy.cpp http_io.cpp)
 target_link_libraries(drom_chaos_parts PUBLIC drom)
-target_include_directories(drom_chaos_parts PUBLIC ${CMAKE_SOURCE_DIR}/tests)
+target_include_directories(drom_chaos_parts PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_precompile_headers(drom_chaos_parts REUSE_FROM drom_pch_asio)
 
 if(DROM_TESTS)
-  target_link_libraries(connectors_test PRIVATE drom_chaos_parts)  # cuts connections, too
-  drom_gtest(chaos_test NAME chaos.parts LABEL unit PCH asio
+  drom_gtest(chaos_test NAME chaos.parts LABEL unit
     SOURCES history_test.cpp fault_proxy_test.cpp)
-  target_link_libraries(chaos_test PRIVATE drom_chaos_parts)
 endif()
 
 if(DROM_POSTGRES AND TARGET drom_cli)
@@ -19,14 +17,14 @@ if(DROM_POSTGRES AND TARGET drom_cli)
   if(DROM_MYSQL)
     target_sources(drom_chaos PRIVATE mariadb_server.cpp store_mariadb.cpp)
   endif()
-  if(DROM_KAFKA)
-    target_sources(drom_chaos PRIVATE broker_kafka.cpp)
+  if(TARGET drom_connector_kafka)
+    target_sources(drom_chaos PRIVATE ${PROJECT_SOURCE_DIR}/src/connectors/kafka/test/broker_kafka.cpp)
   endif()
-  if(DROM_RABBITMQ)
-    target_sources(drom_chaos PRIVATE broker_rabbitmq.cpp)
+  if(TARGET drom_connector_rabbitmq)
+    target_sources(drom_chaos PRIVATE ${PROJECT_SOURCE_DIR}/src/connectors/rabbitmq/test/broker_rabbitmq.cpp)
   endif()
   set_target_properties(drom_chaos PROPERTIES OUTPUT_NAME drom-chaos)
-  target_link_libraries(drom_chaos PRIVATE drom_chaos_parts drom_cli)
+  target_link_libraries(drom_chaos PRIVATE drom_chaos_parts drom_cli drom_switches)
   target_precompile_headers(drom_chaos REUSE_FROM drom_pch_asio)
   if(DROM_TESTS)
     add_test(NAME chaos COMMAND drom_chaos --kills 500 --seed 1)
@@ -41,10 +39,9 @@ if(DROM_POSTGRES AND TARGET drom_cli)
     set_tests_properties(chaos_cdc chaos_tableless chaos_subscribers PROPERTIES LABELS system TIMEOUT 300)
     # With a broker of their own between relay and consumer, which they kill, pause and cut off.
     foreach(broker rabbitmq kafka)
-      string(TOUPPER DROM_${broker} option)
-      if(${option})
+      if(TARGET drom_connector_${broker})
         add_test(NAME chaos_${broker}
-          COMMAND ${CMAKE_COMMAND} -E env DROM_SERVERS=${broker} ${CMAKE_SOURCE_DIR}/tests/support/with_servers.sh
+          COMMAND ${CMAKE_COMMAND} -E env DROM_SERVERS=${broker} ${PROJECT_SOURCE_DIR}/tests/support/with_servers.sh
             $<TARGET_FILE:drom_chaos> --sink ${broker} --store postgres --kills 100 --round 50 --seed 31)
         set_tests_properties(chaos_${broker} PROPERTIES LABELS system TIMEOUT 600 SKIP_RETURN_CODE 77)
       endif()

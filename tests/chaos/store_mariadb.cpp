@@ -3,7 +3,7 @@
 #include <stdexcept>
 
 #include "chaos/store.hpp"
-#include "connectors/outbox/outbox_sql.hpp"
+#include "outbox/table/sql.hpp"
 
 namespace drom::chaos {
 namespace {
@@ -54,7 +54,7 @@ class Session {
     return fine_;
   }
   void spoil() { fine_ = false; }
-  std::string quoted(const std::string& text) {
+  std::string in_quotes(const std::string& text) {
     std::string out(2 * text.size() + 1, '\0');
     out.resize(mysql_real_escape_string(handle_, out.data(), text.data(), text.size()));
     return "'" + out + "'";
@@ -152,7 +152,7 @@ class MariadbStore final : public Store {
 
  private:
   bool add(const NewTransaction& t, const NewEvent& e) {
-    const auto q = [&](const std::string& text) { return session_.quoted(text); };
+    const auto q = [&](const std::string& text) { return session_.in_quotes(text); };
     Rows rows;
     if (!session_.run("INSERT INTO accounts (`key`, n) VALUES (" + q(e.key) +
                           ", 1) ON DUPLICATE KEY UPDATE n = n + 1; SELECT n FROM accounts WHERE "

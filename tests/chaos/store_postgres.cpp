@@ -3,9 +3,9 @@
 #include <stdexcept>
 
 #include "chaos/store.hpp"
-#include "connectors/outbox/cdc_slot.hpp"
-#include "connectors/outbox/outbox_log_sql.hpp"
-#include "connectors/outbox/outbox_sql.hpp"
+#include "outbox/table/cdc_slot.hpp"
+#include "outbox/table/log_sql.hpp"
+#include "outbox/table/sql.hpp"
 
 namespace drom::chaos {
 namespace {

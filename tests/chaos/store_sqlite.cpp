@@ -3,8 +3,8 @@
 #include <stdexcept>
 
 #include "chaos/store.hpp"
-#include "connectors/outbox/outbox_sql.hpp"
 #include "drom/base/json.hpp"
+#include "outbox/table/sql.hpp"
 
 namespace drom::chaos {
 namespace {

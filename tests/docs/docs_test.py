@@ -18,7 +18,7 @@ import urllib.request
 from contextlib import contextmanager
 from pathlib import Path
 
-from pages import PAGES, ROOT, STEPS, blocks, files, write
+from pages import PAGES, ROOT, STEPS, blocks, files, name_of, write
 
 PROGRAM = ""
 TESTS = Path(__file__).resolve().parent
@@ -79,15 +79,15 @@ class Docs(unittest.TestCase):
         cls.shown = Path(cls.folder.name)
         shutil.copytree(TESTS, cls.shown, dirs_exist_ok=True)
         for page in PAGES:
-            write(page, cls.shown / page.stem)
-            (cls.shown / page.stem / "application.properties").write_text("drom.http.port = 0\ndrom.management.port = 0\n")
+            write(page, cls.shown / name_of(page))
+            (cls.shown / name_of(page) / "application.properties").write_text("drom.http.port = 0\ndrom.management.port = 0\n")
 
     def test_every_example_is_valid(self):
         for page in PAGES:
             for name, text in route_files(page).items():
                 with self.subTest(page=page.name, example=name):
                     beside = ["../shop.yaml"] if text.startswith(STEPS) else []
-                    result = drom("validate", name, *beside, "--stub", "*", cwd=self.shown / page.stem)
+                    result = drom("validate", name, *beside, "--stub", "*", cwd=self.shown / name_of(page))
                     self.assertEqual((result.stdout, result.stderr), ("OK\n", ""), text)
 
     def test_every_example_of_the_reference_is_valid(self):
@@ -105,7 +105,7 @@ class Docs(unittest.TestCase):
 
     def test_every_example_does_what_its_page_says(self):
         for page in PAGES:
-            folder = self.shown / page.stem
+            folder = self.shown / name_of(page)
             tests = "".join(path.read_text() for path in folder.glob("*_test.yaml"))
             with self.subTest(page=page.name):
                 if tests:
@@ -118,7 +118,7 @@ class Docs(unittest.TestCase):
 
     def test_every_command_is_understood(self):
         for page in PAGES:
-            folder = self.shown / page.stem
+            folder = self.shown / name_of(page)
             drom("outbox", "init", "--name", "orders", "--url", "shop.db", "--apply", cwd=folder)
             for command in COMMAND.findall(page.read_text()):
                 if "://" in command or "..." in command:
@@ -218,7 +218,7 @@ class Docs(unittest.TestCase):
             self.assert_one_due("--url", conninfo)
 
     def test_the_check_of_who_calls(self):
-        page = ROOT / "docs/guide/http-server.md"
+        page = ROOT / "src/connectors/platform_http/README.md"
         code = blocks(page, "sql")[0]
         key = re.search(r"Bearer \w+", code)[0]
         route = next(block for block in blocks(page, "yaml") if "callers" in block)

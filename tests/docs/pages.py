@@ -7,11 +7,16 @@ import sys
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-PAGES = [ROOT / "README.md", *sorted((ROOT / "docs/guide").glob("*.md"))]
+PAGES = [ROOT / "README.md", *sorted((ROOT / "docs/guide").glob("*.md")), *sorted(ROOT.glob("src/*/*/README.md"))]
 FENCE = re.compile(r"^```(\w+)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 NAMED = re.compile(r"(?:#|//) ([\w.]+\.\w+)\n")
 TOP_LEVEL = ("route", "from", "beans", "onException", "errorHandler", "routeConfiguration", "rest", "restConfiguration")
 STEPS = "- route:\n    id: shown\n    from:\n      uri: direct:shown\n      steps:\n"
+
+
+def name_of(page):
+    """The guide of a plugin has the name of its folder."""
+    return page.parent.name if ROOT / "src" in page.parents else page.stem
 
 
 def blocks(page, language):

@@ -2,7 +2,7 @@
 # find_package(dromedary) alone: the quickstart in C++ and the programs that the docs show. The program
 # of the guide is what a user gets who names no compiler: that of g++.
 add_test(NAME install_consumer COMMAND ${CMAKE_COMMAND}
-  -D BUILD_DIR=${CMAKE_BINARY_DIR}
+  -D BUILD_DIR=${PROJECT_BINARY_DIR}
   -D CXX=${CMAKE_CXX_COMPILER}
   -D PYTHON=${Python3_EXECUTABLE}
   -D LINKER_FLAGS=${CMAKE_EXE_LINKER_FLAGS}
@@ -10,6 +10,6 @@ add_test(NAME install_consumer COMMAND ${CMAKE_COMMAND}
   -P ${CMAKE_CURRENT_LIST_DIR}/run_consumer.cmake)
 set_tests_properties(install_consumer PROPERTIES LABELS repository FIXTURES_SETUP installed)
 
-add_test(NAME docs_cpp COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_SOURCE_DIR}/tests/docs/cpp_test.py
-  ${CMAKE_BINARY_DIR}/install_consumer/guide/shop)
+add_test(NAME docs_cpp COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tests/docs/cpp_test.py
+  ${PROJECT_BINARY_DIR}/install_consumer/guide/shop)
 set_tests_properties(docs_cpp PROPERTIES LABELS system FIXTURES_REQUIRED installed)

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# with_servers.sh COMMAND [ARGS]: runs a command while the real servers of tests/support/servers run,
+# with_servers.sh COMMAND [ARGS]: runs a command while the real servers of the plugins and drivers run,
 # each in a private folder on a private port, and stops them whatever happens.
 #
-# Each servers/NAME.sh defines
+# Each src/*/*/test/NAME.sh defines
 #   server_packages        prints the Debian packages that it needs
 #   server_start DIR       starts it below DIR, waits until it answers, exports DROM_TEST_NAME;
 #                          long-lived programs are started by `as_child USER PROGRAM ARGS... &`
@@ -12,7 +12,7 @@
 # what DROM_SERVERS asks for has started, the command is not run, and the exit code is 77, which ctest
 # takes for a skip. Under DROM_CI it is a failure when anything that DROM_SERVERS asks for is missing.
 set -uo pipefail
-here=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")
+src=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../src
 folder=$(mktemp -d "${TMPDIR:-/tmp}/drom-servers.XXXXXX")
 chmod 755 "$folder"  # a server runs as its own user and must get through
 started=()
@@ -76,7 +76,7 @@ wait_until() {
 # shellcheck source=/dev/null
 call() {
   unset -f server_packages server_start server_stop
-  . "$here/servers/$1.sh"
+  . "$src"/*/*/test/"$1.sh"
   "$2" "$folder/$1"
 }
 
@@ -94,7 +94,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 trap 'exit 129' HUP
 
-names=${DROM_SERVERS-$(cd "$here/servers" && ls -- *.sh 2>/dev/null | sed 's/\.sh$//')}
+names=${DROM_SERVERS-$(basename -s .sh "$src"/*/*/test/*.sh)}
 DROM_SERVERS_FAILED=
 running=0
 for name in $names; do

@@ -18,12 +18,13 @@ class WithServersTest(unittest.TestCase):
     def run_with(self, servers, ci=""):
         """(exit code, what the command saw) inside of another with_servers.sh."""
         with tempfile.TemporaryDirectory() as folder:
-            shutil.copy(Path(__file__).parent / "with_servers.sh", folder)
-            (Path(folder) / "servers").mkdir()
-            (Path(folder) / "servers/good.sh").write_text(GOOD, encoding="utf-8")
-            (Path(folder) / "servers/bad.sh").write_text(BAD, encoding="utf-8")
+            for part in ("tests/support", "src/connectors/x/test"):
+                (Path(folder) / part).mkdir(parents=True)
+            script = shutil.copy(Path(__file__).parent / "with_servers.sh", f"{folder}/tests/support")
+            (Path(folder) / "src/connectors/x/test/good.sh").write_text(GOOD, encoding="utf-8")
+            (Path(folder) / "src/connectors/x/test/bad.sh").write_text(BAD, encoding="utf-8")
             outer = {f"DROM_TEST_{name}": "outer" for name in ("GOOD", "BAD", "BAD_PID", "OTHER")}
-            ran = subprocess.run([f"{folder}/with_servers.sh", "sh", "-c", SHOW], capture_output=True, text=True, check=False,
+            ran = subprocess.run([script, "sh", "-c", SHOW], capture_output=True, text=True, check=False,
                                  env={**os.environ, **outer, "DROM_SERVERS": servers, "DROM_CI": ci})
             return ran.returncode, ran.stdout.strip()
 

@@ -15,6 +15,8 @@
 
 namespace drom {
 
+class Languages;  // drom/config/language.hpp
+
 // An expression as written. `native` is set by the C++ DSL instead of language and text.
 struct ExpressionSpec {
   std::string language;
@@ -62,6 +64,10 @@ class Config {
   static Config validate(const ConfigSpec& spec, const std::vector<OptionText>& options,
                          const Location& where, const PropertySource& properties,
                          Diagnostics& diagnostics);
+  // The same with the languages of a registry in place of the built-in ones.
+  static Config validate(const ConfigSpec& spec, const std::vector<OptionText>& options,
+                         const Location& where, const PropertySource& properties,
+                         Diagnostics& diagnostics, const Languages& languages);
 
   // True when the person gave the option (a default does not count).
   bool given(std::string_view name) const;

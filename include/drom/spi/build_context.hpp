@@ -28,18 +28,20 @@ struct DynamicTarget {
   std::string uri;                     // without secrets
 };
 
-class BuildContext {
+// The services of the event loop thread. They live as long as the engine, so run-time objects can
+// keep a copy.
+struct Shard {
+  boost::asio::io_context& io;
+  Clock& clock;
+  Log& log;
+  Rng& rng;
+  const EvalEnv& env;
+};
+
+// Makes the parts that a step or an endpoint is built from.
+class PartFactory {
  public:
-  virtual ~BuildContext() = default;
-  virtual Registry& registry() = 0;
-  virtual const PropertySource& properties() const = 0;
-  virtual Diagnostics& diagnostics() = 0;
-  virtual Clock& clock() = 0;
-  virtual Log& log() = 0;
-  virtual Rng& rng() = 0;
-  virtual const EvalEnv& env() const = 0;
-  virtual boost::asio::io_context& io() = 0;      // the shard's
-  virtual std::string_view route_id() const = 0;  // the route being built; "" for beans
+  virtual ~PartFactory() = default;
 
   // Child steps of an EIP, in a pipeline that uses the error policy of the scope it runs in.
   virtual std::unique_ptr<Pipeline> build_pipeline(const std::vector<StepSpec>& steps) = 0;
@@ -58,13 +60,19 @@ class BuildContext {
   enum class Unit : uint8_t { join, own, none };
   virtual void begin_unit(Unit) {}
   virtual void end_unit() {}
-  // Whether what is built now belongs to a transaction.
-  virtual bool in_unit() const { return false; }
-  // A step at `where` takes part in the transaction with this data source.
-  virtual void joins(const std::string& data_source, const Location& where) {
-    static_cast<void>(data_source);
-    static_cast<void>(where);
+  // build_pipeline() between begin_unit() and end_unit().
+  std::unique_ptr<Pipeline> pipeline(const std::vector<StepSpec>& steps, Unit unit) {
+    begin_unit(unit);
+    std::unique_ptr<Pipeline> out = build_pipeline(steps);
+    end_unit();
+    return out;
   }
+};
+
+// Objects and work that are tied to the life of the engine.
+class Lifetime {
+ public:
+  virtual ~Lifetime() = default;
 
   // An object shared by all endpoints of this engine, made on first use: the one HTTP server, the
   // table of direct channels. Destroyed with the engine, in reverse order of creation.
@@ -83,12 +91,40 @@ class BuildContext {
   // all its routes are there). Names appear in error messages.
   virtual void on_start(std::string name, std::function<async<Result<void>>()> work) = 0;
   virtual void on_stop(std::string name, std::function<async<>()> work) = 0;
-  // False: the routes are only checked (`drom validate`), maybe on a machine without the files and
-  // libraries that the options name.
-  virtual bool will_start() const { return true; }
 
  protected:
   virtual std::shared_ptr<void>& shared_slot(std::type_index type) = 0;
+};
+
+// Code that needs only one part takes that part. An endpoint can keep its context: route_id() and
+// in_unit() then describe the place that asks it for a consumer or a producer.
+class BuildContext : public PartFactory, public Lifetime {
+ public:
+  Shard shard() { return {io(), clock(), log(), rng(), env()}; }
+  PartFactory& parts() { return *this; }
+  Lifetime& lifetime() { return *this; }
+
+  virtual Registry& registry() = 0;
+  virtual const PropertySource& properties() const = 0;
+  virtual Diagnostics& diagnostics() = 0;
+  virtual Clock& clock() = 0;
+  virtual Log& log() = 0;
+  virtual Rng& rng() = 0;
+  virtual const EvalEnv& env() const = 0;
+  virtual boost::asio::io_context& io() = 0;      // the shard's
+  virtual std::string_view route_id() const = 0;  // the route being built; "" for beans
+
+  // Whether what is built now belongs to a transaction.
+  virtual bool in_unit() const { return false; }
+  // A step at `where` takes part in the transaction with this data source.
+  virtual void joins(const std::string& data_source, const Location& where) {
+    static_cast<void>(data_source);
+    static_cast<void>(where);
+  }
+
+  // False: the routes are only checked (`drom validate`), maybe on a machine without the files and
+  // libraries that the options name.
+  virtual bool will_start() const { return true; }
 };
 
 }  // namespace drom

@@ -1,4 +1,5 @@
-// The registry of one engine: components, steps, bean types, named beans and named C++ functions.
+// The registry of one engine: components, steps, data formats, languages, bean types, named beans
+// and named C++ functions.
 // Filled by register_xxx(Registry&) calls before the start; there is no static registration.
 // Load time, one thread; read-only afterwards.
 #pragma once
@@ -20,6 +21,16 @@
 namespace drom {
 
 class BuildContext;
+class DataFormat;     // drom/spi/data_format.hpp
+struct LanguageInfo;  // drom/config/language.hpp
+
+// A header by which Camel routes choose a target. Endpoint options do that here, so a step that
+// sets the header is reported at load time.
+struct SteeringHeader {
+  std::string prefix;
+  std::string instead;       // the hint
+  bool with_bridge = false;  // only a warning: an endpoint with bridgeEndpoint obeys the header
+};
 
 struct ComponentInfo {
   std::string scheme;
@@ -29,6 +40,16 @@ struct ComponentInfo {
   Result<std::unique_ptr<Endpoint>> (*make)(const Config& config, BuildContext& context) = nullptr;
   std::vector<std::string> aliases = {};  // further schemes ("https" of "http")
   bool path_is_code = false;              // as SQL is: no message may write in it
+  std::vector<SteeringHeader> steering = {};
+  bool calls_route = false;  // a send runs the route that starts at the same URI, in the same unit
+  bool stands_in = false;    // replaces the components that --stub names
+};
+
+struct StepTraits {
+  bool pure = false;          // only rewrites the message, so it can be repeated with its parent
+  bool takes_rest = false;    // written without `steps`, it takes all steps that follow
+  bool takes_format = false;  // its clauses are the data formats
+  bool opens_unit = false;    // its children run in a unit of work
 };
 
 struct StepInfo {
@@ -36,6 +57,21 @@ struct StepInfo {
   ConfigSpec (*spec)() = nullptr;
   // Problems go to context.diagnostics(); the Step may then be empty.
   Step (*make)(const StepSpec& spec, const Config& config, BuildContext& context) = nullptr;
+  StepTraits traits = {};
+};
+
+struct FormatInfo {
+  std::string name;  // the clause: `marshal: {NAME: {...}}`
+  ConfigSpec (*spec)() = nullptr;
+  // Null after a problem was reported to context.diagnostics().
+  std::unique_ptr<DataFormat> (*make)(const Config& config, BuildContext& context) = nullptr;
+};
+
+// Adds routes to those of the files, before any route is built.
+struct ExpanderInfo {
+  std::string name;
+  void (*expand)(ContextSpec& spec, const PropertySource& properties,
+                 Diagnostics& diagnostics) = nullptr;
 };
 
 // A bean type that YAML `beans` can create ("#class:drom.sqlite", "drom.postgres").
@@ -53,9 +89,20 @@ class Registry {
   void add(ComponentInfo info);
   void add(StepInfo info);
   void add(BeanInfo info);
+  // These have names of their own, so that add({"name", spec, make}) stays unambiguous.
+  void add_format(FormatInfo info);
+  void add_language(LanguageInfo info);
+  void add_expander(ExpanderInfo info);
   const ComponentInfo* component(std::string_view scheme) const;
   const StepInfo* step(std::string_view name) const;
   const BeanInfo* bean_type(std::string_view type) const;
+  const FormatInfo* format(std::string_view name) const;
+  const Languages& languages() const;
+  const std::vector<ExpanderInfo>& expanders() const { return expanders_; }
+  const ComponentInfo* stand_in() const;  // null: no component has `stands_in`
+  // The spec of a registered step, with all data formats as clauses if it takes one.
+  ConfigSpec step_spec(std::string_view name) const;
+  std::vector<std::string> format_names() const;
   std::vector<std::string> component_names() const;
   std::vector<std::string> step_names() const;
   std::vector<std::string> bean_types() const;
@@ -93,6 +140,9 @@ class Registry {
   std::map<std::string, ComponentInfo, std::less<>> components_;
   std::map<std::string, std::string, std::less<>> aliases_;
   std::map<std::string, StepInfo, std::less<>> steps_;
+  std::map<std::string, FormatInfo, std::less<>> formats_;
+  std::shared_ptr<const Languages> languages_;  // null: the built-in ones
+  std::vector<ExpanderInfo> expanders_;
   std::map<std::string, BeanInfo, std::less<>> bean_types_;
   std::map<std::string, ProcessFunction, std::less<>> processors_;
   std::map<std::pair<std::type_index, std::string>, std::shared_ptr<void>> beans_;

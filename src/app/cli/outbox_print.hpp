@@ -3,9 +3,9 @@
 
 #include <vector>
 
-#include "connectors/outbox/outbox_admin.hpp"
-#include "connectors/outbox/outbox_verify.hpp"
 #include "drom/base/time.hpp"
+#include "outbox/operate/admin.hpp"
+#include "outbox/operate/verify.hpp"
 
 namespace drom::cli {
 

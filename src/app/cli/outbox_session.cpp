@@ -4,12 +4,12 @@
 #include <filesystem>
 
 #include "config/properties.hpp"
-#include "connectors/outbox/lock_watch.hpp"
 #include "connectors/outbox/options.hpp"
-#include "connectors/outbox/outbox_endpoint.hpp"
-#include "connectors/outbox/subscribers.hpp"
 #include "engine/uri.hpp"
 #include "observe/spd_log.hpp"
+#include "outbox/relay/lock_watch.hpp"
+#include "outbox/relay/relay.hpp"
+#include "outbox/table/subscribers.hpp"
 #include "rt/task_group.hpp"
 
 namespace drom::cli {

@@ -5,8 +5,8 @@
 #include <string>
 
 #include "app/cli/common.hpp"
-#include "connectors/outbox/outbox_endpoint.hpp"
 #include "drom/sql/database.hpp"
+#include "outbox/relay/relay.hpp"
 
 namespace drom::cli {
 

@@ -6,15 +6,15 @@
 #include <cstdio>
 
 #include "app/cli/outbox_print.hpp"
-#include "connectors/outbox/cdc_slot.hpp"
-#include "connectors/outbox/log_admin.hpp"
-#include "connectors/outbox/outbox_admin.hpp"
-#include "connectors/outbox/outbox_log_sql.hpp"
-#include "connectors/outbox/outbox_verify.hpp"
-#include "connectors/outbox/subscribers.hpp"
-#include "connectors/outbox/table_check.hpp"
+#include "connectors/outbox/kept_headers.hpp"
 #include "drom/base/json.hpp"
-#include "spi/send_targets.hpp"
+#include "outbox/operate/admin.hpp"
+#include "outbox/operate/verify.hpp"
+#include "outbox/table/cdc_slot.hpp"
+#include "outbox/table/check.hpp"
+#include "outbox/table/log_sql.hpp"
+#include "outbox/table/log_status.hpp"
+#include "outbox/table/subscribers.hpp"
 
 namespace drom::cli {
 namespace {

@@ -232,11 +232,12 @@ Result<std::unique_ptr<Endpoint>> make_direct(const Config& config, BuildContext
 
 }  // namespace
 
-void register_direct(Registry& registry) {
+void register_direct_connector(Registry& registry) {
   ComponentInfo info;
   info.scheme = "direct";
   info.spec = direct_spec;
   info.make = make_direct;
+  info.calls_route = true;
   registry.add(std::move(info));
 }
 

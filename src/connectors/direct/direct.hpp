@@ -1,7 +1,5 @@
 // direct: calls another route of the same engine, synchronously and on the same exchange, so that
-// the unit of work and the reply are shared. Like a function call: what ends the called route well
-// (its end, stop, a handled error) ends only that route, and the caller goes on. In Camel a `stop`
-// would end the caller too.
+// the unit of work and the reply are shared.
 #pragma once
 
 #include <map>
@@ -16,7 +14,7 @@ namespace drom {
 
 class Registry;
 
-void register_direct(Registry& registry);
+void register_direct_connector(Registry& registry);
 
 // The names that routes of one engine start with. Shared by all direct endpoints; shard thread.
 class DirectChannels {

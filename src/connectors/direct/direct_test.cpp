@@ -31,7 +31,7 @@ class FakeRoute final : public RouteEntry {
 
 class Direct : public ::testing::Test {
  protected:
-  Direct() { register_direct(harness.registry()); }
+  Direct() { register_direct_connector(harness.registry()); }
 
   std::unique_ptr<Endpoint> endpoint(std::string name, testing::Options more = {}) {
     more.emplace_back("name", std::move(name));

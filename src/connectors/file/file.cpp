@@ -40,14 +40,14 @@ Result<std::unique_ptr<Endpoint>> make_file(const Config& config, BuildContext& 
   if (!producer) return producer.error();
   const auto make_lanes = [&context] { return std::make_shared<file::Lanes>(context.io()); };
   std::shared_ptr<Lane> lane = context.shared<file::Lanes>(make_lanes).lane(consumer->path);
-  const file::Services services{*lane, context.clock(), context.log(), context.env()};
+  const file::Services services{context.shard(), *lane};
   return std::unique_ptr<Endpoint>(std::make_unique<FileEndpoint>(
       std::move(*consumer), std::move(*producer), std::move(lane), services));
 }
 
 }  // namespace
 
-void register_file(Registry& registry) {
+void register_file_connector(Registry& registry) {
   ComponentInfo info;
   info.scheme = "file";
   info.spec = file::file_spec;

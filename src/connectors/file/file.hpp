@@ -9,6 +9,6 @@ namespace drom {
 
 class Registry;
 
-void register_file(Registry& registry);
+void register_file_connector(Registry& registry);
 
 }  // namespace drom

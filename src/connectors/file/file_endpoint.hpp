@@ -4,17 +4,15 @@
 #include <memory>
 
 #include "connectors/file/file_options.hpp"
+#include "drom/spi/build_context.hpp"
 #include "drom/spi/endpoint.hpp"
 #include "rt/lane.hpp"
 
 namespace drom::file {
 
 // What the consumer takes from the engine; all of it outlives the consumer.
-struct Services {
+struct Services : Shard {
   Lane& lane;
-  Clock& clock;
-  Log& log;
-  const EvalEnv& env;
 };
 
 std::unique_ptr<Consumer> make_consumer(const ConsumerOptions& options, const Services& services);

@@ -18,7 +18,7 @@ namespace fs = std::filesystem;
 class FileFixture : public ::testing::Test {
  protected:
   FileFixture() {
-    register_file(harness.registry());
+    register_file_connector(harness.registry());
     std::string name = (fs::path(::testing::TempDir()) / "drom-file-XXXXXX").string();
     DROM_ASSERT(::mkdtemp(name.data()));
     folder = fs::canonical(name);

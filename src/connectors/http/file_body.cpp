@@ -5,8 +5,8 @@
 
 #include <cerrno>
 
-#include "connectors/http/message_reader.hpp"
 #include "drom/spi/build_context.hpp"
+#include "net/http/wire/message_reader.hpp"
 #include "rt/files/file_name.hpp"
 #include "rt/files/temporary.hpp"
 

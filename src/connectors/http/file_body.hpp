@@ -6,9 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "connectors/http/body_sink.hpp"
-#include "connectors/http/content_coding.hpp"
 #include "drom/rt/clock.hpp"
+#include "net/http/wire/body_sink.hpp"
+#include "net/http/wire/content_coding.hpp"
 #include "rt/files/directory.hpp"
 #include "rt/lane.hpp"
 

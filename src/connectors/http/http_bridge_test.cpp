@@ -1,6 +1,6 @@
 // The http producer as a reverse proxy behind platform-http.
 #include "connectors/http/producer_fixture.hpp"
-#include "connectors/http/url.hpp"
+#include "net/http/wire/url.hpp"
 
 namespace drom::http {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "connectors/http/http_text.hpp"
 #include "connectors/http/producer_fixture.hpp"
+#include "net/http/wire/http_text.hpp"
 #include "support/gzip.hpp"
 
 namespace drom::http {

@@ -1,6 +1,6 @@
 // What a request of the http producer has of the request and the answers that came before it.
-#include "connectors/http/header_rules.hpp"
 #include "connectors/http/producer_fixture.hpp"
+#include "net/http/wire/header_rules.hpp"
 
 namespace drom::http {
 namespace {

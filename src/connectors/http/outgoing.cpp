@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
-#include "connectors/http/content_coding.hpp"
-#include "connectors/http/header_rules.hpp"
-#include "connectors/http/multipart.hpp"
 #include "model/typed_body.hpp"
+#include "net/http/wire/content_coding.hpp"
+#include "net/http/wire/header_rules.hpp"
+#include "net/http/wire/multipart.hpp"
 
 namespace drom::http {
 namespace {

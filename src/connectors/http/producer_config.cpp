@@ -2,9 +2,9 @@
 
 #include <charconv>
 
-#include "connectors/http/base64.hpp"
-#include "connectors/http/http_text.hpp"
+#include "base/base64.hpp"
 #include "drom/model/headers.hpp"
+#include "net/http/wire/http_text.hpp"
 
 namespace drom::http {
 namespace {

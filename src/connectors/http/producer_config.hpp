@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
-#include "connectors/http/client.hpp"
-#include "connectors/http/content_coding.hpp"
-#include "connectors/http/oauth.hpp"
-#include "connectors/http/retry.hpp"
-#include "connectors/http/url.hpp"
 #include "drom/config/config.hpp"
+#include "net/http/client/client.hpp"
+#include "net/http/client/oauth.hpp"
+#include "net/http/client/retry.hpp"
+#include "net/http/wire/content_coding.hpp"
+#include "net/http/wire/url.hpp"
 
 namespace drom::http {
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "connectors/http/http.hpp"
+#include "drom/app.hpp"
 #include "support/endpoints.hpp"
 #include "support/scripted_server.hpp"
 
@@ -25,7 +25,7 @@ inline std::string answer(int status, const std::string& headers = "",
 
 class ProducerFixture : public ::testing::Test {
  protected:
-  ProducerFixture() { register_http(harness.registry()); }
+  ProducerFixture() { register_builtin(harness.registry()); }
   ~ProducerFixture() override {
     producers.clear();
     endpoints.clear();

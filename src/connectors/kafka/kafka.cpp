@@ -43,8 +43,8 @@ class KafkaEndpoint final : public Endpoint {
     const auto make = [] { return std::make_shared<UnitRoutes>(); };
     if (context_.shared<UnitRoutes>(make).ids.contains(context_.route_id()))
       options->commits = true;
-    return kafka::make_consumer(services(), *options, std::move(*settings), shared_.transactions,
-                                shared_.board);
+    return kafka::make_consumer(context_.shard(), *options, std::move(*settings),
+                                shared_.transactions, shared_.board);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     Result<Options> options =
@@ -70,10 +70,6 @@ class KafkaEndpoint final : public Endpoint {
   }
 
  private:
-  Services services() const {
-    return {context_.io(), context_.clock(), context_.log(), context_.rng()};
-  }
-
   Config config_;
   const ConnectionFactory* factory_;  // of the registry, or null
   std::string uri_;
@@ -99,7 +95,7 @@ Result<std::unique_ptr<Endpoint>> make_kafka(const Config& config, BuildContext&
   }
   Result<Options> options = read_options(config, factory, Role::none);
   if (!options) return options.error();
-  const Services services{context.io(), context.clock(), context.log(), context.rng()};
+  const Shard services = context.shard();
   const auto make = [&] {
     auto out = std::make_shared<SharedTransactions>();
     out->value = std::make_shared<Transactions>(services);
@@ -124,8 +120,17 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
 }  // namespace
 }  // namespace kafka
 
-void register_kafka(Registry& registry) {
-  registry.add(ComponentInfo{"kafka", kafka::endpoint_spec, kafka::make_kafka, {}});
+void register_kafka_connector(Registry& registry) {
+  constexpr const char* kTopic = "choose the topic at the step: `toD: kafka:${header.topic}`";
+  constexpr const char* kPartition = "write partitionKey at the endpoint";
+  constexpr const char* kTime = "leave it out: a record has the time at which it is sent";
+  ComponentInfo info{"kafka", kafka::endpoint_spec, kafka::make_kafka};
+  info.steering = {
+      {"kafka.OVERRIDE_TOPIC", kTopic},    {"CamelKafkaOverrideTopic", kTopic},
+      {"kafka.PARTITION_KEY", kPartition}, {"CamelKafkaPartitionKey", kPartition},
+      {"kafka.OVERRIDE_TIMESTAMP", kTime}, {"CamelKafkaOverrideTimestamp", kTime},
+  };
+  registry.add(std::move(info));
   registry.add(BeanInfo{"drom.kafka", kafka::bean_spec, kafka::make_bean, {}});
 }
 

@@ -6,6 +6,6 @@ namespace drom {
 
 class Registry;
 
-void register_kafka(Registry& registry);
+void register_kafka_connector(Registry& registry);
 
 }  // namespace drom

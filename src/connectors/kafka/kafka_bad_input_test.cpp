@@ -1,5 +1,5 @@
 // kafka: what goes wrong outside is said clearly, once, and classed.
-#include "support/kafka_fixture.hpp"
+#include "connectors/kafka/test/kafka_fixture.hpp"
 
 namespace drom {
 namespace {

@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "support/kafka_fixture.hpp"
+#include "connectors/kafka/test/kafka_fixture.hpp"
 
 namespace drom {
 namespace {

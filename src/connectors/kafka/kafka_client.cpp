@@ -174,7 +174,7 @@ Error Client::trouble(rd_kafka_resp_err_t code, std::string_view text) const {
     return Error(ErrorKind::denied,
                  uri_ + ": the brokers are Kafka 4, which refuses SCRAM from librdkafka before " +
                      "2.6.1, whatever the password; this is " + rd_kafka_version_str(),
-                 "run with a newer librdkafka (docs/guide/kafka.md says how), or use "
+                 "run with a newer librdkafka (src/connectors/kafka/README.md says how), or use "
                  "saslMechanism=PLAIN over TLS");
   if (is_connection_loss(code) && wants_our_certificate(text)) code = RD_KAFKA_RESP_ERR__SSL;
   Error out = kafka_error(uri_, code, text);

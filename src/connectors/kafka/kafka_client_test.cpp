@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "support/kafka_fixture.hpp"
+#include "connectors/kafka/test/kafka_fixture.hpp"
 #include "support/test_certificate.hpp"
 
 #if __has_feature(address_sanitizer)
@@ -22,7 +22,7 @@ using testing::Options;
 class KafkaClient : public KafkaTest {
  protected:
   void SetUp() override {
-    register_kafka(harness.registry());
+    register_kafka_connector(harness.registry());
     brokers = "127.0.0.1:1";
     std::ofstream(text_file()) << "this is no certificate\n";
   }

@@ -30,7 +30,7 @@ Fate fate_of(Outcome outcome) {
 
 class KafkaConsumer final : public Consumer {
  public:
-  KafkaConsumer(const Services& services, const Options& options, ClientSettings settings,
+  KafkaConsumer(const Shard& services, const Options& options, ClientSettings settings,
                 std::shared_ptr<Transactions> transactions, SourceLagBoard& board)
       : s_(services),
         options_(options),
@@ -249,7 +249,7 @@ class KafkaConsumer final : public Consumer {
       subscription_.settle(handle, fate, std::exchange(error, nullptr));  // told once
   }
 
-  Services s_;
+  Shard s_;
   Options options_;
   std::unique_ptr<Alarm> news_;
   std::shared_ptr<Transactions> transactions_;
@@ -264,7 +264,7 @@ class KafkaConsumer final : public Consumer {
 
 }  // namespace
 
-std::unique_ptr<Consumer> make_consumer(const Services& services, const Options& options,
+std::unique_ptr<Consumer> make_consumer(const Shard& services, const Options& options,
                                         ClientSettings settings,
                                         std::shared_ptr<Transactions> transactions,
                                         SourceLagBoard& board) {

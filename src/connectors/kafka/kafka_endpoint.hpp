@@ -12,7 +12,7 @@
 
 namespace drom::kafka {
 
-std::unique_ptr<Consumer> make_consumer(const Services& services, const Options& options,
+std::unique_ptr<Consumer> make_consumer(const Shard& services, const Options& options,
                                         ClientSettings settings,
                                         std::shared_ptr<Transactions> transactions,
                                         SourceLagBoard& board);

@@ -1,5 +1,5 @@
 // kafka: against librdkafka's own mock cluster, which can be told to fail. No server is needed.
-#include "support/kafka_fixture.hpp"
+#include "connectors/kafka/test/kafka_fixture.hpp"
 // Must come after rdkafka.h.
 #include <librdkafka/rdkafka_mock.h>
 
@@ -19,7 +19,7 @@ class KafkaMock : public KafkaTest {
     owner_ = rd_kafka_new(RD_KAFKA_PRODUCER, rd_kafka_conf_new(), nullptr, 0);
     cluster = rd_kafka_mock_cluster_new(owner_, 1);
     brokers = rd_kafka_mock_cluster_bootstraps(cluster);
-    register_kafka(harness.registry());
+    register_kafka_connector(harness.registry());
     name = "t";
     rd_kafka_mock_topic_create(cluster, name.c_str(), 1, 1);
   }

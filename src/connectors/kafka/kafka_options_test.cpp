@@ -68,7 +68,7 @@ TEST_F(KafkaOptions, TheEndpointOverridesTheBeanPointByPoint) {
 }
 
 TEST_F(KafkaOptions, TheOnlyBeanIsUsedUnlessTheEndpointNamesItsOwnBrokers) {
-  register_kafka(harness.registry());
+  register_kafka_connector(harness.registry());
   const auto bind = [&](const std::string& name) {
     harness.registry().bind<ConnectionFactory>(
         name, std::make_shared<ConnectionFactory>(ConnectionFactory{config(
@@ -226,7 +226,7 @@ TEST_F(KafkaOptions, RoutesWrittenForCamelAreReadAsTheyAre) {
 }
 
 TEST_F(KafkaOptions, WhatCamelHasAndWeHaveNotIsRefusedWithWhatToWriteInstead) {
-  register_kafka(harness.registry());
+  register_kafka_connector(harness.registry());
   for (const auto& [name, hint] :
        {std::pair("saslJaasConfig", "saslUsername"), std::pair("sslTruststoreLocation", "PEM"),
         std::pair("allowManualCommit", "leave it out"), std::pair("linger", "did you mean")}) {

@@ -2,7 +2,7 @@
 // and what a setting has to do with it costs none.
 #include <map>
 
-#include "support/kafka_fixture.hpp"
+#include "connectors/kafka/test/kafka_fixture.hpp"
 
 namespace drom {
 namespace {

@@ -42,7 +42,7 @@ struct Sender::Flight {
   const Options* target = nullptr;  // null: the call has gone
 };
 
-Sender::Sender(const Services& services, std::string uri, ClientSettings settings, Settings extra)
+Sender::Sender(const Shard& services, std::string uri, ClientSettings settings, Settings extra)
     : s_(services),
       uri_(std::move(uri)),
       settings_(std::move(settings)),

@@ -12,22 +12,16 @@
 #include "connectors/kafka/kafka_client.hpp"
 #include "connectors/kafka/kafka_message.hpp"
 #include "connectors/kafka/kafka_options.hpp"
+#include "drom/spi/build_context.hpp"
 #include "drom/spi/scope.hpp"
 #include "rt/task_group.hpp"
 #include "rt/wait_list.hpp"
 
 namespace drom::kafka {
 
-struct Services {
-  boost::asio::io_context& io;
-  Clock& clock;
-  Log& log;
-  Rng& rng;
-};
-
 class Sender {
  public:
-  Sender(const Services& services, std::string uri, ClientSettings settings, Settings extra);
+  Sender(const Shard& services, std::string uri, ClientSettings settings, Settings extra);
   ~Sender();
 
   // Makes the client; does not wait for a connection.
@@ -85,7 +79,7 @@ class Sender {
   void on_trouble(rd_kafka_event_t* event);
   void finish(Part& part, Topic& topic);
 
-  Services s_;
+  Shard s_;
   std::string uri_;
   ClientSettings settings_;
   Settings extra_;
@@ -116,14 +110,14 @@ class Sender {
 // The senders of an engine by their settings; those that nobody has are forgotten.
 class Senders {
  public:
-  explicit Senders(const Services& services) : s_(services) {}
+  explicit Senders(const Shard& services) : s_(services) {}
   std::shared_ptr<Sender> get(const Options& target, ClientSettings settings);
   bool knows(const Options& target) const {
     return by_settings_.contains(target.producer_settings);
   }
 
  private:
-  Services s_;
+  Shard s_;
   std::map<Settings, std::weak_ptr<Sender>> by_settings_;
 };
 

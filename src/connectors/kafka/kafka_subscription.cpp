@@ -20,8 +20,8 @@ void destroy_event(void* event) { rd_kafka_event_destroy(static_cast<rd_kafka_ev
 
 }  // namespace
 
-Subscription::Subscription(const Services& services, const Options& options,
-                           ClientSettings settings, std::function<void()> news)
+Subscription::Subscription(const Shard& services, const Options& options, ClientSettings settings,
+                           std::function<void()> news)
     : s_(services),
       options_(options),
       settings_(std::move(settings)),

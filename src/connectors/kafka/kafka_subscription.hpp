@@ -26,7 +26,7 @@ class Subscription {
   using Partition = PartitionWindow::Partition;
 
   // `news` is called when poll() has reason to look again.
-  Subscription(const Services& services, const Options& options, ClientSettings settings,
+  Subscription(const Shard& services, const Options& options, ClientSettings settings,
                std::function<void()> news);
 
   async<Result<void>> open();
@@ -109,7 +109,7 @@ class Subscription {
   std::string names(const rd_kafka_topic_partition_list_t* list) const;
   async<Result<void>> start_assigned();
 
-  Services s_;
+  Shard s_;
   const Options& options_;
   ClientSettings settings_;
   std::function<void()> news_;

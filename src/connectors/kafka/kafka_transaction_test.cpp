@@ -1,10 +1,10 @@
 // kafka: consume, process, produce in one Kafka transaction, on a real broker.
 #include <signal.h>
 
+#include "connectors/kafka/test/kafka_fixture.hpp"
 #include "observe/source_lag.hpp"
 #include "rt/run_all.hpp"
 #include "spi/exchange_transactions.hpp"
-#include "support/kafka_fixture.hpp"
 
 namespace drom {
 namespace {
@@ -263,7 +263,7 @@ TEST_F(KafkaTransaction, AZombieIsFencedAndItsOutputIsNeverSeen) {
   ASSERT_FALSE(late.failed());
 
   testing::KafkaHarness successor;
-  register_kafka(successor.registry());
+  register_kafka_connector(successor.registry());
   const Options options = {{"topic", out}, {"brokers", brokers}, {"transactionalIdPrefix", name}};
   const auto endpoint = testing::make_endpoint(successor, "kafka", options);
   std::unique_ptr<Producer> fresh = std::move(*endpoint->make_producer());

@@ -28,7 +28,7 @@ struct TransactionalClient::Failure {
   bool retriable = false;
 };
 
-TransactionalClient::TransactionalClient(const Services& services, const std::string& uri,
+TransactionalClient::TransactionalClient(const Shard& services, const std::string& uri,
                                          ClientSettings settings, const std::string& id,
                                          milliseconds timeout)
     : s_(services),

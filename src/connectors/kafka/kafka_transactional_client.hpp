@@ -17,7 +17,7 @@ class Subscription;
 class TransactionalClient {
  public:
   // `timeout`: how long the broker lets a transaction be open.
-  TransactionalClient(const Services& services, const std::string& uri, ClientSettings settings,
+  TransactionalClient(const Shard& services, const std::string& uri, ClientSettings settings,
                       const std::string& id, milliseconds timeout);
 
   // Opens the client (again, when it was fenced) and begins a transaction.
@@ -45,7 +45,7 @@ class TransactionalClient {
   // Says so when the last transaction was open for too long; else "".
   std::string overdue() const;
 
-  Services s_;
+  Shard s_;
   Sender sender_;
   Lane lane_;
   std::string id_;

@@ -29,7 +29,7 @@ using TargetPtr = std::shared_ptr<const TransactionalTarget>;
 
 class Transactions final : public ExchangeTransactions {
  public:
-  explicit Transactions(const Services& services) : s_(services), tasks_(s_.io, s_.clock, s_.log) {}
+  explicit Transactions(const Shard& services) : s_(services), tasks_(s_.io, s_.clock, s_.log) {}
 
   // An endpoint sends transactionally: sources give out tickets. Error: its prefix is taken by one
   // with other settings, and one transactional id cannot serve two clients.
@@ -114,7 +114,7 @@ class Transactions final : public ExchangeTransactions {
   async<Verdict> commit(Ticket& ticket);
   void give_back(const std::string& prefix, TransactionalClient* client);
 
-  Services s_;
+  Shard s_;
   std::map<std::string, TargetPtr> wanted_;  // by prefix
   uint64_t next_ = 0;
   std::unordered_map<uint64_t, TicketPtr> tickets_;  // of exchanges on their way

@@ -7,6 +7,6 @@ namespace drom {
 class Registry;
 
 // Not register_log: that is the log step.
-void register_log_component(Registry& registry);
+void register_log_connector(Registry& registry);
 
 }  // namespace drom

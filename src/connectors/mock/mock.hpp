@@ -7,6 +7,6 @@
 namespace drom {
 
 // Also binds the Mocks of this registry.
-void register_mock(Registry& registry);
+void register_mock_connector(Registry& registry);
 
 }  // namespace drom

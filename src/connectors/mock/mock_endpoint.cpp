@@ -98,7 +98,7 @@ Result<std::unique_ptr<Endpoint>> make_mock(const Config& config, BuildContext& 
 
 }  // namespace
 
-void register_mock(Registry& registry) {
+void register_mock_connector(Registry& registry) {
   registry.bind<Mocks>("mocks", std::make_shared<Mocks>());
   ComponentInfo info;
   info.scheme = "mock";

@@ -16,7 +16,7 @@ using testing::send;
 
 class MockComponent : public ::testing::Test {
  protected:
-  MockComponent() { register_mock(harness.registry()); }
+  MockComponent() { register_mock_connector(harness.registry()); }
 
   Mock& mock() { return mocks(harness.registry()).get("result"); }
   void make(Options options = {}) {

@@ -1,7 +1,7 @@
 // The options of `outbox:` endpoints, for the engine and for programs that work on the same tables.
 #pragma once
 
-#include "connectors/outbox/outbox_endpoint.hpp"
+#include "outbox/relay/relay.hpp"
 
 namespace drom::outbox {
 

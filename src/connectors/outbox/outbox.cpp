@@ -1,11 +1,12 @@
 #include "connectors/outbox/outbox.hpp"
 
-#include "connectors/outbox/cdc_slot.hpp"
-#include "connectors/outbox/distributor.hpp"
+#include "connectors/outbox/kept_sends.hpp"
 #include "connectors/outbox/options.hpp"
-#include "connectors/outbox/outbox_endpoint.hpp"
-#include "connectors/outbox/subscribers.hpp"
 #include "drom/spi/registry.hpp"
+#include "outbox/relay/distributor.hpp"
+#include "outbox/relay/relay.hpp"
+#include "outbox/table/cdc_slot.hpp"
+#include "outbox/table/subscribers.hpp"
 #include "spi/step_support.hpp"
 #include "sql/data_source.hpp"
 
@@ -462,8 +463,9 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
 
 }  // namespace
 
-void register_outbox(Registry& registry) {
+void register_outbox_connector(Registry& registry) {
   registry.add(ComponentInfo{"outbox", outbox_spec, make_outbox, {}});
+  register_kept_sends(registry);
 }
 
 }  // namespace drom

@@ -7,6 +7,6 @@ namespace drom {
 
 class Registry;
 
-void register_outbox(Registry& registry);
+void register_outbox_connector(Registry& registry);
 
 }  // namespace drom

@@ -1,11 +1,11 @@
 // Inserts rows: in the exchange's unit of work when it has one, else in a transaction of its own.
 #include "base/moment.hpp"
-#include "connectors/outbox/cdc_slot.hpp"
-#include "connectors/outbox/log_admin.hpp"
-#include "connectors/outbox/outbox_endpoint.hpp"
-#include "connectors/outbox/outbox_log_sql.hpp"
-#include "connectors/outbox/prepare.hpp"
 #include "drom/rt/unit_of_work.hpp"
+#include "outbox/relay/relay.hpp"
+#include "outbox/table/cdc_slot.hpp"
+#include "outbox/table/log_sql.hpp"
+#include "outbox/table/log_status.hpp"
+#include "outbox/table/prepare.hpp"
 
 namespace drom::outbox {
 namespace {

@@ -2,7 +2,7 @@
 #include <gtest/gtest.h>
 
 #include "connectors/outbox/outbox.hpp"
-#include "connectors/outbox/subscribers.hpp"
+#include "outbox/table/subscribers.hpp"
 #include "sql/sqlite/sqlite_database.hpp"
 #include "support/endpoints.hpp"
 
@@ -29,7 +29,7 @@ class SubscribingRoutes : public ::testing::Test {
     harness.registry().bind<sql::Database>(
         "db",
         sql::make_sqlite(std::move(options), harness.io(), harness.clock(), harness.captured));
-    register_outbox(harness.registry());
+    register_outbox_connector(harness.registry());
   }
   Result<std::unique_ptr<Consumer>> read(testing::Options options) {
     options.emplace_back("name", "orders");

@@ -44,13 +44,18 @@ Result<std::unique_ptr<Endpoint>> make_rabbitmq(const Config& config, BuildConte
 
 }  // namespace
 
-void register_rabbitmq(Registry& registry) {
+void register_rabbitmq_connector(Registry& registry) {
   registry.add(rabbitmq::broker_bean());
   ComponentInfo info;
   info.scheme = "rabbitmq";
   info.spec = rabbitmq::endpoint_spec;
   info.make = make_rabbitmq;
   info.aliases = {"spring-rabbitmq"};
+  constexpr const char* kInstead =
+      "write routingKey, messageId, priority and so on at the endpoint; choose the exchange at the "
+      "step: `toD: rabbitmq:${header.exchange}`";
+  info.steering = {
+      {"rabbitmq.", kInstead}, {"CamelRabbitmq", kInstead}, {"CamelSpringRabbitmq", kInstead}};
   registry.add(std::move(info));
 }
 

@@ -5,6 +5,6 @@
 
 namespace drom {
 
-void register_rabbitmq(Registry& registry);
+void register_rabbitmq_connector(Registry& registry);
 
 }  // namespace drom

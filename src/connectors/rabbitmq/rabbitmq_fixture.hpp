@@ -127,7 +127,7 @@ class RabbitTest : public ::testing::Test {
     peer = std::make_unique<Peer>(place);
     clock = make_real_clock(harness.io());
     harness.real_clock = clock.get();
-    register_rabbitmq(harness.registry());
+    register_rabbitmq_connector(harness.registry());
   }
 
   static bool ctl(const std::string& arguments) {

@@ -11,7 +11,7 @@ namespace {
 
 class RabbitOptions : public ::testing::Test {
  protected:
-  RabbitOptions() { register_rabbitmq(harness.registry()); }
+  RabbitOptions() { register_rabbitmq_connector(harness.registry()); }
   // What is said about these; "" when they are good.
   std::string problem(Options options) {
     options.emplace_back("exchangeName", "ev");

@@ -179,7 +179,7 @@ Result<std::unique_ptr<Endpoint>> make_seda(const Config& config, BuildContext& 
 
 }  // namespace
 
-void register_seda(Registry& registry) {
+void register_seda_connector(Registry& registry) {
   ComponentInfo info;
   info.scheme = "seda";
   info.spec = seda_spec;

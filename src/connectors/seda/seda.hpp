@@ -7,6 +7,6 @@ namespace drom {
 
 class Registry;
 
-void register_seda(Registry& registry);
+void register_seda_connector(Registry& registry);
 
 }  // namespace drom

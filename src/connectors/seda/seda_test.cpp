@@ -16,7 +16,7 @@ using testing::try_endpoint;
 
 class Seda : public ::testing::Test {
  protected:
-  Seda() { register_seda(harness.registry()); }
+  Seda() { register_seda_connector(harness.registry()); }
 
   std::unique_ptr<Endpoint> endpoint(Options more = {}) {
     more.emplace_back("name", "q");

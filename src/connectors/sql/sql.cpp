@@ -258,13 +258,13 @@ Result<std::unique_ptr<Endpoint>> make_sql(const Config& config, BuildContext& c
   options.route_empty = config.flag("routeEmptyResultSet");
   options.expected_update_count = config.integer("expectedUpdateCount");
   options.break_batch = config.flag("breakBatchOnConsumeFail");
-  SqlServices services{**database, context.clock(), context.log(), context.env()};
+  SqlServices services{context.shard(), **database};
   return std::unique_ptr<Endpoint>(std::make_unique<SqlEndpoint>(services, std::move(options)));
 }
 
 }  // namespace
 
-void register_sql_component(Registry& registry) {
+void register_sql_connector(Registry& registry) {
   registry.add(ComponentInfo{"sql", sql_spec, make_sql, {}, true});
 }
 

@@ -6,6 +6,6 @@ namespace drom {
 
 class Registry;
 
-void register_sql_component(Registry& registry);
+void register_sql_connector(Registry& registry);
 
 }  // namespace drom

@@ -16,7 +16,7 @@ class SqlComponent : public testing::SqlTest {
   void SetUp() override {
     SqlTest::SetUp();
     if (IsSkipped() || HasFatalFailure()) return;
-    register_sql_component(harness.registry());
+    register_sql_connector(harness.registry());
     harness.registry().bind<sql::Database>("db", database);
     run("CREATE TABLE items (id INTEGER PRIMARY KEY, name TEXT, seen INTEGER DEFAULT 0)");
     run("INSERT INTO items (id, name) VALUES (1, 'one'), (2, 'two'), (3, NULL)");

@@ -8,6 +8,7 @@
 #include "connectors/sql/sql_text.hpp"
 #include "drom/rt/clock.hpp"
 #include "drom/rt/log.hpp"
+#include "drom/spi/build_context.hpp"
 #include "drom/spi/endpoint.hpp"
 
 namespace drom::sqlc {
@@ -39,11 +40,8 @@ struct SqlOptions {
   bool break_batch = false;
 };
 
-struct SqlServices {
+struct SqlServices : Shard {
   sql::Database& database;
-  Clock& clock;
-  Log& log;
-  const EvalEnv& env;
 };
 
 std::unique_ptr<Producer> make_producer(const SqlServices& services, const SqlOptions& options);

@@ -152,11 +152,12 @@ Result<std::unique_ptr<Endpoint>> make_stub(const Config& config, BuildContext& 
 
 }  // namespace
 
-void register_stub(Registry& registry) {
+void register_stub_connector(Registry& registry) {
   ComponentInfo info;
   info.scheme = "stub";
   info.spec = stub_spec;
   info.make = make_stub;
+  info.stands_in = true;
   registry.add(std::move(info));
 }
 

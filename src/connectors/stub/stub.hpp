@@ -7,6 +7,6 @@ namespace drom {
 
 class Registry;
 
-void register_stub(Registry& registry);
+void register_stub_connector(Registry& registry);
 
 }  // namespace drom

@@ -14,7 +14,7 @@ using testing::send;
 
 class Stub : public ::testing::Test {
  protected:
-  Stub() { register_stub(harness.registry()); }
+  Stub() { register_stub_connector(harness.registry()); }
   std::unique_ptr<Endpoint> endpoint(Options more = {}) {
     more.emplace_back("name", "kafka:orders");
     return make_endpoint(harness, "stub", more);

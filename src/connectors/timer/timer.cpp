@@ -206,7 +206,7 @@ Result<std::unique_ptr<Endpoint>> make_timer(const Config& config, BuildContext&
 
 }  // namespace
 
-void register_timer(Registry& registry) {
+void register_timer_connector(Registry& registry) {
   ComponentInfo info;
   info.scheme = "timer";
   info.spec = timer_spec;

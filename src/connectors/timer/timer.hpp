@@ -6,6 +6,6 @@ namespace drom {
 
 class Registry;
 
-void register_timer(Registry& registry);
+void register_timer_connector(Registry& registry);
 
 }  // namespace drom

@@ -15,7 +15,7 @@ using testing::Options;
 
 class Timer : public ::testing::Test {
  protected:
-  Timer() { register_timer(harness.registry()); }
+  Timer() { register_timer_connector(harness.registry()); }
 
   void open(Options more = {}) {
     more.emplace_back("timerName", "t");

@@ -12,7 +12,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-class TemporaryFiles : public testing::Test {
+class TemporaryFiles : public ::testing::Test {
  protected:
   void SetUp() override {
     std::string base = (fs::temp_directory_path() / "drom-temporary-XXXXXX").string();

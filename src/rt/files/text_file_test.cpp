@@ -9,7 +9,7 @@ namespace {
 
 TEST(TextFile, IsReadWholeAndAFolderIsNone) {
   const std::string path = ::testing::TempDir() + "drom_text_file_test.txt";
-  for (const std::string text : {std::string(), std::string("a\r\nb\0c", 6)}) {
+  for (const std::string& text : {std::string(), std::string("a\r\nb\0c", 6)}) {
     std::ofstream(path, std::ios::binary) << text;
     EXPECT_EQ(read_text(path), text);
   }

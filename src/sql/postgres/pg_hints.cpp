@@ -17,7 +17,7 @@ constexpr milliseconds kNotifyPause{10};
 constexpr milliseconds kReconnectFirst{1000};
 constexpr milliseconds kReconnectMax{30000};
 
-std::string quoted(const std::string& channel) {
+std::string in_quotes(const std::string& channel) {
   std::string out = "\"" + std::string(kPrefix);
   for (const char c : channel) {
     if (c == '"') out += '"';
@@ -31,7 +31,8 @@ async<Result<void>> listen_new(PgCore& core, PgConnection& connection,
                                std::set<std::string>& known) {
   std::vector<Command> commands;
   for (const std::string& channel : core.channels)
-    if (known.insert(channel).second) commands.push_back(Command{"LISTEN " + quoted(channel), {}});
+    if (known.insert(channel).second)
+      commands.push_back(Command{"LISTEN " + in_quotes(channel), {}});
   if (commands.empty()) co_return Result<void>();
   const PgTrip trip(std::move(commands), false, false);
   const Result<std::vector<Rows>> done = co_await connection.run(trip);

@@ -9,7 +9,7 @@
 #include "conformance/connectors/connector.hpp"
 #include "drom/rt/random.hpp"
 #ifdef DROM_KAFKA
-#include "support/kafka_admin.hpp"
+#include "connectors/kafka/test/kafka_admin.hpp"
 #endif
 
 namespace drom::conformance {

@@ -1,0 +1,97 @@
+# Plugins: each folder of src/connectors, src/formats and src/languages declares itself in its own
+# CMakeLists.txt, and each file of src/eip/steps is a step. The build writes the calls that register them.
+#
+# drom_connector(NAME ...), drom_format(NAME ...), drom_language(NAME ...):
+#   LIBRARY lib header   the plugin is left out where these are missing, or with -DDROM_NAME=OFF
+#   PACKAGES ...         Debian packages of that library; ./dev reads this line
+#   HEADERS prefix...    message headers that are dropped on input and never sent
+#   CAMEL Prefix=ours... Camel's names of these headers, for expressions
+#   SERVERS name...      test/NAME.sh: servers that the conformance suite starts for itself
+# HEADERS and CAMEL count in a build without the plugin too: one process can write a row that another
+# one relays, so every build must reserve the same names.
+
+add_library(drom_switches INTERFACE)  # DROM_NAME=1 for each plugin with a library, for tests and benchmarks
+
+function(_drom_plugin kind name)
+  cmake_parse_arguments(arg "" "" "LIBRARY;PACKAGES;HEADERS;CAMEL;SERVERS" ${ARGN})
+  set_property(GLOBAL APPEND PROPERTY DROM_HEADERS ${arg_HEADERS})
+  set_property(GLOBAL APPEND PROPERTY DROM_CAMEL ${arg_CAMEL})
+  if(arg_LIBRARY)
+    list(POP_FRONT arg_LIBRARY library header)
+    string(TOUPPER DROM_${name} switch)
+    option(${switch} "The ${kind} ${name} (lib${library}, where it is installed)" ON)
+    drom_optional(${switch} ${header} ${library} "the ${kind} ${name} is left out")
+    if(NOT ${switch})
+      return()
+    endif()
+    target_link_libraries(drom PUBLIC ${library})
+    target_compile_definitions(drom_switches INTERFACE ${switch}=1)
+  endif()
+  set(test ${name})
+  if(TARGET ${test}_test)  # a layer has this name too
+    set(test ${name}_${kind})
+  endif()
+  drom_folder(drom_${kind}_${name} ${CMAKE_CURRENT_SOURCE_DIR} ${test})
+  target_sources(drom PRIVATE $<TARGET_OBJECTS:drom_${kind}_${name}>)
+  set_property(GLOBAL APPEND PROPERTY DROM_PLUGINS ${name}_${kind})
+  set_property(GLOBAL APPEND PROPERTY DROM_PLUGIN_FOLDERS ${CMAKE_CURRENT_SOURCE_DIR})
+  set_property(GLOBAL APPEND PROPERTY DROM_PLUGIN_SERVERS ${arg_SERVERS})
+  if(DROM_TESTS)
+    drom_system_tests(${CMAKE_CURRENT_SOURCE_DIR}/test)
+  endif()
+endfunction()
+
+function(drom_connector)
+  _drom_plugin(connector ${ARGN})
+endfunction()
+function(drom_format)
+  _drom_plugin(format ${ARGN})
+endfunction()
+function(drom_language)
+  _drom_plugin(language ${ARGN})
+endfunction()
+
+# drom_register(TARGET ALL TYPE NAME...): gives TARGET a function drom::register_ALL(TYPE&), which calls
+# drom::register_NAME for each name.
+function(drom_register target all type)
+  set(declarations)
+  set(calls)
+  foreach(name ${ARGN})
+    string(APPEND declarations "void register_${name}(${type}&);\n")
+    string(APPEND calls "  register_${name}(into);\n")
+  endforeach()
+  set(source ${PROJECT_BINARY_DIR}/generated/register_${all}.cpp)
+  file(CONFIGURE OUTPUT ${source} CONTENT "namespace drom {\nclass ${type};\n${declarations}
+void register_${all}([[maybe_unused]] ${type}& into) {\n${calls}}\n}\n")
+  target_sources(${target} PRIVATE ${source})
+endfunction()
+
+function(_drom_header_names)
+  get_property(reserved GLOBAL PROPERTY DROM_HEADERS)
+  list(PREPEND reserved Camel org.apache.camel drom.)
+  list(APPEND reserved amqp. redis. nats.)  # of connectors to come
+  list(JOIN reserved "\", \"" reserved)
+  get_property(camel GLOBAL PROPERTY DROM_CAMEL)
+  list(SORT camel ORDER DESCENDING)  # a name before its prefixes
+  list(TRANSFORM camel REPLACE "(.+)=(.+)" "{\"\\1\", \"\\2\"}")
+  list(JOIN camel ", " camel)
+  configure_file(${PROJECT_SOURCE_DIR}/cmake/header_names.hpp.in
+    ${PROJECT_BINARY_DIR}/include/generated/header_names.hpp @ONLY)
+endfunction()
+
+# drom_plugins(): adds all plugins, after the layers.
+function(drom_plugins)
+  file(GLOB lists CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*/*/CMakeLists.txt)
+  foreach(list ${lists})
+    cmake_path(GET list PARENT_PATH folder)
+    add_subdirectory(${folder})
+  endforeach()
+  get_property(plugins GLOBAL PROPERTY DROM_PLUGINS)
+  drom_register(drom_app plugins Registry ${plugins})
+
+  get_target_property(steps drom_eip SOURCES)
+  list(FILTER steps INCLUDE REGEX "/src/eip/steps/[^/]+$")
+  list(TRANSFORM steps REPLACE ".*/(.+)\\.cpp" "\\1_step")
+  drom_register(drom_eip steps Registry ${steps})
+  _drom_header_names()
+endfunction()

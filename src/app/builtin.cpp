@@ -1,0 +1,22 @@
+#include "drom/app.hpp"
+#include "eip/steps.hpp"
+#include "rest/routes.hpp"
+#include "spi/memory_idempotent_repository.hpp"
+#include "sql/inbox/sql_idempotent_repository.hpp"
+#include "sql/sql.hpp"
+
+namespace drom {
+
+// Written by the build (cmake/DromPlugin.cmake): registers each connector, format and language.
+void register_plugins(Registry& registry);
+
+void register_builtin(Registry& registry) {
+  register_steps(registry);
+  register_plugins(registry);
+  registry.add_expander({"rest", expand_rests});
+  sql::register_sql(registry);
+  register_sql_idempotent(registry);
+  register_memory_idempotent_repository(registry);
+}
+
+}  // namespace drom

@@ -1,0 +1,6 @@
+drom_connector(kafka
+  LIBRARY rdkafka librdkafka/rdkafka.h
+  PACKAGES librdkafka-dev
+  HEADERS kafka.
+  CAMEL CamelKafka=kafka.
+  SERVERS kafka)

@@ -1,0 +1,146 @@
+#include "connectors/outbox/kept_sends.hpp"
+
+#include "connectors/outbox/kept_headers.hpp"
+#include "drom/spi/endpoint.hpp"
+#include "drom/spi/route_spec.hpp"
+#include "spi/send_targets.hpp"
+#include "spi/step_support.hpp"
+#include "sql/send_keeper.hpp"
+
+namespace drom {
+namespace {
+
+constexpr const char* kTargetProperty = "dromTarget";
+
+class OutboxSends final : public SendStore {
+ public:
+  OutboxSends(Producer& outbox, const Scope& scope) : outbox_(outbox), scope_(scope) {}
+
+  async<Result<void>> store(UnitOfWork& unit, std::vector<KeptSend> sends) override {
+    Batch batch;
+    batch.reserve(sends.size());
+    for (KeptSend& send : sends) {
+      Exchange exchange = std::move(send.exchange);
+      exchange.unit = &unit;
+      keep_local_headers(exchange.message.headers);
+      // Messages without a key keep the order of their endpoint.
+      if (exchange.key.empty()) exchange.key = send.target;
+      exchange.properties.set(kTargetProperty, std::move(send.target));
+      batch.push_back(std::move(exchange));
+    }
+    Scope scope = scope_;
+    co_await outbox_.run(batch, scope);
+    for (Exchange& exchange : batch)
+      if (exchange.failed()) co_return std::move(*exchange.error);
+    co_return Result<void>();
+  }
+
+ private:
+  Producer& outbox_;
+  Scope scope_;
+};
+
+OptionText parameter(std::string name, std::string text, const Location& where) {
+  OptionText out;
+  out.name = std::move(name);
+  out.text = std::move(text);
+  out.where = where;
+  return out;
+}
+
+void keep_sends(const std::string& data_source, const std::string& outbox, const Location& where,
+                sql::Database& database, BuildContext& context) {
+  // Its relay is found by this name.
+  if (!SendTargets::of(context).keep(outbox)) {
+    context.diagnostics().error(
+        "E0409", where,
+        "another data source keeps its sends in an outbox of the name '" + outbox + "'",
+        "give each data source an outbox of its own");
+    return;
+  }
+  const std::string uri = "outbox:" + outbox;
+  const std::vector<OptionText> source{parameter("dataSource", "#" + data_source, where)};
+  std::vector<OptionText> target = source;
+  target.push_back(
+      parameter("type", std::string("${exchangeProperty.") + kTargetProperty + "}", where));
+  Producer* const producer = context.producer(uri, target, where);
+  if (!producer) return;
+  const Scope scope{context.clock(), context.log(), context.rng(), context.env(), "", ""};
+  database.keep_sends(std::make_unique<OutboxSends>(*producer, scope));
+
+  RouteSpec relay;
+  relay.id = "outbox-" + outbox;
+  relay.where = where;
+  relay.from.name = "from";
+  relay.from.where = where;
+  relay.from.set("uri", uri);
+  relay.from.parameters = source;
+  StepSpec send;
+  send.name = "sendCaptured";
+  send.where = where;
+  relay.steps.push_back(std::move(send));
+  context.add_route(std::move(relay));
+}
+
+constexpr std::string_view kTargetHeader = "outbox.type";  // an engine header: no peer can set it
+constexpr std::string_view kTypeHeader = "eventType";
+
+class SendCaptured final : public AsyncProcessor {
+ public:
+  explicit SendCaptured(SendTargets& targets) : targets_(targets) {}
+
+  async<> run(Batch& batch, Scope& scope) override {
+    for (Exchange& exchange : batch) co_await send_one(exchange, scope);
+  }
+
+ private:
+  async<> send_one(Exchange& exchange, Scope& scope) {
+    const Value* const name = exchange.message.headers.find(kTargetHeader);
+    const std::string target = name ? name->to_text() : std::string();
+    Producer* const producer = targets_.find(target);
+    if (!producer) {
+      exchange.fail(
+          Error(ErrorKind::rejected, "no route sends to '" + target + "' inside a transaction",
+                "sendCaptured takes what a data source with the option outbox has stored; when the "
+                "endpoint was renamed, put it back until its rows are sent, or discard them"));
+      co_return;
+    }
+    exchange.message.headers.erase(kTypeHeader);  // ours, not the receiver's
+    restore_local_headers(exchange.message.headers);
+    co_await run_one(*producer, exchange, scope);
+  }
+
+  SendTargets& targets_;
+};
+
+ConfigSpec send_captured_spec() {
+  ConfigSpec spec;
+  spec.name = "sendCaptured";
+  spec.title = "Send captured";
+  spec.doc =
+      "Sends a message that a transaction has stored in the outbox of its data source (option "
+      "outbox) to the endpoint that it was meant for. A data source brings such a route with it; "
+      "write one from the same outbox only to choose its options.";
+  spec.example =
+      "- route:\n"
+      "    from:\n"
+      "      uri: outbox:sends\n"
+      "      parameters: {maximumAttempts: 0}\n"
+      "      steps:\n"
+      "        - sendCaptured: {}\n";
+  return spec;
+}
+
+Step make_send_captured(const StepSpec&, const Config&, BuildContext& context) {
+  return Step(std::make_unique<SendCaptured>(SendTargets::of(context)));
+}
+
+}  // namespace
+
+void register_kept_sends(Registry& registry) {
+  registry.add(StepInfo{"sendCaptured", send_captured_spec, make_send_captured});
+  registry.bind(sql::SendKeeper::kName,
+                std::make_shared<sql::SendKeeper>(sql::SendKeeper{keep_sends}));
+}
+
+}  // namespace drom

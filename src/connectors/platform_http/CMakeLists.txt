@@ -1,0 +1,1 @@
+drom_connector(platform_http CAMEL CamelVertxPlatformHttp=CamelHttp)

@@ -1,0 +1,320 @@
+#include "connectors/platform_http/exchange_mapping.hpp"
+
+#include <algorithm>
+
+#include "base/not_found.hpp"
+#include "connectors/platform_http/partial.hpp"
+#include "drom/base/json.hpp"
+#include "model/header_nature.hpp"
+#include "model/typed_body.hpp"
+#include "net/http/server/peer.hpp"
+#include "net/http/wire/form_reader.hpp"
+#include "net/http/wire/header_rules.hpp"
+#include "rt/files/file_source.hpp"
+
+namespace drom::http {
+namespace {
+
+constexpr size_t kErrorTextMax = 500;
+constexpr size_t kQueryParametersMax = 100;
+
+// Names that a link may not choose: they say how the body is read.
+bool says_how_to_read(std::string_view name) {
+  return iequals(name, "Content-Type") || iequals(name, "Content-Encoding");
+}
+
+// Fields that browsers, clients and proxies add to every request. A parameter of that name is what
+// the route is asked for; of all other fields a proxy may have set one to say who calls.
+bool is_of_every_request(std::string_view name) {
+  switch (nature_of(name)) {
+    case HeaderNature::credential: return false;
+    case HeaderNature::plain: break;
+    default: return true;
+  }
+  static constexpr std::string_view kOthers[] = {
+      "Date",    "DNT",   "Downlink",      "DPR",       "ECT",
+      "From",    "Link",  "Prefer",        "Priority",  "Max-Forwards",
+      "Purpose", "RTT",   "Via",           "Save-Data", "Upgrade-Insecure-Requests",
+      "Warning", "Width", "Viewport-Width"};
+  return std::ranges::any_of(kOthers, [&](std::string_view known) { return iequals(known, name); });
+}
+
+enum class From : uint8_t { query, declared_query, form };
+
+// Leaves a name to who has it. Some fields of the request give way to a parameter, and all to a
+// declared one; what the query has more than once is a list.
+void add_parameter(Headers& headers, std::string name, Value value, From from) {
+  if (name.empty() || is_engine_header(name) || says_how_to_read(name)) return;
+  const auto old = std::ranges::find_if(
+      headers, [&](const Headers::Entry& entry) { return iequals(entry.first, name); });
+  if (old == headers.end()) {
+    headers.append(std::move(name), std::move(value), HeaderOrigin::parameter);
+  } else if (old->origin == HeaderOrigin::request) {
+    if (from == From::declared_query || is_of_every_request(name))
+      headers.set_before(name, std::move(value), HeaderOrigin::parameter);
+  } else if (from != From::form && old->origin == HeaderOrigin::parameter) {
+    Value all = old->second.is_list() ? old->second : Value(List(1, old->second));
+    all.list().push_back(std::move(value));
+    headers.set_before(name, std::move(all), HeaderOrigin::parameter);
+  }
+}
+
+bool add_query(Headers& headers, std::string_view query, const RequestRules& rules) {
+  size_t count = 0;
+  while (!query.empty()) {
+    if (++count > kQueryParametersMax) return false;
+    const size_t end = query.find('&');
+    const std::string_view pair = query.substr(0, end);
+    query = end == std::string_view::npos ? std::string_view() : query.substr(end + 1);
+    const size_t equals = pair.find('=');
+    auto name = percent_decode(pair.substr(0, equals), true);
+    auto value = percent_decode(
+        equals == std::string_view::npos ? std::string_view() : pair.substr(equals + 1), true);
+    if (!name || !value) return false;
+    const bool declared = std::ranges::any_of(
+        rules.query, [&](const std::string& known) { return iequals(known, *name); });
+    add_parameter(headers, std::move(*name), Value(std::move(*value)),
+                  declared ? From::declared_query : From::query);
+  }
+  return true;
+}
+
+void take_document(Message& message, Bytes body, std::string_view type) {
+  if (!type.empty()) message.headers.set("Content-Type", Value(type), HeaderOrigin::request);
+  message.body = received_body(std::move(body), message.headers.text("Content-Type"));
+}
+
+// The body becomes the fields, the first text of each name a header, too. A form without any is no
+// body.
+Result<void> add_form(Message& message, std::string body) {
+  if (body.empty()) return {};
+  Result<Object> form = read_form(message.headers.text("Content-Type"), std::move(body));
+  if (!form) return std::move(form.error());
+  if (const std::string* const json = escaped_json(*form)) {
+    take_document(message, Bytes(*json), "application/json");
+    return {};
+  }
+  message.headers.erase("Content-Type");  // of the bytes that are no more
+  for (const auto& [name, value] : *form) {
+    const Value& first = value.is_list() ? value.as_list()->front() : value;
+    if (first.is_text() && !has_header_injection(name) && !has_header_injection(first.raw()))
+      add_parameter(message.headers, name, first, From::form);
+  }
+  message.body = Value(std::move(*form));
+  return {};
+}
+
+std::optional<int> response_code(const Headers& headers) {
+  const Value* value = headers.find("CamelHttpResponseCode");
+  if (!value) return std::nullopt;
+  const auto code = value->to_int();
+  return code && *code >= 200 && *code <= 599 ? static_cast<int>(*code) : 500;
+}
+
+// Two of them are one too many for a browser.
+bool is_cors_header(std::string_view name) {
+  constexpr std::string_view kPrefix = "Access-Control-";
+  return name.size() > kPrefix.size() && iequals(name.substr(0, kPrefix.size()), kPrefix);
+}
+
+void append_answer_headers(std::string& out, const Headers& headers, bool own_body,
+                           const AnswerRules& rules, Log& log) {
+  for (const Headers::Entry& entry : headers) {
+    if (entry.origin == HeaderOrigin::request &&
+        (!rules.return_request_headers || is_private_header(entry.first)))
+      continue;
+    if (is_local_header(entry) || is_transport_header(entry.first) ||
+        iequals(entry.first, "Content-Type") || !goes_into_answer(entry, own_body) ||
+        (rules.cors && is_cors_header(entry.first)))
+      continue;
+    if (!append_header(out, entry.first, entry.second))
+      log.warn("http", "the header '" + entry.first + "' cannot be sent: bad characters");
+  }
+}
+
+// What the route has set, or another server for this very body, else what the route produces, else
+// the type that came last, unless the body is a list or an object now, else what the body is.
+std::string content_type(const Headers& headers, bool structured, bool own_body,
+                         std::string_view by_body, const AnswerRules& rules) {
+  // A pattern or a list is no media type of one answer.
+  const bool one =
+      !rules.produces.empty() && rules.produces.find_first_of(",*") == std::string_view::npos;
+  for (const Headers::Entry& entry : headers) {
+    if (!iequals(entry.first, "Content-Type")) continue;
+    std::string type = entry.second.to_text();
+    const bool describes = own_body || (structured && type.find("json") != std::string::npos);
+    const bool right =
+        entry.origin == HeaderOrigin::route || (entry.origin == HeaderOrigin::answer && describes);
+    if ((right || !(structured || one)) && !has_header_injection(type)) return type;
+  }
+  return std::string(one ? rules.produces : by_body);
+}
+
+struct Failure {
+  int status;
+  std::string_view message;  // empty: the error's own
+  bool retry;
+};
+
+// What a client may know. Only errors of its own data are told in words.
+Failure failure_of(const Error& error, bool own_data) {
+  if (is_not_found(error)) return {404, "", false};
+  switch (error.kind) {
+    case ErrorKind::data:
+      if (!own_data || error.thrown) break;
+      return {400, "", false};
+    case ErrorKind::rejected:
+      if (error.thrown) break;
+      return {422, "the request was refused", false};
+    case ErrorKind::transient:
+    case ErrorKind::timeout:
+    case ErrorKind::not_connected:
+    case ErrorKind::denied:
+    case ErrorKind::cancelled: return {503, "temporarily not available, try again", true};
+    default: break;
+  }
+  return {500, "internal error", false};
+}
+
+void append_retry_after(std::string& out, milliseconds wait) {
+  const auto seconds = std::max<int64_t>(1, std::chrono::ceil<std::chrono::seconds>(wait).count());
+  out += "Retry-After: " + std::to_string(seconds) + "\r\n";
+}
+
+void write_error(Answer& out, const Error& error, const Failure& failure, std::string_view id,
+                 bool mute) {
+  out.stream = nullptr;
+  out.status = failure.status;
+  out.lines = "Content-Type: application/json\r\n";
+  if (failure.retry)
+    append_retry_after(out.lines, error.retry_after.value_or(std::chrono::seconds(1)));
+  Object details;
+  details.append("kind", Value(is_not_found(error) ? kNotFound : to_string(error.kind)));
+  if (!failure.message.empty()) {
+    details.append("message", Value(failure.message));
+  } else {
+    const std::string_view muted =
+        is_not_found(error) ? "not found" : "the request cannot be processed";
+    details.append("message", Value(mute ? muted : error.what.substr(0, kErrorTextMax)));
+  }
+  if (!id.empty()) details.append("exchangeId", Value(id));
+  Object body;
+  body.append("error", Value(std::move(details)));
+  out.body = Value(to_json(Value(std::move(body))));
+}
+
+// Of a file the part that the client wants. False: the answer is an error.
+bool take_part(Answer& out, file::FileSource& file, Headers& headers) {
+  const uint64_t size = *file.size();
+  if (const std::optional<WallTime> modified = file.modified())
+    describe_file(headers, size, *modified);
+  const Partial part = partial_answer(headers, size);
+  out.status = part.status;
+  if (part.status == 412 || part.status == 416) {
+    const bool changed = part.status == 412;
+    write_error(out,
+                Error(ErrorKind::data, changed ? "the file has changed" : "the file is shorter"),
+                {part.status, "", false}, "", false);
+    if (!changed) out.lines += "Content-Range: bytes */" + std::to_string(size) + "\r\n";
+    return false;
+  }
+  if (part.status == 304) {
+    out.stream = nullptr;
+    return true;
+  }
+  out.lines += "Accept-Ranges: bytes\r\n";
+  if (part.status != 206) return true;
+  file.cut(part.begin, part.end);
+  out.lines += "Content-Range: bytes " + std::to_string(part.begin) + "-" +
+               std::to_string(part.end - 1) + "/" + std::to_string(size) + "\r\n";
+  return true;
+}
+
+}  // namespace
+
+Result<void> fill_message(Message& message, Request& request, Router::Parameters& parameters,
+                          std::string_view scheme, const RequestRules& rules) {
+  Headers& headers = message.headers;
+  headers = std::move(request.headers);
+  headers.set_origin(HeaderOrigin::request);
+  headers.reserve(headers.size() + parameters.size() + 8);
+  if (!add_query(headers, request.query, rules))
+    return Error(ErrorKind::data,
+                 "the query has a bad escape, a line break, no UTF-8, or too many parameters");
+  message.stream = std::move(request.stream);
+  if (request.has_body && !message.stream) {
+    const std::string_view type = headers.text("Content-Type");
+    const std::string_view right =
+        rules.form ? type_of_mislabelled(type, request.body) : std::string_view();
+    if (rules.form && right.empty() && is_form(type)) {
+      Result<void> added = add_form(message, std::move(request.body));
+      if (!added) return added;
+    } else {
+      take_document(message, Bytes(std::move(request.body)), right);
+    }
+  }
+  message.described = BodyMark(message.body, message.stream);
+  for (auto& [name, value] : parameters)
+    if (!is_engine_header(name))
+      headers.set_before(name, Value(std::move(value)), HeaderOrigin::parameter);
+  // Not the route's own: `http:` tells by it what a step has set.
+  const auto add = [&](const char* name, Value value) {
+    headers.append(name, std::move(value), HeaderOrigin::request);
+  };
+  add("CamelHttpMethod", Value(to_string(request.method)));
+  add("CamelHttpPath", Value(request.path));
+  add("CamelHttpQuery", Value(request.query));
+  add("CamelHttpUri", Value(request.target));
+  std::string url(scheme);
+  url.append("://").append(request.host).append(request.target);
+  add("CamelHttpUrl", Value(std::move(url)));
+  if (!request.peer) return {};
+  add("CamelHttpRemoteAddress", Value(request.peer->address));
+  if (!request.peer->certificate.empty())
+    add("CamelHttpClientCertSubjectName", Value(request.peer->certificate));
+  return {};
+}
+
+void write_answer(Answer& out, Message message, const AnswerRules& rules, Log& log) {
+  const bool structured = message.body.is_list() || message.body.is_object();
+  const bool own_body = message.has_its_own_body();
+  WireBody wire = to_wire_body(std::move(message.body));
+  out.body = std::move(wire.body);
+  out.stream = std::move(message.stream);
+  if (out.stream && !out.stream->rewind())
+    out.stream = nullptr;  // read: a file has it, or a server
+  if (out.stream) wire.content_type = "application/octet-stream";
+  out.lines.clear();
+  const bool empty = !out.stream && out.body.raw().empty();
+  const bool answers_head = message.headers.text("CamelHttpMethod") == "HEAD" &&
+                            !message.headers.text("Content-Type").empty();
+  const std::optional<int> code = response_code(message.headers);
+  out.status = code.value_or(empty ? 204 : 200);
+  auto* const served = code ? nullptr : dynamic_cast<file::FileSource*>(out.stream.get());
+  if (served && !take_part(out, *served, message.headers)) return;
+  append_answer_headers(out.lines, message.headers, own_body, rules, log);
+  if ((empty && !answers_head) || (served && !out.stream)) return;
+  std::string type = content_type(message.headers, structured, own_body, wire.content_type, rules);
+  if (std::optional<Value> fitting = fit_charset(out.body, type)) out.body = std::move(*fitting);
+  out.lines.append("Content-Type: ").append(type).append("\r\n");
+  const Value* const length =
+      answers_head && own_body ? message.headers.find("Content-Length") : nullptr;
+  if (length && length->is_int())  // of the document that GET would answer with
+    out.lines.append("Content-Length: ").append(length->to_text()).append("\r\n");
+}
+
+void write_failure(Answer& out, const Exchange& failed, std::string_view id,
+                   const AnswerRules& rules) {
+  const Error& error = *failed.error;
+  write_error(out, error, failure_of(error, !failed.message.answer), id, rules.mute_exception);
+}
+
+void write_refusal(Answer& out, const Error& error) {
+  write_error(out, error, failure_of(error, true), "", false);
+}
+
+void write_unavailable(Answer& out) {
+  write_refusal(out, Error(ErrorKind::cancelled, "given back"));
+}
+
+}  // namespace drom::http

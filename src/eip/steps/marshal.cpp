@@ -1,0 +1,119 @@
+// marshal and unmarshal: write and read the body in one of the registered data formats. Plain.
+#include "drom/spi/data_format.hpp"
+#include "spi/step_support.hpp"
+
+namespace drom {
+namespace {
+
+using FormatPtr = std::unique_ptr<DataFormat>;
+
+class Marshal final : public Processor {
+ public:
+  explicit Marshal(FormatPtr format) : format_(std::move(format)) {}
+  void run(Batch& batch, Scope&) override {
+    for (Exchange& exchange : batch) {
+      Result<Value> written = format_->marshal(exchange.message.body);
+      if (!written) {
+        exchange.fail(std::move(written.error()));
+        continue;
+      }
+      exchange.message.body = std::move(*written);
+      if (!format_->content_type().empty())
+        exchange.message.headers.set("Content-Type", format_->content_type());
+    }
+  }
+
+ private:
+  FormatPtr format_;
+};
+
+// A body that cannot be read stays as it was: the error handler gets the original bytes.
+class Unmarshal final : public Processor {
+ public:
+  Unmarshal(FormatPtr format, bool allow_null)
+      : format_(std::move(format)), allow_null_(allow_null) {}
+  void run(Batch& batch, Scope& scope) override {
+    for (Exchange& exchange : batch) {
+      Value& body = exchange.message.body;
+      if (!body.is_text() && !body.is_bytes() && !body.is_null() && !std::exchange(told_, true))
+        scope.log.warn(scope.route, "unmarshal has read nothing: the body is a value already (" +
+                                        std::string(to_string(body.kind())) +
+                                        "), as of a form or of sql:");
+      if (body.is_null()) {
+        if (!allow_null_)
+          exchange.fail(Error(ErrorKind::data, "there is no body to unmarshal",
+                              "set allowNullBody: true if that is fine"));
+        continue;
+      }
+      Result<Value> read = format_->unmarshal(body);
+      if (read.ok()) {
+        body = std::move(*read);
+      } else {
+        exchange.fail(std::move(read.error()));
+      }
+    }
+  }
+
+ private:
+  FormatPtr format_;
+  bool allow_null_;
+  bool told_ = false;  // that there was nothing to read
+};
+
+ConfigSpec marshal_spec() {
+  ConfigSpec spec;
+  spec.name = "marshal";
+  spec.title = "Marshal";
+  spec.doc = "Writes the body in a data format, so that it can be sent.";
+  spec.example = "- marshal:\n    json: {}\n";
+  return spec;
+}
+
+ConfigSpec unmarshal_spec() {
+  ConfigSpec spec;
+  spec.name = "unmarshal";
+  spec.title = "Unmarshal";
+  spec.doc =
+      "Reads the body by a data format into values that expressions can look into. What cannot be "
+      "read fails with kind data, and the body keeps its original bytes.";
+  spec.options = {
+      option("allowNullBody", OptionType::boolean, "An empty body is no error.", "false")};
+  spec.example = "- unmarshal:\n    json: {}\n";
+  return spec;
+}
+
+// Null: reported.
+FormatPtr make_format(const StepSpec& spec, BuildContext& context) {
+  if (spec.clauses.size() != 1) {
+    context.diagnostics().error("E0503", spec.where, spec.name + " needs exactly one data format",
+                                "write `json: {}`");
+    return nullptr;
+  }
+  const StepSpec& clause = spec.clauses.front();
+  const FormatInfo* const format = context.registry().format(clause.name);
+  if (!format) {
+    context.diagnostics().error("E0503", clause.where, "unknown data format '" + clause.name + "'",
+                                did_you_mean(clause.name, context.registry().format_names()));
+    return nullptr;
+  }
+  return format->make(clause_config(format->spec(), clause, context), context);
+}
+
+Step make_marshal(const StepSpec& spec, const Config&, BuildContext& context) {
+  FormatPtr format = make_format(spec, context);
+  return format ? Step(std::make_unique<Marshal>(std::move(format))) : Step();
+}
+Step make_unmarshal(const StepSpec& spec, const Config& config, BuildContext& context) {
+  FormatPtr format = make_format(spec, context);
+  return format ? Step(std::make_unique<Unmarshal>(std::move(format), config.flag("allowNullBody")))
+                : Step();
+}
+
+}  // namespace
+
+void register_marshal_step(Registry& registry) {
+  registry.add(StepInfo{"marshal", marshal_spec, make_marshal, {.takes_format = true}});
+  registry.add(StepInfo{"unmarshal", unmarshal_spec, make_unmarshal, {.takes_format = true}});
+}
+
+}  // namespace drom

@@ -1,0 +1,62 @@
+#include "engine/context.hpp"
+
+namespace drom {
+
+EngineContext::EngineContext(Services services, std::vector<std::string> stub_schemes)
+    : s_(services),
+      endpoints_(*this, s_.counters, std::move(stub_schemes)),
+      planner_(*this, s_.counters, s_.stop) {
+  // Steps find the counters of the engine here, which owns them.
+  shared<Counters>(
+      [this] { return std::shared_ptr<Counters>(std::shared_ptr<void>(), &s_.counters); });
+}
+
+EngineContext::~EngineContext() {
+  endpoints_.clear();
+  while (!shared_.empty()) shared_.pop_back();
+}
+
+void EngineContext::begin_unit(Unit unit) {
+  BuildPlace inside = place();
+  if (unit == Unit::none) {
+    inside.unit = nullptr;
+  } else if (unit == Unit::own || !inside.unit) {
+    inside.unit = std::make_shared<std::string>();
+  }
+  places_.push_back(std::move(inside));
+}
+
+Producer* EngineContext::producer(const std::string& uri, const std::vector<OptionText>& parameters,
+                                  const Location& where) {
+  Producer* const found = endpoints_.producer(uri, parameters, where);
+  if (found) joins(found->data_source(), where);
+  return found;
+}
+
+void EngineContext::joins(const std::string& data_source, const Location& where) {
+  if (!in_unit() || data_source.empty()) return;
+  std::string& joined = *place().unit;
+  if (joined.empty()) joined = data_source;
+  if (joined == data_source) return;
+  diagnostics().error("E0507", where,
+                      "the transaction belongs to data source '" + joined +
+                          "' and cannot include '" + data_source + "' as well",
+                      "two databases cannot commit together: keep the steps of one transacted "
+                      "block on one data source and reach the other through an outbox");
+}
+
+void EngineContext::on_start(std::string name, std::function<async<Result<void>>()> work) {
+  (place().bean ? bean_starts_ : starts_).push_back(Hook{std::move(name), std::move(work)});
+}
+
+void EngineContext::on_stop(std::string name, std::function<async<>()> work) {
+  stops_.push_back(StopHook{std::move(name), std::move(work)});
+}
+
+std::shared_ptr<void>& EngineContext::shared_slot(std::type_index type) {
+  for (auto& [known, object] : shared_)
+    if (known == type) return object;
+  return shared_.emplace_back(type, nullptr).second;
+}
+
+}  // namespace drom

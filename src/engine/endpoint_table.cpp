@@ -1,0 +1,158 @@
+#include "engine/endpoint_table.hpp"
+
+#include "engine/catalog.hpp"
+#include "engine/context.hpp"
+#include "engine/endpoint_options.hpp"
+#include "engine/uri.hpp"
+
+namespace drom {
+namespace {
+
+std::string cache_key(const std::string& uri, const std::vector<OptionText>& parameters) {
+  std::string key = uri;
+  for (const OptionText& parameter : parameters) {
+    key += '\n' + parameter.name + '=' + parameter.text;
+    for (const std::string& value : parameter.values) key += ',' + value;
+  }
+  return key;
+}
+
+}  // namespace
+
+bool EndpointTable::stubbed(const std::string& scheme) const {
+  for (const std::string& name : stub_schemes_)
+    if (name == scheme || (name == "*" && !context_.registry().component(scheme))) return true;
+  return false;
+}
+
+std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
+                                                       const std::vector<OptionText>& parameters,
+                                                       const Location& where, bool data) {
+  Diagnostics& problems = context_.diagnostics();
+  const EndpointUri parts = split_uri(uri);
+  const bool stub = stubbed(parts.scheme);
+  const ComponentInfo* info =
+      stub ? context_.registry().stand_in() : context_.registry().component(parts.scheme);
+  if (!info) {
+    catalog::Report report =
+        catalog::unknown(context_.registry(), catalog::Kind::component, parts.scheme, parts.path);
+    problems.error(report.code, where, std::move(report.what), std::move(report.hint));
+    return nullptr;
+  }
+  ConfigSpec spec = info->spec();
+  // Any scheme may be stubbed; without a component, `name` is what most call it.
+  const ComponentInfo* const real = context_.registry().component(parts.scheme);
+  std::vector<OptionText> options =
+      stub ? stub_options(parts, parameters, real ? path_option(real->spec()) : "name", where)
+           : endpoint_options(parts, parameters, *info, spec, context_.properties(), where);
+  for (OptionText& option : options) option.data = data;
+  add_foreign_options(context_.registry(), info->scheme, options, spec);
+  const size_t before = problems.items().size();
+  const Config config = Config::validate(spec, options, where, context_.properties(), problems);
+  for (size_t i = before; i < problems.items().size(); ++i)
+    if (problems.items()[i].severity == Severity::error) return nullptr;
+  Result<std::unique_ptr<Endpoint>> made = info->make(config, context_);
+  if (!made) {
+    problems.error("E0402", where, made.error().what, made.error().hint);
+    return nullptr;
+  }
+  return std::move(*made);
+}
+
+Endpoint* EndpointTable::endpoint(const std::string& uri, const std::vector<OptionText>& parameters,
+                                  const Location& where) {
+  const std::string key = cache_key(uri, parameters);
+  const auto found = endpoints_.find(key);
+  if (found != endpoints_.end()) return found->second.endpoint.get();
+  std::unique_ptr<Endpoint> made = make_endpoint(uri, parameters, where);
+  return endpoints_.emplace(key, EndpointEntry{std::move(made), where})
+      .first->second.endpoint.get();
+}
+
+Producer* EndpointTable::producer(const std::string& uri, const std::vector<OptionText>& parameters,
+                                  const Location& where) {
+  const std::string key = cache_key(uri, parameters);
+  const auto found = producers_.find(key);
+  if (found != producers_.end()) return found->second.producer.get();
+  Endpoint* target = endpoint(uri, parameters, where);
+  if (!target) return nullptr;
+  Result<std::unique_ptr<Producer>> made = target->make_producer();
+  if (!made) {
+    context_.diagnostics().error(
+        "E0403", where, made.error().what,
+        catalog::direction_hint(context_.registry(), catalog::Kind::target, uri, made.error()));
+    return nullptr;
+  }
+  ProducerEntry entry;
+  entry.producer =
+      std::make_unique<TimedProducer>(std::move(*made), counters_.sends(target->uri()));
+  entry.uri = target->uri();
+  return producers_.emplace(key, std::move(entry)).first->second.producer.get();
+}
+
+async<Result<void>> EndpointTable::open_producer(ProducerEntry& entry) {
+  if (entry.open) co_return Result<void>();
+  Result<void> opened = co_await entry.producer->open();
+  entry.open = true;
+  if (opened) co_return opened;
+  // Connects on use; the routes may start. Those to other targets have nothing to do with a
+  // password that is refused here.
+  const bool later = opened.error().retryable() || opened.error().kind == ErrorKind::denied;
+  if (!later) co_return opened;
+  context_.log().warn("drom", "cannot open " + entry.uri + " yet: " + opened.error().message());
+  co_return Result<void>();
+}
+
+Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriAuthor author) {
+  DynamicTarget out;
+  Endpoint* endpoint = nullptr;
+  const bool data = author == UriAuthor::message;
+  // What a route names with placeholders is not what a message writes with the same letters.
+  if (!data || (uri.find("{{") == std::string::npos && uri.find("${") == std::string::npos)) {
+    const auto producer = producers_.find(cache_key(uri, {}));
+    // The step that has made the URI records its sends under a name of its own.
+    if (producer != producers_.end()) out.known = &producer->second.producer->inner();
+    const auto known = endpoints_.find(cache_key(uri, {}));
+    if (known != endpoints_.end()) endpoint = known->second.endpoint.get();
+  }
+  if (out.known) return out;
+  if (!endpoint) {
+    Diagnostics local;
+    const EngineContext::Visit visit(context_, {.diagnostics = &local});
+    out.endpoint = make_endpoint(uri, {}, Location(), data);
+    if (!out.endpoint)
+      return local.items().empty()
+                 ? Error(ErrorKind::config, "there is no endpoint '" + uri + "'")
+                 : Error(ErrorKind::config, local.items().front().what, local.items().front().hint);
+    endpoint = out.endpoint.get();
+  }
+  out.uri = endpoint->uri();
+  Result<std::unique_ptr<Producer>> made = endpoint->make_producer();
+  if (!made) return std::move(made.error());
+  out.producer = std::move(*made);
+  return out;
+}
+
+// `toD: jms:${header.queue}` would fail at the first message.
+void EndpointTable::check_dynamic_scheme(const StepSpec& spec) {
+  const OptionText* const uri = spec.find("uri");
+  if (!uri || uri->text.find("${") == std::string::npos) return;
+  const std::string scheme = split_uri(uri->text).scheme;
+  if (scheme.find_first_of("{$") != std::string::npos) return;
+  if (context_.registry().component(scheme) || stubbed(scheme)) return;
+  catalog::Report report = catalog::unknown(context_.registry(), catalog::Kind::component, scheme);
+  context_.diagnostics().warning(report.code, uri->where, report.what, report.hint);
+}
+
+void EndpointTable::verify() {
+  // A file with other errors may lack routes that could not be built: no false alarms then.
+  if (context_.diagnostics().has_errors()) return;
+  for (const auto& [key, entry] : endpoints_) {
+    if (!entry.endpoint) continue;
+    const Result<void> fine = entry.endpoint->verify();
+    if (!fine)
+      context_.diagnostics().error("E0407", entry.where, fine.error().what, fine.error().hint);
+  }
+}
+
+}  // namespace drom

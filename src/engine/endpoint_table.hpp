@@ -1,0 +1,60 @@
+// The endpoints and producers of one engine, each made once per distinct URI. Load time, except
+// dynamic_target() and open_producer().
+#pragma once
+
+#include <map>
+
+#include "drom/spi/build_context.hpp"
+#include "observe/counters.hpp"
+#include "observe/timed_producer.hpp"
+
+namespace drom {
+
+class EngineContext;
+
+class EndpointTable {
+ public:
+  EndpointTable(EngineContext& context, Counters& counters, std::vector<std::string> stub_schemes)
+      : context_(context), counters_(counters), stub_schemes_(std::move(stub_schemes)) {}
+
+  struct ProducerEntry {
+    std::unique_ptr<TimedProducer> producer;
+    std::string uri;
+    bool open = false;
+  };
+
+  // As in PartFactory.
+  Endpoint* endpoint(const std::string& uri, const std::vector<OptionText>& parameters,
+                     const Location& where);
+  Producer* producer(const std::string& uri, const std::vector<OptionText>& parameters,
+                     const Location& where);
+  Result<DynamicTarget> dynamic_target(const std::string& uri, UriAuthor author);
+
+  void check_dynamic_scheme(const StepSpec& spec);
+  void verify();  // when all routes are built
+  std::map<std::string, ProducerEntry>& producers() { return producers_; }
+  async<Result<void>> open_producer(ProducerEntry& entry);
+  void clear() {
+    producers_.clear();
+    endpoints_.clear();
+  }
+
+ private:
+  struct EndpointEntry {
+    std::unique_ptr<Endpoint> endpoint;  // null: wrong, and reported
+    Location where;
+  };
+
+  bool stubbed(const std::string& scheme) const;
+  std::unique_ptr<Endpoint> make_endpoint(const std::string& uri,
+                                          const std::vector<OptionText>& parameters,
+                                          const Location& where, bool data = false);
+
+  EngineContext& context_;
+  Counters& counters_;
+  std::vector<std::string> stub_schemes_;
+  std::map<std::string, EndpointEntry> endpoints_;
+  std::map<std::string, ProducerEntry> producers_;
+};
+
+}  // namespace drom

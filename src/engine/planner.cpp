@@ -1,0 +1,286 @@
+#include "engine/planner.hpp"
+
+#include <algorithm>
+
+#include "config/option_value.hpp"
+#include "drom/spi/route_specs.hpp"
+#include "engine/catalog.hpp"
+#include "engine/context.hpp"
+#include "engine/units.hpp"
+#include "spi/step_support.hpp"
+#include "spi/trail.hpp"
+#include "spi/unit_routes.hpp"
+
+namespace drom {
+namespace {
+
+bool disabled(const StepSpec& spec) { return spec.text("disabled") == "true"; }
+
+}  // namespace
+
+std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
+  for (const BeanSpec& bean : spec.beans) build_bean(bean);
+  for (const RouteSpec& route : spec.routes) {
+    if (route.id.empty() || route_ids_.insert(route.id).second) continue;
+    context_.diagnostics().error("E0404", route.where,
+                                 "the route id '" + route.id + "' is used twice",
+                                 "route ids name routes in logs and metrics; choose another");
+  }
+  std::vector<BuiltRoute> routes;
+  for (const RouteSpec& route : spec.routes) routes.push_back(build_route(route, spec));
+  for (const RouteSpec& route : added_routes_) {
+    const std::string uri(route.from.text("uri"));
+    const Endpoint* const source = context_.endpoint(uri, route.from.parameters, route.where);
+    const auto same = [&](const BuiltRoute& other) { return other.source == source->source(); };
+    if (source && std::ranges::none_of(routes, same))
+      routes.push_back(build_route(route, ContextSpec()));
+  }
+  const auto wants_original = [](const BuiltRoute& route) {
+    return route.runner->wants_original();
+  };
+  if (std::ranges::any_of(routes, wants_original))
+    for (const BuiltRoute& route : routes) route.runner->keep_original();
+  context_.endpoints().verify();
+  return routes;
+}
+
+void Planner::build_bean(const BeanSpec& spec) {
+  const EngineContext::Visit visit(context_, {.bean = true});
+  const BeanInfo* info = context_.registry().bean_type(spec.type);
+  if (!info) {
+    context_.diagnostics().error("E0408", spec.type_where.line ? spec.type_where : spec.where,
+                                 "unknown bean type '" + spec.type + "'",
+                                 did_you_mean(spec.type, context_.registry().own_bean_types()));
+    return;
+  }
+  Diagnostics& problems = context_.diagnostics();
+  const size_t before = problems.items().size();
+  const Config config =
+      Config::validate(info->spec(), spec.properties, spec.where, context_.properties(), problems);
+  if (problems.items().size() > before && problems.has_errors()) return;
+  const Result<void> made = info->make(spec.name, config, context_);
+  if (!made)
+    problems.error("E0409", spec.where, "bean '" + spec.name + "': " + made.error().what,
+                   made.error().hint);
+}
+
+std::string Planner::name_route(const RouteSpec& spec, const ContextSpec& context) {
+  if (!spec.id.empty()) return spec.id;
+  for (size_t i = 1; i <= context.routes.size() + 1; ++i) {
+    std::string id = "route" + std::to_string(i);
+    if (route_ids_.insert(id).second) return id;
+  }
+  return "route";
+}
+
+BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& context) {
+  Diagnostics& problems = context_.diagnostics();
+  BuiltRoute out;
+  const std::string id = name_route(spec, context);
+  step_ids_.clear();
+  step_numbers_.clear();
+  RouteCounters& counters = counters_.route(id);
+  out.runner = std::make_unique<RouteRunner>(id, context_, counters);
+  const EngineContext::Visit visit(context_, {.route_id = out.runner->id()});
+
+  const Config options = node_config(route_spec(), spec.options, spec.where, context_);
+  out.auto_startup = options.flag("autoStartup");
+  const Config from = clause_config(from_spec(), spec.from, context_);
+  out.uri = from.text("uri");
+  const auto make = [] { return std::make_shared<UnitRoutes>(); };
+  if (has_unit(spec, context, context_.registry()))
+    context_.shared<UnitRoutes>(make).ids.insert(id);
+  Endpoint* source = out.uri.empty()
+                         ? nullptr
+                         : context_.endpoint(out.uri, spec.from.parameters, from.where("uri"));
+  if (source) {
+    out.uri = source->uri();
+    out.source = source->source();
+    out.inline_consumer = source->make_inline_consumer();
+    if (!out.inline_consumer) {
+      Result<std::unique_ptr<Consumer>> consumer = source->make_consumer();
+      if (consumer) {
+        out.consumer = std::move(*consumer);
+      } else {
+        problems.error("E0403", from.where("uri"), consumer.error().what,
+                       catalog::direction_hint(context_.registry(), catalog::Kind::source, out.uri,
+                                               consumer.error()));
+      }
+    }
+  }
+  std::unique_ptr<RoutePolicy> policy = build_policy(spec, context, counters);
+  std::unique_ptr<Pipeline> pipeline = build_pipeline(spec.steps);
+  out.runner->set_body(std::move(pipeline), std::move(policy));
+  return out;
+}
+
+// Those without an id, then those that the route names, in its order: `routeConfigurationId: a,b*`.
+std::vector<const RouteConfigurationSpec*> Planner::configurations_of(const RouteSpec& spec,
+                                                                      const ContextSpec& context) {
+  std::vector<const RouteConfigurationSpec*> out;
+  for (const RouteConfigurationSpec& one : context.configurations)
+    if (one.id.empty()) out.push_back(&one);
+  std::string wanted;
+  for (const OptionText& option : spec.options)
+    if (option.name == "routeConfigurationId") wanted = option.text;
+  for (const std::string& id : split_list(wanted)) {
+    const bool many = id.ends_with('*');
+    const size_t before = out.size();
+    for (const RouteConfigurationSpec& one : context.configurations)
+      if (!one.id.empty() &&
+          (many ? one.id.starts_with(id.substr(0, id.size() - 1)) : one.id == id))
+        out.push_back(&one);
+    if (many || out.size() > before) continue;
+    std::vector<std::string> names;
+    for (const RouteConfigurationSpec& one : context.configurations)
+      if (!one.id.empty()) names.push_back(one.id);
+    context_.diagnostics().error("E0411", spec.where,
+                                 "no routeConfiguration has the id '" + id + "'",
+                                 did_you_mean(id, names));
+  }
+  return out;
+}
+
+std::unique_ptr<RoutePolicy> Planner::build_policy(const RouteSpec& spec,
+                                                   const ContextSpec& context,
+                                                   RouteCounters& counters) {
+  auto policy = std::make_unique<RoutePolicy>(stop_, counters);
+  // The nearest error handler wins: the route's, a configuration's, the context's, Camel's default.
+  const StepSpec* handler = &context.error_handler;
+  std::vector<StepSpec> shared;
+  for (const RouteConfigurationSpec* configuration : configurations_of(spec, context)) {
+    if (!configuration->error_handler.name.empty()) handler = &configuration->error_handler;
+    shared.insert(shared.end(), configuration->on_exceptions.begin(),
+                  configuration->on_exceptions.end());
+  }
+  if (!spec.error_handler.name.empty()) handler = &spec.error_handler;
+  // Without an error handler no onException acts either: errors go to the caller.
+  if (!handler->name.empty() && !build_error_handler(*handler, *policy)) return nullptr;
+
+  build_clauses(spec.on_exceptions, *policy);
+  build_clauses(shared, *policy);
+  build_clauses(context.on_exceptions, *policy);
+  return policy;
+}
+
+// False for noErrorHandler.
+bool Planner::build_error_handler(const StepSpec& spec, RoutePolicy& policy) {
+  if (spec.name == "noErrorHandler") return false;
+  Diagnostics& problems = context_.diagnostics();
+  const bool dead_letter = spec.name == "deadLetterChannel";
+  const Config config = clause_config(
+      dead_letter ? dead_letter_channel_spec() : default_error_handler_spec(), spec, context_);
+  policy.redelivery = redelivery_policy(config, {}, problems);
+  if (!dead_letter || !config.has("deadLetterUri")) return true;
+  RoutePolicy::DeadLetter letter;
+  letter.uri = config.text("deadLetterUri");
+  const Location where = config.where("deadLetterUri");
+  letter.producer = context_.producer(letter.uri, spec.parameters, where);
+  if (letter.producer)
+    letter.sent_to = camel_uri(context_.endpoint(letter.uri, spec.parameters, where)->uri());
+  letter.use_original_message = config.flag("useOriginalMessage");
+  letter.use_original_body = config.flag("useOriginalBody");
+  if (letter.producer) policy.dead_letter = std::move(letter);
+  return true;
+}
+
+// Of several clauses for one exception the last counts, as in Camel; one with onWhen stands beside
+// it.
+void Planner::build_clauses(const std::vector<StepSpec>& specs, RoutePolicy& policy) {
+  const size_t first = policy.clauses.size();
+  for (const StepSpec& spec : specs) build_clause(spec, policy);
+  for (size_t later = first; later < policy.clauses.size(); ++later) {
+    if (policy.clauses[later].on_when) continue;
+    for (size_t i = first; i < later; ++i) {
+      if (policy.clauses[i].on_when) continue;
+      for (const std::string& name : policy.clauses[later].exceptions)
+        std::erase(policy.clauses[i].exceptions, name);
+    }
+  }
+}
+
+void Planner::build_clause(const StepSpec& spec, RoutePolicy& policy) {
+  if (disabled(spec)) return;
+  Diagnostics& problems = context_.diagnostics();
+  const Config config = clause_config(on_exception_spec(), spec, context_);
+  RoutePolicy::Clause clause;
+  clause.exceptions = config.list("exception");
+  clause.on_when = config.expression("onWhen");
+  clause.handled = config.expression("handled");
+  clause.continued = config.expression("continued");
+  clause.retry_while = config.expression("retryWhile");
+  clause.use_original_message = config.flag("useOriginalMessage");
+  clause.use_original_body = config.flag("useOriginalBody");
+  clause.redelivery = redelivery_policy(config, policy.redelivery, problems);
+  if (!spec.steps.empty()) clause.steps = build_pipeline(spec.steps);
+  policy.clauses.push_back(std::move(clause));
+}
+
+std::unique_ptr<Pipeline> Planner::build_pipeline(const std::vector<StepSpec>& specs) {
+  std::vector<Step> steps;
+  for (size_t i = 0; i < specs.size(); ++i) {
+    if (disabled(specs[i])) continue;
+    // `- transacted: {}` without steps takes all that follows, as in Camel.
+    const StepInfo* const info = context_.registry().step(specs[i].name);
+    if (info && info->traits.takes_rest && !specs[i].has_steps && i + 1 < specs.size()) {
+      StepSpec whole = specs[i];
+      whole.steps.assign(specs.begin() + static_cast<std::ptrdiff_t>(i) + 1, specs.end());
+      whole.has_steps = true;
+      steps.push_back(build_step(whole));
+      break;
+    }
+    steps.push_back(build_step(specs[i]));
+  }
+  // A step that could not be made has been reported; the pipeline will not run.
+  std::erase_if(steps, [](const Step& step) { return !step.plain && !step.waiting; });
+  return std::make_unique<Pipeline>(std::move(steps));
+}
+
+Step Planner::build_step(const StepSpec& spec) {
+  Diagnostics& problems = context_.diagnostics();
+  const StepInfo* info = context_.registry().step(spec.name);
+  if (!info) {
+    catalog::Report report = catalog::unknown(context_.registry(), catalog::Kind::step, spec.name);
+    problems.error(report.code, spec.where, std::move(report.what), std::move(report.hint));
+    return Step();
+  }
+  std::string id = name_step(spec);
+  const size_t before = problems.items().size();
+  const Config config = clause_config(info->spec(), spec, context_);
+  bool wrong = std::any_of(spec.options.begin(), spec.options.end(),
+                           [](const OptionText& o) { return o.reported; });
+  for (size_t i = before; i < problems.items().size(); ++i)
+    wrong = wrong || problems.items()[i].severity == Severity::error;
+  if (wrong) {
+    build_children_for_errors(spec);
+    return Step();
+  }
+  Step step = info->make(spec, config, context_);
+  if (problems.items().size() == before) context_.endpoints().check_dynamic_scheme(spec);
+  step.id = std::move(id);
+  step.where = spec.where;
+  return step;
+}
+
+// All errors at once: children of a wrong step are looked at as well.
+void Planner::build_children_for_errors(const StepSpec& spec) {
+  build_pipeline(spec.steps);
+  for (const StepSpec& clause : spec.clauses) build_pipeline(clause.steps);
+}
+
+std::string Planner::name_step(const StepSpec& spec) {
+  std::string id(spec.text("id"));
+  if (id.empty()) {
+    do id = spec.name + std::to_string(++step_numbers_[spec.name]);
+    while (!step_ids_.insert(id).second);
+    return id;
+  }
+  if (!step_ids_.insert(id).second)
+    context_.diagnostics().error("E0405", spec.find("id")->where,
+                                 "the step id '" + id + "' is used twice in route '" +
+                                     std::string(context_.route_id()) + "'",
+                                 "step ids name steps in logs and metrics; choose another");
+  return id;
+}
+
+}  // namespace drom

@@ -1,0 +1,56 @@
+// Compiles specs into beans, routes, error policies and steps. Load time.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "engine/route_loop.hpp"
+
+namespace drom {
+
+class EngineContext;
+
+// One compiled route. Exactly one of the consumers is set.
+struct BuiltRoute {
+  std::unique_ptr<RouteRunner> runner;
+  std::unique_ptr<Consumer> consumer;
+  std::unique_ptr<InlineConsumer> inline_consumer;
+  std::string uri;
+  std::string source;
+  bool auto_startup = true;
+};
+
+class Planner {
+ public:
+  Planner(EngineContext& context, Counters& counters, StopSource& stop)
+      : context_(context), counters_(counters), stop_(stop) {}
+
+  // Errors go to the diagnostics; all of them in one go.
+  std::vector<BuiltRoute> build(const ContextSpec& spec);
+  std::unique_ptr<Pipeline> build_pipeline(const std::vector<StepSpec>& specs);
+  void add_route(RouteSpec route) { added_routes_.push_back(std::move(route)); }
+
+ private:
+  void build_bean(const BeanSpec& spec);
+  BuiltRoute build_route(const RouteSpec& spec, const ContextSpec& context);
+  std::string name_route(const RouteSpec& spec, const ContextSpec& context);
+  std::vector<const RouteConfigurationSpec*> configurations_of(const RouteSpec& spec,
+                                                               const ContextSpec& context);
+  std::unique_ptr<RoutePolicy> build_policy(const RouteSpec& spec, const ContextSpec& context,
+                                            RouteCounters& counters);
+  bool build_error_handler(const StepSpec& spec, RoutePolicy& policy);
+  void build_clauses(const std::vector<StepSpec>& specs, RoutePolicy& policy);
+  void build_clause(const StepSpec& spec, RoutePolicy& policy);
+  Step build_step(const StepSpec& spec);
+  void build_children_for_errors(const StepSpec& spec);
+  std::string name_step(const StepSpec& spec);
+
+  EngineContext& context_;
+  Counters& counters_;
+  StopSource& stop_;
+  std::vector<RouteSpec> added_routes_;
+  std::set<std::string, std::less<>> route_ids_, step_ids_;
+  std::map<std::string, int> step_numbers_;
+};
+
+}  // namespace drom

@@ -1,0 +1,60 @@
+#include "net/http/client/status_error.hpp"
+
+#include "base/utf8.hpp"
+#include "config/secrets.hpp"
+#include "net/http/wire/http_text.hpp"
+
+namespace drom::http {
+namespace {
+
+ErrorKind kind_of(int status) {
+  switch (status) {
+    case 401:
+    case 403:
+    case 407: return ErrorKind::denied;
+    case 408:
+    case 425:
+    case 429: return ErrorKind::transient;
+    default: return status >= 500 ? ErrorKind::transient : ErrorKind::rejected;
+  }
+}
+
+// A gateway, or the server itself, says that nobody is served now.
+bool is_outage(int status) { return status == 502 || status == 503 || status == 504; }
+
+constexpr size_t kSaidMax = 200;
+
+// What the server wrote beside its status, on one line. Not a page, and not what is no text.
+std::string said(std::string_view body) {
+  std::string out;
+  for (const char c : body.substr(0, 4 * kSaidMax)) {
+    const bool blank = static_cast<unsigned char>(c) <= ' ' || c == '\x7f';
+    if (!blank)
+      out += c;
+    else if (!out.empty() && out.back() != ' ')
+      out += ' ';
+  }
+  if (out.starts_with('<')) return {};
+  size_t end = std::min(out.size(), kSaidMax);
+  while (end < out.size() && end > 0 && is_utf8_tail(out[end])) --end;
+  const bool cut = end < out.size() || body.size() > 4 * kSaidMax;
+  out.resize(end);
+  while (out.ends_with(' ')) out.pop_back();
+  if (out.empty() || find_invalid_utf8(out) != std::string::npos) return {};
+  return mask_secrets(out) + (cut ? "..." : "");
+}
+
+}  // namespace
+
+Error status_error(const std::string& uri, const Response& response, WallTime now) {
+  const int status = response.status;
+  Error out(kind_of(status),
+            uri + " answered " + std::to_string(status) + " " + std::string(reason_phrase(status)));
+  if (status >= 500 && !is_outage(status)) out.blame = Blame::suspect;
+  if (std::string text = said(response.body); !text.empty()) out.hint = "it said: " + text;
+  if (out.kind == ErrorKind::transient)
+    out.retry_after = parse_retry_after(response.headers.text("Retry-After"), now);
+  return out;
+}
+
+}  // namespace drom::http

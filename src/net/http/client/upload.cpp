@@ -1,0 +1,102 @@
+#include "net/http/client/upload.hpp"
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/error.hpp>
+#include <boost/asio/io_context.hpp>
+
+namespace drom::http {
+
+namespace asio = boost::asio;
+using ErrorCode = boost::system::error_code;
+
+namespace {
+
+constexpr size_t kPieceBytes = 64 * 1024;
+
+}  // namespace
+
+std::shared_ptr<Upload> Upload::start(asio::io_context& io, std::shared_ptr<Wire> wire, Cargo cargo,
+                                      Patience& patience) {
+  std::shared_ptr<Upload> made(new Upload(std::move(wire), std::move(cargo), patience));
+  asio::co_spawn(io, run(made), asio::detached);
+  return made;
+}
+
+async<> Upload::run(std::shared_ptr<Upload> self) {
+  const ErrorCode ec = co_await self->send();
+  self->error_ = ec;
+  self->ended_ = true;
+}
+
+void Upload::keep_body() {
+  kept_ = cargo_.body;
+  cargo_.body = kept_;
+}
+
+void Upload::abandon() {
+  patience_ = nullptr;
+  cargo_.body = {};
+  if (!whole()) wire_->close();
+}
+
+ErrorCode Upload::fail(Error error) {
+  source_error_ = std::move(error);
+  wire_->close();
+  return asio::error::operation_aborted;
+}
+
+// As many bytes as the head has promised, whatever happens to the source meanwhile.
+async<ErrorCode> Upload::send() {
+  std::string_view head = cargo_.head;
+  const std::optional<uint64_t> size = cargo_.source ? cargo_.source->size() : cargo_.body.size();
+  uint64_t left = size.value_or(UINT64_MAX);
+  if (cargo_.source && !cargo_.source->rewind())
+    co_return fail(Error(ErrorKind::data, "the body is a stream that has been read already"));
+  ErrorCode ec;
+  while (left > 0 && !ec) {
+    Result<std::string> piece = co_await next();
+    if (!patience_) co_return asio::error::operation_aborted;
+    if (piece && piece->empty()) {
+      if (!size) break;
+      piece = Error(ErrorKind::data, "the body became shorter while it was being sent");
+    }
+    if (!piece) co_return fail(std::move(piece.error()));
+    piece->resize(std::min<uint64_t>(piece->size(), left));
+    left -= piece->size();
+    ec = co_await write(head, *piece);
+    head = {};
+  }
+  // The last chunk; or a head that has not gone yet, because there is no body.
+  const std::string_view nothing;
+  if (!ec && (cargo_.chunked || !head.empty())) ec = co_await write(head, nothing);
+  co_return ec;
+}
+
+async<Result<std::string>> Upload::next() {
+  if (!cargo_.source) {
+    // A copy: the body may be gone while its last bytes are still being written.
+    std::string piece(cargo_.body.substr(0, kPieceBytes));
+    cargo_.body.remove_prefix(piece.size());
+    co_return piece;
+  }
+  if (patience_) patience_->hold();
+  Result<std::string> piece = co_await cargo_.source->next();
+  if (patience_) patience_->go_on();
+  co_return piece;
+}
+
+async<ErrorCode> Upload::write(std::string_view head, std::string_view piece) {
+  ErrorCode ec;
+  do {
+    const std::string_view part = piece.substr(0, kPieceBytes);
+    piece.remove_prefix(part.size());
+    ec = co_await wire_->write(head, part, cargo_.chunked);
+    head = {};
+    if (patience_ && cargo_.source) patience_->moved(part.size());
+  } while (!ec && !piece.empty());
+  co_return ec;
+}
+
+}  // namespace drom::http

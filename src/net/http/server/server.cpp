@@ -1,0 +1,263 @@
+#include "net/http/server/server.hpp"
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/ip/address.hpp>
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <utility>
+
+#include "drom/spi/build_context.hpp"
+#include "net/http/server/session.hpp"
+#include "observe/http_tally.hpp"
+#include "observe/listening.hpp"
+
+namespace drom::http {
+namespace {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using ErrorCode = boost::system::error_code;
+
+constexpr milliseconds kSweepPeriod(250);
+constexpr milliseconds kAcceptPause(100);
+constexpr milliseconds kFlushPause(2);
+constexpr milliseconds kComplaintPeriod(10'000);  // of the log, while there is too much to do
+
+// std::function holds these, so they are free functions with parameters by value.
+async<Result<void>> start_server(std::shared_ptr<HttpServer> server, Listening& listening) {
+  Result<void> started = co_await server->start();
+  if (started) listening.servers.push_back(server->listening());
+  co_return started;
+}
+async<> stop_server(std::shared_ptr<HttpServer> server) { co_await server->stop(); }
+
+}  // namespace
+
+Result<HttpServer*> HttpServer::of(BuildContext& context) {
+  Result<ServerSettings> settings = read_server_settings(context.properties());
+  if (!settings) return std::move(settings.error());
+  // Before the server, so that it goes after it.
+  HttpTally& tally = context.shared<HttpTally>([] { return std::make_shared<HttpTally>(); });
+  Listening& listening = context.shared<Listening>([] { return std::make_shared<Listening>(); });
+  HttpServer& server = context.shared<HttpServer>([&] {
+    auto made = std::make_shared<HttpServer>(context.io(), context.clock(), context.log(),
+                                             *settings, &tally);
+    context.on_start("http server", [made, &listening] { return start_server(made, listening); });
+    context.on_stop("http server", [made] { return stop_server(made); });
+    return made;
+  });
+  return &server;
+}
+
+HttpServer::HttpServer(asio::io_context& io, Clock& clock, Log& log, ServerSettings settings,
+                       HttpTally* tally)
+    : io_(io),
+      outside_(Outside::of(io)),
+      clock_(clock),
+      log_(log),
+      settings_(std::move(settings)),
+      tally_(tally),
+      acceptor_(io),
+      sweep_(io, clock, kSweepPeriod),
+      room_(clock.make_alarm()) {}
+
+HttpServer::~HttpServer() = default;
+
+Result<void> HttpServer::add(const std::shared_ptr<Route>& route) {
+  return router_.add(route->path, route->prefix, route->methods, route);
+}
+
+void HttpServer::remove(const Route* route) { router_.remove(route); }
+
+async<Result<void>> HttpServer::start() {
+  if (acceptor_.is_open()) co_return Result<void>();
+  if (!settings_.tls.certificate.empty()) {
+    Result<TlsContext> tls = make_server_context(settings_.tls, log_);
+    if (!tls) co_return std::move(tls.error());
+    tls_ = *tls;
+  }
+  ErrorCode ec;
+  const asio::ip::address address =
+      asio::ip::make_address(settings_.host == "localhost" ? "127.0.0.1" : settings_.host, ec);
+  if (ec)
+    co_return Error(ErrorKind::config,
+                    settings_.properties + ".host '" + settings_.host + "' is no IP address",
+                    "use 127.0.0.1, 0.0.0.0 or the address of one interface");
+  const tcp::endpoint endpoint(address, settings_.port);
+  acceptor_.open(endpoint.protocol(), ec);
+  if (!ec) acceptor_.set_option(tcp::acceptor::reuse_address(true), ec);
+  if (!ec) acceptor_.bind(endpoint, ec);
+  if (!ec) acceptor_.listen(asio::socket_base::max_listen_connections, ec);
+  if (ec) {
+    ErrorCode ignored;  // the first error is the one to report
+    acceptor_.close(ignored);
+    co_return Error(ErrorKind::config,
+                    "cannot listen on " + settings_.host + ":" + std::to_string(settings_.port) +
+                        ": " + ec.message(),
+                    "choose another " + settings_.properties + ".port, or 0 for any free one");
+  }
+  port_ = acceptor_.local_endpoint(ec).port();
+  draining_ = false;
+  asio::co_spawn(io_, accept_loop(shared_from_this()), asio::detached);
+  co_return Result<void>();
+}
+
+std::string HttpServer::listening() const {
+  const bool any = settings_.host == "0.0.0.0" || settings_.host == "::";
+  std::string host = any ? "127.0.0.1" : settings_.host;
+  if (host.find(':') != std::string::npos) host = "[" + host + "]";
+  std::string text = settings_.name + " listening on ";
+  text += tls_ ? "https://" : "http://";
+  text += host + ":" + std::to_string(port_);
+  if (any) text += " (all interfaces)";
+  return text;
+}
+
+async<> HttpServer::accept_loop(std::shared_ptr<HttpServer> self) {
+  while (!self->draining_) {
+    ErrorCode ec;
+    tcp::socket socket =
+        co_await self->acceptor_.async_accept(asio::redirect_error(asio::use_awaitable, ec));
+    if (!ec) co_await self->make_room();
+    if (self->draining_) break;
+    if (!ec) {
+      start_session(self, std::move(socket), self->tls_);
+      continue;
+    }
+    self->log_.warn(self->settings_.name, "cannot accept a connection: " + ec.message());
+    co_await self->clock_.sleep(kAcceptPause);  // out of file descriptors: do not spin
+  }
+}
+
+// Clients that keep a connection for later must not lock others out: the one that has been idle
+// longest goes. While all are busy the next one waits here, the rest in the backlog of the system.
+async<> HttpServer::make_room() {
+  while (open_ >= settings_.connections_max && !draining_) {
+    Session* idlest = nullptr;
+    for (Session* session : sessions_)
+      if (session->idle() && (!idlest || session->idle_since_ < idlest->idle_since_))
+        idlest = session;
+    if (idlest) {
+      idlest->close();
+      continue;
+    }
+    if (may_complain())
+      log_.warn(settings_.name, "new clients wait: none of the " + std::to_string(open_) +
+                                    " connections is idle (" + settings_.properties +
+                                    ".maxConnections)");
+    co_await room_->wait(milliseconds::max());
+  }
+}
+
+async<> HttpServer::stop() {
+  if (draining_) co_return;
+  draining_ = true;
+  ErrorCode ignored;  // never opened, or gone: both are what we want
+  acceptor_.close(ignored);
+  room_->ring();
+  // A session that ends is destroyed later, when its pending read has ended: the list stays valid.
+  const std::vector<Session*> sessions = sessions_;
+  for (Session* session : sessions) session->drain();
+  co_await flush();
+}
+
+// What is closed goes with its last operation: this ends.
+async<> HttpServer::flush(const Route* route) {
+  const SteadyTime until = clock_.steady() + settings_.drain_timeout;
+  while (true) {
+    const std::vector<Session*> late = writing(route);
+    const bool leaving = draining_ && open_ == 0 && (!sessions_.empty() || sweep_.running());
+    if (late.empty() && !leaving) co_return;
+    if (!late.empty() && clock_.steady() >= until) {
+      log_.warn(settings_.name,
+                "answers cut off, as their clients did not take them within drainTimeout: " +
+                    std::to_string(late.size()));
+      for (Session* session : late) session->close();
+    }
+    co_await clock_.sleep(kFlushPause);
+  }
+}
+
+std::vector<Session*> HttpServer::writing(const Route* route) const {
+  std::vector<Session*> out;
+  for (Session* session : sessions_)
+    if (session->writes(route)) out.push_back(session);
+  return out;
+}
+
+void HttpServer::holds_answer(Session& session, size_t bytes) {
+  session.answer_bytes_ = bytes;
+  session.answer_since_ = ++answers_;
+  held_answers_ += bytes;
+  while (held_answers_ > settings_.answer_memory_max) {
+    Session* oldest = nullptr;
+    for (Session* each : sessions_)
+      if (each != &session && each->answer_bytes_ > 0 &&
+          (!oldest || each->answer_since_ < oldest->answer_since_))
+        oldest = each;
+    if (!oldest) return;
+    if (may_complain())
+      log_.warn(settings_.name,
+                "answers are cut off: together they are larger than " + settings_.properties +
+                    ".maxAnswerMemory, and their clients have been taking them longest");
+    oldest->close();
+  }
+}
+
+void HttpServer::answer_ended(Session& session) {
+  held_answers_ -= std::exchange(session.answer_bytes_, 0);
+}
+
+void HttpServer::answers(int status) {
+  if (tally_) ++tally_->answers[status];
+}
+
+bool HttpServer::may_complain() {
+  const SteadyTime now = clock_.steady();
+  if (now < quiet_until_) return false;
+  quiet_until_ = now + kComplaintPeriod;
+  return true;
+}
+
+void HttpServer::turned_away(std::string_view reason) {
+  ++turned_away_;
+  if (!may_complain()) return;
+  log_.warn(settings_.name,
+            "requests answered with 503: " + std::to_string(std::exchange(turned_away_, 0)) + "; " +
+                std::string(reason));
+}
+
+const std::string& HttpServer::date() {
+  const WallTime now = clock_.wall();
+  if (now >= date_until_) {
+    date_ = "Date: " + http_date(now) + "\r\n";
+    date_until_ = std::chrono::floor<std::chrono::seconds>(now) + std::chrono::seconds(1);
+  }
+  return date_;
+}
+
+void HttpServer::joined(Session& session) {
+  session.place_ = sessions_.size();
+  sessions_.push_back(&session);
+  ++open_;
+}
+
+void HttpServer::left(Session& session) {
+  Session* last = sessions_.back();
+  sessions_[session.place_] = last;
+  last->place_ = session.place_;
+  sessions_.pop_back();
+}
+
+void HttpServer::closed() {
+  if (open_-- == settings_.connections_max) room_->ring();
+}
+
+void HttpServer::became_idle(Session& session) {
+  session.idle_since_ = ++answers_;
+  if (open_ >= settings_.connections_max) room_->ring();
+}
+
+}  // namespace drom::http

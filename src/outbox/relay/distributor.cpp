@@ -1,0 +1,130 @@
+#include "outbox/relay/distributor.hpp"
+
+#include "outbox/table/log_sql.hpp"
+#include "outbox/table/log_status.hpp"
+#include "outbox/table/prepare.hpp"
+#include "outbox/table/subscribers.hpp"
+
+namespace drom::outbox {
+namespace {
+
+constexpr size_t kTogether = 2000;  // events in one transaction
+constexpr milliseconds kOpenAgain{1000};
+constexpr milliseconds kCloseLimit{5000};
+constexpr milliseconds kClosing{10};
+
+// What the events' own table keeps of a subscriber's options: an event is never given up here, for
+// nothing has been sent yet.
+OutboxOptions for_source(OutboxOptions options) {
+  options.subscriber.clear();
+  options.distributes = true;
+  options.policy.attempts_max = 0;
+  options.retry_dead = milliseconds(0);
+  return options;
+}
+
+}  // namespace
+
+Distributor::Distributor(const OutboxServices& services, OutboxOptions options)
+    : s_(services),
+      options_(for_source(std::move(options))),
+      source_(make_consumer(services, options_)),
+      again_(s_.clock.make_alarm()),
+      tasks_(s_.io, s_.clock, s_.log) {}
+
+void Distributor::expect(std::string subscriber) { expected_.push_back(std::move(subscriber)); }
+
+async<Result<void>> Distributor::join() {
+  Result<void> prepared = co_await prepare();
+  while (closing_) co_await s_.clock.sleep(kClosing);  // one route ends while another one begins
+  if (prepared && ++members_ == 1) tasks_.spawn(options_.uri, run());
+  co_return prepared;
+}
+
+async<> Distributor::leave() {
+  if (--members_ > 0) co_return;
+  closing_ = true;
+  again_->ring();
+  source_->stop();
+  const bool ended = co_await tasks_.wait(kCloseLimit);
+  if (!ended) {
+    tasks_.cancel();
+    while (!tasks_.empty()) co_await tasks_.wait(kCloseLimit);
+  }
+  co_await source_->close();
+  closing_ = false;
+}
+
+async<Result<void>> Distributor::prepare() {
+  std::vector<std::string> tables{options_.table};
+  for (const std::string& name : expected_)
+    tables.push_back(subscriber_table(options_.table, name));
+  for (std::string& table : tables) {
+    Result<void> ready = co_await prepare_tables(s_.database, table, options_.create_table);
+    if (ready && options_.mode != Mode::claim)
+      ready = co_await prepare_log_tables(s_.database, table, options_.create_table);
+    if (!ready) co_return ready;
+  }
+  co_return Result<void>();
+}
+
+async<> Distributor::run() {
+  const bool opened = co_await open();
+  if (!opened) co_return;
+  while (members_ > 0) {
+    Result<Batch> polled = co_await source_->poll(kTogether);
+    if (polled && !polled->empty()) co_await hand_on(std::move(*polled));
+    if (!polled) co_await again_->wait(kOpenAgain);
+  }
+}
+
+async<bool> Distributor::open() {
+  bool told = false;
+  while (members_ > 0) {
+    Result<void> opened = co_await source_->open();
+    if (opened) co_return true;
+    if (!told)
+      s_.log.warn(options_.uri, "no event reaches its subscribers: " + opened.error().message());
+    told = true;
+    co_await again_->wait(kOpenAgain);
+  }
+  co_return false;
+}
+
+async<> Distributor::hand_on(Batch batch) {
+  const Result<void> copied = co_await copy(batch);
+  std::vector<Receipt> receipts;
+  for (Exchange& exchange : batch) {
+    if (!copied) exchange.fail(copied.error());
+    receipts.push_back({std::move(exchange), copied ? Outcome::done : Outcome::failed});
+  }
+  const Result<void> settled = co_await source_->settle(std::move(receipts));
+  if (!settled) s_.log.debug(options_.uri, settled.error().message());
+}
+
+// Claimed rows are copied when they are marked. Rows of a log are not, so they are copied here, and
+// come again after a crash as they do to every target.
+async<Result<void>> Distributor::copy(const Batch& batch) {
+  std::vector<int64_t> logged;
+  for (const Exchange& exchange : batch)
+    if (exchange.delivery & kFromLog)
+      logged.push_back(exchange.message.headers.find("outbox.id")->to_int().value_or(0));
+  if (logged.empty()) co_return Result<void>();
+  // After the events were read: whoever subscribed before one was written is there.
+  Result<std::vector<std::string>> queues = co_await subscriber_tables(s_.database, options_.table);
+  if (!queues) co_return std::move(queues.error());
+  std::vector<sql::Command> commands;
+  for (const std::string& queue : *queues)
+    commands.push_back({copy_log_statement(log_table(options_.table), log_table(queue)),
+                        {id_list(sql::Dialect::postgres, logged)}});
+  Result<std::vector<sql::Rows>> done = co_await s_.database.execute_all(std::move(commands));
+  if (!done) {
+    Error error = std::move(done.error());
+    if (!error.retryable()) error.kind = ErrorKind::denied;  // no event is to blame
+    co_return error;
+  }
+  for (const std::string& queue : *queues) s_.database.signal(wake_channel(queue));
+  co_return Result<void>();
+}
+
+}  // namespace drom::outbox

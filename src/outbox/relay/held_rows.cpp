@@ -1,0 +1,103 @@
+#include "outbox/relay/held_rows.hpp"
+
+namespace drom::outbox {
+namespace {
+
+Receipt released(Exchange exchange) {
+  Receipt out;
+  out.exchange = std::move(exchange);
+  return out;
+}
+
+}  // namespace
+
+HeldRows::HeldRows(const OutboxServices& services, const OutboxOptions& options, Alarm& news)
+    : log_(services.log),
+      uri_(options.uri),
+      poll_max_(options.in_flight_max),
+      news_(news),
+      relay_(make_claim_consumer(services, options)),
+      room_(services.clock.make_alarm()) {}
+
+async<Result<void>> HeldRows::open() {
+  stopped_ = false;
+  out_.clear();
+  return relay_->open();
+}
+
+async<> HeldRows::take() {
+  while (!stopped_) {
+    Result<Batch> polled = co_await relay_->poll(poll_max_);
+    if (!polled) break;
+    if (polled->empty()) continue;
+    batch_ = std::move(*polled);
+    news_.ring();
+    while (!stopped_ && !batch_.empty()) co_await room_->wait(milliseconds::max());
+  }
+  if (batch_.empty()) co_return;
+  std::vector<Receipt> receipts;
+  for (Exchange& exchange : batch_) receipts.push_back(released(std::move(exchange)));
+  batch_.clear();
+  const Result<void> done = co_await relay_->settle(std::move(receipts));
+  if (!done) log_.debug(uri_, done.error().message());
+}
+
+Batch HeldRows::some(size_t max) {
+  Batch out;
+  Batch rest;
+  std::map<std::string, int> parts;
+  for (Exchange& exchange : batch_) {
+    const bool waits = out.size() >= max || out_.contains(exchange.key);
+    if (!waits && !exchange.key.empty()) ++parts[exchange.key];
+    (waits ? rest : out).push_back(std::move(exchange));
+  }
+  out_.merge(parts);
+  keep(std::move(rest));
+  return out;
+}
+
+void HeldRows::keep(Batch rest) {
+  const bool emptied = rest.empty() && !batch_.empty();
+  batch_ = std::move(rest);
+  if (emptied) room_->ring();
+}
+
+async<Result<void>> HeldRows::settle(std::vector<Receipt> receipts) {
+  std::vector<Receipt> all;
+  for (Receipt& receipt : receipts) add(std::move(receipt), all);
+  if (all.empty()) co_return Result<void>();
+  Result<void> done = co_await relay_->settle(std::move(all));
+  co_return done;
+}
+
+// With the receipts of the rows that were to follow it, should it have failed.
+void HeldRows::add(Receipt receipt, std::vector<Receipt>& to) {
+  const std::string key = receipt.exchange.key;
+  const bool done = receipt.outcome == Outcome::done;
+  to.push_back(std::move(receipt));
+  const auto part = out_.find(key);
+  if (part == out_.end()) return;
+  if (--part->second == 0) out_.erase(part);
+  if (batch_.empty()) return;
+  if (!done) {
+    Batch rest;
+    for (Exchange& exchange : batch_) {
+      if (exchange.key == key)
+        to.push_back(released(std::move(exchange)));
+      else
+        rest.push_back(std::move(exchange));
+    }
+    keep(std::move(rest));
+  }
+  news_.ring();
+}
+
+void HeldRows::stop() {
+  stopped_ = true;
+  room_->ring();
+  relay_->stop();
+}
+
+async<> HeldRows::close() { return relay_->close(); }
+
+}  // namespace drom::outbox

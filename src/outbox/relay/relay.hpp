@@ -1,0 +1,95 @@
+// The two ends of an outbox; made by the endpoint in outbox.cpp.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "drom/spi/build_context.hpp"
+#include "drom/spi/endpoint.hpp"
+#include "observe/outbox_stats.hpp"
+#include "outbox/machine/outbox_relay.hpp"
+#include "outbox/relay/log_source.hpp"
+#include "outbox/table/foreign_table.hpp"
+#include "outbox/table/message.hpp"
+#include "outbox/table/sql.hpp"
+
+namespace drom::outbox {
+
+enum class Mode : uint8_t {
+  claim,  // rows are read by state and marked
+  log,    // PostgreSQL: rows are only inserted, and read between two snapshots
+  cdc,    // as log, and read through the write-ahead log
+};
+
+// Tells the deliveries of log mode from those of claimed rows, which are row ids.
+inline constexpr uint64_t kFromLog = uint64_t{1} << 63;
+
+struct OutboxOptions {
+  std::string uri;
+  std::string table;
+  Mode mode = Mode::claim;
+  bool mode_given = true;  // else a writer asks RelayModes
+  bool create_table = true;
+  std::optional<ForeignTable> foreign;  // the table is not ours
+  // Producer.
+  ExpressionPtr key;  // null: Exchange::key
+  ExpressionPtr type;
+  ExpressionPtr event_id;
+  ExpressionPtr delay;
+  ExpressionPtr time_to_live;
+  std::vector<std::string> headers;
+  // Consumer.
+  std::string subscriber;    // empty: the events are this relay's alone
+  bool distributes = false;  // sent means copied to all subscribers
+  RelayPolicy policy;
+  SentPolicy sent = SentPolicy::mark;
+  milliseconds retention{0};
+  milliseconds retry_dead{0};  // 0: never
+  size_t in_flight_max = 64;
+  size_t window = 512;         // in its place, where a route only sends to a broker at its end
+  size_t together_max = 2000;  // in its place, where these sends share a transaction
+  CdcOptions cdc;
+  bool tableless = false;           // cdc: events are written to the write-ahead log only
+  int64_t rotate_bytes = 64 << 20;  // log mode: a table of this size is followed by the next one
+};
+
+// The shape to be resolved against the real table.
+inline TableShape shape_of(const OutboxOptions& options) {
+  TableShape out = options.foreign ? options.foreign->shape : own_shape(options.table);
+  out.ordering = options.policy.ordering;
+  return out;
+}
+
+// How the routes of this engine read their tables, for writers that are not told how.
+using RelayModes = std::map<std::pair<const sql::Database*, std::string>, Mode>;
+
+class Distributor;
+// How the routes of this engine read its outboxes; null: by one that subscribes under no name.
+using Distributors =
+    std::map<std::pair<const sql::Database*, std::string>, std::shared_ptr<Distributor>>;
+
+// What the shard offers to both ends; they all outlive the endpoint.
+struct OutboxServices {
+  sql::Database& database;
+  boost::asio::io_context& io;
+  Clock& clock;
+  Log& log;
+  Rng& rng;
+  OutboxBoard* board = nullptr;  // where relays tell what they are doing
+  RelayModes* modes = nullptr;
+  Distributors* distributors = nullptr;
+};
+
+std::unique_ptr<Producer> make_producer(const OutboxServices& services,
+                                        const OutboxOptions& options);
+// By the mode.
+std::unique_ptr<Consumer> make_consumer(const OutboxServices& services,
+                                        const OutboxOptions& options);
+std::unique_ptr<Consumer> make_claim_consumer(const OutboxServices& services,
+                                              const OutboxOptions& options);
+std::unique_ptr<Consumer> make_log_consumer(const OutboxServices& services,
+                                            const OutboxOptions& options);
+
+}  // namespace drom::outbox

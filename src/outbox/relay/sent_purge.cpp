@@ -1,0 +1,107 @@
+#include "outbox/relay/sent_purge.hpp"
+
+#include "outbox/table/sql.hpp"
+
+namespace drom::outbox {
+namespace {
+
+using sql::Dialect;
+
+// Whether the time in the column is more than $3 milliseconds ago.
+std::string aged(Dialect dialect, const Column& column) {
+  const std::string name = column_sql(dialect, column, "");
+  if (column.kind == ColumnKind::integer)
+    return name + " < " + now_for(dialect, column) + " - $3" +
+           (dialect == Dialect::postgres ? "::float8" : "");
+  if (dialect == Dialect::postgres)
+    return name + " < " + now_for(dialect, column) + " - $3::float8 * interval '1 millisecond'";
+  if (dialect == Dialect::mysql)
+    return name + " < utc_timestamp(3) - INTERVAL ($3 * 1000) MICROSECOND";
+  return age_ms(dialect, name) + " > $3";
+}
+
+Column own(const char* name) { return Column{name, ColumnKind::instant}; }
+
+}  // namespace
+
+SentPurge::SentPurge(sql::Database& database, const TableShape& shape, milliseconds retention)
+    : database_(database), retention_ms_(retention.count()) {
+  const Dialect dialect = database.dialect();
+  const Column sent = shape.foreign() ? shape.sent : own("sent_at");
+  const Column created = shape.foreign() ? shape.created : own("created_at");
+  if (!sent || sent.kind == ColumnKind::boolean) return;
+  const std::string bigint = dialect == Dialect::postgres ? "::bigint" : "";
+  const std::initializer_list<std::pair<std::string_view, std::string>> words = {
+      {"table", shape.sql_table},
+      {"id", shape.foreign() ? column_sql(dialect, shape.sequence, "") : "id"},
+      {"sent", shape.foreign() ? "NOT " + unsent_sql(dialect, shape, "") : "status = 'sent'"},
+      {"sent_aged", aged(dialect, sent)},
+      // Without a creation time any row can be old.
+      {"created_aged", created ? aged(dialect, created) : "$3" + bigint + " >= 0"},
+      {"bigint", bigint}};
+  look_ = fill(
+      "SELECT count(*), max(s.id), max(s.aged) FROM (SELECT {id} AS id, CASE WHEN {created_aged} "
+      "THEN 1 ELSE 0 END AS aged FROM {table} WHERE {id} > $1{bigint} ORDER BY {id} LIMIT "
+      "$2{bigint}) AS s",
+      words);
+  remove_ = fill(
+      "DELETE FROM {table} WHERE {id} > $1{bigint} AND {id} <= $2{bigint} AND {sent} AND "
+      "{sent_aged}",
+      words);
+}
+
+async<Result<SentPurge::Done>> SentPurge::run(int64_t max) {
+  Done done;
+  if (look_.empty()) co_return done;
+  List where{from_, max, retention_ms_};
+  Result<sql::Rows> rows = co_await database_.execute(look_, std::move(where));
+  if (!rows) co_return std::move(rows.error());
+  const List& seen = rows->rows.at(0);
+  const int64_t looked = seen[0].to_int().value_or(0);
+  const int64_t upto = seen[1].to_int().value_or(from_);
+  if (looked > 0) {
+    List range{from_, upto, retention_ms_};
+    Result<sql::Rows> removed = co_await database_.execute(remove_, std::move(range));
+    if (!removed) co_return std::move(removed.error());
+    done.deleted = static_cast<size_t>(removed->affected);
+  }
+  go_on(looked, upto, seen[2].to_int().value_or(0) != 0, max, done);
+  co_return done;
+}
+
+// Ids rise roughly with age. In a part of the table that is too young, the scan skips ahead by
+// growing distances, so that a large table costs few reads. Where it then finds old rows, or the
+// end of the table, it looks at what it has passed over. A scan that has deleted rows is followed
+// by another one at once.
+void SentPurge::go_on(int64_t looked, int64_t upto, bool aged, int64_t max, Done& done) {
+  const bool old = done.deleted > 0 || aged;
+  found_ = found_ || done.deleted > 0;
+  done.more = true;
+  if (skip_ > 0 && old) {
+    walk_to_ = from_;
+    from_ -= std::exchange(skip_, 0);
+    return;
+  }
+  if (skip_ > max && looked < max) {
+    narrows_ = true;
+    from_ -= skip_ - skip_ / 2;
+    skip_ /= 2;
+    return;
+  }
+  if (looked < max) {
+    done.more = found_;
+    from_ = kFront;
+    walk_to_ = kFront;
+    skip_ = 0;
+    found_ = narrows_ = false;
+    return;
+  }
+  if (old || upto < walk_to_)
+    skip_ = 0;
+  else
+    skip_ = narrows_ ? skip_ / 2 : std::max(max, 2 * skip_);
+  if (upto > std::numeric_limits<int64_t>::max() - skip_) skip_ = 0;
+  from_ = upto + skip_;
+}
+
+}  // namespace drom::outbox

@@ -1,0 +1,44 @@
+// Deletes sent rows that are older than the retention. Scans the table in chunks in id order, so it
+// needs no index on the time, and recently sent rows among the oldest do not stop it. Owned by the
+// relay's store. One call at a time, shard thread.
+#pragma once
+
+#include <cstdint>
+#include <limits>
+#include <string>
+
+#include "drom/rt/async.hpp"
+#include "drom/sql/database.hpp"
+#include "outbox/table/shape.hpp"
+
+namespace drom::outbox {
+
+class SentPurge {
+ public:
+  struct Done {
+    size_t deleted = 0;
+    bool more = false;  // the scan is not finished
+  };
+
+  SentPurge(sql::Database& database, const TableShape& shape, milliseconds retention);
+
+  // Scans the next `max` rows.
+  async<Result<Done>> run(int64_t max);
+
+ private:
+  void go_on(int64_t looked, int64_t upto, bool aged, int64_t max, Done& done);
+
+  static constexpr int64_t kFront = std::numeric_limits<int64_t>::min();
+
+  sql::Database& database_;
+  int64_t retention_ms_;
+  std::string look_;    // $1 after this id, $2 limit, $3 retention in ms; empty: no time of sending
+  std::string remove_;  // $1 after this id, $2 up to this id, $3 retention in ms
+  int64_t from_ = kFront;
+  int64_t skip_ = 0;          // what was passed over before from_
+  int64_t walk_to_ = kFront;  // nothing is passed over up to this id
+  bool narrows_ = false;      // the end of the table is near: skips get smaller
+  bool found_ = false;        // this scan has deleted rows
+};
+
+}  // namespace drom::outbox

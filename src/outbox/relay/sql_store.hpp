@@ -1,0 +1,30 @@
+// The relay's side of the outbox tables: executes the trips that the machine asks for, one at a
+// time, each as one transaction in one round trip. Owned by the consumer; shard thread.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "drom/rt/clock.hpp"
+#include "outbox/relay/relay_store.hpp"
+#include "outbox/table/shape.hpp"
+#include "outbox/table/sql.hpp"
+
+namespace drom::outbox {
+
+struct StoreOptions {
+  TableShape shape;   // resolved
+  std::string owner;  // unique per opened consumer
+  SentPolicy sent = SentPolicy::mark;
+  milliseconds lease{10'000};
+  milliseconds retention{0};  // of sent rows; 0 = kept
+  // Whoever marks a row as sent copies it to all subscribers in the same transaction.
+  bool distributes = false;
+  bool to_logs = false;  // their tables are those of log mode
+};
+
+// The store in the tables of a database. `database` and `clock` outlive it.
+std::unique_ptr<RelayStore> make_sql_store(sql::Database& database, Clock& clock,
+                                           StoreOptions options);
+
+}  // namespace drom::outbox

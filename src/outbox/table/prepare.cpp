@@ -1,0 +1,84 @@
+#include "outbox/table/prepare.hpp"
+
+#include "outbox/table/sql.hpp"
+
+namespace drom::outbox {
+namespace {
+
+Error unusable_table(const std::string& table, const Error& cause) {
+  return Error(ErrorKind::config,
+               "table " + table + " is not an outbox that we can work with: " + cause.what,
+               "`drom outbox init` prints the table definition");
+}
+
+async<Result<bool>> table_exists(sql::Database& database, const Statements& statements,
+                                 std::string table) {
+  List params;
+  params.push_back(table);
+  Result<sql::Rows> rows = co_await database.execute(statements.exists, std::move(params));
+  if (!rows) co_return std::move(rows.error());
+  co_return !rows->rows.empty();
+}
+
+// The meaning of a `timestamp` column depends on the time zone of the session, so it works only in
+// UTC.
+async<Result<void>> check_zone(sql::Database& database, std::string table) {
+  if (database.dialect() != sql::Dialect::postgres) co_return Result<void>();
+  List params{table};
+  Result<sql::Rows> rows = co_await database.execute(
+      "SELECT quote_ident(attname), current_setting('TimeZone') FROM pg_attribute WHERE attrelid = "
+      "to_regclass($1::text) AND atttypid = 'timestamp'::regtype AND NOT attisdropped AND "
+      "current_setting('TimeZone') NOT IN ('UTC', 'Etc/UTC', 'GMT', 'Etc/GMT') ORDER BY attnum",
+      std::move(params));
+  if (!rows) co_return std::move(rows.error());
+  if (rows->rows.empty()) co_return Result<void>();
+  std::string names, changes;
+  for (const List& row : rows->rows) {
+    const std::string name = row[0].to_text();
+    names += (names.empty() ? "" : ", ") + name;
+    changes += (changes.empty() ? " ALTER COLUMN " : ", ALTER COLUMN ") + name +
+               " TYPE timestamptz USING " + name + " AT TIME ZONE 'UTC'";
+  }
+  co_return Error(ErrorKind::config,
+                  "table " + table + " has times without a zone (" + names +
+                      "), which mean other moments in this database's zone " +
+                      rows->rows[0][1].to_text(),
+                  "ALTER TABLE " + table + changes);
+}
+
+}  // namespace
+
+async<Result<void>> prepare_tables(sql::Database& database, std::string table, bool create) {
+  const Statements statements = make_statements(database.dialect(), table, SentPolicy::mark);
+  Result<bool> outbox = co_await table_exists(database, statements, table);
+  if (!outbox) co_return std::move(outbox.error());
+  std::string lease_table = "drom_lease";
+  Result<bool> lease = co_await table_exists(database, statements, lease_table);
+  if (!lease) co_return std::move(lease.error());
+  if (!*outbox || !*lease) {
+    if (!create)
+      co_return Error(ErrorKind::config,
+                      "table " + (*outbox ? lease_table : table) + " does not exist",
+                      "set createTable=true, or create it with `drom outbox init`");
+    Result<void> created = co_await database.script(outbox_ddl(database.dialect(), table));
+    if (!created) {
+      // Another process may have created it in between; PostgreSQL then reports a conflict.
+      Result<bool> there = co_await table_exists(database, statements, table);
+      if (!there) co_return std::move(there.error());
+      if (!*there) co_return created;
+    }
+  }
+  Result<void> zoned = co_await check_zone(database, table);
+  if (!zoned) co_return zoned;
+  // A read that finds nothing tells whether all columns are there.
+  List params;
+  params.push_back(id_list(database.dialect(), {}));
+  params.push_back("[]");
+  params.push_back(0);
+  Result<sql::Rows> probe = co_await database.execute(statements.read_all, std::move(params));
+  if (!probe && probe.error().refused()) co_return unusable_table(table, probe.error());
+  if (!probe) co_return std::move(probe.error());
+  co_return Result<void>();
+}
+
+}  // namespace drom::outbox

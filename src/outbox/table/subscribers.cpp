@@ -1,0 +1,133 @@
+#include "outbox/table/subscribers.hpp"
+
+#include <algorithm>
+
+#include "outbox/table/log_sql.hpp"
+#include "outbox/table/mysql.hpp"
+
+namespace drom::outbox {
+namespace {
+
+using sql::Dialect;
+
+constexpr std::string_view kBetween = "__";
+constexpr size_t kNameMax = 20;
+
+// As it goes into a table's name. Without underscores, so that the tables of a subscriber in log
+// mode (..._log) are none of another one.
+std::string lowered(std::string_view name) {
+  std::string out(name);
+  for (char& c : out)
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  return out;
+}
+
+bool is_name(std::string_view text) {
+  const auto letter = [](char c) { return c >= 'a' && c <= 'z'; };
+  const auto digit = [](char c) { return c >= '0' && c <= '9'; };
+  return !text.empty() && text.size() <= kNameMax && letter(text.front()) &&
+         std::ranges::all_of(text, [&](char c) { return letter(c) || digit(c); });
+}
+
+// Names of tables that begin with $1, whose case the database may have changed; $2 is a schema.
+std::string tables_statement(Dialect dialect, bool schema) {
+  switch (dialect) {
+    case Dialect::postgres:
+      return "SELECT c.relname::text FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = "
+             "c.relnamespace WHERE c.relkind = 'r' AND left(c.relname::text, length($1::text)) = "
+             "lower($1::text) AND " +
+             std::string(schema ? "n.nspname = lower($2::text)" : "pg_table_is_visible(c.oid)") +
+             " ORDER BY 1";
+    case Dialect::mysql:
+      return "SELECT table_name FROM information_schema.tables WHERE table_schema = " +
+             std::string(schema ? "$2" : "database()") +
+             " AND left(table_name, char_length($1)) = $1 ORDER BY 1";
+    case Dialect::sqlite: break;
+  }
+  return "SELECT name FROM sqlite_master WHERE type = 'table' AND "
+         "lower(substr(name, 1, length($1))) = lower($1) ORDER BY 1";
+}
+
+// Up to the tables, of which `t` has the rows.
+std::string insert(Dialect dialect, const std::string& to) {
+  std::string names, values;
+  for (const std::string& name :
+       {std::string("event_id"), quoted(dialect, "key"), std::string("type"),
+        std::string("payload"), std::string("payload_bytes"), std::string("headers"),
+        std::string("created_at"), std::string("expires_at")}) {
+    names += (names.empty() ? "" : ", ") + name;
+    values += (values.empty() ? "t." : ", t.") + name;
+  }
+  return "INSERT INTO " + to + " (" + names + ") SELECT " + values + " FROM ";
+}
+
+}  // namespace
+
+Result<std::string> checked_subscriber(std::string_view name) {
+  std::string out = lowered(name);
+  if (is_name(out)) return out;
+  return Error(ErrorKind::config, "'" + std::string(name) + "' is no name of a subscriber",
+               "write a letter and then letters or digits, at most " + std::to_string(kNameMax) +
+                   ", as in subscriber=billing");
+}
+
+std::string subscriber_table(std::string_view table, std::string_view subscriber) {
+  return std::string(table) + std::string(kBetween) + std::string(subscriber);
+}
+
+async<Result<std::vector<std::string>>> subscribers(sql::Database& database, std::string table) {
+  const Dialect dialect = database.dialect();
+  const size_t dot = dialect == Dialect::sqlite ? std::string::npos : table.find('.');
+  const bool schema = dot != std::string::npos;
+  List params{subscriber_table(std::string_view(table).substr(table.find('.') + 1), "")};
+  const size_t begin = params[0].raw().size();
+  if (schema) params.push_back(table.substr(0, dot));
+  Result<sql::Rows> rows =
+      co_await database.execute(tables_statement(dialect, schema), std::move(params));
+  if (!rows) co_return std::move(rows.error());
+  std::vector<std::string> out;
+  for (const List& row : rows->rows) {
+    std::string name = lowered(row[0].to_text().substr(begin));
+    if (is_name(name)) out.push_back(std::move(name));
+  }
+  co_return out;
+}
+
+async<Result<std::vector<std::string>>> subscriber_tables(sql::Database& database,
+                                                          std::string table) {
+  Result<std::vector<std::string>> names = co_await subscribers(database, table);
+  if (!names) co_return names;
+  if (names->empty())
+    co_return Error(ErrorKind::denied, "table " + table + " has lost its subscribers",
+                    "start their routes anew, which makes their tables");
+  for (std::string& name : *names) name = subscriber_table(table, name);
+  co_return names;
+}
+
+std::string copy_statement(Dialect dialect, const TableShape& from, const std::string& to) {
+  // Locked until the rows are marked, so that both statements mean the same ones.
+  if (dialect == Dialect::mysql)
+    return insert(dialect, to) + mysql_leased_rows(from) +
+           " WHERE t.status = 'due' ORDER BY t.id FOR UPDATE";
+  return insert(dialect, to) + from.sql_table + " AS t WHERE " + in_ids(dialect, "t.id", "$1") +
+         " AND t.status = 'due' AND " + is_leased(dialect, "t.bucket") + " ORDER BY t.id";
+}
+
+std::string copy_log_statement(const std::string& from, const std::string& to) {
+  return insert(Dialect::postgres, to) + from + " AS t WHERE " +
+         in_ids(Dialect::postgres, "t.id", "$1") + " ORDER BY t.id";
+}
+
+async<Result<void>> drop_queue(sql::Database& database, std::string queue) {
+  std::string text = "DROP TABLE IF EXISTS " + queue + ";\n";
+  if (database.dialect() == Dialect::postgres)
+    text = "DROP TABLE IF EXISTS " + log_table(queue) + ";\nDROP TABLE IF EXISTS " +
+           log_table(queue) + "_mark;\nDROP SEQUENCE IF EXISTS " + log_table(queue) + "_slot;\n" +
+           text;
+  for (const std::string& resource : {queue, log_resource(queue)})
+    text += "DELETE FROM drom_lease WHERE resource = '" + resource + "';\n";
+  Result<void> done = co_await database.script(std::move(text));
+  co_return done;
+}
+
+}  // namespace drom::outbox

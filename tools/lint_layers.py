@@ -1,0 +1,66 @@
+"""The rules of the architecture: which layer can include which, and that the middle names no plugin."""
+
+import re
+from collections.abc import Collection, Iterator
+
+from lint_text import LITERAL, line_of
+
+# Lowest first: a layer includes only itself and layers before it.
+MIDDLE = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe",
+          "net/stream", "net/http/wire", "net/http/client", "net/http/server", "sql",
+          "outbox/machine", "outbox/table", "outbox/operate", "outbox/relay",
+          "eip", "eip/steps", "engine", "dsl"]
+PLUGINS = ["formats", "languages", "connectors", "rest"]
+LAYERS = [*MIDDLE, *PLUGINS, "admin", "app"]
+HIGHEST_LIBRARY = "outbox/relay"
+PURE = {"machines": {"base", "machines"}, "outbox/machine": {"base", "machines", "outbox/machine"}}
+# A library can use the name of the connector that is built on it.
+OWN_NAMES = {"net": {"http"}, "sql": {"sql"}, "outbox": {"outbox"}}
+NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language"}
+
+
+def layer_of(path: str) -> str | None:
+    """The layer of a file; its top folder if that is no layer; None outside of the product."""
+    match = re.match(r"(?:src|include/drom)/((\w+)/.*)", path)
+    if not match:
+        return None
+    return max((layer for layer in LAYERS if match[1].startswith(layer + "/")), key=len, default=match[2])
+
+
+def plugin_of(path: str) -> str | None:
+    match = re.match(r"(?:src|include/drom)/((?:formats|languages|connectors)/\w+|rest)[/.]", path)
+    return match[1] if match else None
+
+
+def forbidden(path: str, target: str) -> str | None:
+    """Why the file `path` must not include `target`."""
+    layer, other = layer_of(path), layer_of(target)
+    if layer is None or other is None or other not in LAYERS:
+        return None
+    if LAYERS.index(other) > LAYERS.index(layer):
+        return f"{layer} includes {other}, which is a higher layer"
+    if layer in PURE and other not in PURE[layer]:
+        return f"a state machine includes {other}: it can use only base and machines"
+    above_libraries = LAYERS.index(other) > LAYERS.index(HIGHEST_LIBRARY)
+    if layer in PLUGINS and above_libraries and plugin_of(target) != plugin_of(path):
+        return f"{plugin_of(path)} includes {plugin_of(target) or other}: a plugin uses only layers up to outbox"
+    return None
+
+
+def connector_names(files: Collection[str]) -> set[str]:
+    return {match[1].replace("_", "-") for path in files if (match := re.match(r"src/connectors/(\w+)/", path))}
+
+
+def check_plugin_names(path: str, text: str, connectors: set[str]) -> Iterator[tuple[int, str, str]]:
+    """Literals in the middle that begin as a connector's URIs or headers do. Examples of specs are exempt."""
+    layer = layer_of(path)
+    if layer is None or layer not in MIDDLE or path in NAMING_FILES:
+        return
+    names = "|".join(sorted(connectors - OWN_NAMES.get(layer.partition("/")[0], set())))
+    if not names:
+        return
+    named = re.compile(rf'"(?:(?:{names})[.:]|Camel(?:{names.title().replace("-", "")})(?![a-z]))')
+    for literal in LITERAL.finditer(text):
+        found = named.match(literal[0])
+        if found and not re.search(r"example =\s*$", text[max(literal.start() - 40, 0):literal.start()]):
+            yield line_of(text, literal.start()), "plugin-name", f"{layer} names a connector ({found[0][1:]}): ask the registry"
