@@ -52,6 +52,7 @@ drom_layer(admin COLD .)
 drom_layer(app COLD . WITHOUT ^main ^cli/)
 drom_plugins()
 drom_program()
+include(cmake/DromEndpoints.cmake)
 
 add_subdirectory(tests)
 add_subdirectory(bench)

@@ -17,7 +17,6 @@ function(drom_pch name)
 endfunction()
 
 add_library(drom STATIC $<TARGET_OBJECTS:drom_pch_std> $<TARGET_OBJECTS:drom_pch_asio>)
-add_library(drom::drom ALIAS drom)
 # Inside the build the options of this repository; outside only what users need (DromInstall.cmake).
 target_link_libraries(drom PUBLIC $<BUILD_INTERFACE:drom_options>)
 drom_pch(std)

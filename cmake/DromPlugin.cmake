@@ -10,7 +10,7 @@
 # HEADERS and CAMEL count in a build without the plugin too: one process can write a row that another
 # one relays, so every build must reserve the same names.
 
-add_library(drom_switches INTERFACE)  # DROM_NAME=1 for each plugin with a library, for tests and benchmarks
+add_library(drom_switches INTERFACE)  # DROM_NAME=1 for each plugin with a library, for the benchmarks
 
 function(_drom_plugin kind name)
   cmake_parse_arguments(arg "" "" "LIBRARY;PACKAGES;HEADERS;CAMEL;SERVERS" ${ARGN})
@@ -51,9 +51,9 @@ function(drom_language)
   _drom_plugin(language ${ARGN})
 endfunction()
 
-# drom_register(TARGET ALL TYPE NAME...): gives TARGET a function drom::register_ALL(TYPE&), which calls
-# drom::register_NAME for each name.
-function(drom_register target all type)
+# drom_register(TARGET NAMESPACE ALL TYPE NAME...): gives TARGET a function register_ALL(TYPE&), which
+# calls register_NAME for each name.
+function(drom_register target namespace all type)
   set(declarations)
   set(calls)
   foreach(name ${ARGN})
@@ -61,9 +61,19 @@ function(drom_register target all type)
     string(APPEND calls "  register_${name}(into);\n")
   endforeach()
   set(source ${PROJECT_BINARY_DIR}/generated/register_${all}.cpp)
-  file(CONFIGURE OUTPUT ${source} CONTENT "namespace drom {\nclass ${type};\n${declarations}
+  file(CONFIGURE OUTPUT ${source} CONTENT "namespace ${namespace} {\nclass ${type};\n${declarations}
 void register_${all}([[maybe_unused]] ${type}& into) {\n${calls}}\n}\n")
   target_sources(${target} PRIVATE ${source})
+endfunction()
+
+# drom_plugin_tests(TARGET FILE NAMES): adds test/FILE of each plugin that has one, and returns their names.
+function(drom_plugin_tests target file names)
+  get_property(patterns GLOBAL PROPERTY DROM_PLUGIN_FOLDERS)
+  list(TRANSFORM patterns APPEND /test/${file})
+  file(GLOB sources CONFIGURE_DEPENDS ${patterns})
+  target_sources(${target} PRIVATE ${sources})
+  list(TRANSFORM sources REPLACE ".*/([^/]+)/test/[^/]+$" "\\1")
+  set(${names} ${sources} PARENT_SCOPE)
 endfunction()
 
 function(_drom_header_names)
@@ -87,11 +97,11 @@ function(drom_plugins)
     add_subdirectory(${folder})
   endforeach()
   get_property(plugins GLOBAL PROPERTY DROM_PLUGINS)
-  drom_register(drom_app plugins Registry ${plugins})
+  drom_register(drom_app drom plugins Registry ${plugins})
 
   get_target_property(steps drom_eip SOURCES)
   list(FILTER steps INCLUDE REGEX "/src/eip/steps/[^/]+$")
   list(TRANSFORM steps REPLACE ".*/(.+)\\.cpp" "\\1_step")
-  drom_register(drom_eip steps Registry ${steps})
+  drom_register(drom_eip drom steps Registry ${steps})
   _drom_header_names()
 endfunction()

@@ -15,10 +15,20 @@ drom_gtest(simple_corpus_test NAME conformance.simple LABEL unit
   SOURCES conformance/simple/simple_corpus_test.cpp)
 
 # What every connector must do, on real servers of its own, because it kills them.
-drom_gtest(connector_conformance_test NAME conformance.connectors LABEL system
-  SERVERS "kafka rabbitmq"
-  SOURCES conformance/connectors/connector_conformance_test.cpp conformance/connectors/connectors.cpp)
-target_link_libraries(connector_conformance_test PRIVATE drom_switches)
+get_property(servers GLOBAL PROPERTY DROM_PLUGIN_SERVERS)
+list(JOIN servers " " servers)
+drom_gtest(connector_conformance_test NAME conformance.connectors LABEL system SERVERS "${servers}"
+  SOURCES conformance/connectors/connector_conformance_test.cpp)
+drom_plugin_tests(connector_conformance_test conformance.cpp connectors)
+drom_register(connector_conformance_test drom::conformance connectors Connectors ${connectors})
+
+# The second source shows that the builders of all connectors compile, and do so together.
+list(TRANSFORM DROM_BUILDER_HEADERS REPLACE ".+" "#include \"\\0\"" OUTPUT_VARIABLE includes)
+list(JOIN includes "\n" includes)
+file(CONFIGURE OUTPUT all_builders.cpp CONTENT "#include \"drom/drom.hpp\"\n${includes}\n")
+drom_gtest(builders_test NAME unit.builders LABEL unit
+  SOURCES builders/endpoint_builder_test.cpp ${CMAKE_CURRENT_BINARY_DIR}/all_builders.cpp)
+add_dependencies(builders_test drom_builders)
 
 drom_gtest(golden_errors_test NAME golden.errors LABEL system SOURCES golden/errors_test.cpp)
 add_dependencies(golden_errors_test drom_exe)
@@ -40,6 +50,10 @@ drom_python_test(with_servers_selftest tests/support/with_servers_test.py)
 # Route tests as users write them, by the command that users have.
 add_test(NAME routes COMMAND drom_exe test ${CMAKE_CURRENT_SOURCE_DIR}/routes)
 set_tests_properties(routes PROPERTIES LABELS system)
+
+# Programs, command lines, route files and stored data of release 0.1.0, where a copy lies beside the repository.
+add_test(NAME compatibility COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/run.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
+set_tests_properties(compatibility PROPERTIES LABELS system SKIP_RETURN_CODE 77)
 
 include(headers_alone.cmake)
 include(install/install_consumer.cmake)

@@ -1,3 +1,4 @@
+#include "drom/dsl/endpoint_builder.hpp"
 #include "drom/dsl/routes.hpp"
 
 namespace drom {
@@ -42,6 +43,12 @@ StepSpec make_spec(std::string name, const Here& here) {
 
 void append(std::vector<OptionText>& to, Named named, const Location& where) {
   for (const auto& [name, value] : named) to.push_back(option(name, value, where));
+}
+
+void set_parameters(StepSpec& step, const EndpointBuilder& endpoint) {
+  step.parameters = endpoint.options();
+  for (OptionText& parameter : step.parameters)
+    parameter.where = parameter.expression.where = step.where;
 }
 
 StepSpec exception_spec(std::string exceptions, const Here& here) {
@@ -95,6 +102,12 @@ Steps& Steps::to(std::string uri, Named parameters, Here here) {
   StepSpec& step = add("to", here);
   set(step, "uri", std::move(uri), here);
   append(step.parameters, parameters, step.where);
+  return *this;
+}
+
+Steps& Steps::to(const EndpointBuilder& endpoint, Here here) {
+  to(endpoint.scheme(), {}, here);
+  set_parameters(steps_->back(), endpoint);
   return *this;
 }
 
@@ -282,6 +295,12 @@ Route& Routes::from(std::string uri, Named parameters, Here here) {
   append(written.spec.from.parameters, parameters, written.spec.where);
   written.route = std::make_unique<Route>(written.spec, Steps(written.spec.steps));
   return *written.route;
+}
+
+Route& Routes::from(const EndpointBuilder& endpoint, Here here) {
+  Route& route = from(endpoint.scheme(), {}, here);
+  set_parameters(routes_.back().spec.from, endpoint);
+  return route;
 }
 
 Routes& Routes::bean(std::string name, std::string type, Named properties, Here here) {

@@ -10,9 +10,15 @@ namespace {
 
 std::string cache_key(const std::string& uri, const std::vector<OptionText>& parameters) {
   std::string key = uri;
+  const auto add = [&](const std::string& part) { (key += '\0') += part; };
   for (const OptionText& parameter : parameters) {
-    key += '\n' + parameter.name + '=' + parameter.text;
-    for (const std::string& value : parameter.values) key += ',' + value;
+    add(parameter.name + (parameter.data ? ":" : "=") + parameter.text);
+    for (const std::string& value : parameter.values) add(value);
+    if (!parameter.is_expression) continue;
+    const ExpressionSpec& expression = parameter.expression;
+    add(expression.language + ':' + expression.text);
+    add(std::to_string(reinterpret_cast<uintptr_t>(expression.native.get())));
+    for (const auto& [name, value] : expression.options) add(name + '=' + value);
   }
   return key;
 }
@@ -45,7 +51,7 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
   std::vector<OptionText> options =
       stub ? stub_options(parts, parameters, real ? path_option(real->spec()) : "name", where)
            : endpoint_options(parts, parameters, *info, spec, context_.properties(), where);
-  for (OptionText& option : options) option.data = data;
+  for (OptionText& option : options) option.data = option.data || data;
   add_foreign_options(context_.registry(), info->scheme, options, spec);
   const size_t before = problems.items().size();
   const Config config = Config::validate(spec, options, where, context_.properties(), problems);

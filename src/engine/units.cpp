@@ -3,10 +3,11 @@
 #include <algorithm>
 #include <set>
 
+#include "engine/endpoint_options.hpp"
+#include "engine/uri.hpp"
+
 namespace drom {
 namespace {
-
-std::string_view without_query(std::string_view uri) { return uri.substr(0, uri.find('?')); }
 
 class Search {
  public:
@@ -17,16 +18,25 @@ class Search {
     return std::ranges::any_of(steps, [this](const StepSpec& step) {
       const StepInfo* const info = registry_.step(step.name);
       if ((info && info->traits.opens_unit) || in(step.steps) || in(step.clauses)) return true;
-      const std::string_view uri = without_query(step.text("uri"));
-      const ComponentInfo* const target = registry_.component(uri.substr(0, uri.find(':')));
-      return target && target->calls_route && seen_.emplace(uri).second && behind(uri);
+      const std::string uri = channel_of(step);
+      return !uri.empty() && seen_.emplace(uri).second && behind(uri);
     });
   }
 
  private:
+  // "scheme:path" of an endpoint that calls a route, however it is written; else empty.
+  std::string channel_of(const StepSpec& step) const {
+    EndpointUri uri = split_uri(step.text("uri"));
+    const ComponentInfo* const component = registry_.component(uri.scheme);
+    if (!component || !component->calls_route) return {};
+    for (const OptionText& parameter : step.parameters)
+      if (parameter.name == path_option(component->spec())) uri.path = parameter.text;
+    return uri.scheme + ':' + uri.path;
+  }
+
   bool behind(std::string_view uri) {
     return std::ranges::any_of(context_.routes, [&](const RouteSpec& route) {
-      return without_query(route.from.text("uri")) == uri && in(route.steps);
+      return channel_of(route.from) == uri && in(route.steps);
     });
   }
 

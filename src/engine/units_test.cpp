@@ -47,5 +47,17 @@ TEST(Units, AreFoundInAllStepsAndInCalledRoutes) {
                                              "direct:end", "seda:end"}));
 }
 
+TEST(Units, AreFoundWhereTheChannelIsAParameter) {
+  Registry registry;
+  register_builtin(registry);
+  Routes routes;
+  routes.from("seda:a").to("direct", {{"name", "unit"}});
+  routes.from("seda:b").to("direct", {{"name", "other"}});
+  routes.from("direct://unit").transacted([](Steps&) {});
+  const ContextSpec context = routes.take();
+  EXPECT_TRUE(has_unit(context.routes[0], context, registry));
+  EXPECT_FALSE(has_unit(context.routes[1], context, registry));
+}
+
 }  // namespace
 }  // namespace drom

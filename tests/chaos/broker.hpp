@@ -5,6 +5,8 @@
 
 #include <sys/types.h>
 
+#include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -53,8 +55,9 @@ class Broker {
   std::string pid_file_;
 };
 
-// Throws std::runtime_error when the environment names no such server.
-std::unique_ptr<Broker> open_kafka();
-std::unique_ptr<Broker> open_rabbitmq();
+// By the name of their connector, from its test/chaos.cpp. A function throws std::runtime_error when
+// the environment names no such server.
+class Brokers : public std::map<std::string, std::function<std::unique_ptr<Broker>()>> {};
+void register_brokers(Brokers& all);  // written by the build
 
 }  // namespace drom::chaos

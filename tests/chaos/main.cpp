@@ -58,12 +58,9 @@ std::string make_folder() {
 }
 
 std::unique_ptr<Broker> open_broker(const std::string& sink) {
-#ifdef DROM_KAFKA
-  if (sink == "kafka") return open_kafka();
-#endif
-#ifdef DROM_RABBITMQ
-  if (sink == "rabbitmq") return open_rabbitmq();
-#endif
+  Brokers brokers;
+  register_brokers(brokers);
+  if (brokers.contains(sink)) return brokers[sink]();
   if (sink == "http") return nullptr;
   throw std::runtime_error("this build has no " + sink);
 }
@@ -174,7 +171,6 @@ int main(int argc, char** argv) {
   app.add_option("--sink", options.sink,
                  "Where the relays deliver: a server of our own, or a broker that with_servers.sh "
                  "has started for us alone")
-      ->check(CLI::IsMember({"http", "kafka", "rabbitmq"}))
       ->capture_default_str();
   app.add_option("--round", options.round, "Kills between two drains")->capture_default_str();
   app.add_option("--report", options.report, "Also writes the report to this file (Markdown)");

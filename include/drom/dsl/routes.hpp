@@ -50,6 +50,7 @@ class Route : public Steps {
 class Routes {
  public:
   Route& from(std::string uri, Named parameters = {}, Here here = Here::current());
+  Route& from(const EndpointBuilder& endpoint, Here here = Here::current());
   // A data source or another bean: bean("orders", "drom.sqlite", {{"file", "orders.db"}}).
   Routes& bean(std::string name, std::string type, Named properties = {},
                Here here = Here::current());

@@ -62,6 +62,7 @@ Expr body();
 using Named = std::initializer_list<std::pair<std::string, std::string>>;
 
 class Choice;
+class EndpointBuilder;  // drom/dsl/endpoint_builder.hpp
 class Try;
 
 // A sequence of steps being written. Refers to the vector that it fills, which must outlive it.
@@ -70,6 +71,7 @@ class Steps {
   explicit Steps(std::vector<StepSpec>& steps) : steps_(&steps) {}
 
   Steps& to(std::string uri, Named parameters = {}, Here here = Here::current());
+  Steps& to(const EndpointBuilder& endpoint, Here here = Here::current());
   Steps& to_d(std::string uri, Here here = Here::current());
   Steps& set_body(Expr expression, Here here = Here::current());
   Steps& transform(Expr expression, Here here = Here::current());

@@ -1,7 +1,10 @@
 // What the conformance suite needs to know of a connector: how its routes name a queue, what it can
-// do, and how its server is disturbed. One object per connector, made in connectors.cpp.
+// do, and how its server is disturbed. Each connector describes itself in its
+// test/conformance.cpp.
 #pragma once
 
+#include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -48,9 +51,20 @@ class Connector {
   virtual bool server_answers() const { return true; }
 };
 
-using ConnectorFactory = std::unique_ptr<Connector> (*)();
+class Connectors : public std::map<std::string, std::function<std::unique_ptr<Connector>()>> {
+ public:
+  template <class T>
+  void add(const std::string& name) {
+    emplace(name, [] { return std::make_unique<T>(); });
+  }
+};
 
-// All connectors of this build.
-const std::vector<std::pair<std::string, ConnectorFactory>>& connectors();
+void register_connectors(Connectors& all);  // written by the build
+
+inline Connectors connectors() {
+  Connectors all;
+  register_connectors(all);
+  return all;
+}
 
 }  // namespace drom::conformance

@@ -398,19 +398,14 @@ TEST(Connectors, C52HeadersStayWhatTheyAreThroughKafkaRabbitMqAndHttp) {
 }
 
 TEST(Connectors, AllThatCarryMessagesAreInThisSuite) {
-  // They only make messages, only take them, or call the next route.
-  std::set<std::string> known = {"direct", "file", "log", "mock", "sql", "stub", "timer"};
-#ifndef DROM_RABBITMQ
-  known.insert("rabbitmq");
-#endif
-#ifndef DROM_KAFKA
-  known.insert("kafka");
-#endif
-  for (const auto& [name, make] : connectors()) known.insert(name);
-  for (const auto& entry : std::filesystem::directory_iterator(DROM_SOURCE_DIR "/src/connectors")) {
-    const std::string name = entry.path().filename().string();
-    EXPECT_TRUE(!entry.is_directory() || known.contains(name))
-        << name << " needs a class in tests/conformance/connectors/connectors.cpp";
+  // Their targets do not hand whole messages to their sources, or do so by a plain call.
+  const std::set<std::string> exempt = {"direct", "file", "sql", "stub"};
+  Registry registry;
+  register_builtin(registry);
+  for (const std::string& name : registry.component_names()) {
+    const ConfigSpec spec = registry.component(name)->spec();
+    if (!spec.consumes || !spec.produces || exempt.contains(name)) continue;
+    EXPECT_TRUE(connectors().contains(name)) << name << " needs a test/conformance.cpp";
   }
 }
 

@@ -134,6 +134,8 @@ class Kafka final : public Broker {
 
 }  // namespace
 
-std::unique_ptr<Broker> open_kafka() { return std::make_unique<Kafka>(); }
+void register_kafka(Brokers& all) {
+  all["kafka"] = [] { return std::make_unique<Kafka>(); };
+}
 
 }  // namespace drom::chaos

@@ -158,6 +158,8 @@ class Rabbit final : public Broker {
 
 }  // namespace
 
-std::unique_ptr<Broker> open_rabbitmq() { return std::make_unique<Rabbit>(); }
+void register_rabbitmq(Brokers& all) {
+  all["rabbitmq"] = [] { return std::make_unique<Rabbit>(); };
+}
 
 }  // namespace drom::chaos

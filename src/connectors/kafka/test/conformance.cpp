@@ -1,0 +1,45 @@
+#include "conformance/connectors/proxied.hpp"
+#include "connectors/kafka/test/kafka_admin.hpp"
+
+namespace drom::conformance {
+namespace {
+
+class Kafka final : public OnServer {
+ public:
+  Kafka() : OnServer("DROM_TEST_KAFKA", "DROM_TEST_KAFKA_PIDFILE") {}
+  std::string name() const override { return "kafka"; }
+  Features features() const override {
+    Features out = OnServer::features();
+    out.again_in_order = true;
+    return out;
+  }
+  void create(const std::string& queue) override {
+    proxy_ = std::make_unique<chaos::FaultProxy>(port_in("DROM_TEST_KAFKA_BEHIND"),
+                                                 port_in("DROM_TEST_KAFKA_PROXY"));
+    testing::make_kafka_topic(std::getenv("DROM_TEST_KAFKA"), queue, 1,
+                              {{"max.message.bytes", "16000000"}});
+  }
+  void prepare(Routes& routes, const std::string&) override {
+    routes.bean("cluster", "drom.kafka",
+                {{"brokers", std::getenv("DROM_TEST_KAFKA_PROXY")},
+                 {"maxRequestSize", "16MB"},
+                 {"reconnectBackoffMaxMs", "500ms"},
+                 {"messageTimeoutMs", "20s"},
+                 {"sessionTimeoutMs", "6s"},
+                 {"heartbeatIntervalMs", "500ms"}});
+  }
+  std::string source(const std::string& queue) const override {
+    return "kafka:" + queue + "?groupId=" + queue +
+           "&autoOffsetReset=earliest&retryBackoffMs=50ms&"
+           "retryBackoffMaxMs=200ms&window=100";
+  }
+  std::string sink(const std::string& queue) const override {
+    return "kafka:" + queue + "?key=${header.key}&lingerMs=0ms";
+  }
+};
+
+}  // namespace
+
+void register_kafka(Connectors& all) { all.add<Kafka>("kafka"); }
+
+}  // namespace drom::conformance

@@ -1,0 +1,41 @@
+#include <filesystem>
+
+#include "conformance/connectors/connector.hpp"
+
+namespace drom::conformance {
+namespace {
+
+class Outbox final : public Connector {
+ public:
+  Outbox()
+      : folder_(std::filesystem::temp_directory_path() /
+                ("drom-conformance-" + Rng(entropy_seed()).uuid())) {
+    std::filesystem::create_directories(folder_);
+  }
+  ~Outbox() override {
+    std::error_code ignored;
+    std::filesystem::remove_all(folder_, ignored);
+  }
+  std::string name() const override { return "outbox"; }
+  Features features() const override {
+    return {.keeps = true, .again = true, .again_in_order = true};
+  }
+  void prepare(Routes& routes, const std::string& queue) override {
+    routes.bean("db", "drom.sqlite", {{"file", (folder_ / (queue + ".db")).string()}});
+  }
+  std::string source(const std::string& queue) const override {
+    return "outbox:" + queue + "?initialDelay=50ms&maxDelay=200ms&maxPollDelay=50ms&lease=1s";
+  }
+  std::string sink(const std::string& queue) const override {
+    return "outbox:" + queue + "?key=${header.key}";
+  }
+
+ private:
+  std::filesystem::path folder_;
+};
+
+}  // namespace
+
+void register_outbox(Connectors& all) { all.add<Outbox>("outbox"); }
+
+}  // namespace drom::conformance
