@@ -1,0 +1,79 @@
+#!/usr/bin/env python3
+"""lint_new.py BUILD [FILE...]: runs the linters over the files that are younger than these checks, and over FILE.
+
+clang-tidy checks C++, ruff checks Python, and mypy checks the programs in tools/. clang-format checks
+all C++. BUILD is a finished build of the tests: clang-tidy reads its precompiled headers."""
+
+import hashlib
+import json
+import os
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parent.parent
+PYTHON_TOOLS = ROOT / "build/linters/bin"  # installed by ./dev
+LAST_UNCHECKED = "d7cdb36ad867d28abf13ca082f495156900dd3b3"
+SKIPPED = 77
+
+
+def git(*arguments: str) -> list[str]:
+    return subprocess.check_output(["git", *arguments], text=True).splitlines()
+
+
+def passes(command: list[str], files: list[str]) -> bool:
+    if not files:
+        return True
+    result = subprocess.run([*command, *files], capture_output=True, text=True, check=False)
+    if result.returncode != 0:
+        print(result.stdout + result.stderr, flush=True)
+    return result.returncode == 0
+
+
+def tidy(build: Path, files: list[str]) -> bool:
+    """A header is checked with the sources that include it, or alone if none of `files` does."""
+    compiled = {entry["file"] for entry in json.loads((build / "compile_commands.json").read_text())}
+    texts = {file: Path(file).read_text() for file in files if file.endswith(".hpp") or str(ROOT / file) in compiled}
+    includes = {file: [header for header in texts if f'"{header.partition("/")[2]}"' in text] for file, text in texts.items()}
+    included = {header for headers in includes.values() for header in headers}
+    command = ["clang-tidy-19", "-p", str(build), "--quiet", "--line-filter=" + json.dumps([{"name": file} for file in files])]
+    passed = build / "tidy-passed"  # an empty file for each content that has passed
+    passed.mkdir(exist_ok=True)
+
+    def content(file: str) -> str:
+        return texts[file] + "".join(map(content, includes[file]))
+
+    def check(file: str) -> bool:
+        mark = passed / hashlib.sha256((Path(".clang-tidy").read_text() + content(file)).encode()).hexdigest()
+        if not mark.exists() and passes(command, [file]):
+            mark.touch()
+        return mark.exists()
+
+    with ThreadPoolExecutor(int(os.environ.get("DROM_JOBS", os.cpu_count() or 1))) as pool:
+        return False not in list(pool.map(check, sorted(texts.keys() - included)))
+
+
+def main() -> int:
+    build = Path(sys.argv[1]).resolve()
+    os.chdir(ROOT)
+    if not PYTHON_TOOLS.exists() or not passes(["git", "cat-file", "-e"], [LAST_UNCHECKED]):
+        print("lint_new: needs the linters that ./dev installs, and a clone with its history")
+        return 1 if os.environ.get("DROM_CI") else SKIPPED
+    added = git("diff", "--name-only", "--diff-filter=A", "--find-renames", "-l0", LAST_UNCHECKED)
+    new = sorted({*added, *git("ls-files", "--others", "--exclude-standard"), *sys.argv[2:]})
+    cpp = [file for file in new if file.endswith((".cpp", ".hpp")) and not file.startswith("cmake/")]
+    python = [file for file in new if file.endswith(".py")]
+    programs = [file for file in python if file.startswith("tools/") and not file.endswith("_test.py")]
+    results = [
+        passes(["clang-format-19", "--dry-run", "-Werror"], list(filter(os.path.exists, {*git("ls-files", "*.[ch]pp"), *cpp}))),
+        passes([f"{PYTHON_TOOLS}/ruff", "check", "--no-cache", "--select=E,F,W,B,UP", "--line-length=140"], python),
+        passes([f"{PYTHON_TOOLS}/mypy", "--strict", "--follow-imports=silent", f"--cache-dir={build}/mypy"], programs),
+        tidy(build, cpp),
+    ]
+    print(f"lint_new: {len(cpp)} C++ and {len(python)} Python files, {'clean' if all(results) else 'problems'}")
+    return 0 if all(results) else 1
+
+
+if __name__ == "__main__":
+    sys.exit(main())
