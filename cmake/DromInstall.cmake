@@ -35,7 +35,7 @@ foreach(folder examples docs)
   endif()
 endforeach()
 # The guides of the plugins keep their paths, so that links between the pages work.
-file(GLOB guides CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} README.md src/*/*/README.md)
+file(GLOB guides CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} *.md bench/README.md src/*/*/README.md)
 foreach(guide ${guides})
   cmake_path(GET guide PARENT_PATH folder)
   install(FILES ${guide} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${folder})

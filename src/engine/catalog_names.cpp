@@ -699,7 +699,7 @@ constexpr std::string_view kOptions = R"(
   json combineUnicodeSurrogates dateFormatPattern disableFeatures enableFeatures include
   json maxStringLength timezone
   restConfiguration apiComponent apiHost apiVendorExtension bindingPackageScan componentProperty
-  restConfiguration consumerProperty dataFormatProperty enableNoContentResponse endpointProperty
+  restConfiguration dataFormatProperty enableNoContentResponse
   restConfiguration hostNameResolver inlineRoutes jsonDataFormat producerApiDoc producerComponent
   restConfiguration useXForwardHeaders validationLevels xmlDataFormat
   split errorThreshold maxFailedRecords resumeStrategy watermarkExpression watermarkKey
@@ -886,6 +886,10 @@ constexpr std::string_view kOthers = R"(
   kamelet:kafka-sink Kamelets
   kamelet:kafka-source Kamelets
 > use [sql]
+  kamelet:mariadb-sink Kamelets
+  kamelet:mariadb-source Kamelets
+  kamelet:mysql-sink Kamelets
+  kamelet:mysql-source Kamelets
   kamelet:postgresql-sink Kamelets
   kamelet:postgresql-source Kamelets
 > use [http]

@@ -85,6 +85,13 @@ std::string pretty_text(std::string_view text) {
 }
 Result<Operand> pretty(const Call& c) { return map_text(c, 0, pretty_text); }
 
+// As in Camel, null stays null and a text is taken to be JSON already.
+Result<Operand> json_text(const Call& c) {
+  Result<Operand> value = c.value_or_body(0);
+  if (!value || value->get().is_null() || value->get().is_text()) return value;
+  return Operand(Value(to_json(value->get())));
+}
+
 // &quot; &apos; &empty; stand for what is hard to write in an argument.
 std::string plain_argument(std::string text) {
   for (const auto& [name, value] : {std::pair<std::string_view, std::string_view>{"&quot;", "\""},
@@ -246,6 +253,8 @@ constexpr Function kFunctions[] = {
     {"unquote", 0, 1, false, unquote},
     {"prettyBody", 0, 0, true, pretty},
     {"pretty", 1, 1, false, pretty},
+    {"toJsonBody", 0, 0, true, json_text},
+    {"toJson", 1, 1, false, json_text},
     {"replace", 2, 3, false, replace},
     {"substring", 1, 3, false, substring},
     {"substringBefore", 1, 2, false, substring_before},

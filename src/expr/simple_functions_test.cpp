@@ -162,6 +162,14 @@ TEST_F(Functions, ConditionsAndKinds) {
   expect({{"${prettyBody}", R"("{\n  \"a\": 1\n}")"}, {"${bodyOneLine}", R"("{\"a\":1}")"}});
 }
 
+TEST_F(Functions, ToJsonWritesValuesAndLeavesTexts) {
+  body("a\"b");
+  expect({{"${toJson(${map(to,${body})})}", R"("{\"to\":\"a\\\"b\"}")"},
+          {"${toJson(${list(a,b)})}", R"("[\"a\",\"b\"]")"},
+          {"${toJsonBody}", R"("a\"b")"},
+          {"${toJson(${header.absent})}", "null"}});
+}
+
 TEST_F(Functions, DatesWithPatternsAndOffsets) {
   exchange.created = WallTime(std::chrono::sys_days(std::chrono::year(1999) / 12 / 31));
   exchange.message.headers.set("due", "2024-03-10T08:00:00Z");

@@ -86,6 +86,9 @@ class ModelReader {
         spec, node, "apiProperty",
         {"api.title", "api.version", "api.description", "api.termsOfService", "api.contact.name",
          "api.contact.email", "api.contact.url", "api.license.name", "api.license.url"});
+    for (const char* clause : {"endpointProperty", "consumerProperty"})
+      for (auto& pair : pairs(spec, node, clause))
+        model_.endpoint_options.push_back(std::move(pair));
     model_.cors_headers =
         known_pairs(spec, node, "corsHeaders",
                     {"Access-Control-Allow-Origin", "Access-Control-Allow-Methods",

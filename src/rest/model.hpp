@@ -54,6 +54,7 @@ struct RestModel {
   std::string api_path;      // of the document, with context_path; "": none
   Pairs api_properties;
   Pairs cors_headers;
+  Pairs endpoint_options;  // for the source of every operation
   std::vector<RestOperation> operations;
   // Of all services: the name of the clause ("oauth2"), its options and its scopes.
   struct Scheme {

@@ -67,6 +67,9 @@ RouteSpec operation_route(const RestModel& model, const RestOperation& operation
   if (std::string names = query_names(operation); !names.empty())
     set_parameter(out.from, "queryParameters", std::move(names));
   if (operation.cors) set_cors(out.from, model.cors_headers);
+  for (const auto& [name, value] : model.endpoint_options)
+    if (std::ranges::count(out.from.parameters, name, &OptionText::name) == 0)
+      set_parameter(out.from, name, value);
   if (ProcessFunction check = make_rest_check(operation))
     out.steps.push_back(call(std::move(check), spec.where));
   for (const StepSpec& clause : spec.clauses)

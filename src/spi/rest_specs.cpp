@@ -255,6 +255,9 @@ ConfigSpec rest_configuration_spec() {
       pairs("apiProperty", "Something about the service for the OpenAPI document.",
             "api.title, api.version, api.description, api.termsOfService, api.contact.name, "
             "api.contact.email, api.contact.url, api.license.name or api.license.url."),
+      pairs("endpointProperty", "An option of the HTTP server for every operation.",
+            "An option of platform-http, such as maxBodySize."),
+      pairs("consumerProperty", "The same as endpointProperty.", "An option of platform-http."),
       pairs("corsHeaders", "A header of enableCORS with another value than its default.",
             "Access-Control-Allow-Origin, -Methods, -Headers or -Credentials, "
             "Access-Control-Expose-Headers, or Access-Control-Max-Age."),

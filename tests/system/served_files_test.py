@@ -18,8 +18,16 @@ ROUTES = """
       properties:
         file: "{{data}}/shop.db"
         init: CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, item TEXT NOT NULL)
+- restConfiguration:
+    endpointProperty:
+      - { key: maxBodySize, value: 4MB }
 - rest:
     path: /files
+    put:
+      - path: /{name}
+        steps:
+          - to: { uri: "file:{{data}}/docs", parameters: { fileName: "${header.name}", allowNullBody: true } }
+          - setBody: { constant: "" }
     get:
       - path: /{name}
         to: { uri: "file:{{data}}/docs", parameters: { operation: read, fileName: "${header.name}" } }
@@ -95,6 +103,12 @@ class Files(unittest.TestCase):
 
     def ask(self, path, method="GET", body=None, **headers):
         return self.service.request(method, path, body, {name.replace("_", "-"): v for name, v in headers.items()})
+
+    def test_uploads_have_the_limit_of_the_rest_configuration(self):
+        for content in (b"\xff%" * 1_500_000, b""):
+            self.assertEqual(self.ask("/files/up.bin", "PUT", content, Content_Type="application/octet-stream")[0], 204)
+            self.assertEqual(self.ask("/files/up.bin")[2], content)
+        self.assertEqual(self.ask("/files/up.bin", "PUT", b"", Content_Length="5000000")[0], 413)
 
     def test_a_file_is_served_with_what_clients_want_to_know(self):
         status, headers, body = self.ask("/files/" + quote("a b+ü.txt"))
