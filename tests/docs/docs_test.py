@@ -18,7 +18,7 @@ import urllib.request
 from contextlib import contextmanager
 from pathlib import Path
 
-from pages import PAGES, ROOT, STEPS, blocks, files, name_of, write
+from pages import PAGES, ROOT, STEPS, blocks, broken_links, files, name_of, write
 
 PROGRAM = ""
 TESTS = Path(__file__).resolve().parent
@@ -27,6 +27,13 @@ OUTSIDE = re.compile(r"https?://|(?:kafka|rabbitmq|webhook):|drom.postgres")
 COMMAND = re.compile(r"^    (?:\$ )?(drom .*)", re.MULTILINE)
 CURL = re.compile(r"^    \$ (curl .*)\n    (.*)", re.MULTILINE)
 ORDERS = "CREATE TABLE orders (id INTEGER PRIMARY KEY, customer TEXT NOT NULL)"
+WRITER = """
+- from:
+    uri: timer:once?repeatCount=1&delay=0
+    steps:
+      - setBody: { constant: c }
+      - transacted: { steps: [to: "outbox:orders?createTable=false&key=7"] }
+"""
 
 
 def drom(*arguments, **options):
@@ -192,11 +199,7 @@ class Docs(unittest.TestCase):
     @contextmanager
     def postgres(self):
         """A database of its own, as other tests have tables of these names: where it is, and what runs SQL there."""
-        server = os.environ.get("DROM_TEST_POSTGRES")
-        if not server:
-            if os.environ.get("DROM_CI"):
-                self.fail("DROM_TEST_POSTGRES is not set")
-            self.skipTest("DROM_TEST_POSTGRES is not set")
+        server = self.server("DROM_TEST_POSTGRES")
         conninfo = server + " dbname=drom_docs"
         psql = lambda text, where=conninfo: subprocess.run(["psql", "-v", "ON_ERROR_STOP=1", "-d", where], input=text,
                                                            text=True, capture_output=True, timeout=60)
@@ -218,7 +221,7 @@ class Docs(unittest.TestCase):
             self.assert_one_due("--url", conninfo)
 
     def test_the_check_of_who_calls(self):
-        page = ROOT / "src/connectors/platform_http/README.md"
+        page = ROOT / "docs/guide/security.md"
         code = blocks(page, "sql")[0]
         key = re.search(r"Bearer \w+", code)[0]
         route = next(block for block in blocks(page, "yaml") if "callers" in block)
@@ -231,28 +234,108 @@ class Docs(unittest.TestCase):
                 for headers in ({}, {"Authorization": key + "x"}, {"CamelCaller": "till 7"}, {"hash": "x"}):
                     self.assertEqual(answer(url + "/tea?CamelCaller=x", headers), (401, ""), headers)
 
-    def test_the_mariadb_insert_of_the_outbox_contract(self):
-        server = os.environ.get("DROM_TEST_MARIADB")
-        if not server:
-            if os.environ.get("DROM_CI"):
-                self.fail("DROM_TEST_MARIADB is not set")
-            self.skipTest("DROM_TEST_MARIADB is not set")
-        code = blocks(ROOT / "docs/guide/outbox-contract.md", "mysql")[0]
+    @contextmanager
+    def mariadb(self):
+        """Like postgres(). The function takes the user as its second argument."""
+        server = self.server("DROM_TEST_MARIADB")
         port = re.search(r":(\d+)/", server)[1]
-        client = lambda text: subprocess.run(["mariadb", "--no-defaults", "-h127.0.0.1", "-P", port, "-uroot", "--skip-ssl"],
-                                             input=text, text=True, capture_output=True, timeout=60)
-        cleanup = "DROP DATABASE IF EXISTS drom_docs;"
-        begin = client(cleanup + "CREATE DATABASE drom_docs CHARACTER SET utf8mb4; USE drom_docs; " + ORDERS + ";")
-        self.assertEqual(begin.returncode, 0, begin.stderr)
+
+        def client(text, user="root", database="drom_docs"):
+            return subprocess.run(["mariadb", "--no-defaults", "-h127.0.0.1", "-P", port, "-u", user, "--skip-ssl", database],
+                                  input=text, text=True, capture_output=True, timeout=60)
+
+        self.succeeds(client("CREATE OR REPLACE DATABASE drom_docs CHARACTER SET utf8mb4", database="mysql"))
         try:
-            where = ["--name", "orders", "--url", server + "drom_docs"]
-            made = drom("outbox", "init", "--apply", *where)
-            self.assertEqual(made.returncode, 0, made.stderr)
-            ran = client("USE drom_docs; " + code)
-            self.assertEqual(ran.returncode, 0, ran.stderr)
-            self.assert_one_due("--url", server + "drom_docs")
+            yield server + "drom_docs", client
         finally:
-            client(cleanup)
+            client("DROP DATABASE drom_docs")
+
+    def test_the_mariadb_insert_of_the_outbox_contract(self):
+        with self.mariadb() as (url, client):
+            self.succeeds(client(ORDERS))
+            self.succeeds(drom("outbox", "init", "--apply", "--name", "orders", "--url", url))
+            self.succeeds(client(blocks(ROOT / "docs/guide/outbox-contract.md", "mysql")[0]))
+            self.assert_one_due("--url", url)
+
+    def test_the_grants_for_postgres(self):
+        with self.postgres() as (conninfo, psql):
+            port = re.search(r"port=(\d+)", conninfo)[1]
+            self.check_grants("sql", "postgres", lambda user: f"postgresql://{user}@127.0.0.1:{port}/drom_docs",
+                              lambda text, user: psql(text, f"{conninfo} user={user}"))
+
+    def test_the_grants_for_mariadb(self):
+        with self.mariadb() as (url, client):
+            self.check_grants("mysql", "root", lambda user: url.replace("root@", user + "@"), client)
+
+    def check_grants(self, language, owner, url_of, sql):
+        """Writer, relay and operator do their work with only the grants of the page."""
+        def outbox(*arguments, user="shop_operator"):
+            return self.succeeds(drom("outbox", *arguments, "--name", "orders", "--url", url_of(user)))
+
+        def counts():
+            status = json.loads(outbox("status", "--json"))
+            return {state: status[state] for state in ("due", "waiting", "sent", "dead", "parked") if status[state]}
+
+        def run_until(expected, routes, user):
+            with tempfile.NamedTemporaryFile("w", suffix=".yaml") as file:
+                Path(file.name).write_text(routes)
+                running = subprocess.Popen([PROGRAM, "run", file.name, "-D", "database=jdbc:" + url_of(user)],
+                                           stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+                try:
+                    deadline = time.monotonic() + 60
+                    while counts() != expected and running.poll() is None and time.monotonic() < deadline:
+                        time.sleep(0.05)
+                finally:
+                    running.terminate()
+                    log, _ = running.communicate(timeout=60)
+            self.assertEqual((counts(), running.returncode), (expected, 0), log)
+            self.assertNotIn("denied", log)
+
+        page = ROOT / "docs/guide/deploying.md"
+        relay = files(page)["relay.yaml"]
+        outbox("init", "--apply", user=owner)
+        for role in ("shop_writer", "shop_relay", "shop_operator"):
+            self.succeeds(sql(f"DROP USER IF EXISTS {role}; CREATE USER {role};", owner))
+        self.succeeds(sql(blocks(page, language)[0], owner))
+
+        insert = "INSERT INTO outbox_orders (payload) VALUES ('a'), ('b')"
+        self.succeeds(sql(insert, "shop_writer"))
+        for role, forbidden in (("shop_writer", "SELECT * FROM outbox_orders"), ("shop_relay", insert),
+                                ("shop_operator", "DELETE FROM drom_lease")):
+            self.assertIn("denied", sql(forbidden, role).stderr)
+        self.succeeds(sql(blocks(page, "sql")[1], owner))
+        run_until({"due": 3}, relay.split("- route:")[0] + WRITER, "shop_writer")
+
+        run_until({"dead": 3}, relay + "        - throwException: { exceptionType: data, message: bad }\n", "shop_relay")
+        for command in ("list", "show 1", "retry --dead", "park 1", "unpark 1", "discard 2 --yes"):
+            outbox(*command.split())
+        run_until({"sent": 2}, relay, "shop_relay")
+        outbox("verify")
+        outbox("purge", "--older-than", "1ms")
+        self.assertEqual(counts(), {})
+        self.succeeds(sql(insert, "shop_writer"))
+        run_until({}, relay.replace("createTable:", "sentPolicy: delete, createTable:"), "shop_relay")
+
+    def test_relative_links_and_anchors_resolve(self):
+        folders = [path for path in ROOT.iterdir() if path.is_dir() and not path.name.startswith((".", "build"))]
+        for page in [*ROOT.glob("*.md"), *(page for folder in folders for page in folder.rglob("*.md"))]:
+            with self.subTest(page=str(page.relative_to(ROOT))):
+                self.assertEqual(broken_links(page), [])
+
+    def test_broken_links_are_found(self):
+        page = self.shown / "links.md"
+        page.write_text("# A `b`: c\n## D\n## D\n```\n# code\n```\n`[x](code.md)` [x](https://example.com) [x](#a-b-c) [x](#d-1)\n"
+                        "[`x`](gone.md) [x](links.md#code) [x](#d-2)\n")
+        self.assertEqual(broken_links(page), ["gone.md", "links.md#code", "#d-2"])
+
+    def server(self, variable):
+        if not os.environ.get(variable):
+            (self.fail if os.environ.get("DROM_CI") else self.skipTest)(variable + " is not set")
+        return os.environ[variable]
+
+    def succeeds(self, result):
+        self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+        return result.stdout
 
     def assert_one_due(self, *where):
         status = drom("outbox", "status", "--name", "orders", "--json", *where)

@@ -40,6 +40,28 @@ def files(page):
     return out
 
 
+def prose(page):
+    return re.sub(r"^ *```.*?^ *```", "", page.read_text(), flags=re.MULTILINE | re.DOTALL)
+
+
+def anchors(page):
+    """The anchors that GitHub makes of the headings. Repeated headings are numbered."""
+    names = [re.sub(r"[^\w -]", "", heading.lower()).replace(" ", "-")
+             for heading in re.findall(r"^#+ (.*)", prose(page), re.MULTILINE)]
+    return {f"{name}-{n}" if n else name for name in names for n in range(names.count(name))}
+
+
+def broken_links(page):
+    """The relative links whose file or anchor does not exist."""
+    broken = []
+    for link in re.findall(r"\]\((?!\w+:)([^)\s]+)", re.sub(r"(`+).+?\1", "", prose(page))):
+        path, _, anchor = link.partition("#")
+        target = page.parent / path if path else page
+        if not target.exists() or (anchor and target.suffix == ".md" and anchor not in anchors(target)):
+            broken.append(link)
+    return broken
+
+
 def write(page, folder):
     Path(folder).mkdir(parents=True, exist_ok=True)
     for name, text in files(page).items():

@@ -1,4 +1,4 @@
-"""The alarm rules of docs/guide/operating.md, read from the page, at the faults of a night: each must ring, and none before.
+"""The alarm rules of docs/guide/monitoring.md, read from the page, at the faults of a night: each must ring, and none before.
 Argument: the program `drom`."""
 import http.client
 import http.server
@@ -18,7 +18,7 @@ import unittest
 from service import PATIENCE_S, free_port
 
 PROGRAM = ""
-PAGE = os.path.join(os.path.dirname(__file__), "..", "..", "docs", "guide", "operating.md")
+PAGE = os.path.join(os.path.dirname(__file__), "..", "..", "docs", "guide", "monitoring.md")
 ROUTES = """
 - beans:
     - name: db
