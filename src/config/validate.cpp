@@ -6,7 +6,7 @@
 #include "config/secrets.hpp"
 #include "config/uri_text.hpp"
 #include "drom/base/assert.hpp"
-#include "drom/config/config.hpp"
+#include "drom/config/language.hpp"
 #include "expr/date_pattern.hpp"
 #include "expr/json_template.hpp"
 
@@ -48,8 +48,8 @@ bool is_expression_type(OptionType type) {
 class ConfigBuilder {
  public:
   ConfigBuilder(const ConfigSpec& spec, const Location& where, const PropertySource& properties,
-                Diagnostics& diagnostics)
-      : spec_(spec), properties_(properties), diagnostics_(diagnostics) {
+                Diagnostics& diagnostics, const Languages& languages)
+      : spec_(spec), properties_(properties), diagnostics_(diagnostics), languages_(languages) {
     config_.where_ = where;
     for (const OptionSpec& option : spec.options) config_.entries_[option.name].type = option.type;
   }
@@ -259,6 +259,8 @@ class ConfigBuilder {
     std::optional<std::string> text = written.data ? spec.text : resolve(spec.text, spec.where);
     // An unset {{?name}} that must have a value is null, as in Camel.
     if (!text && option.required && diagnostics_.items().size() == before) {
+      if (spec.language != "simple")
+        std::erase_if(spec.options, [](const auto& other) { return other.first != "resultType"; });
       spec.language = "simple";
       text = "${null}";
     }
@@ -269,17 +271,11 @@ class ConfigBuilder {
 
   ExpressionPtr compile(const OptionSpec& option, const ExpressionSpec& spec,
                         const std::string& text) {
-    const bool predicate = option.type == OptionType::predicate;
-    ExpressionOptions options;
-    for (const auto& [name, value] : spec.options) {
-      std::optional<std::string> given = resolve(value, spec.where);
-      if (given) options.emplace_back(name, std::move(*given));
-    }
+    const ExpressionUse use =
+        option.type == OptionType::predicate ? ExpressionUse::predicate : ExpressionUse::value;
     ExpressionError error;
-    ExpressionPtr out = compile_expression(
-        spec.language, text, predicate ? ExpressionUse::predicate : ExpressionUse::value, options,
-        error);
-    if (out) return out;
+    ExpressionPtr out = languages_.compile(spec, text, use, properties_, diagnostics_, error);
+    if (out || error.what.empty()) return out;
     const bool elsewhere = spec.text.starts_with("resource:");
     if (elsewhere) error.what = spec.text + ": " + error.what;
     const size_t offset = elsewhere ? 0 : offset_as_written(spec.text, text, error.offset);
@@ -412,6 +408,7 @@ class ConfigBuilder {
   const ConfigSpec& spec_;
   const PropertySource& properties_;
   Diagnostics& diagnostics_;
+  const Languages& languages_;
   Config config_;
   std::set<std::string, std::less<>> written_;
 };
@@ -419,7 +416,13 @@ class ConfigBuilder {
 Config Config::validate(const ConfigSpec& spec, const std::vector<OptionText>& options,
                         const Location& where, const PropertySource& properties,
                         Diagnostics& diagnostics) {
-  return ConfigBuilder(spec, where, properties, diagnostics).build(options);
+  return validate(spec, options, where, properties, diagnostics, Languages::builtin());
+}
+
+Config Config::validate(const ConfigSpec& spec, const std::vector<OptionText>& options,
+                        const Location& where, const PropertySource& properties,
+                        Diagnostics& diagnostics, const Languages& languages) {
+  return ConfigBuilder(spec, where, properties, diagnostics, languages).build(options);
 }
 
 }  // namespace drom

@@ -32,7 +32,7 @@ TEST_F(Coverage, IsAPage) {
            "| `doCatch` | Do Catch | here: [doCatch](steps/doTry.md) |",
            "| `route` | Route | here: [route](routes/route.md) |",
            "| `simple` | Simple | here: `simple` |",
-           "| `json` | JSON | here: [json](steps/marshal.md) |",
+           "| `json` | JSON | here: [json](formats/json.md) |",
            "| `scatterGather` | redb.Route | use [multicast](steps/multicast.md) with",
            // Camel's receives webhooks, ours sends them.
            "| `webhook` | Webhook | not yet: use [platform-http](components/platform-http.md) to",

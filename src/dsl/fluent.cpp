@@ -50,7 +50,7 @@ StepSpec exception_spec(std::string exceptions, const Here& here) {
   return out;
 }
 
-StepSpec handler_spec(std::string name, Named options, const Here& here) {
+StepSpec spec_with(std::string name, Named options, const Here& here) {
   StepSpec out = make_spec(std::move(name), here);
   append(out.options, options, out.where);
   return out;
@@ -167,17 +167,18 @@ Steps& Steps::throw_exception(std::string type, std::string message, Here here) 
   return *this;
 }
 
-Steps& Steps::marshal_json(Here here) {
-  StepSpec& step = add("marshal", here);
-  step.clauses.push_back(make_spec("json", here));
+Steps& Steps::marshal(std::string format, Named options, Here here) {
+  add("marshal", here).clauses.push_back(spec_with(std::move(format), options, here));
   return *this;
 }
 
-Steps& Steps::unmarshal_json(Here here) {
-  StepSpec& step = add("unmarshal", here);
-  step.clauses.push_back(make_spec("json", here));
+Steps& Steps::unmarshal(std::string format, Named options, Here here) {
+  add("unmarshal", here).clauses.push_back(spec_with(std::move(format), options, here));
   return *this;
 }
+
+Steps& Steps::marshal_json(Here here) { return marshal("json", {}, here); }
+Steps& Steps::unmarshal_json(Here here) { return unmarshal("json", {}, here); }
 
 Steps& Steps::convert_body_to(std::string type, Here here) {
   set(add("convertBodyTo", here), "type", std::move(type), here);
@@ -268,7 +269,7 @@ OnException Route::on_exception(std::string exceptions, Here here) {
 }
 
 Route& Route::dead_letter_channel(std::string uri, Named options, Here here) {
-  spec_->error_handler = handler_spec("deadLetterChannel", options, here);
+  spec_->error_handler = spec_with("deadLetterChannel", options, here);
   spec_->error_handler.options.push_back(
       option("deadLetterUri", std::move(uri), spec_->error_handler.where));
   return *this;
@@ -298,12 +299,12 @@ OnException Routes::on_exception(std::string exceptions, Here here) {
 }
 
 Routes& Routes::default_error_handler(Named options, Here here) {
-  rest_.error_handler = handler_spec("defaultErrorHandler", options, here);
+  rest_.error_handler = spec_with("defaultErrorHandler", options, here);
   return *this;
 }
 
 Routes& Routes::dead_letter_channel(std::string uri, Named options, Here here) {
-  rest_.error_handler = handler_spec("deadLetterChannel", options, here);
+  rest_.error_handler = spec_with("deadLetterChannel", options, here);
   rest_.error_handler.options.push_back(
       option("deadLetterUri", std::move(uri), rest_.error_handler.where));
   return *this;

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/error_codes.hpp"
+#include "drom/config/language.hpp"
 #include "drom/spi/route_specs.hpp"
 #include "dsl/coverage.hpp"
 #include "dsl/schema.hpp"
@@ -10,24 +11,21 @@
 namespace drom {
 namespace {
 
-std::string_view folder(ReferenceKind kind) {
-  switch (kind) {
-    case ReferenceKind::component: return "components";
-    case ReferenceKind::step: return "steps";
-    case ReferenceKind::bean: return "beans";
-    case ReferenceKind::route: return "routes";
-  }
-  return "";
-}
+struct KindWords {
+  std::string_view name;
+  std::string_view heading;
+};
 
-std::string_view heading(ReferenceKind kind) {
+KindWords words(ReferenceKind kind) {
   switch (kind) {
-    case ReferenceKind::component: return "Components";
-    case ReferenceKind::step: return "Steps";
-    case ReferenceKind::bean: return "Beans";
-    case ReferenceKind::route: return "Around the steps";
+    case ReferenceKind::component: return {"component", "Components"};
+    case ReferenceKind::step: return {"step", "Steps"};
+    case ReferenceKind::bean: return {"bean", "Beans"};
+    case ReferenceKind::route: return {"route", "Around the steps"};
+    case ReferenceKind::format: return {"format", "Data formats"};
+    case ReferenceKind::language: return {"language", "Languages"};
   }
-  return "";
+  return {};
 }
 
 std::string first_sentence(const std::string& doc) {
@@ -46,7 +44,7 @@ std::string index_page(const std::vector<ReferenceEntry>& entries) {
   const ReferenceEntry* before = nullptr;
   for (const ReferenceEntry& entry : entries) {
     if (!before || before->kind != entry.kind)
-      out += "\n## " + std::string(heading(entry.kind)) + "\n\n";
+      out += "\n## " + std::string(words(entry.kind).heading) + "\n\n";
     out += "- [" + entry.spec.name + "](" + entry.path() + "): " + first_sentence(entry.spec.doc) +
            "\n";
     before = &entry;
@@ -56,8 +54,10 @@ std::string index_page(const std::vector<ReferenceEntry>& entries) {
 
 }  // namespace
 
+std::string_view ReferenceEntry::kind_name() const { return words(kind).name; }
+
 std::string ReferenceEntry::path() const {
-  return std::string(folder(kind)) + "/" + spec.name + ".md";
+  return std::string(kind_name()) + "s/" + spec.name + ".md";
 }
 
 std::vector<ReferenceEntry> reference_entries(const Registry& registry) {
@@ -76,6 +76,13 @@ std::vector<ReferenceEntry> reference_entries(const Registry& registry) {
                                dead_letter_channel_spec, no_error_handler_spec,
                                route_configuration_spec, rest_spec, rest_configuration_spec})
     out.push_back({ReferenceKind::route, spec(), {}});
+  for (const std::string& name : registry.format_names())
+    out.push_back({ReferenceKind::format, registry.format(name)->spec(), {}});
+  const Languages& languages = registry.languages();
+  for (const std::string& name : languages.names())
+    if (const LanguageInfo* const info = languages.plugin(name))
+      out.push_back({ReferenceKind::language, info->spec(), {}});
+  for (ReferenceEntry& entry : out) entry.languages = languages.names();
   return out;
 }
 

@@ -1,4 +1,4 @@
-// The reference pages of components, steps, bean types and what stands around the steps, made from
+// The reference pages of everything in the registry and of what stands around the steps, made from
 // their ConfigSpecs: Markdown for docs/reference, plain text for `drom doc NAME`. Pure.
 #pragma once
 
@@ -10,15 +10,17 @@
 
 namespace drom {
 
-enum class ReferenceKind : uint8_t { component, step, bean, route };
+enum class ReferenceKind : uint8_t { component, step, bean, route, format, language };
 
 struct ReferenceEntry {
   ReferenceKind kind = ReferenceKind::step;
   ConfigSpec spec;
-  std::vector<std::string> aliases;  // further schemes or types
+  std::vector<std::string> aliases;         // further schemes or types
+  std::vector<std::string> languages = {};  // those that an inline expression can have
 
   // "components/kafka.md", below docs/reference.
   std::string path() const;
+  std::string_view kind_name() const;  // "component"
 };
 
 // All of the registry, and from, route, onException ...; by kind, then by name.

@@ -1,5 +1,4 @@
 #include "config/option_value.hpp"
-#include "drom/expr/expression.hpp"
 #include "dsl/reference.hpp"
 
 namespace drom {
@@ -55,14 +54,15 @@ void append_options(std::string& out, const std::vector<OptionSpec>& options) {
   }
 }
 
-void append_body(std::string& out, const ConfigSpec& spec, const std::string& level) {
+void append_body(std::string& out, const ReferenceEntry& entry, const ConfigSpec& spec,
+                 const std::string& level) {
   if (!spec.options.empty()) {
     out += "\n";
     append_options(out, spec.options);
   }
   if (!spec.inline_expression.empty()) {
     out += "\nThe expression may stand inline, by its language:";
-    for (const std::string& language : expression_languages()) out += " " + code(language);
+    for (const std::string& language : entry.languages) out += " " + code(language);
     out += ".\n";
   }
   if (spec.parameters) out += "\n`parameters` holds the options of the endpoint.\n";
@@ -70,7 +70,7 @@ void append_body(std::string& out, const ConfigSpec& spec, const std::string& le
   for (const ConfigSpec& clause : spec.clauses) {
     out += "\n" + level + " " + clause.name + "\n\n" + clause.doc +
            (clause.repeat ? " May stand several times, as a list.\n" : "\n");
-    append_body(out, clause, level + "#");
+    append_body(out, entry, clause, level + "#");
   }
 }
 
@@ -100,7 +100,7 @@ std::string reference_markdown(const ReferenceEntry& entry) {
     out += ".\n";
   }
   if (!spec.scalar.empty()) out += "\nShort form: `" + spec.name + ": " + spec.scalar + "`.\n";
-  append_body(out, spec, "##");
+  append_body(out, entry, spec, "##");
   if (!spec.example.empty()) {
     out += "\n## Example\n\n```yaml\n" + spec.example;
     if (!spec.example.ends_with('\n')) out += '\n';

@@ -1,7 +1,6 @@
 #include <algorithm>
 
 #include "config/option_value.hpp"
-#include "drom/expr/expression.hpp"
 #include "dsl/reference.hpp"
 
 namespace drom {
@@ -68,7 +67,7 @@ void add_option(Page& page, const OptionSpec& option, size_t indentation) {
   if (!option.example.empty()) page.paragraph("Example: " + option.example, indentation + 4);
 }
 
-void add_body(Page& page, const ConfigSpec& spec, size_t indentation) {
+void add_body(Page& page, const ReferenceEntry& entry, const ConfigSpec& spec, size_t indentation) {
   if (!spec.options.empty()) {
     page.line();
     page.line(std::string(indentation, ' ') + "OPTIONS");
@@ -76,7 +75,7 @@ void add_body(Page& page, const ConfigSpec& spec, size_t indentation) {
   }
   if (!spec.inline_expression.empty()) {
     std::string languages = "The expression may stand inline, by its language:";
-    for (const std::string& language : expression_languages()) languages += " " + language;
+    for (const std::string& language : entry.languages) languages += " " + language;
     page.paragraph(languages, indentation + 2);
   }
   if (spec.parameters) page.paragraph("parameters: the options of the endpoint", indentation + 2);
@@ -85,7 +84,7 @@ void add_body(Page& page, const ConfigSpec& spec, size_t indentation) {
     page.line();
     page.line(std::string(indentation, ' ') + clause.name + (clause.repeat ? "  (a list)" : ""));
     page.paragraph(clause.doc, indentation + 2);
-    add_body(page, clause, indentation + 2);
+    add_body(page, entry, clause, indentation + 2);
   }
 }
 
@@ -101,6 +100,8 @@ std::string first_line(const ReferenceEntry& entry) {
       break;
     case ReferenceKind::step: out += "  step"; break;
     case ReferenceKind::bean: out += "  bean type"; break;
+    case ReferenceKind::format: out += "  data format"; break;
+    case ReferenceKind::language: out += "  language"; break;
     case ReferenceKind::route: break;
   }
   return out;
@@ -116,7 +117,7 @@ std::string reference_text(const ReferenceEntry& entry, size_t width) {
   page.paragraph(entry.spec.doc, 2);
   if (!entry.spec.scalar.empty())
     page.paragraph("Short form: " + entry.spec.name + ": " + entry.spec.scalar, 2);
-  add_body(page, entry.spec, 0);
+  add_body(page, entry, entry.spec, 0);
   if (!entry.spec.example.empty()) {
     page.line();
     page.line("EXAMPLE");

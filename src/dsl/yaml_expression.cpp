@@ -4,14 +4,18 @@
 
 #include "config/option_value.hpp"
 #include "drom/base/json.hpp"
-#include "drom/expr/expression.hpp"
+#include "drom/config/language.hpp"
 
 namespace drom {
 namespace {
 
-bool is_ours(std::string_view name) {
-  const auto& known = expression_languages();
-  return name == "csimple" || std::find(known.begin(), known.end(), name) != known.end();
+bool is_ours(std::string_view name, const YamlContext& context) {
+  return name == "csimple" || context.registry.languages().has(name);
+}
+
+bool trims(std::string_view language, const YamlContext& context) {
+  const LanguageInfo* const info = context.registry.languages().plugin(language);
+  return !info || info->trims;
 }
 
 // What may stand at every node and says nothing to the engine here.
@@ -24,9 +28,11 @@ void unknown_language(const std::string& name, const Location& where, YamlContex
   context.error(report.code, where, std::move(report.what), std::move(report.hint));
 }
 
-std::vector<std::string> names_of(std::vector<std::string> options) {
-  options.insert(options.end(), {"expression", "trim", "id"});
-  return options;
+std::vector<std::string> names_of(const ConfigSpec& spec) {
+  std::vector<std::string> out;
+  for (const OptionSpec& option : spec.options) out.push_back(option.name);
+  out.insert(out.end(), {spec.scalar.empty() ? "expression" : spec.scalar, "trim", "id"});
+  return out;
 }
 
 // The map form: the text and the options of the language.
@@ -34,13 +40,18 @@ std::optional<ExpressionSpec> read_map(const std::string& language, const YamlNo
                                        YamlContext& context) {
   ExpressionSpec out;
   out.language = language;
-  const std::vector<std::string> options = expression_options(language);
-  bool trim = true;
+  const ConfigSpec spec = context.registry.languages().options(language);
+  bool trim = trims(language, context);
   bool complete = false;
   for (const YamlEntry& entry : map.entries) {
-    if (entry.name == "expression") {
+    if (entry.name == "expression" || (!spec.scalar.empty() && entry.name == spec.scalar)) {
+      if (complete) {
+        context.error("E0307", entry.name_where, language + " takes one text",
+                      "remove '" + entry.name + "'");
+        return std::nullopt;
+      }
       if (entry.value.is_list() || entry.value.is_map()) {
-        context.wrong_kind(entry.value, "'expression' of " + language, "a text");
+        context.wrong_kind(entry.value, "'" + entry.name + "' of " + language, "a text");
         return std::nullopt;
       }
       out.text = entry.value.text;
@@ -50,7 +61,7 @@ std::optional<ExpressionSpec> read_map(const std::string& language, const YamlNo
       trim = entry.value.text != "false";
     } else if (entry.name == "language" || is_remark(entry.name)) {
       continue;
-    } else if (std::ranges::find(options, entry.name) != options.end()) {
+    } else if (std::ranges::count(spec.options, entry.name, &OptionSpec::name)) {
       if (entry.value.is_list() || entry.value.is_map()) {
         context.wrong_kind(entry.value, "'" + entry.name + "' of " + language, "a text");
         return std::nullopt;
@@ -62,7 +73,7 @@ std::optional<ExpressionSpec> read_map(const std::string& language, const YamlNo
     } else {
       context.error("E0201", entry.name_where,
                     "unknown option '" + entry.name + "' for " + language,
-                    did_you_mean(entry.name, names_of(options)));
+                    did_you_mean(entry.name, names_of(spec)));
     }
   }
   if (!complete) {
@@ -75,8 +86,8 @@ std::optional<ExpressionSpec> read_map(const std::string& language, const YamlNo
 
 }  // namespace
 
-bool names_language(std::string_view name) {
-  return is_ours(name) || catalog::find(catalog::Kind::language, name);
+bool names_language(std::string_view name, const YamlContext& context) {
+  return is_ours(name, context) || catalog::find(catalog::Kind::language, name);
 }
 
 std::optional<ExpressionSpec> read_language(const YamlEntry& entry, YamlContext& context) {
@@ -88,11 +99,11 @@ std::optional<ExpressionSpec> read_language(const YamlEntry& entry, YamlContext&
                     "write `language: {language: simple, expression: text}`");
       return std::nullopt;
     }
-    if (is_ours(name->text)) return read_map(name->text, node, context);
+    if (is_ours(name->text, context)) return read_map(name->text, node, context);
     unknown_language(name->text, name->where, context);
     return std::nullopt;
   }
-  if (!is_ours(entry.name)) {
+  if (!is_ours(entry.name, context)) {
     unknown_language(entry.name, entry.name_where, context);
     return std::nullopt;
   }
@@ -110,7 +121,7 @@ std::optional<ExpressionSpec> read_language(const YamlEntry& entry, YamlContext&
   }
   ExpressionSpec out;
   out.language = entry.name;
-  out.text = trimmed(node.text);
+  out.text = trims(entry.name, context) ? trimmed(node.text) : std::string_view(node.text);
   out.where = node.where;
   return out;
 }
@@ -139,7 +150,7 @@ std::optional<ExpressionSpec> read_expression(const YamlNode& node, const std::s
   const YamlEntry& entry = *expressions.front();
   if (entry.name == "expression" && entry.value.is_map())
     return read_expression(entry.value, owner, context);
-  if (names_language(entry.name)) return read_language(entry, context);
+  if (names_language(entry.name, context)) return read_language(entry, context);
   unknown_language(entry.name, entry.name_where, context);
   return std::nullopt;
 }

@@ -9,7 +9,7 @@
 namespace drom {
 
 // A name that may stand where an expression is expected: a language of ours or of Camel.
-bool names_language(std::string_view name);
+bool names_language(std::string_view name, const YamlContext& context);
 
 // The value of `entry`, whose name is a language. nullopt: reported.
 std::optional<ExpressionSpec> read_language(const YamlEntry& entry, YamlContext& context);

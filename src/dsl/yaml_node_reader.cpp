@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "drom/config/language.hpp"
 #include "drom/spi/route_specs.hpp"
 #include "dsl/yaml_expression.hpp"
 #include "dsl/yaml_steps.hpp"
@@ -34,15 +35,15 @@ bool has_nested(const ConfigSpec& spec, const std::string& name) {
                      [&](const OptionSpec& option) { return option.name.starts_with(prefix); });
 }
 
-bool knows(const ConfigSpec& spec, const std::string& name) {
+bool knows(const ConfigSpec& spec, const std::string& name, const YamlContext& context) {
   return find_option(spec, name) || find_clause(spec, name) || is_common(name) ||
          has_nested(spec, name) || (name == "steps" && spec.steps != StepsRule::none) ||
          (name == "parameters" && spec.parameters) ||
-         (!spec.inline_expression.empty() && names_language(name));
+         (!spec.inline_expression.empty() && names_language(name, context));
 }
 
 // What may stand in the node, for did-you-mean.
-std::vector<std::string> names_of(const ConfigSpec& spec) {
+std::vector<std::string> names_of(const ConfigSpec& spec, const Languages& languages) {
   std::vector<std::string> out;
   for (const OptionSpec& option : spec.options)
     out.push_back(option.name.substr(0, option.name.find('.')));
@@ -50,7 +51,7 @@ std::vector<std::string> names_of(const ConfigSpec& spec) {
   if (spec.steps != StepsRule::none) out.emplace_back("steps");
   if (spec.parameters) out.emplace_back("parameters");
   if (!spec.inline_expression.empty())
-    out.insert(out.end(), expression_languages().begin(), expression_languages().end());
+    out.insert(out.end(), languages.names().begin(), languages.names().end());
   std::sort(out.begin(), out.end());
   out.erase(std::unique(out.begin(), out.end()), out.end());
   return out;
@@ -72,12 +73,17 @@ void mark_all_required(const ConfigSpec& spec, StepSpec& out) {
 void unknown_name(const ConfigSpec& spec, const YamlEntry& entry, StepSpec& out,
                   YamlContext& context) {
   mark_reported(out, entry.name);
-  if (spec.name == "marshal" || spec.name == "unmarshal")
+  for (const ForeignOption& foreign : spec.foreign)
+    if (foreign.name == entry.name)
+      return context.error("E0303", entry.name_where,
+                           catalog::not_supported("the option", entry.name), foreign.instead);
+  const StepInfo* const step = context.registry.step(spec.name);
+  if (step && step->traits.takes_format)
     if (const auto format = catalog::find(catalog::Kind::format, entry.name))
       return context.not_supported(entry.name_where, "the data format", entry.name, format);
   if (const auto option = catalog::find_option(catalog::Kind::option, spec.name, entry.name))
     return context.not_supported(entry.name_where, "the option", entry.name, option);
-  const std::vector<std::string> names = names_of(spec);
+  const std::vector<std::string> names = names_of(spec, context.registry.languages());
   std::string hint = did_you_mean(entry.name, names);
   if (!hint.starts_with("did you mean") && spec.parameters)
     hint = "options of the endpoint stand under `parameters:`";
@@ -208,7 +214,7 @@ void read_flat(const YamlNode& map, const std::string& prefix, const std::string
 void read_entry(const ConfigSpec& spec, const YamlEntry& entry, StepSpec& out,
                 YamlContext& context) {
   const std::string name =
-      context.modern_name(entry, [&](const std::string& n) { return knows(spec, n); });
+      context.modern_name(entry, [&](const std::string& n) { return knows(spec, n, context); });
   if (name == "steps" && spec.steps != StepsRule::none) {
     out.steps = read_steps(entry.value, context);
     out.has_steps = true;
@@ -230,7 +236,7 @@ void read_entry(const ConfigSpec& spec, const YamlEntry& entry, StepSpec& out,
     std::erase_if(out.options, [&](const OptionText& option) {
       return option.name == name + ".id" && !find_option(spec, option.name);
     });
-  } else if (!spec.inline_expression.empty() && names_language(name)) {
+  } else if (!spec.inline_expression.empty() && names_language(name, context)) {
     if (const OptionText* earlier = out.find(spec.inline_expression)) {
       context.error("E0307", entry.name_where, spec.name + " takes one expression",
                     earlier->reported ? "" : "the first is at " + earlier->where.text());

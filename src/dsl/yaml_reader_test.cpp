@@ -298,8 +298,8 @@ TEST_F(YamlReader, ReportsUnknownNames) {
             "C++ function and call it by `process: {ref: name}`");
   EXPECT_EQ(step_problems("      - setBody: {expression: {simpel: x}}\n"),
             "E0307@4:32 unknown expression language 'simpel' | did you mean 'simple'?");
-  EXPECT_EQ(step_problems("      - marshal: {csv: {}}\n"),
-            "E0303@4:19 the data format 'csv' is known in Camel, not supported yet | register a "
+  EXPECT_EQ(step_problems("      - marshal: {asn1: {}}\n"),
+            "E0303@4:19 the data format 'asn1' is known in Camel, not supported yet | register a "
             "C++ function and call it by `process: {ref: name}`");
   EXPECT_EQ(problems("- rute: {}\n"), "E0301@1:3 unknown item 'rute' | did you mean 'route'?");
   EXPECT_EQ(problems("- dataFormats: {}\n"),

@@ -13,10 +13,6 @@ struct Misplaced {
   std::string_view place;
 };
 constexpr Misplaced kMisplaced[] = {
-    {"when", "inside `choice:`"},
-    {"otherwise", "inside `choice:`"},
-    {"doCatch", "inside `doTry:`, beside its `steps:`"},
-    {"doFinally", "inside `doTry:`, beside its `steps:`"},
     {"onFallback", "inside `circuitBreaker:`"},
     {"from", "at the top level of the file, or in `route:`"},
     {"onException",
@@ -27,11 +23,21 @@ constexpr Misplaced kMisplaced[] = {
     {"uri", "inside `to:`"},
 };
 
+// Where a name that is no step belongs; empty: nowhere.
+std::string place_of(const std::string& name, YamlContext& context) {
+  if (const std::string step = catalog::step_with_clause(context.registry, name); !step.empty()) {
+    const bool has_steps = context.step_spec(step)->steps != StepsRule::none;
+    return "inside `" + step + (has_steps ? ":`, beside its `steps:`" : ":`");
+  }
+  for (const Misplaced& known : kMisplaced)
+    if (known.name == name) return std::string(known.place);
+  return {};
+}
+
 void unknown_step(const YamlEntry& entry, const std::string& name, YamlContext& context) {
-  for (const Misplaced& known : kMisplaced) {
-    if (known.name != name) continue;
+  if (const std::string place = place_of(name, context); !place.empty()) {
     context.error("E0308", entry.name_where, "'" + name + "' is no step",
-                  "it stands " + std::string(known.place) + "; check the indentation");
+                  "it stands " + place + "; check the indentation");
     return;
   }
   const auto item = catalog::find(catalog::Kind::item, name);

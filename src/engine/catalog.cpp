@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "config/option_value.hpp"
-#include "drom/expr/expression.hpp"
+#include "drom/config/language.hpp"
 #include "engine/catalog_names.hpp"
 #include "engine/uri.hpp"
 
@@ -45,12 +45,6 @@ class Rows {
   Relation relation_ = Relation::nearest;
 };
 
-bool has_clause(const Registry& registry, std::string_view step, std::string_view name) {
-  return registry.step(step) &&
-         std::ranges::any_of(registry.step_spec(step).clauses,
-                             [&](const ConfigSpec& clause) { return clause.name == name; });
-}
-
 bool is_anything(const Registry& registry, std::string_view name) {
   return registry.component(name) || registry.step(name) ||
          is_here(registry, Kind::language, name) || is_here(registry, Kind::format, name);
@@ -80,7 +74,7 @@ std::string folded(std::string_view name) {
 
 std::vector<std::string> names_here(const Registry& registry, Kind kind) {
   if (kind == Kind::component) return registry.component_names();
-  return kind == Kind::step ? registry.step_names() : expression_languages();
+  return kind == Kind::step ? registry.step_names() : registry.languages().names();
 }
 
 // Of two names that are as near, the one that is here wins.
@@ -132,15 +126,16 @@ bool is_here(const Registry& registry, Kind kind, std::string_view name) {
   switch (kind) {
     case Kind::component: return registry.component(name) != nullptr;
     case Kind::step: return registry.step(name) || !step_with_clause(registry, name).empty();
-    case Kind::language: return std::ranges::count(expression_languages(), name) > 0;
-    case Kind::format: return has_clause(registry, "marshal", name);
+    case Kind::language: return registry.languages().has(name);
+    case Kind::format: return registry.format(name) != nullptr;
     default: return false;
   }
 }
 
 std::string step_with_clause(const Registry& registry, std::string_view name) {
   for (const std::string& step : registry.step_names())
-    if (has_clause(registry, step, name)) return step;
+    for (const ConfigSpec& clause : registry.step(step)->spec().clauses)
+      if (clause.name == name) return step;
   return {};
 }
 

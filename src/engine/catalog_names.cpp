@@ -633,6 +633,7 @@ constexpr std::string_view kLanguages = R"(
   wasm Wasm
   xpath XPath
   xquery XQuery
+> use [tokenize] with `xml: true` | register a C++ function and call it by `process: {ref: name}`
   xtokenize XML Tokenize
 )";
 
@@ -644,6 +645,8 @@ constexpr std::string_view kFormats = R"(
   groovyJson Groovy JSon
   jsonApi JSonApi
   ocsf OCSF
+> use [csv] | register a C++ function and call it by `process: {ref: name}`
+  univocityCsv uniVocity CSV
 > register a C++ function and call it by `process: {ref: name}`
   asn1 ASN.1 File
   avro Avro
@@ -681,7 +684,6 @@ constexpr std::string_view kFormats = R"(
   syslog Syslog
   tarFile Tar File
   thrift Thrift
-  univocityCsv uniVocity CSV
   univocityFixed uniVocity Fixed Length
   univocityTsv uniVocity TSV
   xmlSecurity XML Security

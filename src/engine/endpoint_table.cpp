@@ -48,7 +48,8 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
   for (OptionText& option : options) option.data = data;
   add_foreign_options(context_.registry(), info->scheme, options, spec);
   const size_t before = problems.items().size();
-  const Config config = Config::validate(spec, options, where, context_.properties(), problems);
+  const Config config = Config::validate(spec, options, where, context_.properties(), problems,
+                                         context_.registry().languages());
   for (size_t i = before; i < problems.items().size(); ++i)
     if (problems.items()[i].severity == Severity::error) return nullptr;
   Result<std::unique_ptr<Endpoint>> made = info->make(config, context_);

@@ -1,5 +1,7 @@
 #include "drom/spi/registry.hpp"
 
+#include "drom/config/language.hpp"
+
 namespace drom {
 namespace {
 
@@ -31,6 +33,17 @@ void Registry::add(BeanInfo info) {
 }
 
 void Registry::add_format(FormatInfo info) { formats_[info.name] = std::move(info); }
+
+// Copies of a registry share the table, so it is replaced and not changed.
+void Registry::add_language(LanguageInfo info) {
+  auto table = std::make_shared<Languages>(languages());
+  table->add(std::move(info));
+  languages_ = std::move(table);
+}
+
+const Languages& Registry::languages() const {
+  return languages_ ? *languages_ : Languages::builtin();
+}
 
 void Registry::add_expander(ExpanderInfo info) {
   std::erase_if(expanders_, [&](const ExpanderInfo& other) { return other.name == info.name; });

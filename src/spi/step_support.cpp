@@ -49,7 +49,8 @@ Config node_config(const ConfigSpec& spec, const std::vector<OptionText>& option
     const auto& common = common_options();
     if (std::none_of(common.begin(), common.end(), same)) own.push_back(written);
   }
-  return Config::validate(spec, own, where, context.properties(), context.diagnostics());
+  return Config::validate(spec, own, where, context.properties(), context.diagnostics(),
+                          context.registry().languages());
 }
 
 bool is_disabled(const StepSpec& clause, BuildContext& context) {

@@ -27,13 +27,18 @@ namespace drom {
 
 using Here = std::source_location;
 
+// Options and endpoint parameters by name.
+using Named = std::initializer_list<std::pair<std::string, std::string>>;
+
 // An expression of a step: made by the functions below or from a C++ callable
 // `Value(const Exchange&)` (predicates return bool).
 class Expr {
  public:
-  Expr(std::string language, std::string text) {
+  // Any registered language: `Expr("jsonpath", "$.a", {{"suppressExceptions", "true"}})`.
+  Expr(std::string language, std::string text, Named options = {}) {
     spec_.language = std::move(language);
     spec_.text = std::move(text);
+    spec_.options = options;
   }
   template <class F>
     requires(std::invocable<const F&, const Exchange&> &&
@@ -58,9 +63,6 @@ Expr exchange_property(std::string name);
 Expr variable(std::string name);
 Expr body();
 
-// Options and endpoint parameters by name.
-using Named = std::initializer_list<std::pair<std::string, std::string>>;
-
 class Choice;
 class Try;
 
@@ -84,6 +86,9 @@ class Steps {
   Steps& stop(Here here = Here::current());
   Steps& rollback(Here here = Here::current());
   Steps& throw_exception(std::string type, std::string message, Here here = Here::current());
+  // Any registered data format: `marshal("json", {{"prettyPrint", "true"}})`.
+  Steps& marshal(std::string format, Named options = {}, Here here = Here::current());
+  Steps& unmarshal(std::string format, Named options = {}, Here here = Here::current());
   Steps& marshal_json(Here here = Here::current());
   Steps& unmarshal_json(Here here = Here::current());
   Steps& convert_body_to(std::string type, Here here = Here::current());

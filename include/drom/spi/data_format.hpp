@@ -7,11 +7,17 @@
 
 namespace drom {
 
+class Headers;
+
 class DataFormat {
  public:
   virtual ~DataFormat() = default;
   virtual Result<Value> marshal(const Value& body) const = 0;
   virtual Result<Value> unmarshal(const Value& body) const = 0;
+  // What the step calls. Override it in a format that also sets headers, on success only.
+  virtual Result<Value> unmarshal_with_headers(const Value& body, Headers&) const {
+    return unmarshal(body);
+  }
   virtual std::string_view content_type() const = 0;  // "" when the header stays as it is
 };
 

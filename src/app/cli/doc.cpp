@@ -17,10 +17,8 @@ struct DocOptions {
 };
 
 int list_names(const Registry& registry) {
-  for (const ReferenceEntry& entry : reference_entries(registry)) {
-    constexpr const char* kKinds[] = {"component", "step", "bean", "route"};
-    std::printf("%-10s %s\n", kKinds[static_cast<int>(entry.kind)], entry.spec.name.c_str());
-  }
+  for (const ReferenceEntry& entry : reference_entries(registry))
+    std::printf("%-10s %s\n", std::string(entry.kind_name()).c_str(), entry.spec.name.c_str());
   return kOk;
 }
 
@@ -80,9 +78,10 @@ int doc(const DocOptions& options) {
 
 void add_doc(CLI::App& app, int& exit_code) {
   auto* verb = app.add_subcommand(
-      "doc", "Explains a component, step or bean type; without a name lists them");
+      "doc", "Explains a component, step, format or bean type; without a name lists them");
   auto options = std::make_shared<DocOptions>();
-  verb->add_option("name", options->name, "A scheme, a step, a bean type, onException ...")
+  verb->add_option("name", options->name,
+                   "A scheme, a step, a format, a bean type, onException ...")
       ->type_name("NAME");
   verb->add_option("--write", options->write,
                    "Writes all pages as Markdown into a folder: a new one, or in place of those "

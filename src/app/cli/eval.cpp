@@ -5,6 +5,7 @@
 #include "app/cli/common.hpp"
 #include "config/resource.hpp"
 #include "drom/base/json.hpp"
+#include "drom/config/language.hpp"
 #include "expr/operators.hpp"
 #include "expr/scan.hpp"
 #include "rt/real_clock.hpp"
@@ -17,7 +18,7 @@ struct EvalOptions {
   bool predicate = false;
   std::string body, body_json;
   bool has_body = false;
-  std::vector<std::string> headers, properties, defines;
+  std::vector<std::string> headers, properties, defines, language_options;
   std::string expression;
 };
 
@@ -62,6 +63,26 @@ bool read_pairs(const std::vector<std::string>& texts, const char* option,
   return true;
 }
 
+bool read_options(const std::vector<std::string>& texts, ExpressionOptions& out) {
+  for (const std::string& text : texts) {
+    const size_t equals = text.find('=');
+    if (equals == std::string::npos) return complain("--option " + text + ": expected NAME=VALUE");
+    out.emplace_back(text.substr(0, equals), text.substr(equals + 1));
+  }
+  return true;
+}
+
+int refuse(const std::string& text, const ExpressionError& error, const Diagnostics& problems) {
+  if (error.what.empty()) {
+    std::fputs(problems.render().c_str(), stderr);
+    return kConfig;
+  }
+  std::fprintf(stderr, "error: %s\n  %s\n  %*s^\n", error.what.c_str(), text.c_str(),
+               static_cast<int>(error.offset), "");
+  if (!error.hint.empty()) std::fprintf(stderr, "hint: %s\n", error.hint.c_str());
+  return kConfig;
+}
+
 bool make_exchange(const EvalOptions& options, Exchange& exchange) {
   if (options.has_body) exchange.message.body = Value(options.body);
   if (!options.body_json.empty()) {
@@ -90,12 +111,17 @@ bool is_condition(std::string_view language, std::string_view text) {
 int eval(const EvalOptions& options) {
   std::vector<std::pair<std::string, std::string>> defines;
   if (!split_defines(options.defines, defines)) return kUsage;
-  const auto& languages = expression_languages();
-  if (std::find(languages.begin(), languages.end(), options.language) == languages.end()) {
-    complain("unknown language '" + options.language + "' (" +
-             did_you_mean(options.language, languages) + ")");
+  Registry registry;
+  register_builtin(registry);
+  const Languages& languages = registry.languages();
+  if (!languages.has(options.language)) {
+    const std::string hint = did_you_mean(options.language, languages.names());
+    complain("unknown language '" + options.language + (hint.empty() ? "'" : "' (" + hint + ")"));
     return kUsage;
   }
+  ExpressionSpec written;
+  written.language = options.language;
+  if (!read_options(options.language_options, written.options)) return kUsage;
   Exchange exchange;
   if (!make_exchange(options, exchange)) return kUsage;
   Diagnostics problems;
@@ -105,19 +131,14 @@ int eval(const EvalOptions& options) {
     return kConfig;
   }
   ExpressionError error;
-  const ExpressionPtr expression = compile_expression(
-      options.language, *text, options.predicate ? ExpressionUse::predicate : ExpressionUse::value,
-      error);
-  if (!expression) {
-    std::fprintf(stderr, "error: %s\n  %s\n  %*s^\n", error.what.c_str(), text->c_str(),
-                 static_cast<int>(error.offset), "");
-    if (!error.hint.empty()) std::fprintf(stderr, "hint: %s\n", error.hint.c_str());
-    return kConfig;
-  }
+  const auto properties = load_properties(defines, {}, problems);
+  const ExpressionUse use = options.predicate ? ExpressionUse::predicate : ExpressionUse::value;
+  const ExpressionPtr expression =
+      languages.compile(written, *text, use, *properties, problems, error);
+  if (!expression) return refuse(*text, error, problems);
   if (!options.predicate && is_condition(options.language, *text))
     std::fprintf(stderr,
                  "note: outside of ${...} an operator is text; --predicate asks for its truth\n");
-  const auto properties = load_properties(defines, {}, problems);
   const CommandEnv env(*properties);
   const EvalScope scope{env, "eval", "eval"};
   exchange.created = env.now();
@@ -148,6 +169,9 @@ void add_eval(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<EvalOptions>();
   verb->add_option("--language", options->language, "simple, jsonpath, constant, header ...")
       ->capture_default_str();
+  verb->add_option("--option", options->language_options,
+                   "An option of the language; may be repeated")
+      ->type_name("NAME=VALUE");
   verb->add_flag("--predicate", options->predicate,
                  "Evaluate as a condition: prints true or false");
   auto* body = verb->add_option("--body", options->body, "The body, as text");

@@ -45,7 +45,7 @@ class Unmarshal final : public Processor {
                               "set allowNullBody: true if that is fine"));
         continue;
       }
-      Result<Value> read = format_->unmarshal(body);
+      Result<Value> read = format_->unmarshal_with_headers(body, exchange.message.headers);
       if (read.ok()) {
         body = std::move(*read);
       } else {

@@ -74,6 +74,7 @@ ConfigSpec json_format_spec() {
              "Accepted for Camel's sake; there are no modules."),
   };
   spec.scalar = "library";
+  spec.example = "- marshal:\n    json: {prettyPrint: true}\n";
   return spec;
 }
 

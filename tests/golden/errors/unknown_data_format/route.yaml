@@ -4,4 +4,4 @@
       - marshal:
           jsn: {}
       - marshal:
-          csv: {}
+          asn1: {}

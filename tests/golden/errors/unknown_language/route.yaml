@@ -6,6 +6,6 @@
             simpel: x
       - filter:
           language:
-            language: pascal
+            language: constnt
             expression: x
           steps: []
