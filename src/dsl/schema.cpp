@@ -7,19 +7,13 @@
 namespace drom {
 namespace {
 
+using schema::closed_object;
+using schema::Definitions;
 using schema::reference;
-
-Object object_schema(Object properties) {
-  Object out;
-  out.set("type", "object");
-  out.set("properties", std::move(properties));
-  out.set("additionalProperties", false);
-  return out;
-}
 
 // A map with exactly one name: a step, an item.
 Value single(Object properties) {
-  Object out = object_schema(std::move(properties));
+  Object out = closed_object(std::move(properties));
   out.set("minProperties", 1);
   out.set("maxProperties", 1);
   return out;
@@ -32,17 +26,9 @@ Value list_of(Value items) {
   return out;
 }
 
-// `simple: text` or `simple: {expression: text}`.
-Value language() {
-  Object properties;
-  properties.set("expression", schema::one_of_types({"string", "number", "boolean"}));
-  properties.set("trim", schema::one_of_types({"boolean"}));
-  properties.set("id", schema::one_of_types({"string"}));
-  Object map = object_schema(std::move(properties));
-  map.set("required", List{Value("expression")});
-  Object out;
-  out.set("anyOf",
-          List{schema::one_of_types({"string", "number", "boolean"}), Value(std::move(map))});
+Value steps_of(Value step) {
+  Value out = list_of(std::move(step));
+  out.object().set("type", List{Value("array"), Value("null")});
   return out;
 }
 
@@ -73,7 +59,7 @@ Value endpoint_parameters(const ConfigSpec& spec) {
     for (const OptionSpec& option : spec.options) options.set(option.name, schema::option(option));
   else
     options = schema::options(spec.options);
-  Object out = object_schema(std::move(options));
+  Object out = closed_object(std::move(options));
   const Value any_scalar = schema::one_of_types({"string", "number", "boolean", "null"});
   if (spec.free_parameters) out.set("additionalProperties", any_scalar);
   Object patterns;
@@ -85,11 +71,11 @@ Value endpoint_parameters(const ConfigSpec& spec) {
   return out;
 }
 
-Value error_handler() {
+Value error_handler(Definitions& definitions) {
   Object properties;
   for (const ConfigSpec& spec :
        {dead_letter_channel_spec(), default_error_handler_spec(), no_error_handler_spec()})
-    properties.set(spec.name, schema::node(spec));
+    properties.set(spec.name, definitions.set(spec.name, definitions.node(spec)));
   return single(std::move(properties));
 }
 
@@ -104,12 +90,12 @@ Value with_property(Value node, const std::string& name, Value value, bool requi
   return node;
 }
 
-Value bean(const Registry& registry, Object& definitions) {
+Value bean(const Registry& registry, Definitions& definitions) {
   Object properties;
   properties.set("name", schema::one_of_types({"string"}));
   properties.set("type", schema::one_of_types({"string"}));
   properties.set("properties", schema::one_of_types({"object", "null"}));
-  Object out = object_schema(std::move(properties));
+  Object out = closed_object(std::move(properties));
   out.set("required", List{Value("name"), Value("type")});
   List conditions;
   for (const std::string& type : registry.bean_types()) {
@@ -134,30 +120,47 @@ Value bean(const Registry& registry, Object& definitions) {
   return out;
 }
 
-Value items(const Registry& registry, Object& definitions) {
+Value items(const Registry& registry, Definitions& definitions) {
   Object out;
   out.set("from", reference("from"));
-  Value route =
-      with_property(schema::node(route_spec()), "errorHandler", reference("errorHandler"), false);
+  Value route = with_property(definitions.node(route_spec()), "errorHandler",
+                              reference("errorHandler"), false);
   out.set("route", with_property(std::move(route), "from", reference("from"), true));
-  out.set("onException", schema::node(on_exception_spec()));
+  out.set("onException", reference("onException"));
   out.set("errorHandler", reference("errorHandler"));
-  out.set("deadLetterChannel", schema::node(dead_letter_channel_spec()));
-  out.set("routeConfiguration", with_property(schema::node(route_configuration_spec()),
+  out.set("deadLetterChannel", reference("deadLetterChannel"));
+  out.set("routeConfiguration", with_property(definitions.node(route_configuration_spec()),
                                               "errorHandler", reference("errorHandler"), false));
   out.set("beans", list_of(bean(registry, definitions)));
-  out.set("rest", schema::node(rest_spec()));
-  out.set("restConfiguration", schema::node(rest_configuration_spec()));
+  out.set("rest", definitions.node(rest_spec()));
+  out.set("restConfiguration", definitions.node(rest_configuration_spec()));
   return single(std::move(out));
+}
+
+// JSON with about one option on each line: small, and readable in a diff.
+std::string lines_of(const Value& value, const std::string& line_start) {
+  constexpr size_t kLineMax = 400;
+  std::string out = to_json(value);
+  if (out.size() <= kLineMax || value.is_text()) return out;
+  const std::string inner = line_start + " ";
+  const char closing = out.back();
+  out.resize(1);
+  if (const Object* const object = value.as_object())
+    for (const auto& [name, member] : *object)
+      out += inner + to_json(name) + ": " + lines_of(member, inner) + ",";
+  if (const List* const list = value.as_list())
+    for (const Value& item : *list) out += inner + lines_of(item, inner) + ",";
+  out.pop_back();
+  return out + line_start + closing;
 }
 
 }  // namespace
 
 std::string route_file_schema(const Registry& registry) {
-  Object definitions;
+  Definitions definitions(registry.languages());
   Object steps;
   for (const std::string& name : registry.step_names()) {
-    definitions.set("step." + name, schema::node(registry.step_spec(name)));
+    definitions.set("step." + name, definitions.node(registry.step_spec(name)));
     steps.set(name, reference("step." + name));
   }
   List schemes;
@@ -171,25 +174,22 @@ std::string route_file_schema(const Registry& registry) {
   Object endpoint;
   if (!schemes.empty()) endpoint.set("allOf", std::move(schemes));
   definitions.set("item", items(registry, definitions));
-  definitions.set("from", schema::node(from_spec()));
-  definitions.set("errorHandler", error_handler());
-  definitions.set("step", single(std::move(steps)));
-  Object list;
-  list.set("type", List{Value("array"), Value("null")});
-  list.set("items", reference("step"));
-  definitions.set("steps", std::move(list));
+  definitions.set("from", with_property(definitions.node(from_spec()), "steps",
+                                        steps_of(reference("routeStep")), false));
+  definitions.set("errorHandler", error_handler(definitions));
+  definitions.set("steps", steps_of(definitions.set("step", single(steps))));
+  // onException is a step only directly below `from`.
+  steps.set("onException", definitions.set("onException", definitions.node(on_exception_spec())));
+  definitions.set("routeStep", single(std::move(steps)));
   definitions.set("endpoint", std::move(endpoint));
-  definitions.set("expression", schema::expression());
-  definitions.set("language", language());
-  definitions.set("json", schema::one_of_types({"object", "array", "string"}));
 
   Object out;
   out.set("$schema", "https://json-schema.org/draft/2020-12/schema");
   out.set("title", "Dromedary route file");
   out.set("type", "array");
   out.set("items", reference("item"));
-  out.set("$defs", std::move(definitions));
-  return to_json_pretty(out) + "\n";
+  out.set("$defs", definitions.take());
+  return lines_of(out, "\n") + "\n";
 }
 
 }  // namespace drom

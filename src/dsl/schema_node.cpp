@@ -1,6 +1,6 @@
 #include "dsl/schema_node.hpp"
 
-#include "drom/expr/expression.hpp"
+#include "drom/base/json.hpp"
 #include "drom/spi/route_specs.hpp"
 
 namespace drom::schema {
@@ -77,12 +77,7 @@ void add_limits(Object& out, const OptionSpec& spec) {
 Object& nested(Object& properties, std::string_view path) {
   const size_t dot = path.find('.');
   const std::string name(path.substr(0, dot));
-  if (!properties.find(name)) {
-    Object map = types({"object"});
-    map.set("properties", Object());
-    map.set("additionalProperties", false);
-    properties.set(name, std::move(map));
-  }
+  if (!properties.find(name)) properties.set(name, closed_object({}));
   Object& inner = properties.find(name)->object().find("properties")->object();
   return dot == std::string_view::npos ? inner : nested(inner, path.substr(dot + 1));
 }
@@ -100,49 +95,56 @@ bool is_inline(const ConfigSpec& spec, const OptionSpec& option) {
   return !spec.inline_expression.empty() && option.name == spec.inline_expression;
 }
 
+Value requiring(const std::string& name) {
+  Object out;
+  out.set("required", List{Value(name)});
+  return out;
+}
+
 // Where an expression is required it may stand inline, by its language.
-Value inline_choice(const ConfigSpec& spec) {
-  List choices;
-  const auto add = [&](const std::string& name) {
-    Object choice;
-    choice.set("required", List{Value(name)});
-    choices.emplace_back(std::move(choice));
-  };
-  add(spec.inline_expression);
-  for (const std::string& language : expression_languages()) add(language);
+Value inline_choice(const ConfigSpec& spec, const Languages& languages) {
+  List choices{requiring(spec.inline_expression)};
+  for (const std::string& language : languages.names()) choices.push_back(requiring(language));
   return choices;
 }
 
-Value clause_schema(const ConfigSpec& clause) {
-  Value one = node(clause);
-  if (!clause.repeat) return one;
-  Object list;
-  list.set("type", "array");
-  list.set("items", one);
-  return any_of({Value(std::move(list)), std::move(one)});
+// `simple: text` or `simple: {expression: text, ...}`. What stands below `json:` is the document.
+Value language_schema(const ConfigSpec& spec) {
+  if (spec.name == "json") return types({"object", "array", "string"});
+  const Value text = types({"string", "number", "boolean"});
+  Object properties = options(spec.options);
+  List with_text{requiring("expression")};
+  if (!spec.scalar.empty() && spec.scalar != "expression") {
+    properties.set(spec.scalar, text);
+    with_text.push_back(requiring(spec.scalar));
+  }
+  properties.set("expression", text);
+  properties.set("trim", types({"boolean"}));
+  properties.set("id", types({"string"}));
+  Object map = closed_object(std::move(properties));
+  map.set("oneOf", std::move(with_text));
+  Object out = any_of({text, Value(std::move(map))});
+  if (!spec.doc.empty()) out.set("description", spec.doc);
+  return out;
 }
 
-Object object_form(const ConfigSpec& spec) {
+Value expression(const Languages& languages) {
+  Object properties;
+  for (const std::string& language : languages.names())
+    properties.set(language, reference("language." + language));
+  properties.set("expression", reference("expression"));
+  Object named = types({"object"});
+  Object parts;
+  parts.set("language", one_of_types({"string"}));
+  parts.set("expression", one_of_types({"string", "number", "boolean"}));
+  named.set("properties", std::move(parts));
+  named.set("required", List{Value("language"), Value("expression")});
+  properties.set("language", std::move(named));
   Object out = types({"object"});
-  Object properties = options(spec.options);
-  List required;
-  for (const OptionSpec& option : spec.options)
-    if (option.required && !is_inline(spec, option)) required.emplace_back(option.name);
-  if (!spec.inline_expression.empty())
-    for (const std::string& language : expression_languages())
-      properties.set(language, reference(language == "json" ? "json" : "language"));
-  for (const ConfigSpec& clause : spec.clauses) properties.set(clause.name, clause_schema(clause));
-  if (spec.parameters) properties.set("parameters", one_of_types({"object", "null"}));
-  if (spec.steps != StepsRule::none) properties.set("steps", reference("steps"));
-  if (spec.steps == StepsRule::required) required.emplace_back("steps");
-  for (const OptionSpec& option : common_options())
-    if (!properties.find(option.name)) properties.set(option.name, schema::option(option));
   out.set("properties", std::move(properties));
-  if (!required.empty()) out.set("required", std::move(required));
-  for (const OptionSpec& option : spec.options)
-    if (option.required && is_inline(spec, option)) out.set("anyOf", inline_choice(spec));
+  out.set("minProperties", 1);
+  out.set("maxProperties", 1);
   out.set("additionalProperties", false);
-  if (spec.parameters) out.set("allOf", List{reference("endpoint")});
   return out;
 }
 
@@ -179,7 +181,71 @@ Object options(const std::vector<OptionSpec>& specs) {
   return out;
 }
 
-Value node(const ConfigSpec& spec) {
+Object closed_object(Object properties) {
+  Object out = types({"object"});
+  out.set("properties", std::move(properties));
+  out.set("additionalProperties", false);
+  return out;
+}
+
+Definitions::Definitions(const Languages& languages) : languages_(languages) {
+  set("expression", expression(languages));
+  for (const std::string& name : languages.names())
+    set("language." + name, language_schema(languages.options(name)));
+  for (const OptionSpec& common : common_options()) set("option." + common.name, option(common));
+}
+
+Value Definitions::set(const std::string& name, Value schema) {
+  all_.set(name, std::move(schema));
+  return reference(name);
+}
+
+// Equal schemas get one definition. Different schemas of one name are numbered.
+Value Definitions::shared(const std::string& name, Value schema) {
+  Value& known = references_[to_json(schema)];
+  if (!known.is_null()) return known;
+  std::string free = name;
+  for (int n = 2; all_.find(free); ++n) free = name + "." + std::to_string(n);
+  known = set(free, std::move(schema));
+  return known;
+}
+
+Value Definitions::clause_schema(const ConfigSpec& clause) {
+  Value one = shared("clause." + clause.name, node(clause));
+  if (!clause.repeat) return one;
+  Object list;
+  list.set("type", "array");
+  list.set("items", one);
+  return any_of({Value(std::move(list)), std::move(one)});
+}
+
+Object Definitions::object_form(const ConfigSpec& spec) {
+  Object out = types({"object"});
+  Object properties = options(spec.options);
+  List required;
+  for (const OptionSpec& option : spec.options)
+    if (option.required && !is_inline(spec, option)) required.emplace_back(option.name);
+  if (!spec.inline_expression.empty())
+    for (const std::string& language : languages_.names())
+      properties.set(language, reference("language." + language));
+  for (const ConfigSpec& clause : spec.clauses) properties.set(clause.name, clause_schema(clause));
+  if (spec.parameters) properties.set("parameters", one_of_types({"object", "null"}));
+  if (spec.steps != StepsRule::none) properties.set("steps", reference("steps"));
+  if (spec.steps == StepsRule::required) required.emplace_back("steps");
+  for (const OptionSpec& option : common_options())
+    if (!properties.find(option.name))
+      properties.set(option.name, reference("option." + option.name));
+  out.set("properties", std::move(properties));
+  if (!required.empty()) out.set("required", std::move(required));
+  for (const OptionSpec& option : spec.options)
+    if (option.required && is_inline(spec, option))
+      out.set("anyOf", inline_choice(spec, languages_));
+  out.set("additionalProperties", false);
+  if (spec.parameters) out.set("allOf", List{reference("endpoint")});
+  return out;
+}
+
+Value Definitions::node(const ConfigSpec& spec) {
   List forms{Value(object_form(spec))};
   if (!spec.scalar.empty()) forms.push_back(one_of_types({"string", "number", "boolean"}));
   if (!needs_something(spec)) forms.push_back(one_of_types({"null"}));
@@ -191,26 +257,6 @@ Value node(const ConfigSpec& spec) {
   } else {
     out.set("anyOf", std::move(forms));
   }
-  return out;
-}
-
-Value expression() {
-  Object properties;
-  for (const std::string& language : expression_languages())
-    properties.set(language, reference(language == "json" ? "json" : "language"));
-  properties.set("expression", reference("expression"));
-  Object named = types({"object"});
-  Object parts;
-  parts.set("language", one_of_types({"string"}));
-  parts.set("expression", one_of_types({"string", "number", "boolean"}));
-  named.set("properties", std::move(parts));
-  named.set("required", List{Value("language"), Value("expression")});
-  properties.set("language", std::move(named));
-  Object out = types({"object"});
-  out.set("properties", std::move(properties));
-  out.set("minProperties", 1);
-  out.set("maxProperties", 1);
-  out.set("additionalProperties", false);
   return out;
 }
 

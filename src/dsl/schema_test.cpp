@@ -70,6 +70,23 @@ TEST_F(RouteFileSchema, RefersOnlyToWhatItDefines) {
   }
 }
 
+TEST_F(RouteFileSchema, DefinesEachClauseOnceAndStaysSmall) {
+  EXPECT_TRUE(find({"$defs", "clause.json"}));
+  EXPECT_FALSE(find({"$defs", "clause.json.2"}));
+  EXPECT_LT(text.size(), 400'000U);
+}
+
+TEST_F(RouteFileSchema, HasOnExceptionOnlyAmongTheStepsOfARoute) {
+  EXPECT_NE(json({"$defs", "from"}).find("#/$defs/routeStep"), std::string::npos);
+  EXPECT_TRUE(find({"$defs", "routeStep", "properties", "onException"}));
+  EXPECT_FALSE(find({"$defs", "step", "properties", "onException"}));
+}
+
+TEST_F(RouteFileSchema, HasTheOptionsOfLanguages) {
+  EXPECT_NE(json({"$defs", "language.jsonpath"}).find("suppressExceptions"), std::string::npos);
+  EXPECT_EQ(json({"$defs", "language.simple"}).find("suppressExceptions"), std::string::npos);
+}
+
 TEST_F(RouteFileSchema, DescribesOptions) {
   EXPECT_EQ(json({"$defs", "endpoint.timer", "properties", "period", "default"}), "\"1000\"");
   EXPECT_EQ(json({"$defs", "endpoint.timer", "additionalProperties"}), "false");
