@@ -1,0 +1,217 @@
+// The language tokenize: cuts a text into a list of texts, usually for split.
+#include "config/option_value.hpp"
+#include "drom/config/language.hpp"
+#include "drom/spi/registry.hpp"
+#include "languages/tokenize/cut.hpp"
+#include "model/body_text.hpp"
+
+namespace drom {
+namespace tokenize {
+namespace {
+
+ConfigSpec language_spec() {
+  using enum OptionType;
+  ConfigSpec spec;
+  spec.name = "tokenize";
+  spec.title = "Tokenize";
+  spec.doc =
+      "Cuts a text into a list of texts, usually for split. It cuts at a separator, between a "
+      "start and an end token, or by XML element.";
+  spec.scalar = "token";
+  spec.options = {
+      {.name = "token",
+       .doc = "The separator (a text or a regular expression), the start token, or the name of the "
+              "XML element. With ${...} it is evaluated for each message and taken literally.",
+       .required = true},
+      {.name = "regex",
+       .type = boolean,
+       .doc = "The token is a regular expression even if it is one character or matches an empty "
+              "text. An invalid one is an error.",
+       .fallback = "false"},
+      {.name = "endToken", .doc = "The parts are the texts between `token` and this."},
+      {.name = "includeTokens",
+       .type = boolean,
+       .doc = "The parts keep `token` and `endToken`.",
+       .fallback = "false"},
+      {.name = "xml",
+       .type = boolean,
+       .doc = "The parts are the XML elements that `token` names.",
+       .fallback = "false"},
+      {.name = "inheritNamespaceTagName",
+       .doc = "The enclosing XML element whose namespaces each part gets. `*` wraps each part in "
+              "its enclosing elements."},
+      {.name = "group",
+       .doc = "Joins this many parts into one: a number or ${...}.",
+       .fallback = "1"},
+      {.name = "groupDelimiter",
+       .doc = "Joins the parts of a group. Default: the token; nothing for XML."},
+      {.name = "skipFirst",
+       .type = boolean,
+       .doc = "Drops the first part, such as a header line.",
+       .fallback = "false"},
+      {.name = "source",
+       .doc = "Replaces the body as input: header:NAME, exchangeProperty:NAME or variable:NAME."},
+      {.name = "maxResultSize",
+       .type = size,
+       .doc = "A message fails if its parts need more memory.",
+       .fallback = "512MB",
+       .minimum = 1},
+  };
+  spec.example =
+      "- split:\n"
+      "    tokenize: {token: \"\\n\", skipFirst: true}\n"
+      "    steps:\n"
+      "      - log: \"${body}\"\n";
+  return spec;
+}
+
+bool is_computed(std::string_view text) {
+  return text.find('}', text.find("${")) != std::string_view::npos;
+}
+
+Result<size_t> group_size(std::string_view text) {
+  const std::optional<int64_t> size = parse_integer(text);
+  if (size && *size > 0) return static_cast<size_t>(*size);
+  return Error(ErrorKind::data,
+               "'group' of tokenize must be a whole number above 0, not " + in_quotes(text));
+}
+
+struct Settings {
+  ExpressionPtr token, end_token, group;
+  ExpressionPtr source;  // null: the body
+  std::string source_name;
+  std::optional<Separator> separator;  // of a token that is known at load time
+  std::optional<std::string> joint;
+  std::string parent;
+  bool xml = false;
+  bool pair = false;
+  bool include_tokens = false;
+  bool skip_first = false;
+  size_t bytes_max = 0;
+};
+
+class Tokenize final : public Expression {
+ public:
+  explicit Tokenize(Settings settings) : settings_(std::move(settings)) {}
+
+  Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const override {
+    const Result<Value> token = settings_.token->evaluate(exchange, scope);
+    const Result<Value> end = settings_.end_token->evaluate(exchange, scope);
+    const Result<Value> group = settings_.group->evaluate(exchange, scope);
+    const Result<Value> source =
+        settings_.source ? settings_.source->evaluate(exchange, scope) : Value();
+    for (const Result<Value>* value : {&token, &end, &group, &source})
+      if (!value->ok()) return value->error();
+    if (settings_.source && source->is_null())
+      return Error(ErrorKind::data,
+                   "the source " + in_quotes(settings_.source_name) + " of tokenize is not set");
+    const Result<size_t> size = group_size(group->to_text());
+    if (!size) return size.error();
+    std::string buffer;
+    const Result<std::string_view> text =
+        text_to_parse(settings_.source ? *source : exchange.message.body, buffer);
+    if (!text) return text.error();
+    return cut(*text, token->to_text(), end->to_text(), *size);
+  }
+
+ private:
+  Result<Value> cut(std::string_view text, const std::string& token, const std::string& end,
+                    size_t group) const {
+    if (token.empty() || (settings_.pair && end.empty()))
+      return Error(ErrorKind::data, "a token of tokenize is empty for this message");
+    const Separator separator = settings_.separator.value_or(Separator{.text = token});
+    const std::string joint = settings_.joint.value_or(settings_.xml ? "" : separator.text);
+    Parts parts({.skip_first = settings_.skip_first,
+                 .group = group,
+                 .joint = joint,
+                 .bytes_max = settings_.bytes_max});
+    const Result<void> done = settings_.xml ? cut_elements(text, token, settings_.parent, parts)
+                              : settings_.pair
+                                  ? cut_between(text, {token, end, settings_.include_tokens}, parts)
+                                  : cut_at(text, separator, parts);
+    if (!done) return done.error();
+    return Value(parts.take());
+  }
+
+  Settings settings_;
+};
+
+// `what` is empty when the options fit together.
+ExpressionError check(std::string_view token, const Config& options) {
+  const bool xml = options.flag("xml");
+  const bool pair = !options.text("endToken").empty();
+  if (token.empty()) return {"the token of tokenize is empty", "write it in quotes: \" \""};
+  if (xml + pair + options.flag("regex") > 1)
+    return {"tokenize takes only one of xml, endToken and regex", "remove the others"};
+  if (options.flag("includeTokens") && !pair)
+    return {"includeTokens needs endToken", "add endToken, or remove includeTokens"};
+  if (options.given("inheritNamespaceTagName") && !xml)
+    return {"inheritNamespaceTagName needs xml", "add `xml: true`"};
+  if (options.flag("regex") && is_computed(token))
+    return {"a message cannot supply the regular expression of tokenize", "remove `regex`"};
+  const Result<size_t> group = group_size(options.text("group"));
+  if (!group && !is_computed(options.text("group"))) return {group.error().what, ""};
+  return {};
+}
+
+ExpressionPtr compile_text(std::string_view text, ExpressionError& error) {
+  if (is_computed(text)) return compile_expression("simple", text, ExpressionUse::value, error);
+  return compile_expression("constant", with_controls(text), ExpressionUse::value, error);
+}
+
+// A name without a prefix is a variable.
+ExpressionPtr compile_source(std::string_view source, ExpressionError& error) {
+  constexpr std::pair<std::string_view, std::string_view> kLanguages[] = {
+      {"header:", "header"},
+      {"property:", "exchangeProperty"},
+      {"exchangeProperty:", "exchangeProperty"},
+      {"variable:", "variable"}};
+  if (source.empty() || source == "body") return nullptr;
+  for (const auto& [prefix, language] : kLanguages)
+    if (source.starts_with(prefix))
+      return compile_expression(language, source.substr(prefix.size()), ExpressionUse::value,
+                                error);
+  return compile_expression("variable", source, ExpressionUse::value, error);
+}
+
+ExpressionPtr compile(std::string_view token, ExpressionUse, const Config& options,
+                      ExpressionError& error) {
+  error = check(token, options);
+  if (!error.what.empty()) return nullptr;
+  Settings settings;
+  settings.token = compile_text(token, error);
+  settings.end_token = compile_text(options.text("endToken"), error);
+  settings.group = compile_text(options.text("group"), error);
+  settings.source_name = options.text("source");
+  settings.source = compile_source(settings.source_name, error);
+  if (!error.what.empty()) return nullptr;
+  if (options.given("groupDelimiter"))
+    settings.joint = with_controls(options.text("groupDelimiter"));
+  settings.parent = options.text("inheritNamespaceTagName");
+  settings.xml = options.flag("xml");
+  settings.pair = !options.text("endToken").empty();
+  settings.include_tokens = options.flag("includeTokens");
+  settings.skip_first = options.flag("skipFirst");
+  settings.bytes_max = static_cast<size_t>(options.integer("maxResultSize"));
+  if (!settings.xml && !settings.pair && !is_computed(token)) {
+    Result<Separator> separator = read_separator(token, options.flag("regex"));
+    if (!separator) {
+      error = {separator.error().what, separator.error().hint};
+      return nullptr;
+    }
+    settings.separator = std::move(*separator);
+  }
+  return std::make_shared<Tokenize>(std::move(settings));
+}
+
+}  // namespace
+}  // namespace tokenize
+
+void register_tokenize_language(Registry& registry) {
+  registry.add_language({.name = "tokenize",
+                         .spec = tokenize::language_spec,
+                         .compile = tokenize::compile,
+                         .trims = false});
+}
+
+}  // namespace drom
