@@ -1,0 +1,49 @@
+// The options of the data format csv, as plain data.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "drom/config/config.hpp"
+
+namespace drom::csv {
+
+enum class Quoting : uint8_t { minimal, all, all_non_null, non_numeric, none };
+
+// How fields and rows are spelled.
+struct Dialect {
+  std::string delimiter = ",";
+  std::optional<char> quote = '"';
+  std::optional<char> escape = {};
+  std::optional<char> comment = {};
+  std::optional<std::string> null_text = {};
+  std::string row_end = "\r\n";
+  Quoting quoting = Quoting::minimal;
+  bool skips_empty_lines = true;
+  bool skips_spaces = false;  // outside of quotes
+  bool trims = false;         // inside of quotes too
+  bool trailing_delimiter = false;
+  bool unnamed_columns = false;
+  bool escapes_formulas = true;
+};
+
+struct Options {
+  Dialect dialect;
+  std::string guesses;  // delimiters to try, the preferred one first; empty: that of the dialect
+  std::vector<std::string> header;
+  size_t skip_lines = 0;
+  size_t bytes_max = 0;
+  bool maps = false;
+  bool skips_header = false;
+  bool captures_header = false;
+  bool writes_header = false;
+  bool ignores_case = false;
+  bool ignores_extra_fields = false;
+};
+
+ConfigSpec format_spec();
+// nullopt: reported.
+std::optional<Options> read_options(const Config& config, Diagnostics& diagnostics);
+
+}  // namespace drom::csv

@@ -1,0 +1,159 @@
+#include "formats/csv/reader.hpp"
+
+#include "config/option_value.hpp"
+#include "model/body_text.hpp"
+
+namespace drom::csv {
+namespace {
+
+constexpr size_t kFieldsMax = 100'000;  // in one row
+constexpr size_t kSampleRows = 20;
+
+}  // namespace
+
+Reader::Reader(std::string_view text, const Options& options)
+    : text_(text), dialect_(options.dialect) {
+  for (size_t i = 0; i < options.skip_lines && at_ < text_.size(); ++i) skip_line();
+  if (!options.guesses.empty()) guess_delimiter(options.guesses);
+}
+
+void Reader::guess_delimiter(std::string_view candidates) {
+  const std::string_view first_line = text_.substr(at_, text_.find_first_of("\r\n", at_) - at_);
+  size_t best = 0;
+  for (const char candidate : candidates) {
+    // Files for Excel name their delimiter.
+    if (first_line == std::string("sep=") + candidate) {
+      dialect_.delimiter = candidate;
+      return skip_line();
+    }
+    Reader trial = *this;
+    trial.dialect_.delimiter = candidate;
+    trial.dialect_.skips_empty_lines = true;
+    const size_t rows = trial.count_regular_rows();
+    if (rows > best) dialect_.delimiter = candidate;
+    best = std::max(best, rows);
+  }
+}
+
+// How many rows of a sample are as wide as the first with several fields. Single fields above that
+// row count as a title only if a regular table follows; otherwise the text has one column.
+size_t Reader::count_regular_rows() {
+  List row;
+  size_t width = 1;
+  size_t regular = 0;
+  size_t irregular = 0;
+  bool has_title = false;
+  for (size_t i = 0; i < kSampleRows; ++i) {
+    const Result<bool> more = next(row);
+    if (!more || !*more) break;
+    if (width == 1) width = row.size();
+    if (width == 1) {
+      has_title = true;
+    } else {
+      ++(row.size() == width ? regular : irregular);
+    }
+  }
+  return has_title && (regular < 2 || irregular > 0) ? 0 : regular;
+}
+
+Result<bool> Reader::next(List& row) {
+  row.clear();
+  while (at_ < text_.size() &&
+         (text_[at_] == dialect_.comment || (dialect_.skips_empty_lines && at_line_end())))
+    skip_line();
+  if (at_ == text_.size()) return false;
+  row_start_ = at_;
+  while (true) {
+    if (row.size() == kFieldsMax)
+      return row_error("the row has more than " + std::to_string(kFieldsMax) + " fields",
+                       "rows must end with LF, CRLF or CR");
+    if (dialect_.skips_spaces) skip_spaces();
+    if (dialect_.trailing_delimiter && !row.empty() && at_line_end()) break;
+    if (at_ < text_.size() && text_[at_] == dialect_.quote) {
+      Result<Value> field = quoted_field();
+      if (!field) return field.error();
+      row.push_back(std::move(*field));
+    } else {
+      row.push_back(plain_field());
+    }
+    if (at_line_end()) break;
+    at_ += dialect_.delimiter.size();
+  }
+  skip_line();
+  return true;
+}
+
+Error Reader::row_error(const std::string& what, std::string hint) const {
+  return error_in_line(text_, row_start_, what, std::move(hint));
+}
+
+bool Reader::at_line_end() const {
+  return at_ == text_.size() || text_[at_] == '\n' || text_[at_] == '\r';
+}
+
+bool Reader::at_field_end() const {
+  return at_line_end() || (text_[at_] == dialect_.delimiter.front() &&
+                           text_.substr(at_).starts_with(dialect_.delimiter));
+}
+
+void Reader::skip_line() {
+  while (!at_line_end()) ++at_;
+  if (at_ < text_.size()) at_ += text_.substr(at_).starts_with("\r\n") ? 2U : 1U;
+}
+
+void Reader::skip_spaces() {
+  while (!at_field_end() && (text_[at_] == ' ' || text_[at_] == '\t')) ++at_;
+}
+
+// False if no escape sequence starts here. An unknown one, such as \N, is plain text.
+bool Reader::take_escaped(std::string& out) {
+  if (text_[at_] != dialect_.escape || at_ + 1 == text_.size()) return false;
+  const char c = text_[at_ + 1];
+  const size_t control = std::string_view("nrtbf\n\r\t").find(c);
+  const bool special = c == dialect_.escape || c == dialect_.quote || c == dialect_.comment ||
+                       c == dialect_.delimiter.front();
+  if (!special && control == std::string_view::npos) return false;
+  out += special ? c : "\n\r\t\b\f\n\r\t"[control];
+  at_ += 2;
+  return true;
+}
+
+Result<Value> Reader::quoted_field() {
+  const size_t start = at_++;
+  std::string out;
+  while (true) {
+    if (at_ == text_.size())
+      return error_in_line(
+          text_, start, "a quoted field is not closed",
+          "check whether the text is complete; quoteDisabled reads quotes as text");
+    if (take_escaped(out)) continue;
+    const char c = text_[at_++];
+    if (c == dialect_.quote) {
+      if (at_ == text_.size() || text_[at_] != c) break;
+      ++at_;
+    }
+    out += c;
+  }
+  skip_spaces();
+  if (!at_field_end())
+    return error_in_line(text_, start, "a quoted field has text behind its closing quote",
+                         "double a quote inside of a field, and check that the delimiter is " +
+                             in_quotes(dialect_.delimiter));
+  if (dialect_.trims) out = std::string(trimmed(out));
+  // These modes tell a text from null by its quotes.
+  const bool is_text =
+      dialect_.quoting == Quoting::all_non_null || dialect_.quoting == Quoting::non_numeric;
+  return !is_text && out == dialect_.null_text ? Value() : Value(std::move(out));
+}
+
+Value Reader::plain_field() {
+  const size_t start = at_;
+  std::string out;
+  while (!at_field_end())
+    if (!take_escaped(out)) out += text_[at_++];
+  const bool has_escapes = out.size() != at_ - start;
+  if (dialect_.trims || dialect_.skips_spaces) out = std::string(trimmed(out));
+  return !has_escapes && out == dialect_.null_text ? Value() : Value(std::move(out));
+}
+
+}  // namespace drom::csv
