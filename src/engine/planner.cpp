@@ -56,7 +56,8 @@ void Planner::build_bean(const BeanSpec& spec) {
   Diagnostics& problems = context_.diagnostics();
   const size_t before = problems.items().size();
   const Config config =
-      Config::validate(info->spec(), spec.properties, spec.where, context_.properties(), problems);
+      Config::validate(info->spec(), spec.properties, spec.where, context_.properties(), problems,
+                       context_.registry().languages());
   if (problems.items().size() > before && problems.has_errors()) return;
   const Result<void> made = info->make(spec.name, config, context_);
   if (!made)

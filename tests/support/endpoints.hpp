@@ -27,7 +27,8 @@ inline Result<std::unique_ptr<Endpoint>> try_endpoint(Harness& harness, const st
     texts.push_back(std::move(option));
   }
   Diagnostics problems;
-  const Config config = Config::validate(info->spec(), texts, Location(), harness, problems);
+  const Config config = Config::validate(info->spec(), texts, Location(), harness, problems,
+                                         harness.registry().languages());
   if (problems.has_errors()) {
     const Diagnostic& first = problems.items().front();
     return Error(ErrorKind::config, first.what, first.hint);

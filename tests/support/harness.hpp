@@ -125,7 +125,8 @@ class Harness : public BuildContext, public PropertySource, public EvalEnv {
   Step make_step(const StepSpec& spec) {
     const StepInfo* info = registry_.step(spec.name);
     DROM_ASSERT(info);
-    const Config config = Config::validate(info->spec(), spec.options, spec.where, *this, problems);
+    const Config config = Config::validate(info->spec(), spec.options, spec.where, *this, problems,
+                                           registry_.languages());
     if (problems.has_errors()) return Step();
     Step step = info->make(spec, config, *this);
     step.id = spec.name;
