@@ -11,6 +11,7 @@
 
 #include "outbox/machine/outbox_relay_sim_process.hpp"
 #include "outbox/machine/outbox_relay_sim_store.hpp"
+#include "support/dice.hpp"
 
 namespace drom::sim {
 
