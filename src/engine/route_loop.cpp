@@ -24,18 +24,6 @@ Receipt receipt_of(Exchange&& exchange) {
   return Receipt{std::move(exchange), outcome};
 }
 
-// Removes the exchanges that `takes` has moved away, for which it returns true.
-template <class Takes>
-void take_out(Batch& batch, Takes takes) {
-  size_t kept = 0;
-  for (size_t i = 0; i < batch.size(); ++i) {
-    if (takes(batch[i])) continue;
-    if (kept != i) batch[kept] = std::move(batch[i]);
-    ++kept;
-  }
-  batch.resize(kept);
-}
-
 }  // namespace
 
 RouteLoop::RouteLoop(LoopServices services, RouteRunner& runner, std::unique_ptr<Consumer> consumer,
@@ -55,18 +43,23 @@ void RouteLoop::stop() {
 
 async<> RouteLoop::run() {
   const size_t window = std::max(traits_.in_flight_max, traits_.window);
-  pipelined_ = window > 1 && runner_.pipelines() && !runner_.batchwise();
-  if (pipelined_) {
+  const bool pipelined = window > 1 && runner_.pipelines() && !runner_.batchwise();
+  if (pipelined) {
     traits_.in_flight_max = window;
     // Some of the window stays free for what comes while the first ones wait.
     traits_.poll_max = std::clamp<size_t>(window / kPollsInWindow, 1, kTogetherMax);
   }
+  window_ = KeyedWindow<Exchange>({.in_flight_max = traits_.in_flight_max,
+                                   .poll_max = traits_.poll_max,
+                                   .together_max = kTogetherMax,
+                                   .keyed = traits_.keyed,
+                                   .pipelined = pipelined});
   while (!stopping_) {
     const bool opened = co_await open_consumer();
     if (!opened) continue;
     if (stopping_) consumer_->stop();  // opening has forgotten the one that came meanwhile
     co_await poll_until_stopped();
-    while (in_flight_ > 0) co_await changed_->wait(milliseconds::max());
+    while (in_flight() > 0) co_await changed_->wait(milliseconds::max());
     co_await consumer_->close();
     if (!stopping_) co_await backoff();
   }
@@ -128,7 +121,7 @@ void RouteLoop::prepare(Batch& batch) {
     exchange.serial = ++s_.serial;
     if (exchange.created == WallTime()) exchange.created = now;
   }
-  in_flight_ += batch.size();
+  window_.polled(batch.size());
   runner_.counters().received += batch.size();
 }
 
@@ -136,14 +129,12 @@ async<> RouteLoop::poll_until_stopped() {
   while (true) {
     const bool together = runner_.batchwise();
     ExchangeTransactions* const transactions = s_.transactions ? s_.transactions->keeper : nullptr;
-    const size_t room = traits_.in_flight_max > in_flight_ ? traits_.in_flight_max - in_flight_ : 0;
-    // What was polled begins before more is polled: it is worked on while it is in the cache.
-    if ((room == 0 && in_flight_ > 0) || (pipelined_ && !ready_.empty())) {
+    if (!window_.can_poll()) {
       co_await changed_->wait(milliseconds::max());
       continue;
     }
     const bool in_turn = traits_.in_flight_max == 1;
-    size_t want = in_turn || together ? traits_.poll_max : std::min(room, traits_.poll_max);
+    size_t want = in_turn || together ? traits_.poll_max : window_.wanted();
     // A commit has its price: as many as are there share one. Of a single key, sources give only a
     // part of what is asked for.
     if (shares_transactions()) {
@@ -175,7 +166,7 @@ async<> RouteLoop::poll_until_stopped() {
     } else if (in_turn) {
       co_await run_in_turn(std::move(batch));
     } else {
-      dispatch(std::move(batch));
+      for (size_t groups = window_.enqueue(std::move(batch)); groups > 0; --groups) wake_worker();
     }
   }
 }
@@ -233,31 +224,6 @@ async<> RouteLoop::run_in_turn(Batch batch) {
   }
 }
 
-void RouteLoop::dispatch(Batch batch) {
-  if (traits_.keyed) {
-    take_out(batch, [this](Exchange& exchange) {
-      if (exchange.ordered_by().empty()) return false;
-      const auto [at, is_new] = by_key_.try_emplace(exchange.ordered_by());
-      if (!is_new) at->second.push_back(std::move(exchange));
-      return !is_new;
-    });
-  }
-  if (!pipelined_) {
-    for (Exchange& exchange : batch) {
-      make_ready(std::move(exchange));
-      wake_worker();
-    }
-  } else if (!batch.empty()) {
-    ready_.push_back(std::move(batch));
-    wake_worker();
-  }
-}
-
-void RouteLoop::make_ready(Exchange exchange) {
-  if (!pipelined_ || ready_.empty() || ready_.back().size() >= kTogetherMax) ready_.emplace_back();
-  ready_.back().push_back(std::move(exchange));
-}
-
 void RouteLoop::wake_worker() {
   for (const auto& worker : workers_) {
     if (!worker->idle) continue;
@@ -284,7 +250,7 @@ async<> RouteLoop::work(Worker* worker) {
   };
   const Leave leave{*this};
   while (true) {
-    if (ready_.empty() && to_recover_.empty()) {
+    if (!window_.has_next() && to_recover_.empty()) {
       if (closing_) co_return;
       worker->idle = true;
       co_await worker->alarm->wait(milliseconds::max());
@@ -298,9 +264,8 @@ async<> RouteLoop::work(Worker* worker) {
 
 async<> RouteLoop::run_next() {
   if (!to_recover_.empty()) co_return co_await run_next_recovery();
-  Batch batch = std::move(ready_.front());
-  ready_.pop_front();
-  if (pipelined_) changed_->ring();  // more may be polled
+  Batch batch = window_.next();
+  if (window_.pipelined()) changed_->ring();  // more may be polled
   take_out(batch, [this](Exchange& exchange) {
     const bool back = gives_back(exchange);
     if (back) finish(std::move(exchange), Outcome::released);
@@ -308,7 +273,7 @@ async<> RouteLoop::run_next() {
   });
   if (batch.empty()) co_return;
   std::vector<RouteRunner::FailedSend> failed;
-  if (pipelined_) {
+  if (window_.pipelined()) {
     co_await runner_.run_to_send(batch, failed);
   } else {
     co_await runner_.run_batch(batch);
@@ -319,7 +284,8 @@ async<> RouteLoop::run_next() {
     to_recover_.push_back(std::move(one));
     wake_worker();
   }
-  if (pipelined_ && !ready_.empty()) wake_worker();  // we may be busy with acknowledging
+  if (window_.pipelined() && window_.has_next())
+    wake_worker();  // we may be busy with acknowledging
 }
 
 async<> RouteLoop::run_next_recovery() {
@@ -337,24 +303,10 @@ bool RouteLoop::gives_back(const Exchange& exchange) const {
 }
 
 void RouteLoop::finish(Exchange&& exchange, Outcome outcome) {
-  const bool alone = !traits_.keyed || exchange.ordered_by().empty();
-  const auto at = alone ? by_key_.end() : by_key_.find(exchange.ordered_by());
-  finished_.emplace_back(std::move(exchange), outcome);
-  if (alone) return;
-  DROM_ASSERT(at != by_key_.end());
-  std::list<Exchange>& later = at->second;
-  if (outcome != Outcome::done) {
-    // Later exchanges of the key must not overtake: the source will give them again after this one.
-    for (Exchange& waiting : later)
-      finished_.push_back(Receipt{std::move(waiting), Outcome::released});
-    later.clear();
-  }
-  if (later.empty()) {
-    by_key_.erase(at);
-    return;
-  }
-  make_ready(std::move(later.front()));
-  later.pop_front();
+  const Exchange& ended = finished_.emplace_back(std::move(exchange), outcome).exchange;
+  if (outcome == Outcome::done) return window_.done(ended);
+  for (Exchange& later : window_.undone(ended))
+    finished_.emplace_back(std::move(later), Outcome::released);
 }
 
 async<> RouteLoop::settle_pending() {
@@ -386,7 +338,7 @@ async<bool> RouteLoop::settle(std::vector<Receipt> receipts) {
     s_.log.warn(runner_.id(),
                 "acknowledging to " + uri_ +
                     " failed, the source will deliver again: " + settled.error().message());
-  in_flight_ -= count;
+  window_.settled(count);
   changed_->ring();
   co_return done;
 }

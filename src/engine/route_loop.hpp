@@ -7,14 +7,13 @@
 
 #include <deque>
 #include <functional>
-#include <list>
 #include <memory>
-#include <unordered_map>
 #include <vector>
 
 #include "drom/spi/endpoint.hpp"
 #include "engine/route_runner.hpp"
 #include "engine/share_limit.hpp"
+#include "machines/keyed_window.hpp"
 #include "rt/task_group.hpp"
 #include "spi/exchange_transactions.hpp"
 
@@ -43,7 +42,7 @@ class RouteLoop {
   void stop();
   bool done() const { return done_; }
   bool internal() const { return consumer_->traits().internal; }
-  size_t in_flight() const { return in_flight_; }
+  size_t in_flight() const { return window_.in_flight(); }
   const std::string& route_id() const { return runner_.id(); }
 
  private:
@@ -62,8 +61,6 @@ class RouteLoop {
   async<> run_together(Batch batch);
   bool sends_in_transactions() const;
   bool shares_transactions() const;
-  void dispatch(Batch batch);
-  void make_ready(Exchange exchange);
   async<> work(Worker* worker);
   async<> run_next();
   async<> run_next_recovery();
@@ -79,18 +76,15 @@ class RouteLoop {
   std::unique_ptr<Consumer> consumer_;
   std::string uri_;
   ConsumerTraits traits_;
-  bool pipelined_ = false;  // the route only sends at its end: see ConsumerTraits::window
   bool stopping_ = false;
   bool done_ = false;
   int failures_ = 0;  // opens and polls in a row that failed
-  size_t in_flight_ = 0;
+  KeyedWindow<Exchange> window_;
   ShareLimit share_;
   std::unique_ptr<Alarm> changed_;  // something was settled
 
   // Worker pool.
-  std::deque<Batch> ready_;  // each begins together: one exchange, or several when pipelined
   std::deque<RouteRunner::FailedSend> to_recover_;
-  std::unordered_map<std::string, std::list<Exchange>> by_key_;  // a key in flight: its later ones
   std::vector<std::unique_ptr<Worker>> workers_;
   std::vector<Receipt> finished_;
   bool settling_ = false;
