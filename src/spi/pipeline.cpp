@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <boost/asio/cancellation_state.hpp>
 #include <boost/asio/this_coro.hpp>
+#include <optional>
+#include <span>
 
 #include "drom/rt/body_stream.hpp"
 
@@ -142,26 +144,6 @@ Batch copies_for(const ErrorPolicy* policy, const Batch& batch) {
   return copies;
 }
 
-// Runs one step over a batch of running exchanges, then lets the error policy decide about each
-// that failed here.
-async<> run_step(Step& step, Batch& batch, Scope& scope) {
-  scope.step = step.id;
-  ErrorPolicy* const policy = scope.errors;
-  const Batch before = copies_for(policy, batch);
-  if (step.plain) {
-    step.plain->run(batch, scope);
-  } else {
-    co_await step.waiting->run(batch, scope);
-  }
-  place_errors(batch, step, scope.route);
-  if (!policy) co_return;
-  for (size_t i = 0; i < batch.size(); ++i) {
-    if (!batch[i].failed() || batch[i].error_exhausted) continue;
-    const Exchange* copy = before.empty() ? nullptr : &before[i];
-    co_await policy->handle(batch[i], copy, step, scope);
-  }
-}
-
 // Streams become bodies for a step that wants those. What cannot be read has failed at this step;
 // it is not worth another try.
 async<> read_in_for(Step& step, Batch& batch, Scope& scope) {
@@ -174,35 +156,50 @@ async<> read_in_for(Step& step, Batch& batch, Scope& scope) {
       co_await scope.errors->handle(exchange, nullptr, step, scope);
 }
 
-// The same over a batch in which some may run no more.
-async<> run_step_for_running(Step& step, Batch& batch, Scope& scope) {
-  if (has_streams(batch) && !step.takes_streams()) co_await read_in_for(step, batch, scope);
-  if (all_running(batch)) {
-    co_await run_step(step, batch, scope);
-    co_return;
+// Asio throws when a cancelled coroutine awaits another one.
+async<> cancellation_point() { co_return; }
+
+// Runs each step over the running exchanges, then lets the error policy decide about each that
+// failed there. One coroutine runs all steps, so a plain step needs no frame.
+async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope) {
+  for (Step& step : steps) {
+    if (has_streams(batch) && !step.takes_streams() && any_running(batch))
+      co_await read_in_for(step, batch, scope);
+    if (!any_running(batch)) co_return;
+    const asio::cancellation_state state = co_await asio::this_coro::cancellation_state;
+    if (state.cancelled() != asio::cancellation_type::none) co_await cancellation_point();
+    std::optional<Extracted> part;
+    Batch& running = all_running(batch) ? batch : part.emplace(batch).running;
+    scope.step = step.id;
+    ErrorPolicy* const policy = scope.errors;
+    const Batch before = copies_for(policy, running);
+    if (step.plain) {
+      step.plain->run(running, scope);
+    } else {
+      co_await step.waiting->run(running, scope);
+    }
+    place_errors(running, step, scope.route);
+    for (size_t i = 0; policy && i < running.size(); ++i) {
+      if (!running[i].failed() || running[i].error_exhausted) continue;
+      const Exchange* copy = before.empty() ? nullptr : &before[i];
+      co_await policy->handle(running[i], copy, step, scope);
+    }
+    if (part) part->put_back(batch);
   }
-  Extracted part(batch);
-  if (!part.running.empty()) co_await run_step(step, part.running, scope);
-  part.put_back(batch);
 }
 
 }  // namespace
 
-async<> Pipeline::run(Batch& batch, Scope& scope) {
-  for (Step& step : steps_) {
-    if (!any_running(batch)) co_return;
-    co_await run_step_for_running(step, batch, scope);
-  }
-}
+async<> Pipeline::run(Batch& batch, Scope& scope) { return run_steps(steps_, batch, scope); }
 
 async<> Pipeline::run_to_send(Batch& batch, Batch& before, Scope& scope) {
   DROM_ASSERT(pipelines());
-  for (size_t i = 0; i + 1 < steps_.size(); ++i)
-    co_await run_step_for_running(steps_[i], batch, scope);
+  const std::span<Step> steps(steps_);
+  if (steps.size() > 1) co_await run_steps(steps.first(steps.size() - 1), batch, scope);
   before = copies_for(scope.errors, batch);
   Scope unguarded = scope;
   unguarded.errors = nullptr;
-  co_await run_step_for_running(steps_.back(), batch, unguarded);
+  co_await run_steps(steps.last(1), batch, unguarded);
 }
 
 std::unique_ptr<Processor> make_processor(ProcessFunction function) {

@@ -1,5 +1,10 @@
 #include <gtest/gtest.h>
 
+#include <boost/asio/bind_cancellation_slot.hpp>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/post.hpp>
+
 #include "support/harness.hpp"
 #include "support/pieces.hpp"
 
@@ -67,6 +72,31 @@ TEST(Pipeline, TurnsAThrownExceptionOfUserCodeIntoAFailure) {
   ASSERT_TRUE(batch[0].failed());
   EXPECT_EQ(batch[0].error->kind, ErrorKind::bug);
   EXPECT_NE(batch[0].error->what.find("boom"), std::string::npos);
+}
+
+async<> wait_once(Exchange&) {
+  const auto executor = co_await boost::asio::this_coro::executor;
+  co_await boost::asio::post(executor, boost::asio::use_awaitable_t<async<>::executor_type>());
+}
+
+TEST(Pipeline, BeginsNoPlainStepAfterItIsCancelled) {
+  namespace asio = boost::asio;
+  Harness harness;
+  asio::cancellation_signal cancel;
+  std::vector<Step> steps;
+  steps.push_back(make_process_step(as_process_function(wait_once)));
+  steps.push_back(function_step("a", [&cancel](Exchange& e) {
+    append(e, "a");
+    cancel.emit(asio::cancellation_type::terminal);
+  }));
+  steps.push_back(function_step("b", [](Exchange& e) { append(e, "b"); }));
+  Pipeline pipeline(std::move(steps));
+  Batch batch = batch_of({"1"});
+  Scope scope = harness.scope();
+  asio::co_spawn(harness.io().get_executor(), pipeline.run(batch, scope),
+                 asio::bind_cancellation_slot(cancel.slot(), asio::detached));
+  harness.settle();
+  EXPECT_EQ(batch[0].message.body, Value("1a"));
 }
 
 // Runs the failed step again, once, from the copy.
