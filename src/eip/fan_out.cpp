@@ -17,9 +17,14 @@ class Gathering {
   Gathering(const FanOutOptions& options, bool stop_on_error)
       : options_(options), stop_on_error_(stop_on_error) {}
 
-  void arrived(size_t index, Exchange part) {
+  void arrived(size_t index, Exchange&& part) {
     if (ends(part)) stopped_ = true;
-    waiting_.emplace(index, std::move(part));
+    if (index != next_) {
+      waiting_.emplace(index, std::move(part));
+      return;
+    }
+    take(std::move(part));
+    ++next_;
     while (!waiting_.empty() && waiting_.begin()->first == next_) {
       take(std::move(waiting_.begin()->second));
       waiting_.erase(waiting_.begin());
@@ -52,7 +57,7 @@ class Gathering {
     return options_.stop_on_exception && part.flow == Flow::stopped;
   }
 
-  void take(Exchange part) {
+  void take(Exchange&& part) {
     if (error_ || ended_early_) return;
     handled_ = handled_ || (part.flow == Flow::stopped && part.handled);
     if (!part.failed() && ends(part)) {
@@ -61,6 +66,7 @@ class Gathering {
       return;
     }
     if (part.failed() && stop_on_error_) return end(std::move(*part.error), part.error_exhausted);
+    if (options_.merge.keeps_original && !part.failed()) return;  // only errors are merged
     Result<Exchange> merged = merge(*options_.merge.strategy, std::move(merged_), std::move(part));
     if (!merged) return end(std::move(merged.error()), false);
     merged_ = std::move(*merged);
@@ -100,6 +106,7 @@ class Gathering {
 async<> work(PartSource& parts, const Value& whole, size_t& taken, Gathering& gathering,
              bool shares_unit_of_work, Scope& route_scope) {
   Scope scope = route_scope;
+  Batch batch;
   while (!gathering.stopped()) {
     std::optional<Part> part = parts.next();
     if (!part) co_return;
@@ -110,12 +117,12 @@ async<> work(PartSource& parts, const Value& whole, size_t& taken, Gathering& ga
     // What a part was when it began, not the whole.
     if (exchange.original && !shares_unit_of_work)
       exchange.original = std::make_shared<const Message>(exchange.message);
-    Batch batch;
     batch.push_back(std::move(exchange));
     co_await part->children->run(batch, scope);
-    co_await Completions::run(batch);
+    if (batch.front().completions) co_await Completions::run(batch);
     if (has_streams(batch)) co_await read_in(batch);  // to be merged
     gathering.arrived(index, std::move(batch.front()));
+    batch.clear();
   }
 }
 
