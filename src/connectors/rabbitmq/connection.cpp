@@ -341,6 +341,14 @@ bool Connection::fits(const Outgoing& message) const {
   return table.encoded().size() + kProperties <= frame_max;
 }
 
+void Connection::set_corked(bool corked) {
+  if (corked_ == corked) return;
+  corked_ = corked;
+  const int value = corked ? 1 : 0;
+  // This fails only on a closed socket, which the next read reports.
+  ::setsockopt(socket(), IPPROTO_TCP, TCP_CORK, &value, sizeof value);
+}
+
 void Connection::close() {
   if (lost_) return;
   const timeval limit = to_timeval(kGrace);

@@ -43,6 +43,9 @@ class Connection {
   Result<std::string> exchange_type(const std::string& name);
   // Whether the headers fit into one frame, which the broker may have made smaller than ours.
   bool fits(const Outgoing& message) const;
+  // From cork() to flush() the kernel sends only full packets. Flush before waiting for an answer.
+  void cork() { set_corked(true); }
+  void flush() { set_corked(false); }
   // The handshake of an orderly end: the broker has taken what was sent before.
   void close();
 
@@ -66,6 +69,7 @@ class Connection {
  private:
   Connection(std::string uri, Cut& cut) : uri_(std::move(uri)), cut_(cut) {}
   int socket() const { return amqp_get_sockfd(state_); }
+  void set_corked(bool corked);
   Result<void> connect(const Broker& broker, const Address& address);
   Result<void> check(const amqp_rpc_reply_t& reply, const std::string& doing);
   Result<void> declare_exchange(const std::string& name, const std::string& type,
@@ -80,6 +84,7 @@ class Connection {
   Cut& cut_;
   amqp_connection_state_t state_ = amqp_new_connection();
   std::string block_reason_;
+  bool corked_ = false;
   bool lost_ = false;
   bool refused_ = false;  // the channel of the deliveries is closed
   Error error_;

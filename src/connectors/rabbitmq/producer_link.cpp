@@ -175,6 +175,7 @@ void ProducerLink::publish() {
     lose(published.error());
     return;
   }
+  connection_->flush();
 }
 
 Result<void> ProducerLink::publish_one(Send send, bool parked) {
@@ -195,6 +196,7 @@ Result<void> ProducerLink::publish_one(Send send, bool parked) {
   }
   if (send.request) {
     if (!listens_) {
+      connection_->flush();
       Result<void> listening = connection_->consume_replies(kReplies);
       if (!listening) {
         pending_.push_back({std::move(send), false, parked});
@@ -215,6 +217,9 @@ Result<void> ProducerLink::publish_one(Send send, bool parked) {
   const Outgoing& message = pending_.back().send.message;
   Table table(message.headers);
   const amqp_basic_properties_t properties = to_properties(message, table);
+  // Messages that are queued together share packets. librabbitmq joins the three frames of a single
+  // message by itself (MSG_MORE), but not over TLS.
+  if (options_.broker.tls || !queue_.empty()) connection_->cork();
   const int status = amqp_basic_publish(
       connection_->get(), kChannel, bytes(parked ? std::string_view() : options_.topology.exchange),
       bytes(message.routing_key), options_.mandatory ? 1 : 0, 0, &properties,
@@ -364,6 +369,7 @@ void ProducerLink::end(Pending& pending, bool taken) {
     copy.message.routing_key = options_.park_queue;
     copy.message.expiration.reset();  // it waits for somebody to look at it
     Result<void> published = publish_one(std::move(copy), true);
+    connection_->flush();
     if (!published) lose(published.error());
   } else {
     const bool parked = pending.parked && !pending.returned;
