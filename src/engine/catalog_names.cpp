@@ -691,6 +691,8 @@ constexpr std::string_view kFormats = R"(
 )";
 
 constexpr std::string_view kOptions = R"(
+> use [to]: a tap has no reply
+  wireTap variableReceive
 >
   * clientResponseValidation inheritErrorHandler onExceptionOccurredRef onPrepare onPrepareFailureRef
   * onRedeliveryRef retryWhileRef routePolicyRef shutdownRoute shutdownRunningTask
@@ -704,6 +706,7 @@ constexpr std::string_view kOptions = R"(
   restConfiguration useXForwardHeaders validationLevels xmlDataFormat
   split errorThreshold maxFailedRecords resumeStrategy watermarkExpression watermarkKey
   toD allowOptimisedComponents autoStartComponents
+  wireTap allowOptimisedComponents autoStartComponents
   expression allowEasyPredicate allowSimple documentType endToken group groupDelimiter includeTokens
   expression inheritNamespaceTagName logNamespaces namespace nested option preCompile regex
   expression resultQName resultType saxon skipFirst source suppressExceptions threadSafety token

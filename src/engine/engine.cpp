@@ -12,7 +12,7 @@
 #include "drom/rt/manual_clock.hpp"
 #include "engine/context.hpp"
 #include "engine/engine_env.hpp"
-#include "engine/start_report.hpp"
+#include "engine/route_set.hpp"
 #include "engine/start_when_there.hpp"
 #include "observe/listening.hpp"
 #include "observe/spd_log.hpp"
@@ -55,23 +55,24 @@ class Engine::Impl {
                                                                     counters,
                                                                     options.will_start},
                                             options.stub_schemes)),
-        stop_asked(clock().make_alarm()) {}
+        stop_asked(clock().make_alarm()) {
+    context->shared<RouteControl>(
+        [this] { return std::shared_ptr<RouteControl>(std::shared_ptr<void>(), &routes); });
+  }
 
   Clock& clock() { return the_clock; }
 
   async<Result<void>> start();
   async<> stop();
-  void source_known();
+  LoopServices loop_services();
+  void log_start();
   async<Result<void>> run_hooks(std::vector<EngineContext::Hook>& hooks);
-  async<bool> wait_for_loops(bool internal, SteadyTime deadline);
-  async<> stop_loops();
   Clock& start_clock() {
     if (!options.manual_time) return *(real = make_real_clock(io));
     return *(manual = std::make_unique<ManualClock>(io));
   }
   async<> wait_for_stop(std::function<bool()> end_early);
   async<Exchange> send(std::string uri, Exchange exchange);
-  void attach_inline(Result<void>& result);
   template <class T>
   T drive(async<T> work);
   void let_real_time_pass(milliseconds limit);
@@ -94,14 +95,13 @@ class Engine::Impl {
   std::unique_ptr<EngineContext> context;
   ProducerCache sends{*context, UriAuthor::program};
   ContextSpec spec;
-  std::vector<BuiltRoute> routes;
-  std::vector<std::unique_ptr<RouteLoop>> loops;
+  uint64_t serial = 0;
+  BackgroundWork& background = BackgroundWork::of(*context);
+  RouteSet routes{loop_services(), background, options.shutdown_timeout};
   std::unique_ptr<Alarm> stop_asked;
   // run() drives: the start waits for what the beans need, and its end is logged.
   bool serving = false;
-  size_t sources_unknown = 1;  // not yet open, nor reported why; and one for the start itself
   std::optional<Error> fatal;
-  uint64_t serial = 0;
   nanoseconds real_time{0};  // that has passed, and is not yet a millisecond of virtual time
   bool built = false, started = false, stopped = false, abandoned = false;
 };
@@ -119,16 +119,21 @@ async<Result<void>> Engine::Impl::run_hooks(std::vector<EngineContext::Hook>& ho
   co_return Result<void>();
 }
 
-void Engine::Impl::attach_inline(Result<void>& result) {
-  for (BuiltRoute& route : routes) {
-    if (!route.inline_consumer || !route.auto_startup) continue;
-    Result<void> attached = route.inline_consumer->attach(*route.runner);
-    if (!attached) {
-      result = attached;
-      return;
-    }
-    route.runner->counters().state = RouteState::started;
-  }
+LoopServices Engine::Impl::loop_services() {
+  const auto make = [] { return std::make_shared<TransactionTable>(); };
+  const auto end = [this](const Error& error) {
+    if (!fatal) fatal = error;
+    stop_asked->ring();
+  };
+  return {.clock = clock(),
+          .log = *log,
+          .rng = rng,
+          .tasks = tasks,
+          .stop = stop_source,
+          .serial = serial,
+          .fatal = end,
+          .transactions = &context->shared<TransactionTable>(make),
+          .source_known = [this] { log_start(); }};
 }
 
 async<Result<void>> Engine::Impl::start() {
@@ -141,99 +146,34 @@ async<Result<void>> Engine::Impl::start() {
     result = co_await context->endpoints().open_producer(entry);
     if (!result) co_return result;
   }
-  attach_inline(result);
+  result = routes.attach_inline();
   if (!result) co_return result;
   result = co_await run_hooks(context->starts());
-  if (!result) co_return result;
-  const auto make = [] { return std::make_shared<TransactionTable>(); };
-  const TransactionTable& transactions = context->shared<TransactionTable>(make);
-  for (BuiltRoute& route : routes) {
-    if (!route.consumer || !route.auto_startup) continue;
-    LoopServices services{clock(),
-                          *log,
-                          rng,
-                          tasks,
-                          stop_source,
-                          serial,
-                          [this](const Error& error) {
-                            if (!fatal) fatal = error;
-                            stop_asked->ring();
-                          },
-                          &transactions,
-                          [this] { source_known(); }};
-    ++sources_unknown;
-    loops.push_back(std::make_unique<RouteLoop>(std::move(services), *route.runner,
-                                                std::move(route.consumer), route.uri));
-    tasks.spawn(loops.back()->route_id(), loops.back()->run());
-  }
-  source_known();
+  if (result) routes.start_loops();
   co_return result;
 }
 
-void Engine::Impl::source_known() {
-  if (--sources_unknown > 0 || !serving) return;
-  std::vector<RouteAtStart> started_routes;
-  for (const BuiltRoute& route : routes) {
-    const RouteState state = route.runner->counters().state;
-    if (state != RouteState::off)
-      started_routes.push_back({route.runner->id(), route.uri, state == RouteState::started});
-  }
+void Engine::Impl::log_start() {
+  if (!serving) return;
   const Listening& listening =
       context->shared<Listening>([] { return std::make_shared<Listening>(); });
-  log->info("drom", start_report(started_routes, listening.servers));
-}
-
-async<bool> Engine::Impl::wait_for_loops(bool internal, SteadyTime deadline) {
-  while (true) {
-    bool all_done = true;
-    for (const auto& loop : loops)
-      all_done = all_done && (loop->done() || loop->internal() != internal);
-    if (all_done) co_return true;
-    if (clock().steady() >= deadline) co_return false;
-    co_await clock().sleep(milliseconds(5));
-  }
-}
-
-async<> Engine::Impl::stop_loops() {
-  const SteadyTime deadline = clock().steady() + options.shutdown_timeout;
-  bool in_time = true;
-  // Sources outside first; what they left in internal queues is worked off after them.
-  for (const bool internal : {false, true}) {
-    for (const auto& loop : loops)
-      if (loop->internal() == internal) loop->stop();
-    const bool done = co_await wait_for_loops(internal, deadline);
-    in_time = in_time && done;
-  }
-  if (in_time) co_return;
-  for (const auto& loop : loops) {
-    if (loop->done()) continue;
-    if (loop->in_flight() == 0) {  // all is acknowledged; a server that is away gets no farewell
-      log->warn(loop->route_id(), "the source did not close before the shutdown timeout");
-      continue;
-    }
-    abandoned = true;
-    log->error(loop->route_id(), "abandoned " + std::to_string(loop->in_flight()) +
-                                     " exchanges in flight at the shutdown timeout; "
-                                     "sources that keep messages will deliver them again");
-  }
-  stop_source.abandon();
+  log->info("drom", start_report(routes.started(), listening.servers));
 }
 
 async<> Engine::Impl::stop() {
   if (stopped || !started) co_return;
   stopped = true;
-  for (auto& [id, route] : counters.routes())
-    if (route.state != RouteState::off) route.state = RouteState::stopped;
-  stop_source.stop();
-  co_await stop_loops();
+  const bool drained = co_await routes.drain();
+  abandoned = !drained;
   const milliseconds grace = abandoned ? kAbandonGrace : milliseconds(1'000);
   const bool ended = co_await tasks.wait(grace);
   if (!ended) {
     tasks.cancel();
     co_await tasks.wait(grace);
   }
-  for (BuiltRoute& route : routes)
-    if (route.inline_consumer) route.inline_consumer->detach();
+  background.tasks.cancel();
+  co_await background.tasks.wait(grace);
+  routes.detach_inline();
   std::vector<async<>> closing;  // together: each may wait for its server
   for (auto& [key, entry] : context->endpoints().producers())
     if (entry.open) closing.push_back(entry.producer->close());
@@ -321,7 +261,7 @@ Engine::Engine(EngineOptions options) : impl_(std::make_unique<Impl>(std::move(o
 Engine::~Engine() {
   if (impl_->started && !impl_->stopped) stop_now();
   // A task that would not end even when cancelled still refers to all this: leaking beats a crash.
-  if (impl_->tasks.empty()) return;
+  if (impl_->tasks.empty() && impl_->background.tasks.empty()) return;
   [[maybe_unused]] const Impl* const left = impl_.release();
 }
 
@@ -358,9 +298,9 @@ bool Engine::build() {
   impl_->built = true;
   for (const ExpanderInfo& expander : impl_->registry.expanders())
     expander.expand(impl_->spec, *impl_->properties, impl_->diagnostics);
-  impl_->routes = impl_->context->planner().build(impl_->spec);
-  for (BuiltRoute& route : impl_->routes)
-    if (route.auto_startup && route.runner) route.runner->counters().state = RouteState::starting;
+  for (BuiltRoute& route : impl_->context->planner().build(impl_->spec))
+    impl_->routes.add(std::move(route));
+  impl_->context->endpoints().verify();
   return !impl_->diagnostics.has_errors();
 }
 
@@ -393,11 +333,10 @@ async<Exchange> run_entry(RouteRunner& runner, Exchange exchange) {
 }  // namespace
 
 Exchange Engine::run_route_now(std::string_view id, Exchange exchange) {
-  for (BuiltRoute& route : impl_->routes) {
-    if (route.runner->id() != id) continue;
+  if (RouteRunner* const runner = impl_->routes.runner(id)) {
     exchange.serial = ++impl_->serial;
     exchange.created = clock().wall();
-    return impl_->drive(run_entry(*route.runner, std::move(exchange)));
+    return impl_->drive(run_entry(*runner, std::move(exchange)));
   }
   exchange.fail(Error(ErrorKind::config, "no route has the id '" + std::string(id) + "'"));
   return exchange;
@@ -471,12 +410,9 @@ int Engine::run(const std::function<bool()>& end_early) {
   if (impl_->fatal) {
     impl_->log->error("drom", "stopping: " + impl_->fatal->message());
   } else {
-    std::string busy;
-    for (const auto& loop : impl_->loops)
-      if (loop->in_flight() > 0)
-        busy += (busy.empty() ? ": " : ", ") + std::to_string(loop->in_flight()) + " in " +
-                std::string(loop->route_id());
-    impl_->log->info("drom", "stopping: finishing what is in flight" + busy);
+    const std::string busy = impl_->routes.in_flight();
+    impl_->log->info("drom",
+                     "stopping: finishing what is in flight" + (busy.empty() ? busy : ": " + busy));
   }
   signals.cancel();
   signals.clear();

@@ -40,7 +40,6 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
   };
   if (std::ranges::any_of(routes, wants_original))
     for (const BuiltRoute& route : routes) route.runner->keep_original();
-  context_.endpoints().verify();
   return routes;
 }
 

@@ -51,7 +51,13 @@ class StubConsumer final : public Consumer {
     }
     co_return batch;
   }
-  async<Result<void>> settle(std::vector<Receipt>) override { co_return Result<void>(); }
+  async<Result<void>> settle(std::vector<Receipt> receipts) override {
+    // Exchanges that have not begun go back to the front, in their order.
+    for (auto it = receipts.rbegin(); it != receipts.rend(); ++it)
+      if (it->outcome == Outcome::released && it->exchange.running())
+        channel_.items.push_front(std::move(it->exchange));
+    co_return Result<void>();
+  }
   void stop() override {
     stopped_ = true;
     channel_.waiting.ring_all();

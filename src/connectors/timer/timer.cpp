@@ -47,7 +47,12 @@ class TimerConsumer final : public Consumer {
     stopped_ = true;
     alarm_->ring();
   }
-  async<> close() override { co_return; }
+  // A route that is started again begins a new series, as in Camel.
+  async<> close() override {
+    due_.reset();
+    counter_ = 0;
+    co_return;
+  }
 
  private:
   // Of a series that has begun before, the next tick: else every start of the process would give

@@ -1,6 +1,6 @@
 // Calls C++: `process` and `bean` run a function that was registered by name, or one that the
 // fluent DSL carries along. What the function throws fails the exchange.
-#include "spi/step_support.hpp"
+#include "eip/named_function.hpp"
 
 namespace drom {
 namespace {
@@ -44,12 +44,7 @@ const ProcessFunction* find_function(const Config& config, const std::string& me
   const Registry& registry = context.registry();
   if (!method.empty())
     if (const ProcessFunction* found = registry.processor(name + "." + method)) return found;
-  if (const ProcessFunction* found = registry.processor(name)) return found;
-  std::string hint = did_you_mean(name, registry.processor_names());
-  if (hint.empty()) hint = "register it with Registry::bind_processor";
-  context.diagnostics().error("E0502", config.where("ref"),
-                              "no function is registered under '" + name + "'", std::move(hint));
-  return nullptr;
+  return named_function(config, "ref", context);
 }
 
 Step make_call(const StepSpec& spec, const Config& config, BuildContext& context,
