@@ -44,13 +44,7 @@ class Management {
  public:
   Management(Engine& engine, http::ServerSettings settings)
       : counters_(engine.counters()),
-        board_(
-            engine.context().shared<OutboxBoard>([] { return std::make_shared<OutboxBoard>(); })),
-        lags_(engine.context().shared<SourceLagBoard>(
-            [] { return std::make_shared<SourceLagBoard>(); })),
-        http_(engine.context().shared<HttpTally>([] { return std::make_shared<HttpTally>(); })),
-        unrouted_(engine.context().shared<UnroutedTally>(
-            [] { return std::make_shared<UnroutedTally>(); })),
+        board_(SampleBoard::of(engine.context())),
         server_(std::make_shared<HttpServer>(engine.io(), engine.clock(), engine.log(),
                                              std::move(settings))) {
     process_.version = DROM_VERSION;
@@ -81,15 +75,11 @@ class Management {
 
   Page metrics() {
     process_.resident_bytes = resident_memory_bytes();
-    return Page{200, Exposition::kContentType,
-                metrics_text(process_, counters_, board_, lags_, http_, unrouted_)};
+    return Page{200, Exposition::kContentType, metrics_text(process_, counters_, board_)};
   }
 
   const Counters& counters_;
-  const OutboxBoard& board_;
-  const SourceLagBoard& lags_;
-  const HttpTally& http_;
-  const UnroutedTally& unrouted_;
+  const SampleBoard& board_;
   ProcessFigures process_;
   std::vector<std::unique_ptr<PageSink>> sinks_;
   std::shared_ptr<HttpServer> server_;

@@ -6,10 +6,19 @@
 #include <fstream>
 #include <sstream>
 
+#include "connectors/kafka/kafka_lag.hpp"
+#include "connectors/rabbitmq/unrouted.hpp"
+#include "net/http/server/tally.hpp"
 #include "observe/metrics.hpp"
+#include "outbox/relay/figures.hpp"
+#include "support/harness.hpp"
 
 namespace drom {
 namespace {
+
+using kafka::SourceLag;
+using outbox::OutboxStats;
+using outbox::relay_samples;
 
 OutboxStats busy_relay() {
   OutboxStats out;
@@ -26,7 +35,7 @@ OutboxStats busy_relay() {
   out.oldest_due = milliseconds(1500);
   out.unsent = 4;
   out.oldest_unsent = milliseconds(90'000);
-  out.lags = {{5, 2, 40, milliseconds(1500)}, {9, 1, 41, std::nullopt}};
+  out.lags = {{5, 2, milliseconds(1500)}, {9, 1, std::nullopt}};
   out.holder_pid = 4711;
   out.holder_age = milliseconds(61'000);
   return out;
@@ -52,23 +61,21 @@ std::string page() {
   counters.duplicates("inbox", "orders") = 3;
 
   const char owners[6] = {};
-  OutboxBoard board;
-  board.add(&owners[0], "outbox:orders", [] { return OutboxStats(); });
-  board.add(&owners[1], "outbox:orders", busy_relay);
-  board.add(&owners[2], "outbox:orders", stuck_stream);
-  board.add(&owners[3], "outbox:mails", busy_relay);
+  testing::Harness engine;
+  SampleBoard& board = SampleBoard::of(engine);
+  board.add(&owners[0], relay_samples("outbox:orders", [] { return OutboxStats(); }));
+  board.add(&owners[1], relay_samples("outbox:orders", busy_relay));
+  board.add(&owners[2], relay_samples("outbox:orders", stuck_stream));
+  board.add(&owners[3], relay_samples("outbox:mails", busy_relay));
   const auto behind = [] { return std::vector<SourceLag>{{"orders", 0, 3}, {"orders", 1, 0}}; };
-  SourceLagBoard lags;
-  lags.add(&owners[4], "kafka:orders", behind);
-  lags.add(&owners[5], "kafka:orders", behind);
-  HttpTally http;
-  http.answers = {{200, 5}, {503, 1}};
-  UnroutedTally unrouted;
-  unrouted.messages = {{{"rabbitmq:ev", Unrouted::waits}, 7},
-                       {{"rabbitmq:ev", Unrouted::failed}, 2},
-                       {{"rabbitmq:ev", Unrouted::parked}, 3},
-                       {{"rabbitmq:ev", Unrouted::dropped}, 4}};
-  return metrics_text(process, counters, board, lags, http, unrouted);
+  board.add(&owners[4], kafka::lag_samples("kafka:orders", behind));
+  board.add(&owners[5], kafka::lag_samples("kafka:orders", behind));
+  shared_tally<HttpTally>(engine).answers = {{200, 5}, {503, 1}};
+  shared_tally<UnroutedTally>(engine).messages = {{{"rabbitmq:ev", Unrouted::waits}, 7},
+                                                  {{"rabbitmq:ev", Unrouted::failed}, 2},
+                                                  {{"rabbitmq:ev", Unrouted::parked}, 3},
+                                                  {{"rabbitmq:ev", Unrouted::dropped}, 4}};
+  return metrics_text(process, counters, board);
 }
 
 TEST(MetricsPage, EqualsTheGoldenFile) {
@@ -77,6 +84,15 @@ TEST(MetricsPage, EqualsTheGoldenFile) {
   std::ostringstream expected;
   expected << std::ifstream(path).rdbuf();
   EXPECT_EQ(page(), expected.str());
+}
+
+TEST(HealthPage, NamesARelayByItsUriAndWhatItReads) {
+  const SampleSource table = relay_samples("outbox:orders", busy_relay);
+  EXPECT_EQ(table.health_name, "outbox:orders");
+  EXPECT_EQ(table.why_not_ready(), "");
+  const SampleSource log = relay_samples("outbox:orders", stuck_stream);
+  EXPECT_EQ(log.health_name, "outbox:orders (log)");
+  EXPECT_EQ(log.why_not_ready(), stuck_stream().why);
 }
 
 }  // namespace

@@ -10,10 +10,10 @@
 
 namespace drom {
 
+using Labels = std::vector<std::pair<std::string_view, std::string>>;
+
 class Exposition {
  public:
-  using Labels = std::vector<std::pair<std::string_view, std::string_view>>;
-
   static constexpr std::string_view kContentType = "text/plain; version=0.0.4; charset=utf-8";
 
   // Starts a family; its samples follow. A name that ends in _total is a counter, any other a

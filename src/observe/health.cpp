@@ -50,15 +50,12 @@ HealthReport startup(const Counters& counters) {
   return out;
 }
 
-HealthReport readiness(const Counters& counters, const OutboxBoard& board) {
+HealthReport readiness(const Counters& counters, const SampleBoard& board) {
   HealthReport out;
   for (const auto& [id, route] : counters.routes())
     if (route.state != RouteState::off) out.checks.push_back({"route:" + id, why_not_ready(route)});
-  for (auto& [uri, relay] : board.read()) {
-    std::string name = uri;
-    if (relay.reads != "table") name.append(" (").append(relay.reads).append(")");
-    out.checks.push_back({std::move(name), relay.ready ? std::string() : relay.why});
-  }
+  for (const auto& [owner, source] : board.sources())
+    if (source.why_not_ready) out.checks.push_back({source.health_name, source.why_not_ready()});
   return out;
 }
 

@@ -1,6 +1,6 @@
-// What the health pages say. Alive: the shard answers. Started: the source of every route has been
-// opened once. Ready: every source works, and every relay gets on; a process that answers is not a
-// relay that sends. The form is that of MicroProfile Health, which Camel's pages have as well.
+// The health pages. Live: the event loop responds. Started: the source of every route has been opened
+// once. Ready: every route's source works and every check on the SampleBoard passes. The format is
+// MicroProfile Health, as in Camel.
 // Shard thread only.
 #pragma once
 
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "observe/counters.hpp"
-#include "observe/outbox_stats.hpp"
+#include "observe/samples.hpp"
 
 namespace drom {
 
@@ -25,6 +25,6 @@ struct HealthReport {
 };
 
 HealthReport startup(const Counters& counters);
-HealthReport readiness(const Counters& counters, const OutboxBoard& board);
+HealthReport readiness(const Counters& counters, const SampleBoard& board);
 
 }  // namespace drom

@@ -15,8 +15,7 @@ class Health : public ::testing::Test {
   HealthReport ready() { return readiness(counters, board); }
 
   Counters counters;
-  OutboxBoard board;
-  OutboxStats relay;
+  SampleBoard board;
 };
 
 TEST_F(Health, NothingToDoIsReady) {
@@ -64,16 +63,15 @@ TEST_F(Health, IsNotReadyWhileStopping) {
   EXPECT_TRUE(startup(counters).up());
 }
 
-TEST_F(Health, ARelayThatDoesNotGetOnIsNotReadyAndSaysWhy) {
-  board.add(this, "outbox:orders", [this] { return relay; });
+TEST_F(Health, ASourceOnTheBoardReportsWhyItIsNotReady) {
+  std::string why;
+  board.add(this, {.health_name = "outbox:orders", .why_not_ready = [&] { return why; }});
+  board.add(&why, SampleSource());  // has no check
   EXPECT_TRUE(ready().up());
-  relay.ready = false;
-  relay.why = "the target cannot be reached for 90s";
+  why = "the target cannot be reached for 90s";
   EXPECT_EQ(ready().json(), R"({"status":"DOWN","checks":[{"name":"outbox:orders","status":"DOWN",)"
                             R"("data":{"why":"the target cannot be reached for 90s"}}]})");
   EXPECT_TRUE(startup(counters).up());
-  relay.reads = "log";
-  EXPECT_EQ(ready().checks.at(0).name, "outbox:orders (log)");
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// The metrics page: everything that routes and relays tell of themselves, as Prometheus reads it.
-// Written anew for each scrape from the values where they are kept; nothing is counted twice.
+// The metrics page for Prometheus: the process, the routes, and the sources on the SampleBoard.
+// Each scrape reads the values from their owners.
 // Shard thread only.
 //
 // By hand rather than by prometheus-cpp: that library keeps its own copy of every value in a
@@ -11,10 +11,7 @@
 
 #include "drom/base/time.hpp"
 #include "observe/counters.hpp"
-#include "observe/http_tally.hpp"
-#include "observe/outbox_stats.hpp"
-#include "observe/source_lag.hpp"
-#include "observe/unrouted.hpp"
+#include "observe/samples.hpp"
 
 namespace drom {
 
@@ -25,7 +22,6 @@ struct ProcessFigures {
 };
 
 std::string metrics_text(const ProcessFigures& process, const Counters& counters,
-                         const OutboxBoard& board, const SourceLagBoard& lags,
-                         const HttpTally& http, const UnroutedTally& unrouted);
+                         const SampleBoard& board);
 
 }  // namespace drom

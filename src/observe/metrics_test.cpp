@@ -24,42 +24,22 @@ std::string without_suffix(const std::string& name) {
   return name;
 }
 
-OutboxStats busy_relay() {
-  OutboxStats out;
-  out.sent = 7;
-  out.due = 3;
-  out.oldest_due = milliseconds(1500);
-  out.unsent = 4;
-  out.oldest_unsent = milliseconds(90'000);
-  out.buckets = 64;
-  out.lags.push_back({5, 2, 40, milliseconds(1500)});
-  out.lags.push_back({9, 1, 41, std::nullopt});
-  out.streaming = true;
-  out.slot_lag = 1'000'000;
-  out.holder_pid = 4711;
-  out.holder_age = milliseconds(61'000);
-  return out;
-}
-
 class Metrics : public ::testing::Test {
  protected:
-  std::string page() { return metrics_text(process, counters, board, lags, http, unrouted); }
-  void add_relay(std::string uri, OutboxStats stats) {
-    board.add(&places[used++], std::move(uri), [stats] { return stats; });
+  std::string page() { return metrics_text(process, counters, board); }
+  void add_source(int owner, const std::string& name, std::optional<milliseconds> age = {}) {
+    const auto read = [age](Samples& out, Labels labels, int nth) {
+      labels.emplace_back("nth", std::to_string(nth));
+      out.add(labels, {{"x_total", "h", 7}, {"x_age_seconds", "h", age}});
+    };
+    board.add(&owners[owner], {.labels = {{"of", name}}, .read = read});
   }
 
-  void add_source(std::string uri, std::vector<SourceLag> behind) {
-    lags.add(&places[used++], std::move(uri), [behind] { return behind; });
-  }
   ProcessFigures process{"1.2.3", WallTime(std::chrono::milliseconds(1'700'000'000'250)),
                          9'000'000};
   Counters counters;
-  OutboxBoard board;
-  SourceLagBoard lags;
-  HttpTally http;
-  UnroutedTally unrouted;
-  char places[8] = {};
-  size_t used = 0;
+  SampleBoard board;
+  char owners[3] = {};
 };
 
 TEST(Exposition, EscapesWhatTheFormatAsksFor) {
@@ -131,10 +111,8 @@ TEST_F(Metrics, EveryFamilyHasItsHelpAndTypeOnceBeforeItsSamples) {
   counters.sends("kafka:mails");
   counters.duplicates("inbox", "orders");
   counters.duplicates("inbox", "other");
-  add_relay("outbox:orders", busy_relay());
-  add_relay("outbox:mails", busy_relay());
-  add_source("kafka:orders", {{"orders", 0, 3}, {"orders", 1, 0}});
-  add_source("kafka:orders", {{"orders", 0, 1}});
+  add_source(0, "a", milliseconds(1));
+  add_source(1, "a", milliseconds(2));
   std::istringstream lines(page());
   std::set<std::string> helped, typed, series;
   std::string line, family;
@@ -157,7 +135,7 @@ TEST_F(Metrics, EveryFamilyHasItsHelpAndTypeOnceBeforeItsSamples) {
     }
   }
   EXPECT_EQ(helped, typed);
-  EXPECT_EQ(typed.size(), 36u);
+  EXPECT_EQ(typed.size(), 16u);
 }
 
 TEST_F(Metrics, RoutesTellWhatTheyHaveDone) {
@@ -190,73 +168,26 @@ TEST_F(Metrics, DuplicatesAreCountedByRepositoryAndRoute) {
       has_line(page(), "drom_duplicates_skipped_total{repository=\"inbox\",route=\"orders\"} 3"));
 }
 
-TEST_F(Metrics, TheHttpServerTellsItsAnswers) {
-  EXPECT_EQ(page().find("drom_http"), std::string::npos);
-  http.answers = {{200, 5}, {503, 1}};
-  EXPECT_TRUE(has_line(page(), "drom_http_answers_total{status=\"200\"} 5"));
-  EXPECT_TRUE(has_line(page(), "drom_http_answers_total{status=\"503\"} 1"));
+TEST_F(Metrics, AnUnknownValueHasNoSample) {
+  add_source(0, "a");
+  EXPECT_EQ(page().find("x_age"), std::string::npos);
+  add_source(1, "b", milliseconds(1500));
+  EXPECT_TRUE(page().ends_with("gauge\nx_age_seconds{of=\"b\",nth=\"1\"} 1.5\n")) << page();
 }
 
-TEST_F(Metrics, MessagesThatReachNoQueueAreCountedByWhatBecameOfThem) {
-  EXPECT_EQ(page().find("unroutable"), std::string::npos);
-  unrouted.messages = {{{"rabbitmq:ev", Unrouted::failed}, 2},
-                       {{"rabbitmq:ev", Unrouted::waits}, 7}};
-  const std::string name = "drom_rabbitmq_unroutable_total{endpoint=\"rabbitmq:ev\",outcome=";
-  EXPECT_TRUE(has_line(page(), name + "\"failed\"} 2")) << page();
-  EXPECT_TRUE(has_line(page(), name + "\"waits\"} 7")) << page();
+TEST_F(Metrics, SourcesWithEqualLabelsAreNumberedInTheOrderOfAdding) {
+  add_source(2, "a");
+  add_source(1, "b");
+  add_source(0, "a", milliseconds(1000));
+  EXPECT_TRUE(has_line(page(), "x_age_seconds{of=\"a\",nth=\"2\"} 1"));
 }
 
-TEST_F(Metrics, SourcesTellHowFarTheyAreBehind) {
-  add_source("kafka:orders", {{"orders", 0, 3}, {"orders", 1, 0}});
-  const std::string labels = "{source=\"kafka:orders\",nth=\"1\",topic=\"orders\",partition=";
-  EXPECT_TRUE(has_line(page(), "drom_source_lag" + labels + "\"0\"} 3")) << page();
-  EXPECT_TRUE(has_line(page(), "drom_source_lag" + labels + "\"1\"} 0"));
-  lags.remove(&places[used - 1]);
-  EXPECT_EQ(page().find("drom_source_lag"), std::string::npos);
-}
-
-TEST_F(Metrics, RelaysTellWhatTheyDo) {
-  add_relay("outbox:orders", busy_relay());
-  const std::string text = page();
-  const std::string labels = "{outbox=\"outbox:orders\",reads=\"table\"} ";
-  EXPECT_TRUE(has_line(text, "drom_outbox_sent_total" + labels + "7"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_due" + labels + "3"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_oldest_due_seconds" + labels + "1.5"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_unsent" + labels + "4"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_oldest_unsent_seconds" + labels + "90"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_buckets_leased" + labels + "64"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_paused" + labels + "0"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_ready" + labels + "1"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_streaming" + labels + "1"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_slot_lag_bytes" + labels + "1000000"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_oldest_transaction_pid" + labels + "4711"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_oldest_transaction_seconds" + labels + "61"));
-  const std::string bucket = "{outbox=\"outbox:orders\",reads=\"table\",bucket=";
-  EXPECT_TRUE(has_line(text, "drom_outbox_bucket_due" + bucket + "\"5\"} 2"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_bucket_due" + bucket + "\"9\"} 1"));
-  EXPECT_TRUE(has_line(text, "drom_outbox_bucket_oldest_due_seconds" + bucket + "\"5\"} 1.5"));
-}
-
-TEST_F(Metrics, WhatIsUnknownHasNoSample) {
-  add_relay("outbox:orders", OutboxStats());
-  const std::string text = page();
-  EXPECT_EQ(text.find("oldest_transaction"), std::string::npos);
-  EXPECT_EQ(text.find("bucket_"), std::string::npos);
-  EXPECT_TRUE(
-      has_line(text, "drom_outbox_oldest_due_seconds{outbox=\"outbox:orders\",reads=\"table\"} 0"));
-}
-
-TEST_F(Metrics, TwoRelaysOfOneOutboxHaveLabelsOfTheirOwn) {
-  add_relay("outbox:orders", OutboxStats());
-  add_relay("outbox:orders", OutboxStats());
-  OutboxStats log;
-  log.reads = "log";
-  add_relay("outbox:orders", log);
-  const std::string text = page();
-  const std::string sent = "drom_outbox_sent_total{outbox=\"outbox:orders\",";
-  EXPECT_TRUE(has_line(text, sent + "reads=\"table\"} 0"));
-  EXPECT_TRUE(has_line(text, sent + "reads=\"table\",relay=\"2\"} 0"));
-  EXPECT_TRUE(has_line(text, sent + "reads=\"log\"} 0"));
+TEST_F(Metrics, AnOwnerHasOneSourceUntilItIsRemoved) {
+  add_source(0, "a");
+  add_source(0, "b");
+  EXPECT_TRUE(page().ends_with("counter\nx_total{of=\"b\",nth=\"1\"} 7\n")) << page();
+  board.remove(&owners[0]);
+  EXPECT_EQ(page().find("x_total"), std::string::npos);
 }
 
 TEST_F(Metrics, TheProcessTellsOfItself) {

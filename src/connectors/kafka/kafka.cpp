@@ -15,7 +15,7 @@ struct Shared {
   Senders& senders;
   std::shared_ptr<Transactions> transactions;
   TransactionTable& table;
-  SourceLagBoard& board;
+  SampleBoard& board;
 };
 
 class KafkaEndpoint final : public Endpoint {
@@ -106,7 +106,7 @@ Result<std::unique_ptr<Endpoint>> make_kafka(const Config& config, BuildContext&
       context.shared<Senders>([&] { return std::make_shared<Senders>(services); }),
       context.shared<SharedTransactions>(make).value,
       context.shared<TransactionTable>([] { return std::make_shared<TransactionTable>(); }),
-      context.shared<SourceLagBoard>([] { return std::make_shared<SourceLagBoard>(); })};
+      SampleBoard::of(context)};
   return std::unique_ptr<Endpoint>(
       std::make_unique<KafkaEndpoint>(config, factory, options->uri, context, shared));
 }

@@ -31,7 +31,7 @@ Fate fate_of(Outcome outcome) {
 class KafkaConsumer final : public Consumer {
  public:
   KafkaConsumer(const Shard& services, const Options& options, ClientSettings settings,
-                std::shared_ptr<Transactions> transactions, SourceLagBoard& board)
+                std::shared_ptr<Transactions> transactions, SampleBoard& board)
       : s_(services),
         options_(options),
         news_(s_.clock.make_alarm()),
@@ -64,7 +64,7 @@ class KafkaConsumer final : public Consumer {
     Result<void> opened = co_await subscription_.open();
     if (!opened) co_return opened;
     transactions_->opened(subscription_);
-    board_.add(this, options_.uri, [this] { return subscription_.lags(); });
+    board_.add(this, lag_samples(options_.uri, [this] { return subscription_.lags(); }));
     co_return opened;
   }
 
@@ -253,7 +253,7 @@ class KafkaConsumer final : public Consumer {
   Options options_;
   std::unique_ptr<Alarm> news_;
   std::shared_ptr<Transactions> transactions_;
-  SourceLagBoard& board_;
+  SampleBoard& board_;
   std::vector<PartitionWindow::Taken> taken_;  // scratch
   std::unordered_map<uint64_t, std::vector<uint64_t>> batches_;
   uint64_t last_batch_ = 0;
@@ -267,7 +267,7 @@ class KafkaConsumer final : public Consumer {
 std::unique_ptr<Consumer> make_consumer(const Shard& services, const Options& options,
                                         ClientSettings settings,
                                         std::shared_ptr<Transactions> transactions,
-                                        SourceLagBoard& board) {
+                                        SampleBoard& board) {
   return std::make_unique<KafkaConsumer>(services, options, std::move(settings),
                                          std::move(transactions), board);
 }

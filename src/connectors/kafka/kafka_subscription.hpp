@@ -14,9 +14,9 @@
 #include <vector>
 
 #include "connectors/kafka/kafka_client.hpp"
+#include "connectors/kafka/kafka_lag.hpp"
 #include "connectors/kafka/kafka_options.hpp"
 #include "connectors/kafka/kafka_sender.hpp"
-#include "observe/source_lag.hpp"
 #include "rt/task_group.hpp"
 
 namespace drom::kafka {

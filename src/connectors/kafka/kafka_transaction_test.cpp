@@ -2,7 +2,7 @@
 #include <signal.h>
 
 #include "connectors/kafka/test/kafka_fixture.hpp"
-#include "observe/source_lag.hpp"
+#include "observe/samples.hpp"
 #include "rt/run_all.hpp"
 #include "spi/exchange_transactions.hpp"
 
@@ -126,11 +126,9 @@ TEST_F(KafkaTransaction, CaseC60TheLagReachesZeroBehindCommitAndAbortMarkers) {
   ASSERT_TRUE(one);
   EXPECT_EQ(text(*one), "kept");
   const auto lag = [&] {
-    const auto make = [] { return std::make_shared<SourceLagBoard>(); };
     int64_t records = -1;
-    for (const auto& [uri, lags] : harness.shared<SourceLagBoard>(make).read())
-      for (const SourceLag& of : lags)
-        if (of.topic == out) records = of.records;
+    for (const auto& [labels, value] : SampleBoard::of(harness).read().named("drom_source_lag"))
+      if (labels.at(2).second == out) records = static_cast<int64_t>(value);
     return records;
   };
   const auto idle = [&](int64_t wanted) {

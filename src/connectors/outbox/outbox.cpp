@@ -452,12 +452,11 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
                      (*database)->name() + "' is " +
                      std::string(sql::to_string((*database)->dialect())),
                  "use mode=claim, which works on every database");
-  OutboxBoard& board = context.shared<OutboxBoard>([] { return std::make_shared<OutboxBoard>(); });
   RelayModes& modes = context.shared<RelayModes>([] { return std::make_shared<RelayModes>(); });
   Distributors& distributors =
       context.shared<Distributors>([] { return std::make_shared<Distributors>(); });
-  OutboxServices services{**database,    context.io(), context.clock(), context.log(),
-                          context.rng(), &board,       &modes,          &distributors};
+  OutboxServices services{context.shard(), **database, &SampleBoard::of(context), &modes,
+                          &distributors};
   return std::unique_ptr<Endpoint>(std::make_unique<OutboxEndpoint>(services, std::move(*options)));
 }
 

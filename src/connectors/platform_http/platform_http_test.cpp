@@ -1,6 +1,6 @@
 #include "connectors/platform_http/platform_http_fixture.hpp"
 #include "drom/base/json.hpp"
-#include "observe/http_tally.hpp"
+#include "net/http/server/tally.hpp"
 
 namespace drom::http {
 namespace {

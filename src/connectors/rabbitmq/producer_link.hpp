@@ -15,8 +15,8 @@
 #include "connectors/rabbitmq/connection.hpp"
 #include "connectors/rabbitmq/content.hpp"
 #include "connectors/rabbitmq/message.hpp"
+#include "connectors/rabbitmq/unrouted.hpp"
 #include "connectors/rabbitmq/wake.hpp"
-#include "observe/unrouted.hpp"
 #include "rt/lane.hpp"
 
 namespace drom::rabbitmq {

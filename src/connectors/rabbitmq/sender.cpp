@@ -52,7 +52,7 @@ Sender::Sender(BuildContext& context, SenderOptions options)
       clock_(context.clock()),
       log_(context.log()),
       outside_(Outside::of(context.io())),
-      tally_(context.shared<UnroutedTally>([] { return std::make_shared<UnroutedTally>(); })),
+      tally_(shared_tally<UnroutedTally>(context)),
       link_(context.io(), clock_, options_, [this] { take_answers(); }) {}
 
 async<Result<void>> Sender::open() {

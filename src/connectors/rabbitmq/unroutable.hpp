@@ -9,7 +9,7 @@
 #include "connectors/rabbitmq/content.hpp"
 #include "connectors/rabbitmq/message.hpp"
 #include "connectors/rabbitmq/options.hpp"
-#include "observe/unrouted.hpp"
+#include "connectors/rabbitmq/unrouted.hpp"
 
 namespace drom::rabbitmq {
 

@@ -39,17 +39,15 @@ class CdcModeDb : public LogModeDb {
   std::unique_ptr<UnsureDatabase> unsure;
   int cuts = 0;
 
+  bool streaming() const {
+    return std::ranges::any_of(board.read().named("drom_outbox_streaming"),
+                               [](const auto& sample) { return sample.value == 1; });
+  }
   bool streams() {
-    return until([&] {
-      const auto relays = board.read();
-      return std::ranges::any_of(relays, [](const auto& entry) { return entry.second.streaming; });
-    });
+    return until([&] { return streaming(); });
   }
   bool polls() {
-    return until([&] {
-      const auto relays = board.read();
-      return std::ranges::none_of(relays, [](const auto& entry) { return entry.second.streaming; });
-    });
+    return until([&] { return !streaming(); });
   }
   void emit(const std::string& text) {
     run("SELECT pg_logical_emit_message(true, 'drom.outbox_x', '" + text + "')");

@@ -147,7 +147,7 @@ class OutboxDb : public testing::SqlTest {
   }
 
   OutboxServices services(sql::Database& on) {
-    return OutboxServices{on, harness.io(), *clock, harness.captured, harness.rng()};
+    return OutboxServices{{harness.io(), *clock, harness.captured, harness.rng(), harness}, on};
   }
   void open(Producer& p) {
     const Result<void> opened = harness.run(p.open());

@@ -82,7 +82,7 @@ class OutboxConsumer final : public Consumer {
     tasks_.spawn(options_.uri, locks_.run());
     if (options_.retry_dead.count() > 0) tasks_.spawn(options_.uri, revive());
     if (s_.board) {
-      s_.board->add(this, options_.uri, [this] { return stats(); });
+      s_.board->add(this, relay_samples(options_.uri, [this] { return stats(); }));
       tasks_.spawn(options_.uri, sample());
     }
     co_return Result<void>();
@@ -274,14 +274,13 @@ class OutboxConsumer final : public Consumer {
   void keep(const Backlog& found) {
     stats_.due = found.due;
     news_.due(found.due);
-    stats_.due_max = kLagRows;
     stats_.oldest_due = found.oldest;
     stats_.unsent = found.unsent;
     stats_.oldest_unsent = found.oldest_unsent;
     looked_at_ = s_.clock.steady();
     stats_.lags.clear();
     for (const Backlog::Lag& lag : found.lags)
-      stats_.lags.push_back({lag.bucket, lag.due, lag.oldest_id, lag.oldest});
+      stats_.lags.push_back({lag.bucket, lag.due, lag.oldest});
     stats_.holder_pid.reset();
     stats_.holder_age.reset();
     if (!found.holder) return;

@@ -1,6 +1,8 @@
 // Relays of tables that are not ours: columns that are lost while they run, several at once, what
 // they tell about themselves.
+#include "outbox/operate/admin.hpp"
 #include "outbox/relay/foreign_table_fixture.hpp"
+#include "outbox/table/check.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -72,7 +74,8 @@ TEST_P(ForeignServerDb, TwoRelaysShareTheKeysAndSendEachRowOnce) {
   start(options);
   const auto second_database = connect();
   const auto second = make_consumer(
-      {*second_database, harness.io(), *clock, harness.captured, harness.rng()}, read(options));
+      {{harness.io(), *clock, harness.captured, harness.rng(), harness}, *second_database},
+      read(options));
   ASSERT_TRUE(harness.run(second->open()).ok());
   bool second_over = false;
   harness.spawn(pump(second.get(), &second_over));
@@ -147,17 +150,17 @@ TEST_P(ForeignRelayDb, TheBoardTellsWhatTheRelayDoesAndThatItGetsOn) {
   for (const char* body : {"a", "b", "bad"}) insert_classic(body);
   failures["bad"] = 100;
   start(classic({{"maximumAttempts", "2"}, {"lease", "100ms"}}));
-  ASSERT_TRUE(until([&] { return stats.read().at(0).second.dead == 1; }));
-  ASSERT_EQ(stats.read().size(), 1u);
-  const auto [uri, now] = stats.read()[0];
-  EXPECT_EQ(uri, "outbox:orders");
-  EXPECT_EQ(now.sent, 2u);
-  EXPECT_EQ(now.failed, 2u);
-  EXPECT_EQ(now.buckets, 64);
-  EXPECT_TRUE(now.ready) << now.why;
-  EXPECT_FALSE(now.paused);
+  ASSERT_TRUE(until([&] { return metric("dead_total") == 1; }));
+  ASSERT_EQ(stats.sources().size(), 1u);
+  const SampleSource& source = stats.sources()[0].second;
+  EXPECT_EQ(source.health_name, "outbox:orders");
+  EXPECT_EQ(metric("sent_total"), 2);
+  EXPECT_EQ(metric("failed_total"), 2);
+  EXPECT_EQ(metric("buckets_leased"), 64);
+  EXPECT_EQ(metric("ready"), 1) << source.why_not_ready();
+  EXPECT_EQ(metric("paused"), 0);
   stop();
-  EXPECT_TRUE(stats.read().empty());
+  EXPECT_TRUE(stats.sources().empty());
 }
 
 TEST_P(ForeignRelayDb, ARelayWhoseRowsStayDueIsNotReadyUntilItGetsOn) {
@@ -170,16 +173,18 @@ TEST_P(ForeignRelayDb, ARelayWhoseRowsStayDueIsNotReadyUntilItGetsOn) {
   ASSERT_TRUE(open(options).ok());
   stopping = ended = false;
   harness.spawn(pump(consumer.get(), &ended));
-  ASSERT_TRUE(until([&] { return !stats.read().at(0).second.ready; }));
-  EXPECT_NE(stats.read()[0].second.why.find(" for "), std::string::npos);
-  ASSERT_TRUE(until([&] { return stats.read()[0].second.due == 1; }));
-  ASSERT_EQ(stats.read()[0].second.lags.size(), 1u);
-  EXPECT_EQ(stats.read()[0].second.lags[0].oldest_id, 1);
+  ASSERT_TRUE(until([&] { return metric("ready") == 0; }));
+  EXPECT_NE(stats.sources()[0].second.why_not_ready().find(" for "), std::string::npos);
+  ASSERT_TRUE(until([&] { return metric("due") == 1; }));
+  ASSERT_EQ(stats.read().named("drom_outbox_bucket_due").size(), 1u);
+  const Result<TableShape> shape =
+      harness.run(prepare_shape(*database, shape_of(options), options.sent, false));
+  EXPECT_EQ(harness.run(backlog(*database, *shape))->lags.at(0).oldest_id, 1);
   away = false;
   ASSERT_TRUE(wait_for(1));
-  EXPECT_TRUE(until([&] { return stats.read()[0].second.ready; }));
+  EXPECT_TRUE(until([&] { return metric("ready") == 1; }));
   let_pass(milliseconds(500));
-  EXPECT_TRUE(stats.read()[0].second.ready) << "an idle relay is ready";
+  EXPECT_TRUE(metric("ready") == 1) << "an idle relay is ready";
 }
 
 INSTANTIATE_TEST_SUITE_P(Dialects, ForeignRelayDb, ::testing::ValuesIn(testing::all_dialects()),

@@ -45,8 +45,12 @@ class ForeignDb : public testing::SqlTest {
   }
   Result<void> open(const OutboxOptions& options) {
     consumer = make_consumer(
-        {*database, harness.io(), *clock, harness.captured, harness.rng(), &stats}, options);
+        {{harness.io(), *clock, harness.captured, harness.rng(), harness}, *database, &stats},
+        options);
     return harness.run(consumer->open());
+  }
+  double metric(const std::string& name) const {
+    return stats.read().named("drom_outbox_" + name).at(0).value;
   }
   void start(OptionList given) {
     const Result<void> opened = open(read(std::move(given)));
@@ -183,7 +187,7 @@ class ForeignDb : public testing::SqlTest {
   std::unique_ptr<Consumer> consumer;
   bool stopping = false;
   bool ended = true;
-  OutboxBoard stats;
+  SampleBoard stats;
   bool away = false;                    // the target
   std::string denied;                   // the body whose own target refuses everything
   std::map<std::string, int> failures;  // body -> how often it fails

@@ -187,7 +187,8 @@ class LogModeDb : public testing::SqlFixture, public ::testing::WithParamInterfa
     }));
   }
   OutboxServices services(sql::Database& on) {
-    return OutboxServices{on, harness.io(), *clock, harness.captured, harness.rng(), &board};
+    return OutboxServices{
+        {harness.io(), *clock, harness.captured, harness.rng(), harness}, on, &board};
   }
   void send(std::string body, std::string key, UnitOfWork* unit = nullptr) {
     Batch batch;
@@ -270,7 +271,7 @@ class LogModeDb : public testing::SqlFixture, public ::testing::WithParamInterfa
         ") AS i");
   }
 
-  OutboxBoard board;
+  SampleBoard board;
   OutboxOptions options;
   std::unique_ptr<Producer> producer;
   std::vector<std::unique_ptr<Pump>> pumps;

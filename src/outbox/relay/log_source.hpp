@@ -10,8 +10,8 @@
 #include "drom/rt/clock.hpp"
 #include "drom/rt/log.hpp"
 #include "drom/sql/database.hpp"
-#include "observe/outbox_stats.hpp"
 #include "outbox/machine/log_relay.hpp"
+#include "outbox/relay/figures.hpp"
 
 namespace drom::outbox {
 

@@ -77,7 +77,7 @@ class LogConsumer final : public Consumer {
     tasks_.spawn(options_.uri, locks_.run());
     tasks_.spawn(options_.uri, behind_.take());
     if (s_.board) {
-      s_.board->add(this, options_.uri, [this] { return stats(); });
+      s_.board->add(this, relay_samples(options_.uri, [this] { return stats(); }));
       tasks_.spawn(options_.uri, sample());
     }
     co_return Result<void>();
@@ -350,7 +350,6 @@ class LogConsumer final : public Consumer {
         if (found && *found && !closing_) {
           stats_.due = (*found)->due;
           news_.due(stats_.due);
-          stats_.due_max = kLagRows;
           stats_.oldest_due = (*found)->oldest;
           stats_.unsent = stats_.due;
           stats_.oldest_unsent = stats_.oldest_due;

@@ -8,8 +8,8 @@
 
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/endpoint.hpp"
-#include "observe/outbox_stats.hpp"
 #include "outbox/machine/outbox_relay.hpp"
+#include "outbox/relay/figures.hpp"
 #include "outbox/relay/log_source.hpp"
 #include "outbox/table/foreign_table.hpp"
 #include "outbox/table/message.hpp"
@@ -70,14 +70,10 @@ class Distributor;
 using Distributors =
     std::map<std::pair<const sql::Database*, std::string>, std::shared_ptr<Distributor>>;
 
-// What the shard offers to both ends; they all outlive the endpoint.
-struct OutboxServices {
+// What both ends use; all of it outlives the endpoint.
+struct OutboxServices : Shard {
   sql::Database& database;
-  boost::asio::io_context& io;
-  Clock& clock;
-  Log& log;
-  Rng& rng;
-  OutboxBoard* board = nullptr;  // where relays tell what they are doing
+  SampleBoard* board = nullptr;  // null: the relay publishes no metrics
   RelayModes* modes = nullptr;
   Distributors* distributors = nullptr;
 };

@@ -44,7 +44,8 @@ class SubscribersDb : public testing::SqlFixture, public ::testing::WithParamInt
   }
 
   OutboxServices services() {
-    return OutboxServices{*database, harness.io(), *clock, harness.captured, harness.rng()};
+    return OutboxServices{{harness.io(), *clock, harness.captured, harness.rng(), harness},
+                          *database};
   }
   void send(int first, int last) {
     Batch batch;

@@ -10,7 +10,7 @@
 
 #include "drom/spi/build_context.hpp"
 #include "net/http/server/session.hpp"
-#include "observe/http_tally.hpp"
+#include "net/http/server/tally.hpp"
 #include "observe/listening.hpp"
 
 namespace drom::http {
@@ -39,7 +39,7 @@ Result<HttpServer*> HttpServer::of(BuildContext& context) {
   Result<ServerSettings> settings = read_server_settings(context.properties());
   if (!settings) return std::move(settings.error());
   // Before the server, so that it goes after it.
-  HttpTally& tally = context.shared<HttpTally>([] { return std::make_shared<HttpTally>(); });
+  HttpTally& tally = shared_tally<HttpTally>(context);
   Listening& listening = context.shared<Listening>([] { return std::make_shared<Listening>(); });
   HttpServer& server = context.shared<HttpServer>([&] {
     auto made = std::make_shared<HttpServer>(context.io(), context.clock(), context.log(),

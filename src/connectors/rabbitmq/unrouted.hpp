@@ -8,6 +8,8 @@
 #include <string_view>
 #include <utility>
 
+#include "observe/samples.hpp"
+
 namespace drom {
 
 enum class Unrouted : uint8_t {
@@ -31,6 +33,13 @@ constexpr std::string_view to_string(Unrouted outcome) {
 
 struct UnroutedTally {
   std::map<std::pair<std::string, Unrouted>, uint64_t> messages;  // by endpoint and outcome
+
+  void read(Samples& out) const {
+    for (const auto& [of, count] : messages)
+      out.add({{"endpoint", of.first}, {"outcome", std::string(to_string(of.second))}},
+              {{"drom_rabbitmq_unroutable_total",
+                "Messages that came back because no queue took them.", count}});
+  }
 };
 
 }  // namespace drom

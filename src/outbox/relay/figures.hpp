@@ -1,20 +1,17 @@
-// What each outbox relay of this process is doing: counters since it was opened, its share of the
-// keys, what lags, and whether it gets on. Relays enter themselves on the board that all endpoints
-// of an engine share; metrics and health pages read it. Shard thread only.
+// The metrics and the readiness check of an outbox relay. Event loop thread only.
 #pragma once
 
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 #include <vector>
 
 #include "drom/base/time.hpp"
+#include "observe/samples.hpp"
 
-namespace drom {
+namespace drom::outbox {
 
 struct OutboxStats {
   std::string_view reads = "table";  // or "log": a relay in log or CDC mode is both
@@ -37,10 +34,9 @@ struct OutboxStats {
   // Not ready: rows have been due for longer than the relay should need, and none of them was sent
   // or failed. A process that answers is not a relay that gets on.
   bool ready = true;
-  std::string why;  // it is not ready
+  std::string why;  // "" while ready
   // As of the last look at the whole table, a few seconds ago.
-  int64_t due = 0;  // at most `due_max` are counted
-  int64_t due_max = 0;
+  int64_t due = 0;  // at most kLagRows are counted
   std::optional<milliseconds> oldest_due;
   // Also those that wait after a failure, behind another one of their key, or for a person.
   int64_t unsent = 0;
@@ -48,7 +44,6 @@ struct OutboxStats {
   struct Lag {
     int bucket = 0;
     int64_t due = 0;
-    int64_t oldest_id = 0;
     std::optional<milliseconds> oldest;
   };
   std::vector<Lag> lags;              // of buckets with due rows
@@ -56,28 +51,7 @@ struct OutboxStats {
   std::optional<milliseconds> holder_age;
 };
 
-class OutboxBoard {
- public:
-  using Reader = std::function<OutboxStats()>;
+// `stats` is called here once, for `reads`, and then for every scrape and readiness check.
+SampleSource relay_samples(const std::string& uri, const std::function<OutboxStats()>& stats);
 
-  // `relay` identifies the entry until remove(); the reader is called on the shard.
-  void add(const void* relay, std::string uri, Reader reader) {
-    entries_[relay] = {std::move(uri), std::move(reader)};
-  }
-  void remove(const void* relay) { entries_.erase(relay); }
-  // By the URI of the endpoint; several relays may have the same.
-  std::vector<std::pair<std::string, OutboxStats>> read() const {
-    std::vector<std::pair<std::string, OutboxStats>> out;
-    for (const auto& [relay, entry] : entries_) out.emplace_back(entry.uri, entry.reader());
-    return out;
-  }
-
- private:
-  struct Entry {
-    std::string uri;
-    Reader reader;
-  };
-  std::map<const void*, Entry> entries_;
-};
-
-}  // namespace drom
+}  // namespace drom::outbox

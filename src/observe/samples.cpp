@@ -1,0 +1,53 @@
+#include "observe/samples.hpp"
+
+#include <algorithm>
+#include <map>
+
+namespace drom {
+
+void Samples::add(const Labels& labels, std::initializer_list<Figure> figures) {
+  for (const Figure& figure : figures) {
+    auto family = std::ranges::find(families_, figure.name, &Family::name);
+    if (family == families_.end())
+      family = families_.insert(family, Family{figure.name, figure.help, {}});
+    if (figure.number.value) family->samples.push_back({labels, *figure.number.value});
+  }
+}
+
+std::vector<Samples::Sample> Samples::named(std::string_view name) const {
+  const auto family = std::ranges::find(families_, name, &Family::name);
+  return family == families_.end() ? std::vector<Sample>() : family->samples;
+}
+
+void Samples::write(Exposition& page) const {
+  for (const Family& family : families_) {
+    if (!family.samples.empty()) page.family(family.name, family.help);
+    for (const Sample& sample : family.samples) page.sample(sample.labels, sample.value);
+  }
+}
+
+SampleBoard& SampleBoard::of(Lifetime& engine) {
+  return engine.shared<SampleBoard>([] { return std::make_shared<SampleBoard>(); });
+}
+
+void SampleBoard::add(const void* owner, SampleSource source) {
+  const auto known = std::ranges::find(sources_, owner, &Sources::value_type::first);
+  if (known == sources_.end())
+    sources_.emplace_back(owner, std::move(source));
+  else
+    known->second = std::move(source);
+}
+
+void SampleBoard::remove(const void* owner) {
+  std::erase_if(sources_, [&](const auto& entry) { return entry.first == owner; });
+}
+
+Samples SampleBoard::read() const {
+  Samples out;
+  std::map<Labels, int> count;
+  for (const auto& [owner, source] : sources_)
+    source.read(out, source.labels, ++count[source.labels]);
+  return out;
+}
+
+}  // namespace drom
