@@ -18,7 +18,7 @@ void append(std::vector<Hold>& to, std::vector<Hold> more) {
 
 LogEffects LogRelay::step(LogEvent event, SteadyTime now) {
   LogEffects out;
-  const auto* asked = std::get_if<logs::Take>(&event);
+  const auto* asked = std::get_if<relay::Take>(&event);
   if (asked) take(asked->max, now, out);
   std::visit([&](auto& e) { on(std::move(e), now); }, event);
   advance(now);
@@ -34,7 +34,7 @@ LogRelay::Entry* LogRelay::entry(uint64_t seq) {
   return &entries_[seq - first_seq_];
 }
 
-void LogRelay::on(logs::Woken, SteadyTime now) {
+void LogRelay::on(relay::Woken, SteadyTime now) {
   news_ = true;
   idle_ = policy_.poll_min;
   next_read_at_ = now;
@@ -377,13 +377,13 @@ void LogRelay::on(logs::Pull pull, SteadyTime now) {
   pulls_ = pull.on;
 }
 
-void LogRelay::on(logs::Stop, SteadyTime) {
+void LogRelay::on(relay::Stop, SteadyTime) {
   stopping_ = true;
   ready_.clear();
   for (auto& [name, key] : keys_) key.waiting.clear();
 }
 
-void LogRelay::on(logs::Abandon, SteadyTime) {
+void LogRelay::on(relay::Abandon, SteadyTime) {
   for (Entry& e : entries_)
     if (e.state == State::out) e.state = State::waiting;
   for (auto& [name, key] : keys_) key.out = 0;

@@ -77,11 +77,6 @@ struct Hold {
 
 // Events.
 namespace logs {
-struct Tick {};
-struct Woken {};
-struct Take {
-  size_t max = 0;
-};
 struct LeaseAnswer {
   bool ok = false;
   SteadyTime asked{};
@@ -108,13 +103,11 @@ struct TripAnswer {
 struct Pull {
   bool on = true;
 };
-struct Stop {};
-struct Abandon {};
 }  // namespace logs
 
 using LogEvent =
-    std::variant<logs::Tick, logs::Woken, logs::Take, relay::SettledAll, logs::LeaseAnswer,
-                 logs::TripAnswer, logs::Rows, logs::Pull, logs::Stop, logs::Abandon>;
+    std::variant<relay::Tick, relay::Woken, relay::Take, relay::SettledAll, logs::LeaseAnswer,
+                 logs::TripAnswer, logs::Rows, logs::Pull, relay::Stop, relay::Abandon>;
 
 // Effects.
 // Renews or claims the lease. A new token means: go on reading from the last checkpoint.
@@ -151,6 +144,9 @@ struct LogEffects {
 
 class LogRelay {
  public:
+  using Event = LogEvent;
+  using Effects = LogEffects;
+
   explicit LogRelay(LogPolicy policy)
       : policy_(policy), idle_(policy.poll_min), target_(policy.pause) {}
   LogEffects step(LogEvent event, SteadyTime now);
@@ -178,16 +174,16 @@ class LogRelay {
   using Keys = std::unordered_map<std::string, Key>;
   enum class Trip : uint8_t { none, lease, data, release };
 
-  void on(logs::Tick, SteadyTime) {}
-  void on(logs::Woken, SteadyTime now);
+  void on(relay::Tick, SteadyTime) {}
+  void on(relay::Woken, SteadyTime now);
   void on(logs::LeaseAnswer answer, SteadyTime now);
   void on(logs::TripAnswer answer, SteadyTime now);
   void on(logs::Rows rows, SteadyTime now);
   void on(relay::SettledAll settled, SteadyTime now);
   void on(logs::Pull pull, SteadyTime now);
-  void on(logs::Stop, SteadyTime now);
-  void on(logs::Abandon, SteadyTime now);
-  void on(logs::Take, SteadyTime) {}
+  void on(relay::Stop, SteadyTime now);
+  void on(relay::Abandon, SteadyTime now);
+  void on(relay::Take, SteadyTime) {}
   void take(size_t max, SteadyTime now, LogEffects& out);
 
   Entry* entry(uint64_t seq);

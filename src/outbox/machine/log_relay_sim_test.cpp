@@ -150,13 +150,13 @@ class Simulation {
       const bool heard = applied && (!chaos || !dice_.chance(4));
       perform(p, trip, applied, heard);
     }
-    if (p.wake_at <= now_) step(p, logs::Tick());
+    if (p.wake_at <= now_) step(p, relay::Tick());
     deliver(p);
     // As the shell does: it asks again only when it is told that there is something.
     if (!p.ready) return;
     size_t before = 0;
     for (const auto& [name, queue] : p.queues) before += queue.size();
-    step(p, logs::Take{static_cast<size_t>(dice_.between(1, 16))});
+    step(p, relay::Take{static_cast<size_t>(dice_.between(1, 16))});
     size_t after = 0;
     for (const auto& [name, queue] : p.queues) after += queue.size();
     EXPECT_TRUE(after > before || !p.ready) << "ready, but nothing to take: the shell would spin";

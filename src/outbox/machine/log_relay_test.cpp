@@ -25,7 +25,7 @@ class LogRelayTest : public ::testing::Test {
     return out;
   }
   void lead(int64_t token = 1, std::vector<std::string> held = {}) {
-    step(logs::Tick());
+    step(relay::Tick());
     for (int i = 0; i < 2; ++i) {
       ASSERT_TRUE(std::holds_alternative<LogLease>(trip));
       logs::LeaseAnswer answer;
@@ -49,7 +49,7 @@ class LogRelayTest : public ::testing::Test {
   void feed(std::vector<LogRow> rows) {
     if (std::holds_alternative<std::monostate>(trip)) {
       now += seconds(1);
-      step(logs::Tick());
+      step(relay::Tick());
     }
     ASSERT_TRUE(std::holds_alternative<LogTrip>(trip));
     trip = std::monostate();
@@ -66,7 +66,7 @@ class LogRelayTest : public ::testing::Test {
   }
   std::vector<int64_t> take(size_t max = 100) {
     std::vector<int64_t> out;
-    for (const LogHandOut& r : step(logs::Take{max}).rows) {
+    for (const LogHandOut& r : step(relay::Take{max}).rows) {
       out.push_back(r.row.id);
       seqs[r.row.id] = r.seq;
     }
@@ -91,7 +91,7 @@ class LogRelayTest : public ::testing::Test {
     for (int i = 0; i < 3; ++i) {
       if (std::holds_alternative<std::monostate>(trip)) {
         now += milliseconds(100);
-        step(logs::Tick());
+        step(relay::Tick());
       }
       const auto* data = std::get_if<LogTrip>(&trip);
       if (!data) return std::nullopt;
@@ -180,7 +180,7 @@ TEST_F(LogRelayTest, AHeldKeyIsFreeWhenTheClaimTableHasNoneOfItsRows) {
   if (trip1->ask.empty()) {
     step(ok());
     now += seconds(1);
-    step(logs::Tick());
+    step(relay::Tick());
     trip1 = std::get<LogTrip>(trip);
   }
   EXPECT_EQ(trip1->ask, std::vector<std::string>{"a"});
@@ -262,7 +262,7 @@ TEST_F(LogRelayTest, AnUnknownCheckpointIsLookedUp) {
     trip = std::monostate();
     step(std::move(unknown));
     now += seconds(1);
-    step(logs::Tick());
+    step(relay::Tick());
     ASSERT_TRUE(std::holds_alternative<LogLease>(trip));
     EXPECT_TRUE(std::get<LogLease>(trip).load);
     trip = std::monostate();
@@ -288,7 +288,7 @@ TEST_F(LogRelayTest, ANewTokenForgetsWhatIsUnderWay) {
   now += policy.lease;
   trip = std::monostate();
   if (std::holds_alternative<std::monostate>(trip)) step(ok());
-  step(logs::Tick());
+  step(relay::Tick());
   ASSERT_TRUE(std::holds_alternative<LogLease>(trip));
   logs::LeaseAnswer answer;
   answer.ok = true;
@@ -310,7 +310,7 @@ TEST_F(LogRelayTest, StoppingWritesWhatIsDoneAndGivesTheLeaseBack) {
   feed({row(1, "a"), row(2, "a")});
   EXPECT_EQ(take(1), Ids{1});
   step(ok());  // the read that is under way
-  step(logs::Stop());
+  step(relay::Stop());
   done(1);
   ASSERT_TRUE(std::holds_alternative<LogTrip>(trip));
   EXPECT_EQ(std::get<LogTrip>(trip).position, (LogPosition{1, 1}));
@@ -329,7 +329,7 @@ TEST_F(LogRelayTest, RoomIsBounded) {
   feed({row(1), row(2), row(3), row(4)});
   take();
   trip = std::monostate();
-  step(logs::Tick());
+  step(relay::Tick());
   EXPECT_TRUE(std::holds_alternative<std::monostate>(trip));
   done(4);
   done(1);

@@ -143,6 +143,9 @@ struct RelayEffects {
 
 class OutboxRelay {
  public:
+  using Event = RelayEvent;
+  using Effects = RelayEffects;
+
   explicit OutboxRelay(RelayPolicy policy);
   RelayEffects step(RelayEvent event, SteadyTime now);
 

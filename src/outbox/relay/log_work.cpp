@@ -1,168 +1,49 @@
-// The relay in log mode: the shell around machines/log_relay, and behind it an ordinary relay of
-// claim mode for the rows that are held. One coroutine does what the machine asks of the database,
-// one listens for wake-ups, one takes what the relay behind has to offer; poll() and settle() only
-// exchange rows.
-#include <set>
-
-#include "machines/progress_watch.hpp"
+// Log and CDC mode of the RelayDriver: executes the requests of the LogRelay machine on a LogSource.
 #include "outbox/operate/admin.hpp"
-#include "outbox/relay/held_rows.hpp"
-#include "outbox/relay/lock_watch.hpp"
+#include "outbox/relay/driver.hpp"
 #include "outbox/relay/log_source.hpp"
-#include "outbox/relay/relay.hpp"
-#include "outbox/relay/relay_news.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/log_status.hpp"
-#include "rt/failpoint.hpp"
-#include "rt/task_group.hpp"
 
 namespace drom::outbox {
 namespace {
 
-constexpr milliseconds kListen{5000};
-constexpr milliseconds kCloseLimit{5000};
-constexpr milliseconds kSampleEvery{10'000};  // the log is looked at for the metrics
-constexpr int kStuckLeases = 3;               // so many lease times without progress are too long
 constexpr size_t kReadMin = 2000;
 constexpr milliseconds kSoon{100};
 
-class LogConsumer final : public Consumer {
+// Holds without an error only wait behind one of these.
+std::vector<FailedMark> failures(const LogTrip& trip) {
+  std::vector<FailedMark> out;
+  for (const Hold& hold : trip.holds) {
+    if (hold.error.empty() && hold.attempts == 0) continue;
+    FailedMark& row = out.emplace_back();
+    row.id = hold.id;
+    row.event = hold.event;
+    row.key = hold.key;
+    row.to = hold.to;
+    row.denied = hold.attempts == 0;
+    row.attempts = hold.attempts;
+    row.error = hold.error;
+  }
+  return out;
+}
+
+class LogWork {
  public:
-  LogConsumer(const OutboxServices& services, const OutboxOptions& options)
-      : s_(services),
-        options_(options),
-        channel_(wake_channel(options.table)),
-        news_(s_.log, s_.clock, options.uri),
-        locks_(s_.database, s_.clock, s_.log, options.uri, log_table(options.table)),
-        progress_(options.policy.lease * kStuckLeases),
-        work_(s_.clock.make_alarm()),
-        rows_(s_.clock.make_alarm()),
-        sample_(s_.clock.make_alarm()),
-        behind_(services, options, *rows_),
-        tasks_(s_.io, s_.clock, s_.log) {}
+  using Machine = LogRelay;
+  static constexpr bool kReadsLog = true;
 
-  ConsumerTraits traits() const override {
-    ConsumerTraits traits;
-    traits.in_flight_max = options_.in_flight_max;
-    traits.poll_max = options_.in_flight_max;
-    traits.keyed = options_.policy.ordering == Ordering::key;
-    traits.window = options_.window;
-    traits.together_max = options_.together_max;
-    return traits;
+  explicit LogWork(RelayState<Machine>& state) : r_(state) {}
+
+  async<Result<void>> open() {
+    source_ = r_.options.mode == Mode::cdc
+                  ? make_cdc_source(r_.database, r_.clock, r_.log, log_options(), r_.options.cdc)
+                  : make_log_tables(r_.database, r_.clock, r_.log, log_options());
+    return source_->open();
   }
 
-  async<Result<void>> open() override {
-    if (machine_) co_return Result<void>();
-    Result<void> opened = co_await behind_.open();
-    if (!opened) co_return opened;
-    source_ = options_.mode == Mode::cdc
-                  ? make_cdc_source(s_.database, s_.clock, s_.log, log_options(), options_.cdc)
-                  : make_log_tables(s_.database, s_.clock, s_.log, log_options());
-    opened = co_await source_->open();
-    if (!opened) {
-      behind_.stop();
-      co_await behind_.close();
-      co_return opened;
-    }
-    stopped_ = closing_ = finished_ = database_down_ = false;
-    pulls_ = true;
-    room_ = 0;
-    stats_ = OutboxStats();
-    progress_ = ProgressWatch(options_.policy.lease * kStuckLeases);
-    maintain_at_ = s_.clock.steady();
-    machine_ = std::make_unique<LogRelay>(log_policy());
-    if (source_->pushes()) tasks_.spawn(options_.uri, push());
-    tasks_.spawn(options_.uri, drive());
-    tasks_.spawn(options_.uri, listen());
-    tasks_.spawn(options_.uri, locks_.run());
-    tasks_.spawn(options_.uri, behind_.take());
-    if (s_.board) {
-      s_.board->add(this, relay_samples(options_.uri, [this] { return stats(); }));
-      tasks_.spawn(options_.uri, sample());
-    }
-    co_return Result<void>();
-  }
-
-  async<Result<Batch>> poll(size_t max) override {
-    Batch batch;
-    while (!stopped_ && batch.empty()) {
-      batch = behind_.some(max);
-      if (!batch.empty()) break;
-      LogEffects effects = step(logs::Take{max});
-      const bool asked = !effects.rows.empty();
-      batch = hand_out(std::move(effects.rows));
-      if (!asked) co_await rows_->wait(milliseconds::max());
-    }
-    co_return batch;
-  }
-
-  async<Result<void>> settle(std::vector<Receipt> receipts) override {
-    failpoint("publish.acked_no_mark");
-    if (!machine_) co_return Result<void>();
-    relay::SettledAll ours;
-    std::vector<Receipt> others;
-    for (Receipt& receipt : receipts) {
-      if (receipt.exchange.delivery & kFromLog)
-        ours.rows.push_back(settled(receipt));
-      else
-        others.push_back(std::move(receipt));
-    }
-    if (!ours.rows.empty()) {
-      news_.settled(ours);
-      step(std::move(ours));
-      news_.went_on(machine_->paused(s_.clock.steady()));
-    }
-    Result<void> done = co_await behind_.settle(std::move(others));
-    co_return done;
-  }
-
-  void stop() override {
-    failpoint("shutdown.drain");
-    stopped_ = true;
-    rows_->ring();
-    if (!machine_) return;
-    behind_.stop();
-    source_->interrupt();
-    step(logs::Stop());
-  }
-
-  async<> close() override {
-    if (!machine_) co_return;
-    stop();
-    closing_ = true;
-    step(logs::Abandon());
-    work_->ring();
-    sample_->ring();
-    locks_.stop();
-    source_->interrupt();
-    if (s_.board) s_.board->remove(this);
-    s_.database.signal(channel_);
-    const bool ended = co_await tasks_.wait(kCloseLimit);
-    if (!ended) {
-      s_.log.warn(options_.uri, "could not give back the lease in time; it expires by itself");
-      tasks_.cancel();
-      // A statement on a blocking lane is not interrupted, and its caller uses all this afterwards.
-      while (!tasks_.empty()) co_await tasks_.wait(kCloseLimit);
-    }
-    co_await behind_.close();
-    machine_.reset();
-    source_.reset();
-  }
-
- private:
-  LogOptions log_options() {
-    LogOptions out;
-    out.uri = options_.uri;
-    out.table = options_.table;
-    out.owner = s_.rng.uuid();
-    out.create_table = options_.create_table;
-    out.lease = options_.policy.lease;
-    out.keyed = options_.policy.ordering == Ordering::key;
-    out.rotate_bytes = options_.rotate_bytes;
-    return out;
-  }
-  LogPolicy log_policy() const {
-    const RelayPolicy& policy = options_.policy;
+  Machine make_machine() const {
+    const RelayPolicy& policy = r_.options.policy;
     LogPolicy out;
     out.read_max = std::max(policy.read_max, kReadMin);
     out.checkpoint_max = out.read_max;
@@ -173,286 +54,164 @@ class LogConsumer final : public Consumer {
     out.poll_max = policy.poll_max;
     out.pause = policy.pause;
     // The stream names a place without rows only now and then.
-    if (options_.mode == Mode::cdc) out.lazy_delay = kSoon;
+    if (r_.options.mode == Mode::cdc) out.lazy_delay = kSoon;
+    return Machine(out);
+  }
+
+  void start() {
+    room_ = 0;
+    maintain_at_ = r_.clock.steady();
+    if (source_->pushes()) r_.spawn(push());
+  }
+  void stop() { source_->interrupt(); }
+  void close() { source_.reset(); }
+
+  void stepped(const LogEffects& effects) {
+    if (room_ == 0 && effects.room > 0) source_->interrupt();
+    room_ = effects.room;
+    const bool due = r_.machine().outstanding() > 0 || (r_.monitor.database_down() && !r_.stopped);
+    r_.monitor.progress.observe(due, r_.clock.steady());
+  }
+
+  async<> perform(MachineDriver<Machine>::Trip trip) {
+    if (auto* request = std::get_if<LogLease>(&trip)) return lease(*request);
+    if (auto* data = std::get_if<LogTrip>(&trip)) return checkpoint_and_read(std::move(*data));
+    return release();
+  }
+
+  // Maintenance starts only early in a lease, because it blocks the renewal.
+  SteadyTime maintain_at() const {
+    const bool early = r_.machine().leads(r_.clock.steady() + r_.options.policy.lease / 2);
+    return early && !r_.stopped ? maintain_at_ : SteadyTime::max();
+  }
+  async<> maintain() { maintain_at_ = co_await source_->maintain(); }
+
+  static TakenRow unpack(LogHandOut&& taken) {
+    TakenRow out;
+    out.ticket = static_cast<int64_t>(taken.seq);
+    out.row.id = taken.row.columns[kColId].to_int().value_or(0);
+    out.row.key = std::move(taken.row.key);
+    out.row.columns = std::move(taken.row.columns);
     return out;
   }
 
-  // Feeds the machine and wakes whom the effects concern.
-  LogEffects step(LogEvent event) {
-    LogEffects effects = machine_->step(std::move(event), s_.clock.steady());
-    if (room_ == 0 && effects.room > 0) source_->interrupt();
-    room_ = effects.room;
-    const bool new_trip = !std::holds_alternative<std::monostate>(effects.trip);
-    if (new_trip) trip_ = std::move(effects.trip);
-    finished_ = effects.finished;
-    const bool sooner = effects.wake_at < wake_at_;
-    wake_at_ = effects.wake_at;
-    if (waiting_ && (new_trip || sooner || finished_)) work_->ring();
-    if (effects.ready) rows_->ring();
-    const SteadyTime now = s_.clock.steady();
-    progress_.observe(machine_->outstanding() > 0 || (database_down_ && !stopped_), now);
-    return effects;
+  static Result<Exchange> restore(RelayRow row) {
+    if (row.columns[kColLater].is_text())
+      return Error(ErrorKind::data, std::string(row.columns[kColLater].raw()));
+    return outbox::restore(std::move(row));
   }
 
-  async<> drive() {
-    while (!finished_) {
-      step(logs::Tick());
-      if (has_trip()) {
-        auto trip = std::exchange(trip_, std::monostate());
-        co_await perform(std::move(trip));
-      }
-      if (maintains()) maintain_at_ = co_await source_->maintain();
-      // An answer or a receipt may have come in between.
-      if (has_trip() || finished_) continue;
-      const milliseconds wait = until(std::min(wake_at_, may_maintain() ? maintain_at_ : wake_at_));
-      if (wait.count() <= 0) continue;
-      waiting_ = true;
-      co_await work_->wait(wait);
-      waiting_ = false;
-    }
-  }
-  bool has_trip() const { return !std::holds_alternative<std::monostate>(trip_); }
-
-  // Rows that come by themselves, as many as there is room for.
-  async<> push() {
-    while (!closing_) {
-      if (pulls_ != source_->pulls()) {
-        pulls_ = source_->pulls();
-        step(logs::Pull{pulls_});
-      }
-      const int64_t token = stopped_ ? 0 : machine_->token();
-      logs::Rows rows = co_await source_->next(token, room_);
-      if (closing_) co_return;
-      // Rows of another lease are read again.
-      if (token == 0 || token != machine_->token()) continue;
-      if (!rows.rows.empty() || rows.end) step(std::move(rows));
-    }
-  }
-
-  bool maintains() const { return may_maintain() && s_.clock.steady() >= maintain_at_; }
-  // Only early in a lease: it cannot be renewed meanwhile.
-  bool may_maintain() const {
-    return !stopped_ && machine_->leads(s_.clock.steady() + options_.policy.lease / 2);
-  }
-  bool leads() const { return machine_->leads(s_.clock.steady()); }
-  milliseconds until(SteadyTime at) const {
-    if (at == SteadyTime::max()) return milliseconds::max();
-    return std::chrono::ceil<milliseconds>(at - s_.clock.steady());
-  }
-
-  async<> perform(std::variant<std::monostate, LogLease, LogTrip, LogRelease> trip) {
-    Error failure;
-    if (auto* lease = std::get_if<LogLease>(&trip)) {
-      logs::LeaseAnswer answer = co_await source_->lease(*lease, &failure);
-      report(answer.ok, failure);
-      const int64_t led = machine_->token();
-      step(std::move(answer));
-      if (machine_->token() != led) tell_who_leads(led);
-    } else if (auto* data = std::get_if<LogTrip>(&trip)) {
-      const OutboxStats marked = count(*data);
-      const std::vector<FailedMark> failed = failures(*data);
-      const bool checkpoint = data->serial != 0;
-      locks_.begins();
-      logs::TripAnswer answer = co_await source_->trip(std::move(*data), &failure);
-      locks_.ends();
-      report(answer.ok || answer.fenced, failure);
-      if (answer.ok && checkpoint) add(marked);
-      if (answer.ok && checkpoint)
-        for (const FailedMark& row : failed) news_.failed(row);
-      step(std::move(answer));
+  // A relay on standby leaves the counting to the leader.
+  async<milliseconds> sample() {
+    if (r_.machine().leads(r_.clock.steady())) {
+      Result<std::optional<LogStatus>> found =
+          co_await log_status(r_.database, r_.options.table, kLagRows);
+      if (found && *found && !r_.closing) keep(**found);
     } else {
-      logs::LeaseAnswer answer;
-      Result<void> released = co_await source_->release();
-      answer.ok = released.ok();
-      report(answer.ok, answer.ok ? failure : released.error());
-      step(std::move(answer));
+      keep(LogStatus());
+    }
+    co_return kSampleEvery;
+  }
+
+  // Held rows are not included: their relay publishes its own figures.
+  void describe(OutboxStats& out) const {
+    const size_t outstanding = r_.machine().outstanding();
+    out.reads = "log";
+    out.buffered = outstanding - std::min(outstanding, out.in_flight);
+    source_->describe(out);
+  }
+
+ private:
+  LogOptions log_options() {
+    LogOptions out;
+    out.uri = r_.options.uri;
+    out.table = r_.options.table;
+    out.owner = r_.rng.uuid();
+    out.create_table = r_.options.create_table;
+    out.lease = r_.options.policy.lease;
+    out.keyed = r_.options.policy.ordering == Ordering::key;
+    out.rotate_bytes = r_.options.rotate_bytes;
+    return out;
+  }
+
+  // Passes rows from the replication stream to the machine, as many as it has room for.
+  async<> push() {
+    bool pulls = true;  // as last reported to the machine
+    while (!r_.closing) {
+      if (pulls != source_->pulls()) {
+        pulls = source_->pulls();
+        r_.step(logs::Pull{pulls});
+      }
+      const int64_t token = r_.stopped ? 0 : r_.machine().token();
+      logs::Rows rows = co_await source_->next(token, room_);
+      if (r_.closing) co_return;
+      // Rows of another lease are read again.
+      if (token == 0 || token != r_.machine().token()) continue;
+      if (!rows.rows.empty() || rows.end) r_.step(std::move(rows));
     }
   }
 
-  // Whoever wonders why events came twice finds the reason here.
-  void tell_who_leads(int64_t led) {
+  async<> lease(LogLease request) {
+    Error failure;
+    logs::LeaseAnswer answer = co_await source_->lease(request, &failure);
+    report(answer.ok, failure);
+    const int64_t led = r_.machine().token();
+    r_.step(std::move(answer));
+    if (r_.machine().token() == led) co_return;
     if (led != 0)
-      s_.log.warn(options_.uri,
+      r_.log.warn(r_.options.uri,
                   "the lease was lost, or the database restarted: events since the last "
                   "checkpoint may be sent again");
-    if (machine_->token() != 0) s_.log.info(options_.uri, "reads the log from now on");
+    if (r_.machine().token() != 0) r_.log.info(r_.options.uri, "reads the log from now on");
     if (led != 0) failpoint("lease.lost");
   }
 
-  // One line when the database goes and one when it is back, however often we try in between.
+  async<> release() {
+    Result<void> released = co_await source_->release();
+    logs::LeaseAnswer answer;
+    answer.ok = released.ok();
+    report(answer.ok, answer.ok ? Error() : released.error());
+    r_.step(std::move(answer));
+  }
+
+  async<> checkpoint_and_read(LogTrip trip) {
+    const std::vector<FailedMark> failed = failures(trip);
+    const bool checkpoint = trip.serial != 0;
+    Error failure;
+    r_.monitor.locks.begins();
+    logs::TripAnswer answer = co_await source_->trip(std::move(trip), &failure);
+    r_.monitor.locks.ends();
+    report(answer.ok || answer.fenced, failure);
+    if (answer.ok && checkpoint) {
+      r_.monitor.progress.progressed(r_.clock.steady());
+      for (const FailedMark& row : failed) r_.monitor.failed(row);
+    }
+    r_.step(std::move(answer));
+  }
+
+  // Any successful round trip ends an outage, because a relay on standby only asks for the lease.
   void report(bool ok, const Error& failure) {
-    if (!ok) database_failure_ = failure.message();
-    if (!ok && !database_down_)
-      s_.log.warn(options_.uri, "the outbox cannot be worked on: " + database_failure_);
-    if (ok && database_down_) s_.log.info(options_.uri, "the outbox is worked on again");
-    database_down_ = !ok;
+    r_.monitor.report(RelayMonitor::Access::data, ok, failure);
   }
 
-  // The others wait behind these.
-  static std::vector<FailedMark> failures(const LogTrip& trip) {
-    std::vector<FailedMark> out;
-    for (const Hold& hold : trip.holds) {
-      if (hold.error.empty()) continue;
-      FailedMark& row = out.emplace_back();
-      row.id = hold.id;
-      row.event = hold.event;
-      row.key = hold.key;
-      row.to = hold.to;
-      row.attempts = hold.attempts;
-      row.error = hold.error;
-    }
-    return out;
+  void keep(const LogStatus& found) {
+    OutboxStats& stats = r_.monitor.stats;
+    stats.unsent = stats.due = found.due;
+    stats.oldest_unsent = stats.oldest_due = found.oldest;
+    r_.monitor.news.due(found.due);
   }
 
-  static OutboxStats count(const LogTrip& trip) {
-    OutboxStats out;
-    for (const Hold& hold : trip.holds) {
-      if (hold.attempts > 0) ++out.failed;
-      if (hold.to == FailedMark::To::dead) ++out.dead;
-      if (hold.to == FailedMark::To::parked) ++out.parked;
-    }
-    return out;
-  }
-  void add(const OutboxStats& marked) {
-    progress_.progressed(s_.clock.steady());
-    stats_.failed += marked.failed;
-    stats_.dead += marked.dead;
-    stats_.parked += marked.parked;
-  }
-
-  // Of the log; the relay behind has an entry of its own on the board, for the held rows.
-  OutboxStats stats() const {
-    const SteadyTime now = s_.clock.steady();
-    OutboxStats out = stats_;
-    out.reads = "log";
-    out.in_flight = machine_->in_flight();
-    out.buffered = machine_->outstanding() - std::min(machine_->outstanding(), out.in_flight);
-    out.paused = machine_->paused(now);
-    out.database_down = database_down_;
-    source_->describe(out);
-    out.ready = !progress_.stuck(now);
-    if (out.ready) return out;
-    out.why = !locks_.holder().empty() ? "the log is locked (" + locks_.holder() + ")"
-              : out.database_down  ? "the outbox cannot be worked on (" + database_failure_ + ")"
-              : machine_->denied() ? "the target refuses everything (" + news_.last_failure() + ")"
-              : out.paused         ? "the target cannot be reached (" + news_.last_failure() + ")"
-                                   : "no row was sent or failed";
-    out.why += " for " + to_string(progress_.waiting(now));
-    return out;
-  }
-
-  // For the metrics; a relay that stands by leaves it to the one that leads.
-  async<> sample() {
-    while (!closing_) {
-      if (leads()) {
-        Result<std::optional<LogStatus>> found =
-            co_await log_status(s_.database, options_.table, kLagRows);
-        if (found && *found && !closing_) {
-          stats_.due = (*found)->due;
-          news_.due(stats_.due);
-          stats_.oldest_due = (*found)->oldest;
-          stats_.unsent = stats_.due;
-          stats_.oldest_unsent = stats_.oldest_due;
-        }
-      } else {
-        stats_.due = 0;
-        stats_.oldest_due.reset();
-        stats_.unsent = 0;
-        stats_.oldest_unsent.reset();
-      }
-      if (!closing_) co_await sample_->wait(kSampleEvery);
-    }
-  }
-
-  async<> listen() {
-    while (!closing_) {
-      const SteadyTime before = s_.clock.steady();
-      std::string channel = channel_;
-      co_await s_.database.wait(std::move(channel), kListen);
-      if (!closing_ && s_.clock.steady() - before < kListen) step(logs::Woken());
-    }
-  }
-
-  Batch hand_out(std::vector<LogHandOut> rows) {
-    Batch batch;
-    relay::SettledAll broken;
-    std::set<std::string> held_back;
-    batch.reserve(rows.size());
-    for (LogHandOut& out : rows) {
-      relay::Settled settled;
-      settled.id = static_cast<int64_t>(out.seq);
-      // Nothing of a key may pass a row that could not be handed out: the machine decides anew.
-      if (held_back.contains(out.row.key)) {
-        broken.rows.push_back(std::move(settled));
-        continue;
-      }
-      RelayRow row;
-      row.id = out.row.columns[kColId].to_int().value_or(0);
-      const int64_t id = row.id;
-      row.key = out.row.key;
-      row.columns = std::move(out.row.columns);
-      Result<Exchange> exchange = failpoint("publish.before")
-                                      ? Result<Exchange>(failpoint_error("publish.before"))
-                                      : restore_row(std::move(row));
-      if (exchange) {
-        exchange->delivery = kFromLog | out.seq;
-        exchange->kept = true;
-        batch.push_back(std::move(*exchange));
-        continue;
-      }
-      settled = relay::Settled::failure(settled.id, exchange.error());
-      s_.log.error(options_.uri, "row " + std::to_string(id) + " cannot be read: " + settled.error);
-      broken.rows.push_back(std::move(settled));
-      if (!out.row.key.empty()) held_back.insert(out.row.key);
-    }
-    if (!broken.rows.empty()) step(std::move(broken));
-    return batch;
-  }
-
-  static Result<Exchange> restore_row(RelayRow row) {
-    if (row.columns[kColLater].is_text())
-      return Error(ErrorKind::data, std::string(row.columns[kColLater].raw()));
-    return restore(std::move(row));
-  }
-
-  relay::Settled settled(const Receipt& receipt) {
-    if (receipt.outcome == Outcome::done) ++stats_.sent;
-    return settled_row(static_cast<int64_t>(receipt.exchange.delivery & ~kFromLog), receipt,
-                       s_.rng.next());
-  }
-
-  OutboxServices s_;
-  OutboxOptions options_;
-  std::string channel_;
-  OutboxStats stats_;
-  RelayNews news_;
-  LockWatch locks_;
-  std::string database_failure_;  // the last one
-  ProgressWatch progress_;
-  std::unique_ptr<Alarm> work_;  // the driver has something to do
-  std::unique_ptr<Alarm> rows_;  // poll() may find rows
-  std::unique_ptr<Alarm> sample_;
-  HeldRows behind_;
+  RelayState<Machine>& r_;
   std::unique_ptr<LogSource> source_;
-  std::unique_ptr<LogRelay> machine_;
-  std::variant<std::monostate, LogLease, LogTrip, LogRelease> trip_;
-  SteadyTime wake_at_ = SteadyTime::max();
   SteadyTime maintain_at_{};
-  size_t room_ = 0;       // for rows that are pushed
-  bool pulls_ = true;     // as the machine knows it
-  bool waiting_ = false;  // drive() sleeps; else it looks at trip_ and wake_at_ by itself
-  bool stopped_ = false;
-  bool closing_ = false;
-  bool finished_ = false;
-  bool database_down_ = false;
-  TaskGroup tasks_;  // last: its coroutines use the members above
+  size_t room_ = 0;  // for rows that are pushed
 };
 
 }  // namespace
 
 std::unique_ptr<Consumer> make_log_consumer(const OutboxServices& services,
                                             const OutboxOptions& options) {
-  return std::make_unique<LogConsumer>(services, options);
+  return std::make_unique<RelayDriver<LogWork>>(services, options, log_table(options.table));
 }
 
 }  // namespace drom::outbox

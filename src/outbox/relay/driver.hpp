@@ -1,0 +1,247 @@
+// The consumer of an outbox in every mode. One coroutine executes the machine's database requests;
+// poll() and settle() only exchange rows with the machine, so reading and marking overlap with the
+// work of the route. Event loop thread.
+//
+// Work (claim_work.cpp, log_work.cpp) holds the parts that depend on the mode:
+//   open(), make_machine(), start(), stop(), close()   called in this order; stop() can repeat
+//   perform(trip), stepped(effects)                    see MachineDriver
+//   unpack(row), restore(row)                          from a row of the machine to an exchange
+//   sample(), describe(stats)                          metrics; sample() returns the next delay
+#pragma once
+
+#include <optional>
+#include <set>
+
+#include "outbox/relay/held_rows.hpp"
+#include "outbox/relay/monitor.hpp"
+#include "rt/failpoint.hpp"
+#include "rt/machine_driver.hpp"
+#include "rt/task_group.hpp"
+
+namespace drom::outbox {
+
+inline constexpr milliseconds kSampleEvery{10'000};  // between two counts of the backlog
+
+// Shared by a RelayDriver and its Work.
+template <class Machine>
+struct RelayState : OutboxServices {
+  OutboxOptions options;
+  RelayMonitor monitor;
+  TaskGroup tasks;
+  std::optional<MachineDriver<Machine>> driver{};  // set while the relay is open
+  bool stopped = false;
+  bool closing = false;
+
+  const Machine& machine() const { return driver->machine(); }
+  auto step(typename Machine::Event event) { return driver->step(std::move(event)); }
+  // `task` must end when `closing` is set and Work::stop() has been called.
+  void spawn(async<> task) { tasks.spawn(options.uri, std::move(task)); }
+};
+
+struct TakenRow {
+  int64_t ticket = 0;  // the machine's name of the row, for relay::Settled::id
+  RelayRow row;
+};
+
+template <class Work>
+class RelayDriver final : public Consumer {
+ public:
+  // `table` is the one that Work reads.
+  RelayDriver(const OutboxServices& services, const OutboxOptions& options, std::string table)
+      : r_{services,
+           options,
+           {services, options, std::move(table)},
+           {services.io, services.clock, services.log}},
+        work_(r_),
+        rows_(r_.clock.make_alarm()),
+        sample_(r_.clock.make_alarm()) {
+    if (Work::kReadsLog) held_.emplace(services, options, *rows_);
+  }
+
+  ConsumerTraits traits() const override {
+    ConsumerTraits traits;
+    traits.in_flight_max = r_.options.in_flight_max;
+    traits.poll_max = r_.options.in_flight_max;
+    traits.keyed = r_.options.policy.ordering == Ordering::key;
+    traits.together_max = r_.options.together_max;
+    if (r_.options.policy.ordering == Ordering::total)
+      traits.in_flight_max = traits.poll_max = 1;
+    else
+      traits.window = r_.options.window;
+    return traits;
+  }
+
+  async<Result<void>> open() override {
+    Result<void> opened;
+    if (r_.driver) co_return opened;
+    if (held_) opened = co_await held_->open();
+    if (!opened) co_return opened;
+    opened = co_await work_.open();
+    if (opened) {
+      start();
+    } else if (held_) {
+      held_->stop();
+      co_await held_->close();
+    }
+    co_return opened;
+  }
+
+  async<Result<Batch>> poll(size_t max) override {
+    Batch batch;
+    while (!r_.stopped && batch.empty()) {
+      if (held_) batch = held_->some(max);
+      if (!batch.empty()) break;
+      const bool found = take(max, batch);
+      if (!found) co_await rows_->wait(milliseconds::max());
+    }
+    co_return batch;
+  }
+
+  async<Result<void>> settle(std::vector<Receipt> receipts) override {
+    failpoint("publish.acked_no_mark");
+    Result<void> done;
+    if (!r_.driver) co_return done;
+    relay::SettledAll ours;
+    std::vector<Receipt> held;
+    ours.rows.reserve(receipts.size());
+    for (Receipt& receipt : receipts) {
+      const uint64_t delivery = receipt.exchange.delivery;
+      if (held_ && !(delivery & kFromLog)) {
+        held.push_back(std::move(receipt));
+        continue;
+      }
+      // Claimed rows are counted when they are marked; rows of a log get no mark.
+      if (Work::kReadsLog && receipt.outcome == Outcome::done) ++r_.monitor.stats.sent;
+      ours.rows.push_back(
+          settled_row(static_cast<int64_t>(delivery & ~kTag), receipt, r_.rng.next()));
+    }
+    if (!ours.rows.empty()) {
+      r_.monitor.news.settled(ours);
+      r_.step(std::move(ours));
+      r_.monitor.news.went_on(r_.machine().paused(r_.clock.steady()));
+    }
+    if (!held.empty()) done = co_await held_->settle(std::move(held));
+    co_return done;
+  }
+
+  void stop() override {
+    failpoint("shutdown.drain");
+    r_.stopped = true;
+    rows_->ring();
+    if (!r_.driver) return;
+    if (held_) held_->stop();
+    work_.stop();
+    r_.step(relay::Stop());
+  }
+
+  async<> close() override {
+    if (!r_.driver) co_return;
+    r_.closing = true;
+    stop();
+    r_.step(relay::Abandon());
+    sample_->ring();
+    r_.monitor.locks.stop();
+    if (r_.board) r_.board->remove(this);
+    r_.database.signal(wake_channel(r_.options.table));  // ends listen()
+    const bool ended = co_await r_.tasks.wait(kCloseLimit);
+    if (!ended) {
+      r_.log.warn(r_.options.uri, "could not give back the lease in time; it expires by itself");
+      r_.tasks.cancel();
+      // A statement on a worker thread cannot be cancelled, and its caller still uses this object.
+      while (!r_.tasks.empty()) co_await r_.tasks.wait(kCloseLimit);
+    }
+    if (held_) co_await held_->close();
+    r_.driver.reset();
+    work_.close();
+  }
+
+ private:
+  static constexpr milliseconds kListen{5000};
+  static constexpr milliseconds kCloseLimit{5000};
+  static constexpr uint64_t kTag = Work::kReadsLog ? kFromLog : 0;  // in Exchange::delivery
+
+  void start() {
+    r_.stopped = r_.closing = false;
+    r_.monitor.reset();
+    r_.driver.emplace(r_.clock, work_.make_machine(), [this](const auto& effects) {
+      if (effects.ready) rows_->ring();
+      work_.stepped(effects);
+    });
+    work_.start();
+    r_.spawn(r_.driver->run(work_));
+    r_.spawn(listen());
+    r_.spawn(r_.monitor.locks.run());
+    if (held_) r_.spawn(held_->take());
+    if (!r_.board) return;
+    r_.board->add(this, relay_samples(r_.options.uri, [this] { return stats(); }));
+    r_.spawn(sample());
+  }
+
+  async<> listen() {
+    while (!r_.closing) {
+      const SteadyTime before = r_.clock.steady();
+      std::string channel = wake_channel(r_.options.table);
+      co_await r_.database.wait(std::move(channel), kListen);
+      if (!r_.closing && r_.clock.steady() - before < kListen) r_.step(relay::Woken());
+    }
+  }
+
+  async<> sample() {
+    while (!r_.closing) {
+      const milliseconds delay = co_await work_.sample();
+      if (!r_.closing) co_await sample_->wait(delay);
+    }
+  }
+
+  OutboxStats stats() const {
+    const SteadyTime now = r_.clock.steady();
+    OutboxStats out = r_.monitor.stats;
+    out.in_flight = r_.machine().in_flight();
+    out.paused = r_.machine().paused(now);
+    out.database_down = r_.monitor.database_down();
+    work_.describe(out);
+    r_.monitor.judge(out, r_.machine().denied(), now);
+    return out;
+  }
+
+  // Adds the machine's next rows to `batch`; false if it has none. An unreadable row fails here, and
+  // the later rows of its key are released so that they do not overtake it.
+  bool take(size_t max, Batch& batch) {
+    auto rows = r_.step(relay::Take{max}).rows;
+    relay::SettledAll broken;
+    std::set<std::string> blocked;
+    batch.reserve(rows.size());
+    for (auto& taken : rows) {
+      auto [ticket, row] = Work::unpack(std::move(taken));
+      const int64_t id = row.id;
+      const std::string key = row.key;
+      if (blocked.contains(key)) {
+        broken.rows.emplace_back().id = ticket;
+        continue;
+      }
+      Result<Exchange> exchange = failpoint("publish.before")
+                                      ? Result<Exchange>(failpoint_error("publish.before"))
+                                      : work_.restore(std::move(row));
+      if (exchange) {
+        exchange->delivery = kTag | static_cast<uint64_t>(ticket);
+        exchange->kept = true;
+        batch.push_back(std::move(*exchange));
+        continue;
+      }
+      broken.rows.push_back(relay::Settled::failure(ticket, exchange.error()));
+      r_.log.error(r_.options.uri,
+                   "row " + std::to_string(id) + " cannot be read: " + broken.rows.back().error);
+      if (!key.empty()) blocked.insert(key);
+    }
+    if (!broken.rows.empty()) r_.step(std::move(broken));
+    return !rows.empty();
+  }
+
+  RelayState<typename Work::Machine> r_;
+  Work work_;
+  std::unique_ptr<Alarm> rows_;  // rung when poll() can find rows
+  std::unique_ptr<Alarm> sample_;
+  std::optional<HeldRows> held_;  // only when Work reads a log
+};
+
+}  // namespace drom::outbox

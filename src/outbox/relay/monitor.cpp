@@ -1,0 +1,53 @@
+#include "outbox/relay/monitor.hpp"
+
+namespace drom::outbox {
+
+constexpr int kStuckLeases = 3;  // a relay without progress for this many lease times is not ready
+
+RelayMonitor::RelayMonitor(const OutboxServices& services, const OutboxOptions& options,
+                           std::string table)
+    : news(services.log, services.clock, options.uri),
+      locks(services.database, services.clock, services.log, options.uri, std::move(table)),
+      progress(options.policy.lease * kStuckLeases),
+      log_(services.log),
+      uri_(options.uri) {}
+
+void RelayMonitor::reset() {
+  stats = OutboxStats();
+  progress.observe(false, SteadyTime());
+  data_down_ = lease_down_ = false;
+}
+
+void RelayMonitor::report(Access access, bool ok, const Error& failure) {
+  const bool was_down = database_down();
+  (access == Access::data ? data_down_ : lease_down_) = !ok;
+  if (!ok) database_failure_ = failure.message();
+  if (!ok && !was_down) log_.warn(uri_, "the outbox cannot be worked on: " + database_failure_);
+  if (was_down && !database_down()) log_.info(uri_, "the outbox is worked on again");
+}
+
+void RelayMonitor::failed(const FailedMark& row) {
+  if (!row.denied) ++stats.failed;
+  if (row.to == FailedMark::To::dead) ++stats.dead;
+  if (row.to == FailedMark::To::parked) ++stats.parked;
+  news.failed(row);
+}
+
+void RelayMonitor::judge(OutboxStats& out, bool denied, SteadyTime now) const {
+  out.ready = !progress.stuck(now);
+  if (!out.ready) out.why = cause(out, denied) + " for " + to_string(progress.waiting(now));
+}
+
+std::string RelayMonitor::cause(const OutboxStats& now, bool denied) const {
+  const std::string& failure = news.last_failure();
+  if (!locks.holder().empty())
+    return "the " + std::string(now.reads) + " is locked (" + locks.holder() + ")";
+  if (database_down()) return "the outbox cannot be worked on (" + database_failure_ + ")";
+  if (denied) return "the target refuses everything (" + failure + ")";
+  if (now.paused) return "the target cannot be reached (" + failure + ")";
+  // A row that fails leaves the log, so its error cannot be the cause there.
+  if (now.reads == "table" && !failure.empty()) return "nothing was sent (" + failure + ")";
+  return "no row was sent or failed";
+}
+
+}  // namespace drom::outbox

@@ -1,0 +1,48 @@
+// What a relay reports to operators in every mode: figures, log lines and readiness. Owned by the
+// RelayDriver; event loop thread.
+#pragma once
+
+#include <string>
+
+#include "machines/progress_watch.hpp"
+#include "outbox/relay/lock_watch.hpp"
+#include "outbox/relay/relay.hpp"
+#include "outbox/relay/relay_news.hpp"
+
+namespace drom::outbox {
+
+class RelayMonitor {
+ public:
+  // A lease that can be renewed does not prove that the table can be read, so both are tracked.
+  enum class Access : uint8_t { data, lease };
+
+  // `table` is watched for locks.
+  RelayMonitor(const OutboxServices& services, const OutboxOptions& options, std::string table);
+
+  // Called when the relay is opened.
+  void reset();
+  // Records the result of a round trip. Logs once when the database is lost and once when it is back.
+  void report(Access access, bool ok, const Error& failure);
+  bool data_down() const { return data_down_; }
+  bool database_down() const { return data_down_ || lease_down_; }
+  // Counts and logs a failure that the database has stored.
+  void failed(const FailedMark& row);
+  // Sets `ready` and `why`. `denied`: the target refuses every row.
+  void judge(OutboxStats& out, bool denied, SteadyTime now) const;
+
+  OutboxStats stats;
+  RelayNews news;
+  LockWatch locks;
+  ProgressWatch progress;
+
+ private:
+  std::string cause(const OutboxStats& now, bool denied) const;
+
+  Log& log_;
+  std::string uri_;
+  std::string database_failure_;  // the last one
+  bool data_down_ = false;
+  bool lease_down_ = false;
+};
+
+}  // namespace drom::outbox
