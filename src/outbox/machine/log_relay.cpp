@@ -160,7 +160,7 @@ void LogRelay::settle(relay::Settled settled, SteadyTime now) {
     case relay::Fate::released: {
       put_back(seq, *e);
       // Given back without a reason that we know: do not offer it again in a tight loop.
-      if (e->state == State::waiting && !stopping_) target_.pause(policy_.poll_min, now);
+      if (e->state == State::waiting && !stopping_) target_.pause(slow_poll(policy_.poll_max), now);
       break;
     }
     case relay::Fate::failed: fail(seq, *e, std::move(settled), now); break;

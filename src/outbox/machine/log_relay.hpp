@@ -45,7 +45,7 @@ struct LogPolicy : RetryPolicy {
   milliseconds checkpoint_delay{50};
   milliseconds lazy_delay{10'000};  // of a checkpoint that passes no row
   milliseconds lease{10'000};
-  milliseconds poll_min{50};
+  milliseconds poll_min{5};  // rest after an empty read; doubles up to poll_max
   milliseconds poll_max{1000};
   Backoff pause{milliseconds(200), 2, milliseconds(30'000), 0.2};
   milliseconds ask_every{250};  // whether held keys are free again

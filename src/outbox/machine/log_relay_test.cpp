@@ -338,5 +338,26 @@ TEST_F(LogRelayTest, RoomIsBounded) {
   EXPECT_EQ(trip1->position, (LogPosition{1, 1}));
 }
 
+TEST_F(LogRelayTest, IdlePollingSlowsDownUntilARowIsFound) {
+  policy.lease = seconds(60);
+  reset();
+  lead();
+  for (const int rest : {5, 10, 20, 40, 80, 160, 320, 640, 1000, 1000}) {
+    EXPECT_EQ(step(ok()).wake_at, now + milliseconds(rest));
+    now += milliseconds(rest);
+    ASSERT_TRUE(std::holds_alternative<LogTrip>(step(relay::Tick()).trip));
+  }
+  feed({row(1)});
+  EXPECT_EQ(step(ok()).wake_at, now + milliseconds(5));
+}
+
+TEST_F(LogRelayTest, AReleasedRowWaitsLongerThanAnEmptyRead) {
+  lead();
+  feed({row(1)});
+  take();
+  settle(1, relay::Fate::released);
+  EXPECT_EQ(step(relay::Tick()).wake_at, now + milliseconds(50));
+}
+
 }  // namespace
 }  // namespace drom

@@ -158,7 +158,7 @@ void OutboxRelay::settle(relay::Settled settled, SteadyTime now) {
       const bool after_failure = std::ranges::any_of(
           failed_, [&](const FailedMark& mark) { return !row.key.empty() && mark.key == row.key; });
       // Given back without a reason that we know: do not offer it again in a tight loop.
-      if (!after_failure && !stopping_) target_.pause(policy_.poll_min, now);
+      if (!after_failure && !stopping_) target_.pause(slow_poll(policy_.poll_max), now);
       return;
     }
     case relay::Fate::failed: fail(std::move(settled), std::move(row), now); return;

@@ -14,6 +14,7 @@
 // Pattern: Polling Publisher (microservices.io), Competing Consumers by key.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <deque>
@@ -45,11 +46,16 @@ struct RelayPolicy : RetryPolicy {
   size_t mark_max = 512;        // marks that do not wait for company any more
   milliseconds mark_delay{20};  // how long a mark may wait for company
   milliseconds lease{10'000};
-  milliseconds poll_min{50};  // between reads that find nothing, growing to poll_max
+  milliseconds poll_min{5};  // rest after an empty read; doubles up to poll_max
   milliseconds poll_max{1000};
   Backoff pause{milliseconds(200), 2, milliseconds(30'000), 0.2};  // the target takes nothing
   size_t purge_max = 0;  // sent rows deleted in one go when too old; 0 = never
 };
+
+// The delay for work that is not urgent, such as offering a released row again.
+constexpr milliseconds slow_poll(milliseconds poll_max) {
+  return std::min(milliseconds(50), poll_max);
+}
 
 struct RelayRow {
   int64_t id = 0;

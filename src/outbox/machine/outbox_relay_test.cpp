@@ -401,23 +401,28 @@ TEST(OutboxRelay, MarksOfAFailedTripAreTriedAgain) {
 
 TEST(OutboxRelay, IdlePollingSlowsDownUntilWoken) {
   Bench b;
+  b.policy.lease = seconds(60);
   b.start();
-  b.answer({});
-  EXPECT_EQ(b.last.wake_at, b.now + milliseconds(50));
-  b.pass(milliseconds(50));
-  b.answer({});
-  EXPECT_EQ(b.last.wake_at, b.now + milliseconds(100));
-  for (int i = 0; i < 8; ++i) {
-    b.now = b.last.wake_at;
-    b.step(relay::Tick());
-    if (b.reads())
-      b.answer({});
-    else
-      b.grant();
+  for (const int rest : {5, 10, 20, 40, 80, 160, 320, 640, 1000, 1000}) {
+    b.answer({});
+    EXPECT_EQ(b.last.wake_at, b.now + milliseconds(rest));
+    b.pass(milliseconds(rest));
+    ASSERT_TRUE(b.reads());
   }
-  EXPECT_LE(b.last.wake_at, b.now + milliseconds(1000));
+  b.answer({});
   b.step(relay::Woken());
-  EXPECT_TRUE(b.reads());
+  ASSERT_TRUE(b.reads());
+  b.answer({});
+  EXPECT_EQ(b.last.wake_at, b.now + milliseconds(5));
+}
+
+TEST(OutboxRelay, AReleasedRowWaitsLongerThanAnEmptyRead) {
+  Bench b;
+  b.start();
+  b.answer({row(1, "a")});
+  b.take();
+  b.settle(1, relay::Fate::released);
+  EXPECT_EQ(b.last.wake_at, b.now + milliseconds(50));
 }
 
 TEST(OutboxRelay, AWakeDuringAReadIsNotLost) {

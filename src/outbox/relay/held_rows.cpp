@@ -9,6 +9,12 @@ Receipt released(Exchange exchange) {
   return out;
 }
 
+// Every write to the log also wakes this relay, although its table is nearly always empty.
+OutboxOptions polling_slowly(OutboxOptions options) {
+  options.policy.poll_min = std::max(options.policy.poll_min, slow_poll(options.policy.poll_max));
+  return options;
+}
+
 }  // namespace
 
 HeldRows::HeldRows(const OutboxServices& services, const OutboxOptions& options, Alarm& news)
@@ -16,7 +22,7 @@ HeldRows::HeldRows(const OutboxServices& services, const OutboxOptions& options,
       uri_(options.uri),
       poll_max_(options.in_flight_max),
       news_(news),
-      relay_(make_claim_consumer(services, options)),
+      relay_(make_claim_consumer(services, polling_slowly(options))),
       room_(services.clock.make_alarm()) {}
 
 async<Result<void>> HeldRows::open() {
