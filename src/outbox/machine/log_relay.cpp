@@ -418,10 +418,14 @@ SteadyTime LogRelay::read_at() const {
   return next_read_at_;
 }
 
+bool LogRelay::release_due() const {
+  return stopping_ && out_ == 0 && ((!has_due() && !unsure_) || token_ == 0);
+}
+
 void LogRelay::plan(SteadyTime now, LogEffects& out) {
   if (released_) out.finished = true;
   if (trip_ != Trip::none || released_ || now < database_retry_at_) return;
-  if (stopping_ && out_ == 0 && ((!has_due() && !unsure_) || token_ == 0)) {
+  if (release_due()) {
     trip_ = Trip::release;
     out.trip = LogRelease();
     return;
@@ -471,7 +475,7 @@ SteadyTime LogRelay::next_wake(SteadyTime now) const {
   SteadyTime at = SteadyTime::max();
   if (!ready_.empty() && target_.paused(now)) at = target_.paused_until();
   if (trip_ != Trip::none || released_) return at;
-  SteadyTime work = lease_due_;
+  SteadyTime work = release_due() ? now : lease_due_;
   if (token_ && !loaded_) work = now;
   if (leads(now)) work = std::min({work, checkpoint_at(), ask_at(), read_at()});
   return std::min(at, std::max(work, database_retry_at_));

@@ -207,6 +207,7 @@ class LogRelay {
   SteadyTime ask_at() const;
   SteadyTime read_at() const;
   size_t room() const;
+  bool release_due() const;
   void plan(SteadyTime now, LogEffects& out);
   SteadyTime next_wake(SteadyTime now) const;
 

@@ -359,5 +359,14 @@ TEST_F(LogRelayTest, AReleasedRowWaitsLongerThanAnEmptyRead) {
   EXPECT_EQ(step(relay::Tick()).wake_at, now + milliseconds(50));
 }
 
+TEST_F(LogRelayTest, AFailedReleaseIsRetriedBeforeTheNextRenewal) {
+  lead();
+  step(ok());
+  step(relay::Stop());
+  EXPECT_EQ(step(logs::LeaseAnswer()).wake_at, now + milliseconds(100));
+  now += milliseconds(100);
+  EXPECT_TRUE(std::holds_alternative<LogRelease>(step(relay::Tick()).trip));
+}
+
 }  // namespace
 }  // namespace drom

@@ -340,10 +340,14 @@ void OutboxRelay::start_data(DataTrip trip, SteadyTime now, RelayEffects& out) {
   out.trip = std::move(trip);
 }
 
+bool OutboxRelay::release_due() const {
+  return stopping_ && in_flight_.empty() && sent_.empty() && failed_.empty();
+}
+
 void OutboxRelay::plan(SteadyTime now, RelayEffects& out) {
   if (released_) out.finished = true;
   if (trip_ != Trip::none || released_ || now < database_retry_at_) return;
-  if (stopping_ && in_flight_.empty() && sent_.empty() && failed_.empty()) {
+  if (release_due()) {
     trip_ = Trip::release;
     out.trip = ReleaseTrip();
     return;
@@ -375,7 +379,7 @@ SteadyTime OutboxRelay::next_wake(SteadyTime now) const {
   SteadyTime at = SteadyTime::max();
   if (!buffer_.empty() && target_.paused(now)) at = target_.paused_until();
   if (trip_ != Trip::none || released_) return at;  // the answer is the next event
-  SteadyTime work = lease_.due();
+  SteadyTime work = release_due() ? now : lease_.due();
   if (!sent_.empty() || !failed_.empty()) work = std::min(work, marks_since_ + policy_.mark_delay);
   if (lease_.valid(now)) work = std::min(work, read_due());
   if (policy_.purge_max > 0 && lease_.valid(now) && lease_.serves(0) && !stopping_)

@@ -193,6 +193,7 @@ class OutboxRelay {
   bool holds_enough() const;
   void add_to_buffer(RelayRow row, SteadyTime now);
   void give_up_expired(RelayRow row, SteadyTime now);
+  bool release_due() const;
   void plan(SteadyTime now, RelayEffects& out);
   bool marks_due(SteadyTime now) const;
   SteadyTime read_due() const;

@@ -425,6 +425,17 @@ TEST(OutboxRelay, AReleasedRowWaitsLongerThanAnEmptyRead) {
   EXPECT_EQ(b.last.wake_at, b.now + milliseconds(50));
 }
 
+TEST(OutboxRelay, AFailedReleaseIsRetriedBeforeTheNextRenewal) {
+  Bench b;
+  b.start();
+  b.answer({});
+  b.step(relay::Stop());
+  b.step(LeaseAnswer());
+  EXPECT_EQ(b.last.wake_at, b.now + milliseconds(100));
+  b.pass(milliseconds(100));
+  EXPECT_TRUE(std::holds_alternative<ReleaseTrip>(b.last.trip));
+}
+
 TEST(OutboxRelay, AWakeDuringAReadIsNotLost) {
   Bench b;
   b.start();
