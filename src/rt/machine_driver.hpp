@@ -52,6 +52,7 @@ class MachineDriver {
   // Returns when the machine has finished. Work has `async<> perform(Trip)`, which passes the answer
   // to step(). If it also has `SteadyTime maintain_at()` and `async<> maintain()`, the latter runs
   // between two round trips when that time has come.
+  // GCC warns about the coroutine frame if Work is in an unnamed namespace.
   template <class Work>
   async<> run(Work& work) {
     while (!finished_) {

@@ -6,8 +6,7 @@
 
 #include "support/harness.hpp"
 
-namespace drom {
-namespace {
+namespace drom::driver_test {
 
 using namespace std::chrono_literals;
 using History = std::vector<std::string>;
@@ -125,5 +124,4 @@ TEST_F(MachineDriverTest, ABusyMachineDoesNotStarveMaintenance) {
   EXPECT_EQ(history, (History{"trip at 0", "maintenance at 10", "trip at 20"}));
 }
 
-}  // namespace
-}  // namespace drom
+}  // namespace drom::driver_test

@@ -13,6 +13,8 @@ constexpr milliseconds kSampleSoon{1000};
 // Under a lock file no other relay can take over, so frequent renewals would only wear the disk.
 constexpr milliseconds kGuardedLease = std::chrono::hours(1);
 
+}  // namespace
+
 class ClaimWork {
  public:
   using Machine = OutboxRelay;
@@ -178,8 +180,6 @@ class ClaimWork {
   SteadyTime sampled_at_{};
   bool due_ = false;  // there has been work since the last empty read
 };
-
-}  // namespace
 
 std::unique_ptr<Consumer> make_consumer(const OutboxServices& services,
                                         const OutboxOptions& options) {

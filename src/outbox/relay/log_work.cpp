@@ -28,6 +28,8 @@ std::vector<FailedMark> failures(const LogTrip& trip) {
   return out;
 }
 
+}  // namespace
+
 class LogWork {
  public:
   using Machine = LogRelay;
@@ -206,8 +208,6 @@ class LogWork {
   SteadyTime maintain_at_{};
   size_t room_ = 0;  // for rows that are pushed
 };
-
-}  // namespace
 
 std::unique_ptr<Consumer> make_log_consumer(const OutboxServices& services,
                                             const OutboxOptions& options) {
