@@ -401,23 +401,39 @@ TEST(OutboxRelay, MarksOfAFailedTripAreTriedAgain) {
 
 TEST(OutboxRelay, IdlePollingSlowsDownUntilWoken) {
   Bench b;
+  b.policy.lease = seconds(60);
+  b.start();
+  for (const int rest : {5, 10, 20, 40, 80, 160, 320, 640, 1000, 1000}) {
+    b.answer({});
+    EXPECT_EQ(b.last.wake_at, b.now + milliseconds(rest));
+    b.pass(milliseconds(rest));
+    ASSERT_TRUE(b.reads());
+  }
+  b.answer({});
+  b.step(relay::Woken());
+  ASSERT_TRUE(b.reads());
+  b.answer({});
+  EXPECT_EQ(b.last.wake_at, b.now + milliseconds(5));
+}
+
+TEST(OutboxRelay, AReleasedRowWaitsLongerThanAnEmptyRead) {
+  Bench b;
+  b.start();
+  b.answer({row(1, "a")});
+  b.take();
+  b.settle(1, relay::Fate::released);
+  EXPECT_EQ(b.last.wake_at, b.now + milliseconds(50));
+}
+
+TEST(OutboxRelay, AFailedReleaseIsRetriedBeforeTheNextRenewal) {
+  Bench b;
   b.start();
   b.answer({});
-  EXPECT_EQ(b.last.wake_at, b.now + milliseconds(50));
-  b.pass(milliseconds(50));
-  b.answer({});
+  b.step(relay::Stop());
+  b.step(LeaseAnswer());
   EXPECT_EQ(b.last.wake_at, b.now + milliseconds(100));
-  for (int i = 0; i < 8; ++i) {
-    b.now = b.last.wake_at;
-    b.step(relay::Tick());
-    if (b.reads())
-      b.answer({});
-    else
-      b.grant();
-  }
-  EXPECT_LE(b.last.wake_at, b.now + milliseconds(1000));
-  b.step(relay::Woken());
-  EXPECT_TRUE(b.reads());
+  b.pass(milliseconds(100));
+  EXPECT_TRUE(std::holds_alternative<ReleaseTrip>(b.last.trip));
 }
 
 TEST(OutboxRelay, AWakeDuringAReadIsNotLost) {
