@@ -18,7 +18,7 @@ void append(std::vector<Hold>& to, std::vector<Hold> more) {
 
 LogEffects LogRelay::step(LogEvent event, SteadyTime now) {
   LogEffects out;
-  const auto* asked = std::get_if<logs::Take>(&event);
+  const auto* asked = std::get_if<relay::Take>(&event);
   if (asked) take(asked->max, now, out);
   std::visit([&](auto& e) { on(std::move(e), now); }, event);
   advance(now);
@@ -34,7 +34,7 @@ LogRelay::Entry* LogRelay::entry(uint64_t seq) {
   return &entries_[seq - first_seq_];
 }
 
-void LogRelay::on(logs::Woken, SteadyTime now) {
+void LogRelay::on(relay::Woken, SteadyTime now) {
   news_ = true;
   idle_ = policy_.poll_min;
   next_read_at_ = now;
@@ -160,7 +160,7 @@ void LogRelay::settle(relay::Settled settled, SteadyTime now) {
     case relay::Fate::released: {
       put_back(seq, *e);
       // Given back without a reason that we know: do not offer it again in a tight loop.
-      if (e->state == State::waiting && !stopping_) target_.pause(policy_.poll_min, now);
+      if (e->state == State::waiting && !stopping_) target_.pause(slow_poll(policy_.poll_max), now);
       break;
     }
     case relay::Fate::failed: fail(seq, *e, std::move(settled), now); break;
@@ -377,13 +377,13 @@ void LogRelay::on(logs::Pull pull, SteadyTime now) {
   pulls_ = pull.on;
 }
 
-void LogRelay::on(logs::Stop, SteadyTime) {
+void LogRelay::on(relay::Stop, SteadyTime) {
   stopping_ = true;
   ready_.clear();
   for (auto& [name, key] : keys_) key.waiting.clear();
 }
 
-void LogRelay::on(logs::Abandon, SteadyTime) {
+void LogRelay::on(relay::Abandon, SteadyTime) {
   for (Entry& e : entries_)
     if (e.state == State::out) e.state = State::waiting;
   for (auto& [name, key] : keys_) key.out = 0;
@@ -418,10 +418,14 @@ SteadyTime LogRelay::read_at() const {
   return next_read_at_;
 }
 
+bool LogRelay::release_due() const {
+  return stopping_ && out_ == 0 && ((!has_due() && !unsure_) || token_ == 0);
+}
+
 void LogRelay::plan(SteadyTime now, LogEffects& out) {
   if (released_) out.finished = true;
   if (trip_ != Trip::none || released_ || now < database_retry_at_) return;
-  if (stopping_ && out_ == 0 && ((!has_due() && !unsure_) || token_ == 0)) {
+  if (release_due()) {
     trip_ = Trip::release;
     out.trip = LogRelease();
     return;
@@ -471,7 +475,7 @@ SteadyTime LogRelay::next_wake(SteadyTime now) const {
   SteadyTime at = SteadyTime::max();
   if (!ready_.empty() && target_.paused(now)) at = target_.paused_until();
   if (trip_ != Trip::none || released_) return at;
-  SteadyTime work = lease_due_;
+  SteadyTime work = release_due() ? now : lease_due_;
   if (token_ && !loaded_) work = now;
   if (leads(now)) work = std::min({work, checkpoint_at(), ask_at(), read_at()});
   return std::min(at, std::max(work, database_retry_at_));
