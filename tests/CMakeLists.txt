@@ -20,6 +20,7 @@ drom_gtest(connector_conformance_test NAME conformance.connectors LABEL system
   SOURCES conformance/connectors/connector_conformance_test.cpp conformance/connectors/connectors.cpp)
 target_link_libraries(connector_conformance_test PRIVATE drom_switches)
 
+drom_gtest(golden_sql_test NAME golden.sql LABEL unit SOURCES golden/sql_test.cpp)
 drom_gtest(golden_errors_test NAME golden.errors LABEL system SOURCES golden/errors_test.cpp)
 add_dependencies(golden_errors_test drom_exe)
 target_compile_definitions(golden_errors_test PRIVATE DROM_PROGRAM="$<TARGET_FILE:drom_exe>")
