@@ -114,10 +114,12 @@ async<Result<void>> PgConnection::fill(milliseconds patience) {
   const auto interest = unsent ? FdWatcher::Interest::read_or_write : FdWatcher::Interest::read;
   const Counted waiting(watcher_.outside().answers);
   const FdWatcher::Event event = co_await watcher_.wait(interest, patience);
-  if (event == FdWatcher::Event::timeout)
+  if (event == FdWatcher::Event::timeout) {
+    core_.idle.clear();  // they use the same path, and each would cost the same wait
     co_return Error(ErrorKind::timeout,
                     "PostgreSQL has not answered within " + drom::to_string(patience),
                     "check the server and the network; statementTimeout sets the time");
+  }
   if (event == FdWatcher::Event::broken) co_return lost();
   if (PQconsumeInput(handle_.get()) == 0) co_return lost();
   co_return Result<void>();

@@ -5,6 +5,15 @@
 namespace drom::sql {
 namespace {
 
+constexpr int kScriptTriesMax = 3;
+
+// CREATE ... IF NOT EXISTS fails when another session creates the same object at the same time:
+// duplicate_table, duplicate_object, or unique_violation in an index of the catalog.
+bool lost_race_to_create(const Error& error) {
+  return error.type == "42P07" || error.type == "42710" ||
+         (error.type == "23505" && error.what.find("_nsp_index") != std::string::npos);
+}
+
 class PostgresDatabase final : public Database {
  public:
   explicit PostgresDatabase(std::shared_ptr<PgCore> core) : core_(std::move(core)) {}
@@ -86,6 +95,10 @@ class PostgresDatabase final : public Database {
     Result<PgLease> lease = co_await acquire(core);
     if (!lease) co_return lease.error();
     Result<void> done = co_await (*lease)->script(text);
+    for (int tries = 1; tries < kScriptTriesMax; ++tries) {
+      if (done || !lost_race_to_create(done.error()) || !(*lease)->reusable()) break;
+      done = co_await (*lease)->script(text);
+    }
     co_return done;
   }
 

@@ -249,6 +249,18 @@ TEST_F(PostgresTest, GivesUpAStatementThatTakesTooLong) {
   harness.run(hasty->close());
 }
 
+TEST_F(PostgresTest, DropsItsIdleSessionsWhenOneStaysSilent) {
+  PostgresOptions options = schema->options();
+  options.statement_timeout = milliseconds(1000);
+  harness.run(database->close());
+  database = open(options);
+  const auto silent = *harness.run(database->begin());
+  ASSERT_TRUE(harness.run(silent->execute("SET statement_timeout = 0", {})));
+  const Value idle = one("SELECT pg_backend_pid()");
+  ASSERT_FALSE(harness.run(silent->execute("SELECT pg_sleep(9)", {})));
+  EXPECT_NE(one("SELECT pg_backend_pid()"), idle);
+}
+
 TEST_F(PostgresTest, CannotConnectWhereNobodyListensAndKeepsThePasswordToItself) {
   PostgresOptions options;
   options.name = "test";
