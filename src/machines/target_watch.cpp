@@ -7,6 +7,9 @@ namespace {
 
 constexpr size_t kProbesMax = 256;
 constexpr size_t kProbesGrowth = 4;
+// A target that still denies everything after this many pauses gets fewer rows.
+constexpr int kEagerPauses = 6;
+constexpr size_t kProbesLasting = 16;
 // Who comes back is to be in use within three seconds.
 constexpr milliseconds kSoonMax{2000};
 // Rows sent one after another, by which a target counts as working.
@@ -60,13 +63,15 @@ void TargetWatch::away(Failure failure, SteadyTime now) {
   denies_all_ = false;
 }
 
-bool TargetWatch::works_but_for(int64_t row, bool suspect) {
+TargetWatch::Cause TargetWatch::cause_of(int64_t row, bool suspect) {
   const bool works = sent_since_ >= kWorks;
   const bool another = failing_ != row;
-  others_fail_ = !works && (another ? failing_.has_value() : others_fail_);
+  others_fail_ = sent_since_ == 0 && (another ? failing_.has_value() : others_fail_);
   if (another) sent_since_ = 0;
   failing_ = row;
-  return suspect ? !others_fail_ : works;
+  if (works) return Cause::row;
+  if (!suspect || others_fail_) return Cause::target;
+  return sent_since_ > 0 ? Cause::row : Cause::unknown;
 }
 
 milliseconds TargetWatch::wait_longer(const Backoff& backoff, Failure failure, SteadyTime now) {
@@ -77,24 +82,29 @@ milliseconds TargetWatch::wait_longer(const Backoff& backoff, Failure failure, S
   return wait_of(backoff, denials_, failure);
 }
 
-milliseconds TargetWatch::refused(const Backoff& backoff, size_t growth, Failure failure,
-                                  SteadyTime now) {
-  const milliseconds wait = wait_longer(backoff, failure, now);
+void TargetWatch::refused(size_t growth, Failure failure, SteadyTime now) {
   if (!sent_since_denial_ && now >= pause_until_ && left_ == 0) {
-    pause(wait_of(backoff, ++pauses_, failure), now);
-    probes_ = denies_all_ ? std::min(probes_ * growth, kProbesMax) : 1;
+    pause(wait_of(soon_, ++pauses_, failure), now);
+    const size_t max = pauses_ <= kEagerPauses ? kProbesMax : kProbesLasting;
+    probes_ = denies_all_ ? std::min(probes_ * growth, max) : 1;
     denies_all_ = true;
   }
   sent_since_denial_ = false;
-  return wait;
 }
 
 milliseconds TargetWatch::denied(Failure failure, SteadyTime now) {
-  return refused(pause_, kProbesGrowth, failure, now);
+  refused(kProbesGrowth, failure, now);
+  return wait_longer(denies_all_ ? soon_ : pause_, failure, now);
 }
 
 milliseconds TargetWatch::sick(Failure failure, SteadyTime now) {
-  return refused(soon_, 1, failure, now);
+  refused(1, failure, now);
+  return wait_longer(soon_, failure, now);
+}
+
+milliseconds TargetWatch::unexplained(Failure failure, SteadyTime now) {
+  answered(now);
+  return wait_longer(soon_, failure, now);
 }
 
 milliseconds TargetWatch::denied_alone(Failure failure, SteadyTime now) {

@@ -28,12 +28,15 @@ class TargetWatch {
   void sent(SteadyTime now);
   void answered(SteadyTime now);  // failed for a reason of its own: somebody is there
   void away(Failure failure, SteadyTime now);
-  // Whether the target works, and fails for this row only. Who is `suspect`, for the target has
-  // answered that it failed on this very row, must have company to be believed.
-  bool works_but_for(int64_t row, bool suspect);
+  // Who has caused the failure of `row`. `suspect`: the target's answer can also mean a bad row, so
+  // the cause is unknown until another row has been sent or has failed.
+  enum class Cause : uint8_t { row, target, unknown };
+  Cause cause_of(int64_t row, bool suspect);
+  // A failure of unknown cause; other rows go on. Returns how long the row waits.
+  milliseconds unexplained(Failure failure, SteadyTime now);
   // A failure that is the target's. Returns how long the row waits.
   milliseconds sick(Failure failure, SteadyTime now);
-  // Returns how long the row waits. That grows as long as rows are denied, whatever else is sent.
+  // Returns how long the row waits. The wait stays short while all rows are denied.
   milliseconds denied(Failure failure, SteadyTime now);
   // The same for a row that is denied by its own address only.
   milliseconds denied_alone(Failure failure, SteadyTime now);
@@ -51,7 +54,7 @@ class TargetWatch {
 
  private:
   milliseconds wait_longer(const Backoff& backoff, Failure failure, SteadyTime now);
-  milliseconds refused(const Backoff& backoff, size_t growth, Failure failure, SteadyTime now);
+  void refused(size_t growth, Failure failure, SteadyTime now);
   void let_all_go();
 
   Backoff pause_;

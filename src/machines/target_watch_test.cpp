@@ -81,19 +81,14 @@ TEST_F(Watch, RowsGoOnWhileSomeAreDeniedAndOthersSent) {
   EXPECT_FALSE(watch.denies_all());
 }
 
-TEST_F(Watch, WhenAllAreDeniedMoreMayTryAfterEachPauseAndThePausesGrow) {
+TEST_F(Watch, WhenAllAreDeniedMoreMayTryAtFirstAndThePausesStayShort) {
   deny_all();
-  for (const size_t rows : {1u, 4u, 16u, 64u, 256u, 256u}) {
+  for (const size_t rows : {1u, 4u, 16u, 64u, 256u, 256u, 16u, 16u}) {
     pass_pause();
     EXPECT_EQ(deny_all(), rows);
     EXPECT_TRUE(watch.denies_all());
   }
-  EXPECT_EQ(watch.paused_until(), now + milliseconds(200 * 64));
-  pass_pause();
-  deny_all();
-  pass_pause();
-  deny_all();
-  EXPECT_EQ(watch.paused_until(), now + seconds(30));
+  EXPECT_EQ(watch.paused_until(), now + seconds(2));
 }
 
 TEST_F(Watch, OneRowThatIsSentEndsThePauseOfDeniedOnes) {

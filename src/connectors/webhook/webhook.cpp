@@ -26,6 +26,18 @@ std::string hmac(std::string_view key, std::string_view text) {
   return {reinterpret_cast<const char*>(digest), size};
 }
 
+// For answers about the URL or the secret, which are the same for every message; else empty.
+std::string cure_of_setting(int status) {
+  if (status >= 300 && status <= 399) return "a webhook follows no redirect: name its target";
+  switch (status) {
+    case 401:
+    case 403: return "check that `secret` and the URL are those that the receiver expects";
+    case 405: return "check the URL: it must accept POST";
+    case 410: return "the receiver has ended this webhook: remove the route, or ask them";
+    default: return {};
+  }
+}
+
 struct WebhookOptions {
   Url url;
   ClientOptions client;
@@ -52,10 +64,6 @@ class WebhookProducer final : public Producer {
 
  private:
   async<Result<void>> deliver(Exchange& exchange, Scope& scope) {
-    if (gone_)
-      co_return Error(ErrorKind::rejected,
-                      options_.uri + " has answered 410 Gone and gets nothing until a restart",
-                      "the receiver has ended this webhook: remove the route, or ask them");
     Result<std::string> id = id_of(exchange, scope);
     if (!id) co_return std::move(id.error());
     const WireRequest request = write(exchange, *id, scope);
@@ -118,15 +126,15 @@ class WebhookProducer final : public Producer {
 
   // All but 2xx is tried again, for receivers answer 404 while they are being deployed.
   // What cannot get better is not.
-  Result<void> judge(const Response& response, const Scope& scope) {
+  Result<void> judge(const Response& response, const Scope& scope) const {
     const int status = response.status;
     if (status >= 200 && status <= 299) return {};
-    gone_ = gone_ || status == 410;
-    const bool redirects = status >= 300 && status <= 399;
     Error error = status_error(options_.uri, response, scope.clock.wall());
-    if (redirects) error.hint = "a webhook follows no redirect: name its target";
-    const bool never = redirects || status == 410 || status == 413;
-    if (error.kind == ErrorKind::rejected && !never) {
+    if (const std::string cure = cure_of_setting(status); !cure.empty()) {
+      error.kind = ErrorKind::denied;
+      error.blame = Blame::unclear;
+      error.hint += (error.hint.empty() ? "" : "; ") + cure;
+    } else if (error.kind == ErrorKind::rejected && status != 413) {
       error.kind = ErrorKind::transient;
       error.blame = status == 404 ? Blame::suspect : Blame::message;
     }
@@ -135,7 +143,6 @@ class WebhookProducer final : public Producer {
 
   std::shared_ptr<HttpClient> client_;
   WebhookOptions options_;
-  bool gone_ = false;
 };
 
 class WebhookEndpoint final : public Endpoint {
@@ -165,8 +172,9 @@ ConfigSpec webhook_spec() {
       "it: POST with webhook-id (the same at every attempt), webhook-timestamp and "
       "webhook-signature, and the type of an outbox event as eventType. Any answer but 2xx fails "
       "the message and is worth another try, with "
-      "Retry-After honoured; redirects and 413 are not, and after 410 Gone nothing is sent any "
-      "more. Addresses of private networks are refused. The message stays as it is. Inside a "
+      "Retry-After honoured; 413 is not. Redirects, 401, 403, 405 and 410 are `denied`: an outbox "
+      "keeps its events until the receiver or the setting is corrected. "
+      "Addresses of private networks are refused. The message stays as it is. Inside a "
       "transaction it waits for the commit; from an outbox it is sent at least once, and "
       "receivers tell repeats by the id.";
   spec.syntax = "webhook:url";

@@ -123,23 +123,32 @@ TEST_F(Webhook, HonoursRetryAfter) {
   EXPECT_EQ(out.error->retry_after, std::chrono::seconds(7));
 }
 
-TEST_F(Webhook, AReceiverThatRefusesOurSignatureRefusesMoreThanThisEvent) {
-  serve({"HTTP/1.1 401 No\r\nContent-Length: 0\r\n\r\n"});
-  EXPECT_EQ(send().error->kind, ErrorKind::denied);
-}
-
-TEST_F(Webhook, SendsNothingMoreAfterGone) {
-  serve({"HTTP/1.1 410 Gone\r\nContent-Length: 0\r\n\r\n", kOk});
-  EXPECT_EQ(send("e-1").error->kind, ErrorKind::rejected);
-  EXPECT_EQ(send("e-2").error->kind, ErrorKind::rejected);
-  EXPECT_EQ(server->requests.size(), 1u);
+TEST_F(Webhook, AFaultOfTheUrlOrTheSecretIsDeniedWithItsCureUntilItEnds) {
+  const std::pair<std::string, std::string> cures[] = {{"302", "name its target"},
+                                                       {"401", "`secret`"},
+                                                       {"403", "`secret`"},
+                                                       {"405", "POST"},
+                                                       {"410", "remove the route"}};
+  std::vector<std::string> script;
+  for (const auto& [status, cure] : cures)
+    script.push_back("HTTP/1.1 " + status + " No\r\nContent-Length: 2\r\n\r\nno");
+  script.emplace_back(kOk);
+  serve(script);
+  for (const auto& [status, cure] : cures) {
+    const Exchange out = send();
+    ASSERT_TRUE(out.failed()) << status;
+    EXPECT_EQ(out.error->kind, ErrorKind::denied) << status;
+    EXPECT_TRUE(out.error->hint.starts_with("it said: no; ")) << status;
+    EXPECT_NE(out.error->hint.find(cure), std::string::npos) << status;
+  }
+  EXPECT_TRUE(send().running());
 }
 
 TEST_F(Webhook, FollowsNoRedirect) {
-  serve({"HTTP/1.1 302 Found\r\nLocation: http://169.254.169.254/\r\nContent-Length: 0\r\n\r\n"});
+  serve({"HTTP/1.1 302 Found\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n", kOk});
   const Exchange out = send();
   ASSERT_TRUE(out.failed());
-  EXPECT_EQ(out.error->kind, ErrorKind::rejected);
+  EXPECT_EQ(out.error->kind, ErrorKind::denied);
   EXPECT_EQ(server->requests.size(), 1u);
 }
 

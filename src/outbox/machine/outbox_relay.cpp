@@ -10,6 +10,7 @@ namespace {
 constexpr Backoff kDatabaseRetry{milliseconds(100), 2, milliseconds(2000), 0};
 constexpr milliseconds kPurgeEvery{60'000};
 constexpr milliseconds kPurgeAgain{100};
+constexpr milliseconds kLongPause{1000};
 constexpr std::string_view kOneKey = "*";  // of all rows, when all wait for one another
 
 constexpr milliseconds kLifetime = std::chrono::hours(100 * 365 * 24);
@@ -167,13 +168,21 @@ void OutboxRelay::settle(relay::Settled settled, SteadyTime now) {
 
 void OutboxRelay::fail(relay::Settled settled, InFlight row, SteadyTime now) {
   drop_buffered(row.key);
+  Verdict verdict{.counts = false};
   if (settled.kind == ErrorKind::not_connected) {
     // The target is away, the row is not to blame: no attempt is counted, everything waits.
-    leave_bucket(row.bucket, now);
+    const bool probe = !target_.paused(now);
     target_.away({policy_.retry.capped(settled.retry_after), settled.dice}, now);
-    return;
+    // Only the probes of a lasting outage are marked, so that the table shows the reason.
+    if (!probe || !target_.paused(now + kLongPause)) {
+      leave_bucket(row.bucket, now);
+      return;
+    }
+  } else {
+    verdict = judge(settled, row.attempts, row.age, policy_, target_, now);
   }
-  const Verdict verdict = judge(settled, row.attempts, row.age, policy_, target_, now);
+  if (verdict.next == Verdict::Next::retry)
+    last_retry_at_ = std::max(last_retry_at_.value_or(now), now + verdict.delay);
   FailedMark mark;
   mark.id = settled.id;
   mark.bucket = row.bucket;
@@ -190,7 +199,7 @@ void OutboxRelay::fail(relay::Settled settled, InFlight row, SteadyTime now) {
 }
 
 bool OutboxRelay::denied() const {
-  const bool some = !in_flight_.empty() || !buffer_.empty() || retry_at_ != SteadyTime::max();
+  const bool some = !in_flight_.empty() || !buffer_.empty() || last_retry_at_.has_value();
   return some && lease_.held() > 0 && target_.denies_all();
 }
 
@@ -265,6 +274,8 @@ void OutboxRelay::on(relay::DataAnswer answer, SteadyTime now, RelayEffects&) {
   } else if (untried_) {
     next_read_at_ = now;  // those that have failed may be due
   } else {
+    // The margin covers the delay of the mark and the database's clock.
+    if (last_retry_at_ && now > *last_retry_at_ + policy_.lease) last_retry_at_.reset();
     next_read_at_ = now + idle_;
     idle_ = std::min(idle_ * 2, policy_.poll_max);
   }

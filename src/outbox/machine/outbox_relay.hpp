@@ -161,6 +161,7 @@ class OutboxRelay {
   // The target refuses whatever it gets, and there are rows for it.
   bool denied() const;
   int held_buckets() const { return lease_.held(); }
+  bool lease_valid(SteadyTime now) const { return lease_.valid(now); }
   // Of several relays one does, and looks after the rows of all.
   bool serves_first() const { return lease_.serves(0); }
 
@@ -225,6 +226,7 @@ class OutboxRelay {
   SteadyTime next_read_at_ = SteadyTime::min();
   SteadyTime emptied_at_ = SteadyTime::min();  // when the buffer ran empty
   SteadyTime retry_at_ = SteadyTime::max();    // the earliest retry that we know of
+  std::optional<SteadyTime> last_retry_at_;    // the latest, until a read finds nothing after it
   SteadyTime purge_at_ = SteadyTime::min();
 
   TargetWatch target_;

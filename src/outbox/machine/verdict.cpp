@@ -23,6 +23,9 @@ relay::Settled relay::Settled::failure(int64_t id, const Error& error) {
   out.error = error.message();
   out.retry_after = error.retry_after;
   out.blame = error.thrown ? Blame::message : error.blame;
+  // A rejection that can be the target's fault is not final for a row.
+  if (out.kind == ErrorKind::rejected && out.blame == Blame::suspect)
+    out.kind = ErrorKind::transient;
   return out;
 }
 
@@ -39,9 +42,13 @@ Verdict judge(const relay::Settled& settled, int attempts, milliseconds age,
                                                : target.denied(failure, now);
     return out;
   }
-  if (may_be_the_targets(settled) && age < policy.age_max &&
-      !target.works_but_for(settled.id, settled.blame == Blame::suspect)) {
-    out.delay = std::max(own, target.sick(failure, now));
+  using Cause = TargetWatch::Cause;
+  const Cause cause = may_be_the_targets(settled) && age < policy.age_max
+                          ? target.cause_of(settled.id, settled.blame == Blame::suspect)
+                          : Cause::row;
+  if (cause != Cause::row) {
+    out.delay = std::max(
+        own, cause == Cause::target ? target.sick(failure, now) : target.unexplained(failure, now));
     return out;
   }
   out.counts = true;

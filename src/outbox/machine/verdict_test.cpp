@@ -85,13 +85,17 @@ TEST_F(Judged, ATargetThatFailsNowAndThenCostsAlmostNothing) {
   EXPECT_EQ(counted, 0);
 }
 
-TEST_F(Judged, WhoeverBreaksTheTargetIsSuspectedUntilOthersFailToo) {
+TEST_F(Judged, ASuspectIsBlamedOnceAnotherRowIsSentAndUntilOthersFailToo) {
+  for (int times = 0; times < 3; ++times) EXPECT_FALSE(fail(1, Blame::suspect, 9).counts);
+  EXPECT_FALSE(target.paused(now)) << "another row would tell the cause";
+  send(1);
   EXPECT_TRUE(fail(1, Blame::suspect).counts);
   EXPECT_TRUE(fail(1, Blame::suspect).counts);
   EXPECT_EQ(fail(1, Blame::suspect, 9).next, Verdict::Next::dead);
   EXPECT_FALSE(fail(2, Blame::suspect).counts) << "two in a row";
   EXPECT_FALSE(fail(1, Blame::suspect).counts);
   EXPECT_FALSE(fail(1, Blame::suspect).counts);
+  EXPECT_TRUE(target.paused(now));
   send(10);
   EXPECT_TRUE(fail(1, Blame::suspect).counts) << "the target works";
 }

@@ -22,6 +22,11 @@ ErrorKind kind_of(int status) {
 // A gateway, or the server itself, says that nobody is served now.
 bool is_outage(int status) { return status == 502 || status == 503 || status == 504; }
 
+// The request was not served at this URL, for example during maintenance.
+bool has_moved(int status) {
+  return status == 301 || status == 302 || status == 307 || status == 308;
+}
+
 constexpr size_t kSaidMax = 200;
 
 // What the server wrote beside its status, on one line. Not a page, and not what is no text.
@@ -50,7 +55,7 @@ Error status_error(const std::string& uri, const Response& response, WallTime no
   const int status = response.status;
   Error out(kind_of(status),
             uri + " answered " + std::to_string(status) + " " + std::string(reason_phrase(status)));
-  if (status >= 500 && !is_outage(status)) out.blame = Blame::suspect;
+  if (has_moved(status) || (status >= 500 && !is_outage(status))) out.blame = Blame::suspect;
   if (std::string text = said(response.body); !text.empty()) out.hint = "it said: " + text;
   if (out.kind == ErrorKind::transient)
     out.retry_after = parse_retry_after(response.headers.text("Retry-After"), now);

@@ -26,8 +26,10 @@ TEST(StatusError, TellsWhetherAnotherTryHelps) {
 }
 
 TEST(StatusError, SuspectsTheMessageWhereTheServerFailedOnIt) {
-  for (const int status : {500, 501, 507}) EXPECT_EQ(of(status).blame, Blame::suspect) << status;
-  for (const int status : {429, 502, 503, 504}) EXPECT_EQ(of(status).blame, Blame::unclear);
+  for (const int status : {301, 302, 307, 308, 500, 501, 507})
+    EXPECT_EQ(of(status).blame, Blame::suspect) << status;
+  for (const int status : {303, 404, 429, 502, 503, 504})
+    EXPECT_EQ(of(status).blame, Blame::unclear);
 }
 
 TEST(StatusError, QuotesWhatTheServerSaid) {
