@@ -139,6 +139,10 @@ class Management(unittest.TestCase):
                 return float(line.rpartition(" ")[2])
         return None
 
+    def test_the_start_line_names_the_subscriber(self):
+        self.start(routes=ROUTES.replace("lease: 300ms", "subscriber: mail"))
+        self.until(lambda: "relay (outbox:orders?subscriber=mail)" in self.log(), "the start line")
+
     def test_ready_means_that_rows_get_on(self):
         self.start("--management-port", "0")
         self.listening()

@@ -77,6 +77,12 @@ class Cli(unittest.TestCase):
         self.assertEqual(rows("3", "4"), [3, 4])
         self.assertEqual(rows("--limit", "1"), [1])
 
+    def test_list_points_to_subscribers_that_have_rows(self):
+        for whose in ([], ["--subscriber", "a"], ["--subscriber", "b"]):
+            self.call("init", "--apply", *whose)
+        self.sql("INSERT INTO outbox_orders__b (payload) VALUES ('{}')")
+        self.assertEqual(self.call("list").stderr, "hint: --subscriber b lists more rows\n")
+
     def test_show_has_the_payload(self):
         self.fill()
         row = json.loads(self.call("show", "2").stdout)
@@ -232,6 +238,29 @@ class PostgresCli(Cli):
         self.assertEqual(ran.returncode, 0, ran.stderr)
         return [tuple(int(cell) if cell.isdigit() else cell for cell in line.split("\x1f"))
                 for line in ran.stdout.splitlines()]
+
+    def in_transaction(self, text):
+        """A psql that has run `text` and not committed."""
+        session = self.enterContext(subprocess.Popen(["psql", "-qAtX", "-v", "ON_ERROR_STOP=1", "-d", self.conninfo],
+                                                     stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True))
+        print(f"BEGIN; {text}; SELECT 'done';", file=session.stdin, flush=True)
+        self.assertEqual(session.stdout.readline(), "done\n")
+        return session
+
+    def test_verbs_that_read_name_the_holder_of_a_lock_and_end(self):
+        self.fill()
+        self.in_transaction("LOCK TABLE outbox_orders")
+        for verb in "status", "list", "verify":
+            self.assertRegex(self.call(verb, code=1).stderr, r"^error: table outbox_orders is locked: process \d+")
+
+    def test_two_may_create_the_shared_tables_at_once(self):
+        first = self.in_transaction(self.call("init", where=["--name", "other", "--dialect", "postgres"]).stdout)
+        with subprocess.Popen([PROGRAM, "outbox", "init", "--apply", *self.where], stdout=subprocess.DEVNULL) as second:
+            waits = "SELECT 1 FROM pg_stat_activity WHERE datname = 'drom_cli' AND wait_event_type = 'Lock'"
+            while not self.psql(waits):
+                self.assertIsNone(second.poll())
+            first.communicate("COMMIT;")
+        self.assertEqual(second.returncode, 0)
 
     def test_log_mode_has_tables_and_a_status_of_its_own(self):
         text = self.call("init", "--mode", "log").stdout

@@ -1,6 +1,7 @@
 #include "app/cli/outbox_session.hpp"
 
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 
 #include "config/properties.hpp"
@@ -93,6 +94,12 @@ async<> OutboxSession::watched(async<> work) {
     if (told) continue;
     const std::string holder = co_await outbox::lock_holder(database(), table_);
     told = !holder.empty();
+    if (told && fails_when_locked_) {
+      complain(
+          Error(ErrorKind::timeout, "table " + table_ + " is locked: " + escape_controls(holder)));
+      std::fflush(stdout);
+      std::_Exit(kFailed);  // a statement on a worker thread cannot be cancelled
+    }
     if (told)
       std::fprintf(stderr, "waiting: table %s is locked: %s\n", table_.c_str(),
                    escape_controls(holder).c_str());

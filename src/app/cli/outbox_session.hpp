@@ -40,6 +40,8 @@ class OutboxSession {
 
   // Which table the work is about, to tell who has locked it.
   void about(std::string table) { table_ = std::move(table); }
+  // For verbs that only read: a lasting lock ends the process with an error.
+  void fail_when_locked() { fails_when_locked_ = true; }
   template <class T>
   Result<T> run(async<Result<T>> work) {
     Result<T> out = Error(ErrorKind::bug, "the command did not end");
@@ -61,6 +63,7 @@ class OutboxSession {
 
   App app_;
   std::string table_;
+  bool fails_when_locked_ = false;
 };
 
 }  // namespace drom::cli

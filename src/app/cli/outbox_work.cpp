@@ -107,6 +107,23 @@ int show_status(OutboxSession& session, const OutboxTarget& target, const Outbox
   return kOk;
 }
 
+// Subscribers keep their rows in tables of their own.
+int point_to_subscribers(OutboxSession& session, const outbox::TableShape& shape,
+                         const outbox::Selection& selection) {
+  if (shape.foreign()) return kOk;
+  std::fflush(stdout);
+  const auto names = session.run(outbox::subscribers(session.database(), shape.table));
+  if (!names) return complain(names.error());
+  for (const std::string& name : *names) {
+    const outbox::TableShape queue = outbox::own_shape(outbox::subscriber_table(shape.table, name));
+    const auto rows = session.run(outbox::list(session.database(), queue, selection, 1));
+    if (rows && !rows->empty())  // a table that cannot be read only costs the hint
+      std::fprintf(stderr, "hint: --subscriber %s lists more rows\n",
+                   escape_controls(name).c_str());
+  }
+  return kOk;
+}
+
 int change(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options,
            outbox::Action action, const char* done) {
   const Result<std::optional<milliseconds>> retention =
@@ -196,6 +213,7 @@ int init(const OutboxOptions& options) {
 }
 
 int status(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+  if (!options.watch) session.fail_when_locked();
   if (!resolve(session, target)) return kFailed;
   if (!options.watch) return show_status(session, target, options);
   const bool screen = ::isatty(STDOUT_FILENO) != 0 && !options.json;
@@ -209,6 +227,7 @@ int status(OutboxSession& session, OutboxTarget& target, const OutboxOptions& op
 }
 
 int list(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+  session.fail_when_locked();
   const Result<outbox::Selection> selection = selection_of(options, session.clock());
   if (!selection) return wrong_call(selection.error());
   if (!resolve(session, target)) return kFailed;
@@ -217,13 +236,14 @@ int list(OutboxSession& session, OutboxTarget& target, const OutboxOptions& opti
   if (!result) return complain(result.error());
   if (!options.json) {
     print_rows(*result, session.now());
-    return kOk;
+    return point_to_subscribers(session, target.shape, *selection);
   }
   for (Object& row : *result) print_json(Value(std::move(row)));
   return kOk;
 }
 
 int show(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+  session.fail_when_locked();
   const Result<std::vector<int64_t>> ids = parse_ids(options.ids);
   if (!ids) return wrong_call(ids.error());
   if (!resolve(session, target)) return kFailed;
@@ -278,6 +298,7 @@ int unsubscribe(OutboxSession& session, OutboxTarget& target, const OutboxOption
 }
 
 int verify(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+  session.fail_when_locked();
   outbox::VerifyLimits limits;
   Result<std::optional<milliseconds>> age = parse_age("--max-age", options.max_age);
   if (!age) return wrong_call(age.error());

@@ -23,7 +23,9 @@ class OutboxEndpoint final : public Endpoint {
  public:
   OutboxEndpoint(OutboxServices services, OutboxOptions options)
       : services_(services), options_(std::move(options)) {}
-  std::string uri() const override { return options_.uri; }
+  std::string uri() const override {
+    return options_.uri + (options_.subscriber.empty() ? "" : "?subscriber=" + options_.subscriber);
+  }
   std::string source() const override {
     const std::string& name = options_.subscriber;
     return "outbox table " +

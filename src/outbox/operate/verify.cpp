@@ -1,6 +1,7 @@
 #include "outbox/operate/verify.hpp"
 
 #include <algorithm>
+#include <filesystem>
 
 #include "outbox/operate/admin.hpp"
 #include "outbox/table/check.hpp"
@@ -41,7 +42,8 @@ class Verifier {
     }
     shape_ = std::move(*shape);
     add(Level::ok, "table", "table " + shape_.table + " has the columns that are needed");
-    for (auto check : {&Verifier::indexes, &Verifier::leases, &Verifier::states, &Verifier::lag}) {
+    for (auto check : {&Verifier::indexes, &Verifier::leases, &Verifier::states, &Verifier::lag,
+                       &Verifier::disk}) {
       Result<void> done = co_await (this->*check)();
       if (!done) co_return std::move(done.error());
     }
@@ -215,6 +217,23 @@ class Verifier {
     report_lag(*now);
     report_trouble(*now);
     report_holder(*now);
+    co_return Result<void>();
+  }
+
+  // Reads succeed on a full disk. The disk of a server cannot be seen from here.
+  async<Result<void>> disk() {
+    if (database_.dialect() != Dialect::sqlite) co_return Result<void>();
+    List none;
+    Result<sql::Rows> rows =
+        co_await ask("SELECT file FROM pragma_database_list WHERE name = 'main'", std::move(none));
+    if (!rows) co_return std::move(rows.error());
+    const std::string file = rows->rows.at(0)[0].to_text();
+    std::error_code no_file;  // a database in memory
+    const uintmax_t left = std::filesystem::space(file, no_file).available;
+    if (!no_file && left < limits_.free_bytes_min)
+      add(Level::error, "disk",
+          "the disk of " + file + " is full: " + std::to_string(left) + " bytes are free",
+          "free space there; events cannot be written or marked as sent without it");
     co_return Result<void>();
   }
 

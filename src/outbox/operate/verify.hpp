@@ -20,6 +20,7 @@ struct Finding {
 struct VerifyLimits {
   milliseconds oldest{5 * 60'000};       // a due row older than this is a problem
   milliseconds transaction{5 * 60'000};  // so is an open transaction
+  uint64_t free_bytes_min = 1 << 20;     // on the disk of an SQLite file
 };
 
 // `shape` as configured; an error only when the database cannot be asked.

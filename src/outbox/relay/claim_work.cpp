@@ -62,6 +62,7 @@ class ClaimWork {
   }
 
   async<> perform(MachineDriver<Machine>::Trip trip) {
+    r_.monitor.begins(std::holds_alternative<DataTrip>(trip) ? Access::data : Access::lease);
     if (auto* request = std::get_if<LeaseRequest>(&trip)) return lease(std::move(*request));
     if (auto* data = std::get_if<DataTrip>(&trip)) return mark_and_read(std::move(*data));
     return release();
@@ -88,7 +89,7 @@ class ClaimWork {
   void describe(OutboxStats& out) const {
     out.buckets = r_.machine().held_buckets();
     out.buffered = r_.machine().buffered();
-    if (!r_.monitor.locks.holder().empty()) out.database_down = true;
+    if (out.database_down && !r_.machine().lease_valid(r_.clock.steady())) out.buckets = 0;
     // The backlog cannot be counted then, but its oldest row keeps ageing.
     if (out.database_down && out.oldest_unsent)
       *out.oldest_unsent += std::chrono::floor<milliseconds>(r_.clock.steady() - sampled_at_);
@@ -118,7 +119,7 @@ class ClaimWork {
     Error failure;
     r_.monitor.locks.begins();
     relay::DataAnswer answer = co_await store_->data(std::move(trip), &failure);
-    r_.monitor.locks.ends();
+    r_.monitor.locks.ends(answer.ok);
     // Only the first of consecutive failures is diagnosed.
     if (!answer.ok && !r_.monitor.data_down())
       failure = co_await explain(r_.database, shape_, r_.options.sent, std::move(failure));
@@ -141,7 +142,7 @@ class ClaimWork {
   void keep(const Backlog& found) {
     OutboxStats& stats = r_.monitor.stats;
     stats.due = found.due;
-    r_.monitor.news.due(found.due);
+    r_.monitor.news.due(found.unsent);
     stats.oldest_due = found.oldest;
     stats.unsent = found.unsent;
     stats.oldest_unsent = found.oldest_unsent;

@@ -54,7 +54,8 @@ class RelayDriver final : public Consumer {
            {services.io, services.clock, services.log}},
         work_(r_),
         rows_(r_.clock.make_alarm()),
-        sample_(r_.clock.make_alarm()) {
+        sample_(r_.clock.make_alarm()),
+        watch_(r_.clock.make_alarm()) {
     if (Work::kReadsLog) held_.emplace(services, options, *rows_);
   }
 
@@ -114,6 +115,11 @@ class RelayDriver final : public Consumer {
       if (Work::kReadsLog && receipt.outcome == Outcome::done) ++r_.monitor.stats.sent;
       ours.rows.push_back(
           settled_row(static_cast<int64_t>(delivery & ~kTag), receipt, r_.rng.next()));
+      relay::Settled& row = ours.rows.back();
+      if (row.retry_after)
+        row.error +=
+            retry_after_note(*row.retry_after, r_.options.policy.retry.maximum, r_.clock.wall());
+      if (held_) held_->log_row_settled(row.fate == relay::Fate::done);
     }
     if (!ours.rows.empty()) {
       r_.monitor.news.settled(ours);
@@ -140,6 +146,7 @@ class RelayDriver final : public Consumer {
     stop();
     r_.step(relay::Abandon());
     sample_->ring();
+    watch_->ring();
     r_.monitor.locks.stop();
     if (r_.board) r_.board->remove(this);
     r_.database.signal(wake_channel(r_.options.table));  // ends listen()
@@ -157,6 +164,7 @@ class RelayDriver final : public Consumer {
 
  private:
   static constexpr milliseconds kListen{5000};
+  static constexpr milliseconds kWatchEvery{2000};
   static constexpr milliseconds kCloseLimit{5000};
   static constexpr uint64_t kTag = Work::kReadsLog ? kFromLog : 0;  // in Exchange::delivery
 
@@ -170,6 +178,7 @@ class RelayDriver final : public Consumer {
     work_.start();
     r_.spawn(r_.driver->run(work_));
     r_.spawn(listen());
+    r_.spawn(watch());
     r_.spawn(r_.monitor.locks.run());
     if (held_) r_.spawn(held_->take());
     if (!r_.board) return;
@@ -183,6 +192,14 @@ class RelayDriver final : public Consumer {
       std::string channel = wake_channel(r_.options.table);
       co_await r_.database.wait(std::move(channel), kListen);
       if (!r_.closing && r_.clock.steady() - before < kListen) r_.step(relay::Woken());
+    }
+  }
+
+  // Has its own task because the others can hang in the database.
+  async<> watch() {
+    while (!r_.closing) {
+      r_.monitor.watch(r_.machine().in_flight());
+      co_await watch_->wait(kWatchEvery);
     }
   }
 
@@ -241,6 +258,7 @@ class RelayDriver final : public Consumer {
   Work work_;
   std::unique_ptr<Alarm> rows_;  // rung when poll() can find rows
   std::unique_ptr<Alarm> sample_;
+  std::unique_ptr<Alarm> watch_;
   std::optional<HeldRows> held_;  // only when Work reads a log
 };
 

@@ -1,6 +1,7 @@
 // Relays of tables that are not ours: columns that are lost while they run, several at once, what
 // they tell about themselves.
 #include "outbox/operate/admin.hpp"
+#include "outbox/operate/verify.hpp"
 #include "outbox/relay/foreign_table_fixture.hpp"
 #include "outbox/table/check.hpp"
 
@@ -185,6 +186,16 @@ TEST_P(ForeignRelayDb, ARelayWhoseRowsStayDueIsNotReadyUntilItGetsOn) {
   EXPECT_TRUE(until([&] { return metric("ready") == 1; }));
   let_pass(milliseconds(500));
   EXPECT_TRUE(metric("ready") == 1) << "an idle relay is ready";
+}
+
+TEST_P(ForeignRelayDb, VerifyFindsAFullDiskUnderAnSqliteFile) {
+  create_classic();
+  start(classic());
+  const OutboxOptions options = read(classic());
+  const auto found = harness.run(
+      verify(*database, shape_of(options), options.sent, {.free_bytes_min = UINT64_MAX}));
+  ASSERT_TRUE(found);
+  EXPECT_EQ(std::ranges::count(*found, "disk", &Finding::check), sqlite() ? 1 : 0);
 }
 
 INSTANTIATE_TEST_SUITE_P(Dialects, ForeignRelayDb, ::testing::ValuesIn(testing::all_dialects()),

@@ -24,6 +24,8 @@ class HeldRows {
   // pass a row that fails.
   Batch some(size_t max);
   async<Result<void>> settle(std::vector<Receipt> receipts);
+  // The relay of the held rows cannot see by itself that the target takes other rows.
+  void log_row_settled(bool sent) { target_works_ = sent; }
   void stop();
   async<> close();
 
@@ -39,6 +41,7 @@ class HeldRows {
   std::unique_ptr<Alarm> room_;  // batch_ is empty
   Batch batch_;
   std::map<std::string, int> out_;  // rows of a key that were taken, and have not come back
+  bool target_works_ = false;       // a row of the log was sent since the last failure
   bool stopped_ = false;
 };
 

@@ -1,5 +1,7 @@
 #include "outbox/relay/lock_watch.hpp"
 
+#include <utility>
+
 namespace drom::outbox {
 namespace {
 
@@ -67,10 +69,9 @@ LockWatch::LockWatch(sql::Database& database, Clock& clock, Log& log, std::strin
 
 void LockWatch::begins() { since_ = clock_.steady(); }
 
-void LockWatch::ends() {
+void LockWatch::ends(bool ok) {
   since_.reset();
-  if (holder_.empty()) return;
-  log_.info(uri_, "table " + table_ + " is free again");
+  if (ok && std::exchange(logged_, false)) log_.info(uri_, "table " + table_ + " is free again");
   holder_.clear();
 }
 
@@ -83,6 +84,7 @@ async<> LockWatch::run() {
     std::string holder = co_await lock_holder(database_, table_);
     if (holder.empty() || since_ != since) continue;
     holder_ = std::move(holder);
+    logged_ = true;
     log_.warn(uri_, "nothing is sent, table " + table_ + " is locked: " + holder_);
   }
 }

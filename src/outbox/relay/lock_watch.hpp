@@ -20,7 +20,8 @@ class LockWatch {
  public:
   LockWatch(sql::Database& database, Clock& clock, Log& log, std::string uri, std::string table);
   void begins();
-  void ends();
+  // Only a statement that succeeded shows that the table is free.
+  void ends(bool ok);
   // Runs beside the relay, until stop().
   async<> run();
   void stop();
@@ -35,6 +36,7 @@ class LockWatch {
   std::unique_ptr<Alarm> look_;
   std::optional<SteadyTime> since_;  // of the statement that is under way
   std::string holder_;
+  bool logged_ = false;  // a lock, and not yet its end
   bool stopped_ = false;
 };
 

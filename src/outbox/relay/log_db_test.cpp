@@ -97,6 +97,23 @@ TEST_P(LogModeDb, AFailedRowGoesOnHoldWithTheRestOfItsKeyAndOnlyItsKey) {
   EXPECT_EQ(run("SELECT last_error FROM outbox_x WHERE payload = '2'").rows[0][0], Value("boom"));
 }
 
+TEST_P(LogModeDb, AHeldRowIsBlamedOnlyWhenTheTargetTakesRowsOfTheLog) {
+  options.policy.attempts_max = 1;
+  send("1", "a");
+  int failures = 0;
+  start([&](const Exchange& exchange) -> std::optional<Error> {
+    if (exchange.message.body.raw() != "1") return std::nullopt;
+    ++failures;
+    Error out = transient();
+    out.blame = Blame::suspect;
+    return out;
+  });
+  ASSERT_TRUE(until([&] { return failures > 2; }));
+  send("2", "b");
+  EXPECT_TRUE(
+      until([&] { return number("SELECT count(*) FROM outbox_x WHERE status = 'dead'") == 1; }));
+}
+
 // The rows of a key come back from hold in several polls; a failure in one holds back the next.
 TEST_P(LogModeDb, AKeyOnHoldKeepsItsOrderAlsoInSmallPolls) {
   for (int i = 1; i <= 30; ++i) send(std::to_string(i), "k" + std::to_string(i % 2));

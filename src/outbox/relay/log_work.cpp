@@ -74,6 +74,7 @@ class LogWork {
   }
 
   async<> perform(MachineDriver<Machine>::Trip trip) {
+    r_.monitor.begins(RelayMonitor::Access::data);
     if (auto* request = std::get_if<LogLease>(&trip)) return lease(*request);
     if (auto* data = std::get_if<LogTrip>(&trip)) return checkpoint_and_read(std::move(*data));
     return release();
@@ -180,7 +181,7 @@ class LogWork {
     Error failure;
     r_.monitor.locks.begins();
     logs::TripAnswer answer = co_await source_->trip(std::move(trip), &failure);
-    r_.monitor.locks.ends();
+    r_.monitor.locks.ends(answer.ok);
     report(answer.ok || answer.fenced, failure);
     if (answer.ok && checkpoint) {
       r_.monitor.progress.progressed(r_.clock.steady());

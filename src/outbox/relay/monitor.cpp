@@ -1,8 +1,12 @@
 #include "outbox/relay/monitor.hpp"
 
 namespace drom::outbox {
+namespace {
 
 constexpr int kStuckLeases = 3;  // a relay without progress for this many lease times is not ready
+constexpr milliseconds kSilenceMin{5000};  // leaves the LockWatch time to find a holder
+
+}  // namespace
 
 RelayMonitor::RelayMonitor(const OutboxServices& services, const OutboxOptions& options,
                            std::string table)
@@ -10,16 +14,36 @@ RelayMonitor::RelayMonitor(const OutboxServices& services, const OutboxOptions& 
       locks(services.database, services.clock, services.log, options.uri, std::move(table)),
       progress(options.policy.lease * kStuckLeases),
       log_(services.log),
+      clock_(services.clock),
+      silence_max_(std::max(options.policy.lease, kSilenceMin)),
       uri_(options.uri) {}
 
 void RelayMonitor::reset() {
   stats = OutboxStats();
   progress.observe(false, SteadyTime());
   data_down_ = lease_down_ = false;
+  trip_.reset();
+}
+
+void RelayMonitor::begins(Access access) { trip_.emplace(access, clock_.steady()); }
+
+void RelayMonitor::watch(size_t in_flight) {
+  const SteadyTime now = clock_.steady();
+  if (trip_ && now - trip_->second >= silence_max_) {
+    progress.observe(true, trip_->second);
+    if (locks.holder().empty())
+      report(trip_->first, false,
+             Error(ErrorKind::timeout,
+                   "the database has not answered within " + to_string(silence_max_),
+                   "check the server and the network; statementTimeout limits the wait"));
+  }
+  if (in_flight > 0 && progress.stuck(now) && !database_down())
+    news.hangs("the target or a step of the route does not answer");
 }
 
 void RelayMonitor::report(Access access, bool ok, const Error& failure) {
-  const bool was_down = database_down();
+  trip_.reset();
+  const bool was_down = data_down_ || lease_down_;
   (access == Access::data ? data_down_ : lease_down_) = !ok;
   if (!ok) database_failure_ = failure.message();
   if (!ok && !was_down) log_.warn(uri_, "the outbox cannot be worked on: " + database_failure_);
@@ -45,8 +69,9 @@ std::string RelayMonitor::cause(const OutboxStats& now, bool denied) const {
   if (database_down()) return "the outbox cannot be worked on (" + database_failure_ + ")";
   if (denied) return "the target refuses everything (" + failure + ")";
   if (now.paused) return "the target cannot be reached (" + failure + ")";
-  // A row that fails leaves the log, so its error cannot be the cause there.
-  if (now.reads == "table" && !failure.empty()) return "nothing was sent (" + failure + ")";
+  // A row that fails leaves the log, so only rows in flight can be the cause there.
+  if ((now.reads == "table" || now.in_flight > 0) && !failure.empty())
+    return "nothing was sent (" + failure + ")";
   return "no row was sent or failed";
 }
 

@@ -2,7 +2,9 @@
 // RelayDriver; event loop thread.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <utility>
 
 #include "machines/progress_watch.hpp"
 #include "outbox/relay/lock_watch.hpp"
@@ -21,10 +23,14 @@ class RelayMonitor {
 
   // Called when the relay is opened.
   void reset();
+  // A round trip starts; report() ends it.
+  void begins(Access access);
   // Records the result of a round trip. Logs once when the database is lost and once when it is back.
   void report(Access access, bool ok, const Error& failure);
   bool data_down() const { return data_down_; }
-  bool database_down() const { return data_down_ || lease_down_; }
+  bool database_down() const { return data_down_ || lease_down_ || !locks.holder().empty(); }
+  // Called periodically. Reports what produces no error: a database or a target that hangs.
+  void watch(size_t in_flight);
   // Counts and logs a failure that the database has stored.
   void failed(const FailedMark& row);
   // Sets `ready` and `why`. `denied`: the target refuses every row.
@@ -39,6 +45,9 @@ class RelayMonitor {
   std::string cause(const OutboxStats& now, bool denied) const;
 
   Log& log_;
+  Clock& clock_;
+  milliseconds silence_max_;
+  std::optional<std::pair<Access, SteadyTime>> trip_;  // under way, and since when
   std::string uri_;
   std::string database_failure_;  // the last one
   bool data_down_ = false;

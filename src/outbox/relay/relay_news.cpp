@@ -8,6 +8,8 @@ namespace {
 constexpr size_t kReasonsMax = 64;
 constexpr size_t kCodeMax = 3;  // of a status, which is no id
 constexpr milliseconds kSayAgain = std::chrono::minutes(10);
+constexpr milliseconds kUsualPause{2000};  // needs no explanation
+constexpr std::string_view kRetryAfter = "; Retry-After asks for ";
 
 // Answers that differ in numbers and ids only give one reason.
 std::string without_ids(std::string_view reason) {
@@ -30,8 +32,15 @@ std::string without_ids(std::string_view reason) {
 
 }  // namespace
 
+std::string retry_after_note(milliseconds asked, milliseconds max, WallTime now) {
+  if (asked <= kUsualPause) return {};
+  std::string out = std::string(kRetryAfter) + to_string(asked);
+  if (asked > max) out += ", maxDelay allows " + to_string(max);
+  return out + ": until " + to_iso8601(now + std::min(asked, max));
+}
+
 bool RelayNews::is_new(const std::string& text) {
-  const std::string reason = without_ids(text);
+  const std::string reason = without_ids(std::string_view(text).substr(0, text.find(kRetryAfter)));
   const SteadyTime now = clock_.steady();
   while (!told_.empty() && told_.front().second + kSayAgain <= now) told_.pop_front();
   if (std::ranges::any_of(told_, [&](const auto& told) { return told.first == reason; }))
@@ -71,6 +80,12 @@ void RelayNews::went_on(bool paused) {
   if (paused || !sent_) return;
   if (stall_told_) log_.info(uri_, "events are sent again");
   stalled_ = stall_told_ = false;
+  failure_.clear();
+}
+
+void RelayNews::hangs(std::string reason) {
+  if (!stalled_) failure_ = std::move(reason);
+  stalled_ = true;
 }
 
 void RelayNews::due(uint64_t events) {

@@ -14,6 +14,9 @@
 
 namespace drom::outbox {
 
+// What to append to the error of a target that has asked for a wait.
+std::string retry_after_note(milliseconds asked, milliseconds max, WallTime now);
+
 class RelayNews {
  public:
   RelayNews(Log& log, Clock& clock, std::string uri)
@@ -23,8 +26,10 @@ class RelayNews {
   // What the engine has settled, and whether the relay pauses because of it.
   void settled(const relay::SettledAll& rows);
   void went_on(bool paused);
+  // Sends neither succeed nor fail.
+  void hangs(std::string reason);
   const std::string& last_failure() const { return failure_; }
-  // A look at the table has found so many events.
+  // A look at the table has found so many unsent events.
   void due(uint64_t events);
 
  private:
@@ -34,7 +39,7 @@ class RelayNews {
   Clock& clock_;
   std::string uri_;
   std::deque<std::pair<std::string, SteadyTime>> told_;  // reasons, the oldest first
-  std::string failure_;                                  // the last one
+  std::string failure_;                                  // the last one, until rows are sent again
   bool sent_ = false;                                    // something of what was settled last
   bool stalled_ = false;                                 // nothing is sent
   bool stall_told_ = false;

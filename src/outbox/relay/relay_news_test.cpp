@@ -39,6 +39,16 @@ TEST_F(News, AReasonToWaitIsToldOnceInTenMinutes) {
   EXPECT_EQ(lines(), 4u);
 }
 
+TEST_F(News, AWaitThatTheTargetAsksForIsToldOnceWithItsEnd) {
+  using std::chrono::minutes;
+  for (const int minute : {0, 5})
+    fail("e-1", "", To::retry, 0,
+         "503" + retry_after_note(minutes(50), minutes(5), WallTime() + minutes(minute)));
+  ASSERT_EQ(lines(), 1u);
+  EXPECT_TRUE(harness.captured.contains(
+      "503; Retry-After asks for 50m, maxDelay allows 5m: until 1970-01-01T00:05:00"));
+}
+
 TEST_F(News, EveryEventThatIsGivenUpIsNamed) {
   fail("e-1", "42", To::dead, 10, "boom");
   fail("e-2", "42", To::parked, 1, "boom");
