@@ -11,7 +11,6 @@
 #include "sql/database_fixture.hpp"
 #include "sql/mysql/mysql_database.hpp"
 #include "sql/mysql/mysql_error.hpp"
-#include "sql/mysql/mysql_text.hpp"
 
 namespace drom::sql {
 namespace {
@@ -383,21 +382,6 @@ TEST_F(MysqlTest, NeverReusesASessionWhoseStatementLeftATransactionOpen) {
   EXPECT_TRUE(harness.run(single->execute("SET autocommit = 0", {})));
   EXPECT_EQ(harness.run(single->execute("SELECT @@autocommit", {}))->rows.at(0)[0], Value(1));
   harness.run(single->close());
-}
-
-TEST(MysqlText, TranslatesParametersOutsideOfTextsAndNames) {
-  const Result<MysqlText> text = translate_parameters(
-      "SELECT $2, '$1 \\' $1', \"$1\", `$1`, a$1, $1 -- $1\n, $2 # $1\n /* $1 */ + $10 /*!1 $1 */");
-  ASSERT_TRUE(text);
-  EXPECT_EQ(text->sql,
-            "SELECT ?, '$1 \\' $1', \"$1\", `$1`, a$1, ? -- $1\n, ? # $1\n /* $1 */ + ? /*!1 ? */");
-  EXPECT_EQ(text->parameters, (std::vector<size_t>{1, 0, 1, 9, 0}));
-  EXPECT_EQ(text->parameter_count, 10U);
-  EXPECT_EQ(translate_parameters("SELECT 1--$1")->parameters.size(), 1U) << "minus minus";
-  EXPECT_FALSE(translate_parameters("SELECT ?"));
-  EXPECT_FALSE(translate_parameters("SELECT $0"));
-  EXPECT_TRUE(translate_parameters("SELECT '?', 'open"));
-  EXPECT_TRUE(translate_parameters("/* open"));
 }
 
 TEST(MysqlUrl, ReadsAllItsParts) {

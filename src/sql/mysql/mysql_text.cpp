@@ -6,6 +6,8 @@
 namespace drom::sql {
 namespace {
 
+constexpr size_t kValuesMax = 65'535;  // the protocol counts placeholders in 16 bits
+
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
 // What an unquoted name may hold: a `$` after it belongs to the name.
@@ -46,6 +48,11 @@ Error refused(std::string what, std::string hint) {
   return error;
 }
 
+Error impossible_number() {
+  return refused("the statement has a parameter with a number that cannot be",
+                 "write $1, $2, ... up to $65535");
+}
+
 }  // namespace
 
 Result<MysqlText> translate_parameters(std::string_view sql) {
@@ -70,14 +77,19 @@ Result<MysqlText> translate_parameters(std::string_view sql) {
     size_t number = 0;
     const auto [end, failed] =
         std::from_chars(sql.data() + at + 1, sql.data() + sql.size(), number);
-    if (failed != std::errc() || number == 0 || number > 65'535)
-      return refused("the statement has a parameter with a number that cannot be",
-                     "write $1, $2, ... up to $65535");
+    if (failed != std::errc() || number == 0) return impossible_number();
     out.sql += '?';
     out.parameters.push_back(number - 1);
     out.parameter_count = std::max(out.parameter_count, number);
     at = static_cast<size_t>(end - sql.data());
   }
+  if (out.parameters.size() > kValuesMax)
+    return refused(
+        "the statement has " + std::to_string(out.parameters.size()) +
+            " values, and MariaDB and MySQL take at most " + std::to_string(kValuesMax),
+        "split the list over several statements, or pass it as one JSON text and read it "
+        "with JSON_TABLE");
+  if (out.parameter_count > kValuesMax) return impossible_number();
   return out;
 }
 
