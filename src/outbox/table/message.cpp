@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/base64.hpp"
 #include "base/utf8.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/table/sql.hpp"
@@ -22,30 +23,17 @@ bool is_clean_text(std::string_view text) {
          find_invalid_utf8(text) == std::string_view::npos;
 }
 
-int base64_digit(char c) {
-  if (c >= 'A' && c <= 'Z') return c - 'A';
-  if (c >= 'a' && c <= 'z') return c - 'a' + 26;
-  if (c >= '0' && c <= '9') return c - '0' + 52;
-  if (c == '+') return 62;
-  if (c == '/') return 63;
-  return -1;
-}
-
-std::optional<std::string> from_base64(std::string_view text) {
-  while (text.ends_with('=')) text.remove_suffix(1);
-  std::string out;
-  uint32_t bits = 0;
-  int count = 0;
-  for (const char c : text) {
-    const int digit = base64_digit(c);
-    if (digit < 0) return std::nullopt;
-    bits = bits << 6 | static_cast<uint32_t>(digit);
-    count += 6;
-    if (count < 8) continue;
-    count -= 8;
-    out += static_cast<char>(bits >> count & 0xff);
-  }
-  return out;
+// Other programs write rows too, so any amount of padding is accepted, and a last digit that
+// completes no byte is ignored.
+std::optional<std::string> from_base64(std::string text) {
+  constexpr std::string_view kDigits =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+  while (text.ends_with('=')) text.pop_back();
+  if (text.find_first_not_of(kDigits) != std::string::npos) return std::nullopt;
+  if (text.size() % 4 == 1) text.pop_back();
+  if (text.empty()) return text;
+  text.resize((text.size() + 3) / 4 * 4, '=');
+  return decode_base64(text);
 }
 
 Value to_json_value(const Value& value) {

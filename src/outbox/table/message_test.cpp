@@ -37,6 +37,27 @@ TEST(OutboxMessage, TextAndBytesTravelAsTheyAre) {
   EXPECT_EQ(round_trip(with_nul, none).message.body.raw(), with_nul);
 }
 
+TEST(OutboxMessage, BytesInHeadersAreReadWithAnyPadding) {
+  const auto header = [](const std::string& base64) {
+    const std::string stored = R"({"h": {"$bytes": ")" + base64 + "\"}}";
+    return Value(*restore(row_of(StoredBody(), stored))->message.headers.find("h"));
+  };
+  for (const auto& [base64, bytes] : {std::pair{"", ""},
+                                      {"==", ""},
+                                      {"Y", ""},
+                                      {"YQ", "a"},
+                                      {"YR=", "a"},
+                                      {"YQ=====", "a"},
+                                      {"YWI", "ab"},
+                                      {"YWJjZ", "abc"},
+                                      {"+/8=", "\xfb\xff"}}) {
+    EXPECT_TRUE(header(base64).is_bytes()) << base64;
+    EXPECT_EQ(header(base64).raw(), bytes) << base64;
+  }
+  for (const char* wrong : {"YQ==YQ==", "    YWJj", "YWJj!", "-_8="})
+    EXPECT_TRUE(header(wrong).is_object()) << wrong;
+}
+
 TEST(OutboxMessage, AByteOrderMarkIsNoPartOfAText) {
   const std::string text = "\xEF\xBB\xBFm\xc3\xbc";
   for (const Value& body : {Value(text), Value(Bytes::received(Bytes(text)))}) {
