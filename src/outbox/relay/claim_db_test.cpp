@@ -5,6 +5,7 @@
 #include <set>
 
 #include "outbox/operate/admin.hpp"
+#include "outbox/relay/pump_fixture.hpp"
 #include "outbox/relay/relay.hpp"
 #include "outbox/relay/sql_store.hpp"
 #include "support/sql_fixture.hpp"
@@ -13,115 +14,6 @@ namespace drom::outbox {
 namespace {
 
 using std::chrono::seconds;
-
-// Forwards to another data source; a frozen one answers nothing, like a process that is stopped.
-class FreezableDatabase final : public sql::Database {
- public:
-  FreezableDatabase(std::shared_ptr<sql::Database> inner, Clock& clock)
-      : inner_(std::move(inner)), clock_(clock) {}
-  bool frozen = false;
-
-  sql::Dialect dialect() const override { return inner_->dialect(); }
-  const std::string& name() const override { return inner_->name(); }
-  async<Result<void>> open() override { co_return Result<void>(); }
-  async<> close() override { co_return; }
-  async<Result<sql::Rows>> execute(std::string text, List params) override {
-    co_await thawed();
-    Result<sql::Rows> rows = co_await inner_->execute(std::move(text), std::move(params));
-    co_await thawed();
-    co_return rows;
-  }
-  async<Result<std::vector<sql::Rows>>> execute_all(std::vector<sql::Command> commands) override {
-    co_await thawed();
-    Result<std::vector<sql::Rows>> rows = co_await inner_->execute_all(std::move(commands));
-    co_await thawed();
-    co_return rows;
-  }
-  async<Result<void>> script(std::string text) override {
-    Result<void> done = co_await inner_->script(std::move(text));
-    co_return done;
-  }
-  async<Result<std::unique_ptr<sql::Transaction>>> begin() override {
-    Result<std::unique_ptr<sql::Transaction>> begun = co_await inner_->begin();
-    co_return begun;
-  }
-  void signal(std::string_view channel) override { inner_->signal(channel); }
-  async<> wait(std::string channel, milliseconds timeout) override {
-    co_await inner_->wait(std::move(channel), timeout);
-  }
-  void cancel_waits() override { inner_->cancel_waits(); }
-
- private:
-  async<> thawed() {
-    while (frozen) co_await clock_.sleep(milliseconds(5));
-  }
-  std::shared_ptr<sql::Database> inner_;
-  Clock& clock_;
-};
-
-struct Seen {
-  int64_t id;
-  std::string key;
-  std::string body;
-  std::string event_id;
-  std::string relay;
-};
-
-using Handler = std::function<std::optional<Error>(const Exchange&)>;
-
-// Polls and settles like the engine does with a keyed source: one of a key at a time, its later
-// ones released after a failure.
-struct Pump {
-  std::string name;
-  std::unique_ptr<Consumer> consumer;
-  Handler handler;
-  std::vector<Seen>* seen = nullptr;
-  bool hold = false;  // take exchanges and keep them
-  std::vector<Exchange> held;
-  bool stopping = false;
-  bool ended = false;
-
-  async<> run() {
-    while (!stopping) {
-      Result<Batch> polled = co_await consumer->poll(32);
-      if (!polled) break;
-      std::vector<Receipt> receipts;
-      std::set<std::string> failed;
-      for (Exchange& exchange : *polled) {
-        if (hold) {
-          held.push_back(std::move(exchange));
-          continue;
-        }
-        receipts.push_back(handle(std::move(exchange), failed));
-      }
-      Result<void> settled = co_await consumer->settle(std::move(receipts));
-      EXPECT_TRUE(settled.ok());
-    }
-    ended = true;
-  }
-
-  Receipt handle(Exchange exchange, std::set<std::string>& failed) {
-    Receipt receipt;
-    const std::string key = exchange.key;
-    if (!key.empty() && failed.contains(key)) {
-      receipt.outcome = Outcome::released;
-    } else if (std::optional<Error> error = handler ? handler(exchange) : std::nullopt) {
-      exchange.fail(std::move(*error));
-      receipt.outcome = Outcome::failed;
-      if (!key.empty()) failed.insert(key);
-    } else {
-      receipt.outcome = Outcome::done;
-      note(exchange);
-    }
-    receipt.exchange = std::move(exchange);
-    return receipt;
-  }
-  void note(const Exchange& exchange) {
-    seen->push_back({static_cast<int64_t>(exchange.delivery), exchange.key,
-                     exchange.message.body.to_text(),
-                     std::string(exchange.message.headers.text("eventId")), name});
-  }
-};
 
 class OutboxDb : public testing::SqlTest {
  protected:
@@ -174,10 +66,7 @@ class OutboxDb : public testing::SqlTest {
     pump->handler = std::move(handler);
     pump->seen = &seen;
     pump->hold = hold;
-    pump->consumer = make_consumer(services(on ? *on : *database), options);
-    const Result<void> opened = harness.run(pump->consumer->open());
-    EXPECT_TRUE(opened.ok()) << (opened.ok() ? "" : opened.error().message());
-    harness.spawn(pump->run());
+    pump->start(harness, make_consumer(services(on ? *on : *database), options));
     pumps.push_back(std::move(pump));
     return *pumps.back();
   }
@@ -765,7 +654,7 @@ TEST_P(OutboxServerDb, RelaysShareTheKeysAndTakeOverWhenOneLeaves) {
 }
 
 TEST_P(OutboxServerDb, AFrozenRelayIsReplacedAfterItsLeaseAndRefusedWhenItWakes) {  // C04
-  FreezableDatabase frozen(connect(), *clock);
+  UnsureDatabase frozen(connect(), *clock);
   for (int i = 1; i <= 10; ++i) {
     send("v" + std::to_string(i), "acc-1");
     send("w" + std::to_string(i), "acc-2");
