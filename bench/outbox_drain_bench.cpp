@@ -23,7 +23,7 @@ double drain_bare(BareDatabase& db, size_t rows) {
   const outbox::Statements sql =
       outbox::make_statements(db.dialect(), kTable, outbox::SentPolicy::mark);
   const bool together = db.dialect() != sql::Dialect::mysql;
-  const std::string none = outbox::id_list(db.dialect(), {});
+  const std::string none = sql::id_list(db.dialect(), {});
   const auto start = std::chrono::steady_clock::now();
   std::vector<int64_t> ids;
   size_t total = 0;
@@ -31,7 +31,7 @@ double drain_bare(BareDatabase& db, size_t rows) {
     std::vector<Command> trip;
     if (!ids.empty())
       trip.push_back({sql.mark_sent,
-                      {outbox::id_list(db.dialect(), ids), kTable, std::string("me"), int64_t{7}}});
+                      {sql::id_list(db.dialect(), ids), kTable, std::string("me"), int64_t{7}}});
     if (!sql.before_read.empty()) trip.push_back({sql.before_read, {}});
     trip.push_back({sql.read_all, {none, std::string("[]"), kBatch}});
     ids = db.run(trip, together);

@@ -27,27 +27,23 @@ std::optional<milliseconds> age(const Value& value) {
   return milliseconds(std::max<int64_t>(0, integer(value)));
 }
 
-std::string cast(Dialect dialect, const char* type) {
-  return dialect == Dialect::postgres ? std::string("::") + type : std::string();
-}
-
 // The first row of its key that row `v` waits for: one in backoff, or parked.
-std::string blocker_sql(Dialect dialect, const TableShape& shape) {
-  const std::string waits = "NOT " + is_past(dialect, "w.next_attempt_at");
+std::string blocker_sql(const Syntax& syntax, const TableShape& shape) {
+  const std::string waits = "NOT " + syntax.is_past("w.next_attempt_at");
   if (shape.foreign())
     return "(SELECT min(w.row_id) FROM drom_trouble AS w WHERE w.resource = '" + shape.table +
-           "' AND w." + quoted(dialect, "key") + " = v." + quoted(dialect, "key") + " AND w." +
-           quoted(dialect, "key") + " <> '' AND w.status <> 'dead' AND w.row_id < v.id AND " +
-           waits + ")";
-  const bool mysql = dialect == Dialect::mysql;  // by its index
+           "' AND w." + syntax.quoted("key") + " = v." + syntax.quoted("key") + " AND w." +
+           syntax.quoted("key") + " <> '' AND w.status <> 'dead' AND w.row_id < v.id AND " + waits +
+           ")";
+  const bool mysql = syntax.mysql();  // by its index
   return "(SELECT min(w.id) FROM " + shape.sql_table + " AS w WHERE w." +
-         (mysql ? "waiting_key" : "key") + " = v." + quoted(dialect, "key") + " AND w." +
-         quoted(dialect, "key") + " <> '' AND w.next_attempt_at IS NOT NULL AND w.id < v.id AND " +
+         (mysql ? "waiting_key" : "key") + " = v." + syntax.quoted("key") + " AND w." +
+         syntax.quoted("key") + " <> '' AND w.next_attempt_at IS NOT NULL AND w.id < v.id AND " +
          waits + ")";
 }
 
-std::string from_view(Dialect dialect, const TableShape& shape) {
-  return " FROM " + view_sql(dialect, shape) + " AS v";
+std::string from_view(const Syntax& syntax, const TableShape& shape) {
+  return " FROM " + view_sql(syntax, shape) + " AS v";
 }
 
 // Conditions and their parameters.
@@ -64,21 +60,22 @@ struct Where {
   }
 };
 
-void add_older(Dialect dialect, Where& where, std::string_view column, milliseconds older_than) {
-  where.add(age_ms(dialect, column) + " > " + where.bind(int64_t{older_than.count()}) +
-            cast(dialect, "bigint"));
+void add_older(const Syntax& syntax, Where& where, std::string_view column,
+               milliseconds older_than) {
+  where.add(syntax.age_ms(column) + " > " +
+            syntax.cast(where.bind(int64_t{older_than.count()}), "bigint"));
 }
 
-void add_selection(Dialect dialect, Where& where, const Selection& selection) {
+void add_selection(const Syntax& syntax, Where& where, const Selection& selection) {
   if (!selection.ids.empty())
-    where.add(in_ids(dialect, "v.id", where.bind(id_list(dialect, selection.ids))));
+    where.add(syntax.in_ids("v.id", where.bind(id_list(syntax.dialect, selection.ids))));
   if (!selection.key.empty())
-    where.add("v.key = " + where.bind(selection.key) + cast(dialect, "text"));
+    where.add("v.key = " + syntax.cast(where.bind(selection.key), "text"));
   if (!selection.type.empty())
-    where.add("v.type = " + where.bind(selection.type) + cast(dialect, "text"));
+    where.add("v.type = " + syntax.cast(where.bind(selection.type), "text"));
   if (!selection.state.empty())
-    where.add("v.state = " + where.bind(selection.state) + cast(dialect, "text"));
-  if (selection.older_than) add_older(dialect, where, "v.created_at", *selection.older_than);
+    where.add("v.state = " + syntax.cast(where.bind(selection.state), "text"));
+  if (selection.older_than) add_older(syntax, where, "v.created_at", *selection.older_than);
 }
 
 std::vector<Object> objects(const sql::Rows& rows) {
@@ -88,29 +85,29 @@ std::vector<Object> objects(const sql::Rows& rows) {
   return out;
 }
 
-std::vector<sql::Command> backlog_commands(Dialect dialect, const TableShape& shape) {
+std::vector<sql::Command> backlog_commands(const Syntax& syntax, const TableShape& shape) {
   std::vector<sql::Command> out;
-  out.push_back({"SELECT d.bucket, count(*), min(d.id), max(" + age_ms(dialect, "d.created_at") +
+  out.push_back({"SELECT d.bucket, count(*), min(d.id), max(" + syntax.age_ms("d.created_at") +
                      ") FROM (SELECT v.bucket, v.id, v.created_at FROM " +
-                     unsent_view_sql(dialect, shape) +
+                     unsent_view_sql(syntax, shape) +
                      " AS v WHERE v.state = 'due' ORDER BY v.id LIMIT " + std::to_string(kLagRows) +
                      ") AS d GROUP BY d.bucket ORDER BY d.bucket",
                  {}});
-  out.push_back({"SELECT count(*), max(" + age_ms(dialect, "d.created_at") +
-                     ") FROM (SELECT v.created_at FROM " + unsent_view_sql(dialect, shape) +
+  out.push_back({"SELECT count(*), max(" + syntax.age_ms("d.created_at") +
+                     ") FROM (SELECT v.created_at FROM " + unsent_view_sql(syntax, shape) +
                      " AS v WHERE v.state IN ('due', 'waiting', 'parked') AND (v.available_at IS "
                      "NULL OR " +
-                     is_past(dialect, "v.available_at") + ") ORDER BY v.id LIMIT " +
+                     syntax.is_past("v.available_at") + ") ORDER BY v.id LIMIT " +
                      std::to_string(kLagRows) + ") AS d",
                  {}});
   // Of a table that is not ours they are among the unsent ones. The second condition is that of an
   // index.
   out.push_back({shape.foreign() ? "SELECT 0, NULL"
-                                 : "SELECT count(*), max(" + age_ms(dialect, "created_at") +
+                                 : "SELECT count(*), max(" + syntax.age_ms("created_at") +
                                        ") FROM " + shape.sql_table +
                                        " WHERE status = 'parked' AND next_attempt_at IS NOT NULL",
                  {}});
-  if (dialect == Dialect::postgres)
+  if (syntax.postgres())
     out.push_back(
         {"SELECT pid, (extract(epoch FROM now() - xact_start) * 1000)::bigint, state, "
          "left(query, " +
@@ -150,35 +147,33 @@ struct Rule {
   std::vector<std::string> statements;  // $1 ids; the first one counts
 };
 
-std::string park_statement(Dialect dialect, const TableShape& shape) {
-  const std::string id = column_sql(dialect, shape.sequence, "t");
-  const bool mysql = dialect == Dialect::mysql;
-  return fill(
+std::string park_statement(const Syntax& syntax, const TableShape& shape) {
+  const std::string id = column_sql(syntax, shape.sequence, "t");
+  return syntax.fill(
       R"(INSERT INTO drom_trouble (resource, row_id, {key_name}, status, next_attempt_at)
 SELECT '{resource}', {id}, {key}, 'parked', {never} FROM {table} AS t WHERE {ids} AND {unsent} {on_conflict})",
-      {{"key_name", quoted(dialect, "key")},
+      {{"key_name", syntax.quoted("key")},
        {"resource", shape.table},
-       {"key", text_sql(dialect, shape.key, "t")},
-       {"never", time_never(dialect)},
+       {"key", text_sql(syntax, shape.key, "t")},
+       {"never", syntax.never()},
        {"table", shape.sql_table},
-       {"ids", in_ids(dialect, id, "$1")},
-       {"unsent", unsent_sql(dialect, shape, "t")},
-       {"on_conflict", mysql ? "ON DUPLICATE KEY UPDATE status = VALUES(status), next_attempt_at = "
-                               "VALUES(next_attempt_at)"
-                             : "ON CONFLICT (resource, row_id) DO UPDATE SET status = "
-                               "excluded.status, next_attempt_at = excluded.next_attempt_at"},
+       {"ids", syntax.in_ids(id, "$1")},
+       {"unsent", unsent_sql(syntax, shape, "t")},
+       {"on_conflict", syntax.on_conflict("resource, row_id") +
+                           " status = " + syntax.inserted("status") +
+                           ", next_attempt_at = " + syntax.inserted("next_attempt_at")},
        {"id", id}});
 }
 
-Rule rule_of(Dialect dialect, const TableShape& shape, Action action) {
+Rule rule_of(const Syntax& syntax, const TableShape& shape, Action action) {
   const bool foreign = shape.foreign();
-  const std::string id = foreign ? column_sql(dialect, shape.sequence, "") : std::string("id");
+  const std::string id = foreign ? column_sql(syntax, shape.sequence, "") : std::string("id");
   const auto trouble = [&](const std::string& also) {
-    return delete_by_ids(dialect, "drom_trouble", "row_id",
+    return delete_by_ids(syntax, "drom_trouble", "row_id",
                          "resource = '" + shape.table + "'" + also);
   };
   const auto change = [&](const std::string& changes, const std::string& states) {
-    return update_by_ids(dialect, shape.sql_table, id, changes, "status IN " + states);
+    return update_by_ids(syntax, shape.sql_table, id, changes, "status IN " + states);
   };
   const std::string reset = "status = 'due', attempts = 0, next_attempt_at = NULL";
   switch (action) {
@@ -189,31 +184,32 @@ Rule rule_of(Dialect dialect, const TableShape& shape, Action action) {
       return {{"parked"},
               {foreign ? trouble(" AND status = 'parked'") : change(reset, "('parked')")}};
     case Action::revive: {
-      const std::string now = time_now(dialect);
+      const std::string now = syntax.now();
       if (foreign)
         return {{"dead"},
-                {update_by_ids(dialect, "drom_trouble", "row_id",
+                {update_by_ids(syntax, "drom_trouble", "row_id",
                                "status = 'due', next_attempt_at = " + now,
                                "status = 'dead' AND resource = '" + shape.table + "'")}};
       return {{"dead"},
               {change("status = 'due', next_attempt_at = NULL",
-                      "('dead') AND (expires_at IS NULL OR NOT " + is_past(dialect, "expires_at") +
+                      "('dead') AND (expires_at IS NULL OR NOT " + syntax.is_past("expires_at") +
                           ")")}};
     }
     case Action::discard: {
       Rule out{{"due", "waiting", "dead", "parked"}, {}};
       out.statements.push_back(
-          delete_by_ids(dialect, shape.sql_table, id,
-                        foreign ? unsent_sql(dialect, shape, "") : "status <> 'sent'"));
+          delete_by_ids(syntax, shape.sql_table, id,
+                        foreign ? unsent_sql(syntax, shape, "") : "status <> 'sent'"));
       if (foreign)
-        out.statements.push_back(make_statements(dialect, shape, SentPolicy::remove).end_trouble);
+        out.statements.push_back(
+            make_statements(syntax.dialect, shape, SentPolicy::remove).end_trouble);
       return out;
     }
     case Action::park: {
       Rule out{{"due", "waiting", "dead"}, {}};
       out.statements.push_back(
-          foreign ? park_statement(dialect, shape)
-                  : change("status = 'parked', next_attempt_at = " + time_never(dialect),
+          foreign ? park_statement(syntax, shape)
+                  : change("status = 'parked', next_attempt_at = " + syntax.never(),
                            "('due', 'dead')"));
       return out;
     }
@@ -242,17 +238,17 @@ std::string listed(const std::vector<std::string>& words) {
 // The next rows after `last` that the selection names.
 async<Result<Chunk>> next_chunk(sql::Database& database, TableShape shape, Selection selection,
                                 std::vector<std::string> allowed, int64_t last) {
-  const Dialect dialect = database.dialect();
+  const Syntax& syntax = Syntax::of(database.dialect());
   Where where;
-  add_selection(dialect, where, selection);
-  where.add("v.id > " + where.bind(last) + cast(dialect, "bigint"));
+  add_selection(syntax, where, selection);
+  where.add("v.id > " + syntax.cast(where.bind(last), "bigint"));
   if (selection.ids.empty() && selection.state.empty()) {
     std::string in;
     for (const std::string& state : allowed) in += (in.empty() ? "'" : ", '") + state + "'";
     where.add("v.state IN (" + in + ")");
   }
-  std::string text = "SELECT v.id, v.state, " + age_ms(dialect, "v.created_at") +
-                     from_view(dialect, shape) + where.text + " ORDER BY v.id LIMIT " +
+  std::string text = "SELECT v.id, v.state, " + syntax.age_ms("v.created_at") +
+                     from_view(syntax, shape) + where.text + " ORDER BY v.id LIMIT " +
                      std::to_string(kChunk);
   Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(where.params));
   if (!rows) co_return std::move(rows.error());
@@ -316,15 +312,15 @@ std::string_view name_of(Action action) {
 }
 
 async<Result<Status>> status(sql::Database& database, TableShape shape) {
-  const Dialect dialect = database.dialect();
-  std::vector<sql::Command> commands = backlog_commands(dialect, shape);
+  const Syntax& syntax = Syntax::of(database.dialect());
+  std::vector<sql::Command> commands = backlog_commands(syntax, shape);
   const size_t own = commands.size();
-  commands.push_back({"SELECT v.state, count(*), max(" + age_ms(dialect, "v.created_at") + ")" +
-                          from_view(dialect, shape) + " GROUP BY v.state",
+  commands.push_back({"SELECT v.state, count(*), max(" + syntax.age_ms("v.created_at") + ")" +
+                          from_view(syntax, shape) + " GROUP BY v.state",
                       {}});
-  commands.push_back({"SELECT owner, count(*) FROM drom_lease WHERE resource = $1" +
-                          cast(dialect, "text") + " AND bucket >= 0 AND owner <> '' AND NOT " +
-                          is_past(dialect, "expires_at") + " GROUP BY owner ORDER BY owner",
+  commands.push_back({"SELECT owner, count(*) FROM drom_lease WHERE resource = " +
+                          syntax.cast("$1", "text") + " AND bucket >= 0 AND owner <> '' AND NOT " +
+                          syntax.is_past("expires_at") + " GROUP BY owner ORDER BY owner",
                       {shape.table}});
   Result<std::vector<sql::Rows>> results = co_await database.execute_all(std::move(commands));
   if (!results) co_return std::move(results.error());
@@ -338,7 +334,7 @@ async<Result<Status>> status(sql::Database& database, TableShape shape) {
   for (const List& row : (*results)[own + 1].rows)
     out.relays.push_back({row[0].to_text(), integer(row[1])});
   if (shape.foreign()) co_return out;
-  if (dialect == Dialect::postgres) {
+  if (syntax.postgres()) {
     Result<std::optional<LogStatus>> log =
         co_await log_status(database, shape.table, std::numeric_limits<int64_t>::max());
     if (!log) co_return std::move(log.error());
@@ -361,31 +357,31 @@ async<Result<Status>> status(sql::Database& database, TableShape shape) {
 
 async<Result<Backlog>> backlog(sql::Database& database, TableShape shape) {
   Result<std::vector<sql::Rows>> results =
-      co_await database.execute_all(backlog_commands(database.dialect(), shape));
+      co_await database.execute_all(backlog_commands(Syntax::of(database.dialect()), shape));
   if (!results) co_return std::move(results.error());
   co_return backlog_of(*results);
 }
 
 async<Result<std::vector<Object>>> list(sql::Database& database, TableShape shape,
                                         Selection selection, int64_t limit) {
-  const Dialect dialect = database.dialect();
+  const Syntax& syntax = Syntax::of(database.dialect());
   Where where;
-  add_selection(dialect, where, selection);
+  add_selection(syntax, where, selection);
   if (selection.state.empty() && selection.ids.empty()) where.add("v.state <> 'sent'");
   std::string text = std::string("SELECT ") + kListColumns + ", CASE WHEN v.state = 'due' THEN " +
-                     blocker_sql(dialect, shape) + " END AS waits_for" + from_view(dialect, shape) +
-                     where.text + " ORDER BY v.id LIMIT " + where.bind(limit) +
-                     cast(dialect, "bigint");
+                     blocker_sql(syntax, shape) + " END AS waits_for" + from_view(syntax, shape) +
+                     where.text + " ORDER BY v.id LIMIT " +
+                     syntax.cast(where.bind(limit), "bigint");
   Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(where.params));
   if (!rows) co_return std::move(rows.error());
   co_return objects(*rows);
 }
 
 async<Result<Object>> show(sql::Database& database, TableShape shape, int64_t id) {
-  const Dialect dialect = database.dialect();
+  const Syntax& syntax = Syntax::of(database.dialect());
   std::string text = std::string("SELECT ") + kListColumns +
                      ", v.bucket, v.headers, v.payload, v.payload_bytes" +
-                     from_view(dialect, shape) + " WHERE v.id = $1" + cast(dialect, "bigint");
+                     from_view(syntax, shape) + " WHERE v.id = " + syntax.cast("$1", "bigint");
   List params;
   params.push_back(id);
   Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(params));
@@ -399,7 +395,7 @@ async<Result<Object>> show(sql::Database& database, TableShape shape, int64_t id
 
 async<Result<Changed>> change(sql::Database& database, Clock& clock, TableShape shape,
                               Action action, Selection selection) {
-  const Rule rule = rule_of(database.dialect(), shape, action);
+  const Rule rule = rule_of(Syntax::of(database.dialect()), shape, action);
   if (!selection.state.empty() && !has(rule.states, selection.state))
     co_return Error(ErrorKind::rejected, std::string(name_of(action)) + " takes rows that are " +
                                              listed(rule.states) + ", not " + selection.state);
@@ -428,28 +424,28 @@ async<Result<Changed>> change(sql::Database& database, Clock& clock, TableShape 
 
 async<Result<int64_t>> purge(sql::Database& database, Clock& clock, TableShape shape,
                              std::string state, std::optional<milliseconds> older_than) {
-  const Dialect dialect = database.dialect();
+  const Syntax& syntax = Syntax::of(database.dialect());
   const bool sent = state == "sent";
   if (!sent && state != "dead")
     co_return Error(ErrorKind::rejected, "purge takes rows that are sent or dead, not " + state,
                     "`drom outbox discard` deletes rows that were never sent");
-  const std::string id = shape.foreign() ? column_sql(dialect, shape.sequence, "") : "id";
+  const std::string id = shape.foreign() ? column_sql(syntax, shape.sequence, "") : "id";
   std::vector<std::string> statements;
   // Once more in the statement that deletes: what was dead may be due again by now.
   std::string still = "status = '" + state + "'";
   if (shape.foreign())
-    still = sent ? "NOT " + unsent_sql(dialect, shape, "")
+    still = sent ? "NOT " + unsent_sql(syntax, shape, "")
                  : id + " IN (SELECT x.row_id FROM drom_trouble AS x WHERE x.resource = '" +
                        shape.table + "' AND x.status = 'dead')";
-  statements.push_back(delete_by_ids(dialect, shape.sql_table, id, still));
+  statements.push_back(delete_by_ids(syntax, shape.sql_table, id, still));
   if (shape.foreign())
-    statements.push_back(make_statements(dialect, shape, SentPolicy::remove).end_trouble);
+    statements.push_back(make_statements(syntax.dialect, shape, SentPolicy::remove).end_trouble);
   int64_t total = 0;
   while (true) {
     Where where;
-    where.add("v.state = " + where.bind(state) + cast(dialect, "text"));
-    if (older_than) add_older(dialect, where, sent ? "v.sent_at" : "v.created_at", *older_than);
-    std::string text = "SELECT v.id" + from_view(dialect, shape) + where.text +
+    where.add("v.state = " + syntax.cast(where.bind(state), "text"));
+    if (older_than) add_older(syntax, where, sent ? "v.sent_at" : "v.created_at", *older_than);
+    std::string text = "SELECT v.id" + from_view(syntax, shape) + where.text +
                        " ORDER BY v.id LIMIT " + std::to_string(kChunk);
     Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(where.params));
     if (!rows) co_return std::move(rows.error());

@@ -7,6 +7,7 @@
 #include "outbox/table/sql.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "outbox/table/view.hpp"
+#include "sql/dialect/catalog.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -60,91 +61,65 @@ class Verifier {
 
   // An index that starts with the column that orders the rows lets a read find due rows first.
   async<Result<void>> indexes() {
-    const Dialect dialect = database_.dialect();
     const std::string column = shape_.foreign() ? shape_.sequence.name : "id";
-    std::string text =
-        "SELECT i.indexrelid::regclass::text, pg_get_expr(i.indpred, i.indrelid), a.attname::text "
-        "FROM pg_index AS i JOIN pg_attribute AS a ON a.attrelid = i.indrelid AND a.attnum = "
-        "i.indkey[0] WHERE i.indrelid = to_regclass($1::text) AND i.indisvalid";
-    List params;
-    params.push_back(shape_.sql_table);
-    if (dialect == Dialect::sqlite) {
-      text =
-          "SELECT l.name, CASE WHEN l.partial THEN 'partial' END, (SELECT name FROM "
-          "pragma_index_xinfo(l.name) WHERE seqno = 0) FROM pragma_index_list($1) AS l UNION ALL "
-          "SELECT 'rowid', NULL, name FROM pragma_table_xinfo($1) WHERE pk = 1";
-      std::string name = shape_.sql_table;
-      std::erase(name, '"');
-      params = {name};
-    }
-    if (dialect == Dialect::mysql) {
-      text =
-          "SELECT index_name, NULL, column_name FROM information_schema.statistics WHERE "
-          "table_schema = coalesce($1, database()) AND table_name = $2 AND seq_in_index = 1";
-      const size_t dot = shape_.table.find('.');
-      params = {dot == std::string::npos ? Value() : Value(shape_.table.substr(0, dot)),
-                dot == std::string::npos ? shape_.table : shape_.table.substr(dot + 1)};
-    }
-    Result<sql::Rows> rows = co_await ask(std::move(text), std::move(params));
-    if (!rows) co_return std::move(rows.error());
+    Result<std::vector<sql::CatalogIndex>> found =
+        co_await sql::read_indexes(database_, shape_.sql_table);
+    if (!found) co_return std::move(found.error());
     bool ordered = false, due = false, waiting = shape_.foreign();
     const Column& mark = shape_.sent ? shape_.sent : shape_.status;
     const std::string marked_by = shape_.foreign() ? mark.name : "status";
-    for (const List& row : rows->rows) {
-      const std::string first = row[2].to_text();
+    for (const auto& [first, partial] : *found) {
       const bool leads = first == column;
       ordered = ordered || leads;
-      due = due || (leads && !row[1].is_null());
+      due = due || (leads && partial);
       // There are no partial indexes; one by the mark serves.
-      if (dialect == Dialect::mysql) {
+      if (syntax_.mysql()) {
         due = due || first == marked_by;
         waiting = waiting || first == "waiting_key";
       }
-      waiting = waiting || (row[2].to_text() == "key" && !row[1].is_null());
+      waiting = waiting || (first == "key" && partial);
     }
     report_indexes(column, ordered, due, waiting);
     co_return Result<void>();
   }
 
   std::string create_index(const std::string& columns) const {
-    const bool named = database_.dialect() == Dialect::mysql;  // must have a name there
+    const bool named = syntax_.mysql();  // must have a name there
     return std::string("CREATE INDEX ") + (named ? "drom_due " : "") + "ON " + shape_.sql_table +
            " " + columns + ";";
   }
 
   void report_indexes(const std::string& column, bool ordered, bool due, bool waiting) {
-    const Dialect dialect = database_.dialect();
     if (!shape_.foreign() && (!due || !waiting)) {
       add(Level::error, "indexes",
           std::string("the index of ") + (due ? "rows that wait" : "due rows") + " is missing",
           "`drom outbox init --apply` creates it");
     } else if (!ordered) {
       add(Level::error, "indexes", "no index starts with column " + column,
-          create_index("(" + quoted(dialect, column) + ")"));
+          create_index("(" + syntax_.quoted(column) + ")"));
     } else if (!due && shape_.marks() && sent_ == SentPolicy::mark) {
       add(Level::warning, "indexes", "every read walks over the rows that have been sent",
-          dialect == Dialect::mysql
+          syntax_.mysql()
               ? create_index("(" +
-                             quoted(dialect, (shape_.sent ? shape_.sent : shape_.status).name) +
-                             ", " + quoted(dialect, column) + ")")
-              : create_index("(" + quoted(dialect, column) + ") WHERE " +
-                             unsent_sql(dialect, shape_, "")));
+                             syntax_.quoted((shape_.sent ? shape_.sent : shape_.status).name) +
+                             ", " + syntax_.quoted(column) + ")")
+              : create_index("(" + syntax_.quoted(column) + ") WHERE " +
+                             unsent_sql(syntax_, shape_, "")));
     } else {
       add(Level::ok, "indexes", "due rows are found by an index");
     }
   }
 
   async<Result<void>> leases() {
-    const Dialect dialect = database_.dialect();
-    const std::string past = is_past(dialect, "expires_at");
+    const std::string past = syntax_.is_past("expires_at");
     List params;
     params.push_back(shape_.table);
-    Result<sql::Rows> rows = co_await ask(
-        "SELECT owner, count(*), sum(CASE WHEN " + past + " THEN 1 ELSE 0 END), " +
-            age_ms(dialect, "min(expires_at)") + " FROM drom_lease WHERE resource = $1" +
-            (dialect == Dialect::postgres ? "::text" : "") +
-            " AND bucket >= 0 AND owner <> '' GROUP BY owner ORDER BY owner",
-        std::move(params));
+    Result<sql::Rows> rows =
+        co_await ask("SELECT owner, count(*), sum(CASE WHEN " + past + " THEN 1 ELSE 0 END), " +
+                         syntax_.age_ms("min(expires_at)") +
+                         " FROM drom_lease WHERE resource = " + syntax_.cast("$1", "text") +
+                         " AND bucket >= 0 AND owner <> '' GROUP BY owner ORDER BY owner",
+                     std::move(params));
     if (!rows) co_return std::move(rows.error());
     for (const List& row : rows->rows) {
       const int64_t expired = integer(row[2]);
@@ -164,23 +139,21 @@ class Verifier {
   }
 
   async<Result<void>> states() {
-    const Dialect dialect = database_.dialect();
     if (shape_.foreign()) {
       List params;
       params.push_back(shape_.table);
-      Result<sql::Rows> orphans =
-          co_await ask("SELECT count(*) FROM drom_trouble AS x WHERE x.resource = $1" +
-                           std::string(dialect == Dialect::postgres ? "::text" : "") +
-                           " AND NOT EXISTS (SELECT 1 FROM " + shape_.sql_table + " AS t WHERE " +
-                           column_sql(dialect, shape_.sequence, "t") + " = x.row_id AND " +
-                           unsent_sql(dialect, shape_, "t") + ")",
-                       std::move(params));
+      Result<sql::Rows> orphans = co_await ask(
+          "SELECT count(*) FROM drom_trouble AS x WHERE x.resource = " +
+              syntax_.cast("$1", "text") + " AND NOT EXISTS (SELECT 1 FROM " + shape_.sql_table +
+              " AS t WHERE " + column_sql(syntax_, shape_.sequence, "t") + " = x.row_id AND " +
+              unsent_sql(syntax_, shape_, "t") + ")",
+          std::move(params));
       if (!orphans) co_return std::move(orphans.error());
       if (const int64_t n = integer(orphans->rows.at(0)[0]); n > 0)
         add(Level::warning, "states",
             "drom_trouble holds " + count_of(n, "row") + " of events that are gone or sent",
             "DELETE FROM drom_trouble WHERE resource = '" + shape_.table +
-                "' AND row_id NOT IN (SELECT " + column_sql(dialect, shape_.sequence, "t") +
+                "' AND row_id NOT IN (SELECT " + column_sql(syntax_, shape_.sequence, "t") +
                 " FROM " + shape_.sql_table + " AS t);");
     } else {
       List none;
@@ -248,7 +221,7 @@ class Verifier {
   }
 
   void report_holder(const Status& now) {
-    if (database_.dialect() != Dialect::postgres) return;
+    if (!syntax_.postgres()) return;
     if (!now.backlog.holder || now.backlog.holder->age < limits_.transaction) {
       add(Level::ok, "transactions", "no transaction has been open for long");
       return;
@@ -262,6 +235,7 @@ class Verifier {
   }
 
   sql::Database& database_;
+  const Syntax& syntax_ = Syntax::of(database_.dialect());
   TableShape shape_;
   SentPolicy sent_;
   VerifyLimits limits_;

@@ -135,7 +135,7 @@ class ForeignDb : public testing::SqlTest {
     return SqlTest::run(spelled(std::move(text)), std::move(params));
   }
   int64_t number(std::string text) { return SqlTest::number(spelled(std::move(text))); }
-  std::string quote(std::string_view name) const { return quoted(GetParam(), name); }
+  std::string quote(std::string_view name) const { return Syntax::of(GetParam()).quoted(name); }
 
   void create_debezium(const std::string& more = "") {
     run(postgres() ? "CREATE TABLE outbox_orders (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), "

@@ -5,19 +5,9 @@
 namespace drom::outbox {
 namespace {
 
-using sql::Dialect;
-
 // Whether the time in the column is more than $3 milliseconds ago.
-std::string aged(Dialect dialect, const Column& column) {
-  const std::string name = column_sql(dialect, column, "");
-  if (column.kind == ColumnKind::integer)
-    return name + " < " + now_for(dialect, column) + " - $3" +
-           (dialect == Dialect::postgres ? "::float8" : "");
-  if (dialect == Dialect::postgres)
-    return name + " < " + now_for(dialect, column) + " - $3::float8 * interval '1 millisecond'";
-  if (dialect == Dialect::mysql)
-    return name + " < utc_timestamp(3) - INTERVAL ($3 * 1000) MICROSECOND";
-  return age_ms(dialect, name) + " > $3";
+std::string aged(const Syntax& syntax, const Column& column) {
+  return syntax.older_than_ms(column_sql(syntax, column, ""), column.kind, "$3");
 }
 
 Column own(const char* name) { return Column{name, ColumnKind::instant}; }
@@ -26,25 +16,23 @@ Column own(const char* name) { return Column{name, ColumnKind::instant}; }
 
 SentPurge::SentPurge(sql::Database& database, const TableShape& shape, milliseconds retention)
     : database_(database), retention_ms_(retention.count()) {
-  const Dialect dialect = database.dialect();
+  const Syntax& syntax = Syntax::of(database.dialect());
   const Column sent = shape.foreign() ? shape.sent : own("sent_at");
   const Column created = shape.foreign() ? shape.created : own("created_at");
   if (!sent || sent.kind == ColumnKind::boolean) return;
-  const std::string bigint = dialect == Dialect::postgres ? "::bigint" : "";
-  const std::initializer_list<std::pair<std::string_view, std::string>> words = {
+  const sql::Words words = {
       {"table", shape.sql_table},
-      {"id", shape.foreign() ? column_sql(dialect, shape.sequence, "") : "id"},
-      {"sent", shape.foreign() ? "NOT " + unsent_sql(dialect, shape, "") : "status = 'sent'"},
-      {"sent_aged", aged(dialect, sent)},
+      {"id", shape.foreign() ? column_sql(syntax, shape.sequence, "") : "id"},
+      {"sent", shape.foreign() ? "NOT " + unsent_sql(syntax, shape, "") : "status = 'sent'"},
+      {"sent_aged", aged(syntax, sent)},
       // Without a creation time any row can be old.
-      {"created_aged", created ? aged(dialect, created) : "$3" + bigint + " >= 0"},
-      {"bigint", bigint}};
-  look_ = fill(
+      {"created_aged", created ? aged(syntax, created) : syntax.fill("$3{bigint} >= 0")}};
+  look_ = syntax.fill(
       "SELECT count(*), max(s.id), max(s.aged) FROM (SELECT {id} AS id, CASE WHEN {created_aged} "
       "THEN 1 ELSE 0 END AS aged FROM {table} WHERE {id} > $1{bigint} ORDER BY {id} LIMIT "
       "$2{bigint}) AS s",
       words);
-  remove_ = fill(
+  remove_ = syntax.fill(
       "DELETE FROM {table} WHERE {id} > $1{bigint} AND {id} <= $2{bigint} AND {sent} AND "
       "{sent_aged}",
       words);

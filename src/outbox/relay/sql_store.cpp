@@ -11,25 +11,12 @@
 #include "outbox/table/message.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "rt/failpoint.hpp"
+#include "sql/leases.hpp"
 
 namespace drom::outbox {
 namespace {
 
 int64_t integer(const Value& value) { return value.to_int().value_or(0); }
-
-std::string_view status_of(FailedMark::To to) {
-  switch (to) {
-    case FailedMark::To::retry: return "due";
-    case FailedMark::To::dead: return "dead";
-    case FailedMark::To::parked: return "parked";
-  }
-  return "due";
-}
-
-void add_holdings(const sql::Rows& rows, LeaseAnswer& answer) {
-  for (const List& row : rows.rows)
-    answer.held.push_back({static_cast<int>(integer(row[0])), integer(row[1])});
-}
 
 bool gives_up(const DataTrip& trip) {
   return std::ranges::any_of(
@@ -58,6 +45,7 @@ class OutboxStore final : public RelayStore {
         clock_(clock),
         options_(std::move(options)),
         statements_(make_statements(database.dialect(), options_.shape, options_.sent)),
+        leases_(database, options_.shape.table, options_.owner),
         purge_(database, options_.shape, options_.retention) {
     if (!statements_.copy_sent.empty()) copies_.push_back(statements_.copy_sent);
   }
@@ -83,16 +71,18 @@ class OutboxStore final : public RelayStore {
   async<relay::DataAnswer> purge(size_t max, Error* failure);
 
   sql::Database& database_;
+  const Syntax& syntax_ = Syntax::of(database_.dialect());
   Clock& clock_;
   StoreOptions options_;
   Statements statements_;
   std::vector<std::string> copies_;  // go before mark_sent, same parameters
+  sql::Leases leases_;
   SentPurge purge_;
   std::unique_ptr<RelayLock> lock_;  // SQLite in a file: its holder is the relay
 };
 
 async<Result<void>> OutboxStore::open() {
-  if (database_.dialect() != sql::Dialect::sqlite) co_return Result<void>();
+  if (!syntax_.sqlite()) co_return Result<void>();
   List none;
   Result<sql::Rows> rows = co_await database_.execute(
       "SELECT file FROM pragma_database_list WHERE name = 'main'", std::move(none));
@@ -118,60 +108,31 @@ async<LeaseAnswer> OutboxStore::lease(LeaseRequest request, Error* failure) {
       co_return answer;
     }
   }
-  const Value resource(options_.shape.table);
-  const Value owner(options_.owner);
-  const Value duration(options_.lease.count());
-  std::vector<sql::Command> commands;
-  if (!request.release.empty()) {
-    const std::vector<int64_t> buckets(request.release.begin(), request.release.end());
-    commands.push_back(
-        {statements_.give_back, {resource, owner, id_list(database_.dialect(), buckets)}});
-  }
-  commands.push_back({statements_.heartbeat, {resource, owner, duration}});
-  commands.push_back({statements_.forget_relays, {}});
-  const size_t renewed = commands.size();
-  commands.push_back({statements_.renew, {resource, owner, duration}});
-  if (request.claim > 0 && !statements_.seed.empty())
-    commands.push_back({statements_.seed, {resource}});
-  if (request.claim > 0)
-    commands.push_back(
-        {statements_.claim, {resource, owner, duration, request.claim, lock_ ? 1 : 0}});
-  const bool asks = !statements_.held.empty();
-  if (asks) commands.push_back({statements_.held, {resource, owner}});
-  const size_t held = commands.size() - 1;
-  commands.push_back({statements_.count_relays, {resource}});
-  Result<std::vector<sql::Rows>> results = Result<std::vector<sql::Rows>>(Error());
-  if (failpoint("lease.renew") || (request.claim > 0 && failpoint("claim.before_commit")))
-    results = failpoint_error("lease.renew");
-  else
-    results = co_await run(std::move(commands));
-  if (results && request.claim > 0 && failpoint("claim.after_commit"))
-    results = failpoint_error("claim.after_commit");
-  if (!results) {
-    *failure = std::move(results.error());
+  using Takeover = sql::Leases::Takeover;
+  const Takeover takeover = lock_ ? Takeover::any : Takeover::expired;
+  const bool claims = request.claim > 0;
+  if (failpoint("lease.renew") || (claims && failpoint("claim.before_commit"))) {
+    *failure = failpoint_error("lease.renew");
     co_return answer;
   }
-  answer.ok = true;
-  add_holdings((*results)[asks ? held : renewed], answer);
-  if (request.claim > 0 && !asks) add_holdings((*results)[renewed + 1], answer);
-  // The lock file admits one relay; rows of dead ones must not make it share.
-  if (!lock_ && !results->back().rows.empty())
-    answer.relays = static_cast<int>(integer(results->back().rows[0][0]));
-  co_return answer;
+  Result<LeaseAnswer> granted =
+      co_await leases_.update(std::move(request), options_.lease, takeover);
+  if (granted && claims && failpoint("claim.after_commit"))
+    granted = failpoint_error("claim.after_commit");
+  if (!granted) {
+    *failure = std::move(granted.error());
+    co_return answer;
+  }
+  granted->asked = answer.asked;
+  co_return std::move(*granted);
 }
 
 async<LeaseAnswer> OutboxStore::leave(Error* failure) {
   LeaseAnswer answer;
   answer.asked = clock_.steady();
-  std::vector<sql::Command> commands;
-  commands.push_back({statements_.give_back_all, {options_.shape.table, options_.owner}});
-  commands.push_back({statements_.leave, {options_.shape.table, options_.owner}});
-  Result<std::vector<sql::Rows>> results = co_await run(std::move(commands));
-  if (!results) {
-    *failure = std::move(results.error());
-    co_return answer;
-  }
-  answer.ok = true;
+  Result<void> left = co_await leases_.leave();
+  answer.ok = left.ok();
+  if (!left) *failure = std::move(left.error());
   co_return answer;
 }
 
@@ -227,7 +188,7 @@ sql::Command OutboxStore::read(const ReadRequest& request) const {
 // MySQL takes one statement at a time, and locks must not outlast the one that took them; but what
 // is copied is marked or deleted in the same transaction.
 async<Result<std::vector<sql::Rows>>> OutboxStore::run(std::vector<sql::Command> commands) {
-  if (database_.dialect() == sql::Dialect::mysql) {
+  if (syntax_.one_statement_per_trip) {
     std::vector<sql::Rows> out;
     for (size_t i = 0; i < commands.size(); ++i) {
       if (is_copy(commands[i])) {
@@ -278,8 +239,8 @@ async<Result<std::vector<std::string>>> OutboxStore::find_subscribers() {
   if (!queues) co_return queues;
   copies_.resize(statements_.copy_sent.empty() ? 0 : 1);
   for (const std::string& queue : *queues)
-    copies_.push_back(copy_statement(database_.dialect(), options_.shape,
-                                     options_.to_logs ? log_table(queue) : queue));
+    copies_.push_back(
+        copy_statement(syntax_, options_.shape, options_.to_logs ? log_table(queue) : queue));
   co_return queues;
 }
 
@@ -302,8 +263,8 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
   }
   // What a failure writes may undo nothing of the next owner, and no row is copied by two: hold the
   // lease meanwhile.
-  if ((!trip.failed.empty() || !queues.empty()) && !statements_.lock_lease.empty())
-    commands.push_back({statements_.lock_lease, {options_.shape.table, options_.owner}});
+  if (!trip.failed.empty() || !queues.empty())
+    if (std::optional<sql::Command> lock = leases_.lock()) commands.push_back(std::move(*lock));
   std::vector<size_t> counted;
   add_sent_marks(trip.sent, commands, counted);
   if (!trip.failed.empty()) {

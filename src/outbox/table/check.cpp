@@ -1,14 +1,16 @@
 #include "outbox/table/check.hpp"
 
-#include <algorithm>
+#include <optional>
 
-#include "drom/model/headers.hpp"
 #include "outbox/table/prepare.hpp"
 #include "outbox/table/sql.hpp"
+#include "sql/dialect/catalog.hpp"
 
 namespace drom::outbox {
 namespace {
 
+using sql::CatalogColumn;
+using sql::CatalogTable;
 using sql::Dialect;
 
 // What our own table must have, with the type that a column added later gets.
@@ -40,60 +42,9 @@ constexpr OwnColumn kOwnColumns[] = {
     {"sent_at", "timestamptz", "TEXT", "datetime(3)"},
 };
 
-ColumnKind postgres_kind(std::string_view type) {
-  if (type == "smallint" || type == "integer" || type == "bigint") return ColumnKind::integer;
-  if (type == "boolean") return ColumnKind::boolean;
-  if (type == "bytea") return ColumnKind::bytes;
-  if (type.starts_with("timestamp") && type.ends_with("without time zone"))
-    return ColumnKind::local_time;
-  if (type.starts_with("timestamp")) return ColumnKind::instant;
-  return ColumnKind::unknown;
-}
-
-// SQLite's affinity rules, and the names that people use for times.
-ColumnKind sqlite_kind(std::string type) {
-  std::ranges::transform(type, type.begin(), [](char c) {
-    return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
-  });
-  if (type.find("int") != std::string::npos) return ColumnKind::integer;
-  if (type.starts_with("bool")) return ColumnKind::boolean;
-  if (type.starts_with("blob")) return ColumnKind::bytes;
-  if (type.starts_with("date") || type.starts_with("timestamp")) return ColumnKind::instant;
-  return ColumnKind::unknown;
-}
-
-// By the whole type, like "tinyint(1)" or "int(10) unsigned".
-ColumnKind mysql_kind(std::string_view type) {
-  if (type == "tinyint(1)" || type == "bit(1)") return ColumnKind::boolean;
-  for (const std::string_view name : {"tinyint", "smallint", "mediumint", "int", "bigint"})
-    if (type.starts_with(name)) return ColumnKind::integer;
-  if (type.starts_with("binary") || type.starts_with("varbinary") || type.ends_with("blob"))
-    return ColumnKind::bytes;
-  if (type.starts_with("timestamp")) return ColumnKind::instant;
-  if (type.starts_with("datetime") || type == "date") return ColumnKind::local_time;
-  return ColumnKind::unknown;
-}
-
-ColumnKind kind_of(Dialect dialect, const std::string& type) {
-  switch (dialect) {
-    case Dialect::postgres: return postgres_kind(type);
-    case Dialect::mysql: return mysql_kind(type);
-    case Dialect::sqlite: return sqlite_kind(type);
-  }
-  return ColumnKind::unknown;
-}
-
-const CatalogColumn* find(const CatalogTable& table, std::string_view name) {
-  for (const CatalogColumn& column : table.columns)
-    if (column.name == name) return &column;
-  for (const CatalogColumn& column : table.columns)
-    if (iequals(column.name, name)) return &column;
-  return nullptr;
-}
-
-std::string alter(Dialect dialect, const CatalogTable& table, std::string_view column,
+std::string alter(const Syntax& syntax, const CatalogTable& table, std::string_view column,
                   std::string_view type) {
-  return "ALTER TABLE " + table.sql_name + " ADD COLUMN " + quoted(dialect, column) + " " +
+  return "ALTER TABLE " + table.sql_name + " ADD COLUMN " + syntax.quoted(column) + " " +
          std::string(type) + ";";
 }
 
@@ -105,12 +56,12 @@ std::string names(const CatalogTable& table) {
 
 class Resolver {
  public:
-  Resolver(Dialect dialect, const CatalogTable& table) : dialect_(dialect), table_(table) {}
+  Resolver(const Syntax& syntax, const CatalogTable& table) : syntax_(syntax), table_(table) {}
 
   void take(Column& column, std::string_view postgres_type, std::string_view sqlite_type,
             std::string_view mysql_type) {
     if (!column) return;
-    const CatalogColumn* found = find(table_, column.name);
+    const CatalogColumn* found = table_.find(column.name);
     if (found) {
       column.name = found->name;
       column.kind = found->kind;
@@ -121,21 +72,21 @@ class Resolver {
       return;
     }
     missing_ += (missing_.empty() ? "" : ", ") + column.name;
-    ddl_ += alter(dialect_, table_, column.name,
-                  dialect_ == Dialect::postgres ? postgres_type
-                  : dialect_ == Dialect::mysql  ? mysql_type
-                                                : sqlite_type) +
+    ddl_ += alter(syntax_, table_, column.name,
+                  syntax_.postgres() ? postgres_type
+                  : syntax_.mysql()  ? mysql_type
+                                     : sqlite_type) +
             " ";
   }
 
   // The column that orders the rows: the one named, else an integer id, else `seq`.
   std::optional<Error> take_sequence(TableShape& shape) {
     if (!shape.sequence) {
-      const CatalogColumn* id = shape.event_id ? find(table_, shape.event_id.name) : nullptr;
+      const CatalogColumn* id = shape.event_id ? table_.find(shape.event_id.name) : nullptr;
       const bool by_id = id && id->kind == ColumnKind::integer;
       shape.sequence.name = by_id ? id->name : "seq";
     }
-    const CatalogColumn* found = find(table_, shape.sequence.name);
+    const CatalogColumn* found = table_.find(shape.sequence.name);
     if (found && found->kind == ColumnKind::integer) {
       shape.sequence = Column{found->name, found->kind};
       return std::nullopt;
@@ -162,31 +113,31 @@ class Resolver {
 
  private:
   std::string sequence_ddl(std::string_view name) const {
-    if (dialect_ == Dialect::postgres)
-      return alter(dialect_, table_, name, "bigserial") + " CREATE INDEX ON " + table_.sql_name +
-             " (" + quoted(dialect_, name) + ");";
-    if (dialect_ == Dialect::mysql)
-      return alter(dialect_, table_, name, "bigint NOT NULL AUTO_INCREMENT UNIQUE");
-    return "create the table anew with " + quoted(dialect_, name) +
+    if (syntax_.postgres())
+      return alter(syntax_, table_, name, "bigserial") + " CREATE INDEX ON " + table_.sql_name +
+             " (" + syntax_.quoted(name) + ");";
+    if (syntax_.mysql())
+      return alter(syntax_, table_, name, "bigint NOT NULL AUTO_INCREMENT UNIQUE");
+    return "create the table anew with " + syntax_.quoted(name) +
            " INTEGER PRIMARY KEY AUTOINCREMENT";
   }
 
-  Dialect dialect_;
+  const Syntax& syntax_;
   const CatalogTable& table_;
   std::string missing_, ddl_;
 };
 
-Result<TableShape> resolve_own(Dialect dialect, TableShape shape, const CatalogTable& table) {
+Result<TableShape> resolve_own(const Syntax& syntax, TableShape shape, const CatalogTable& table) {
   std::string missing, ddl;
   bool addable = true;
   for (const OwnColumn& column : kOwnColumns) {
-    if (find(table, column.name)) continue;
-    const std::string_view type = dialect == Dialect::postgres ? column.postgres
-                                  : dialect == Dialect::mysql  ? column.mysql
-                                                               : column.sqlite;
+    if (table.find(column.name)) continue;
+    const std::string_view type = syntax.postgres() ? column.postgres
+                                  : syntax.mysql()  ? column.mysql
+                                                    : column.sqlite;
     missing += (missing.empty() ? "" : ", ") + std::string(column.name);
     addable = addable && !type.empty();
-    ddl += (ddl.empty() ? "" : " ") + alter(dialect, table, column.name, type);
+    ddl += (ddl.empty() ? "" : " ") + alter(syntax, table, column.name, type);
   }
   if (missing.empty()) return shape;
   return Error(ErrorKind::config,
@@ -200,6 +151,61 @@ Error no_table(const std::string& table) {
                "the application that writes its rows creates it; check the option `table`");
 }
 
+// The shape with real names and kinds. An error names every missing column, with DDL in its hint.
+Result<TableShape> resolve(const Syntax& syntax, TableShape shape, const CatalogTable& table) {
+  shape.all_columns.clear();
+  for (const CatalogColumn& column : table.columns)
+    if (!column.generated) shape.all_columns.push_back({column.name, column.kind});
+  if (!shape.foreign()) return resolve_own(syntax, std::move(shape), table);
+  if (table.sql_name.empty()) return no_table(shape.table);
+  shape.sql_table = table.sql_name;
+  Resolver resolver(syntax, table);
+  resolver.take(shape.event_id, "text", "TEXT", "varchar(255)");
+  resolver.take(shape.key, "text", "TEXT", "varchar(255)");
+  resolver.take(shape.type, "text", "TEXT", "varchar(255)");
+  resolver.take(shape.payload, "text", "TEXT", "longtext");
+  resolver.take(shape.headers, "text", "TEXT", "longtext");
+  resolver.take(shape.created, "timestamptz NOT NULL DEFAULT now()", "TEXT",
+                "timestamp(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3)");
+  resolver.take(shape.available, "timestamptz", "TEXT", "timestamp(3) NULL DEFAULT NULL");
+  resolver.take(shape.sent, "timestamptz", "TEXT", "datetime(3)");
+  const std::string due = shape.due_values.empty() ? "due" : shape.due_values.front();
+  resolver.take(shape.status, "text NOT NULL DEFAULT '" + due + "'",
+                "TEXT NOT NULL DEFAULT '" + due + "'",
+                "varchar(20) NOT NULL DEFAULT '" + due + "'");
+  for (Column& column : shape.extras) resolver.take(column, "text", "TEXT", "longtext");
+  if (std::optional<Error> error = resolver.error()) return std::move(*error);
+  if (std::optional<Error> error = resolver.take_sequence(shape)) return std::move(*error);
+  if (shape.status.kind == ColumnKind::integer || shape.status.kind == ColumnKind::boolean) {
+    std::vector<std::string> values = shape.due_values;
+    values.push_back(shape.sent_value);
+    for (const std::string& value : values)
+      if (shape.status.kind == ColumnKind::boolean ? value != "true" && value != "false"
+                                                   : !Value(value).to_int())
+        return Error(ErrorKind::config,
+                     "'" + value + "' is no value of the column " + shape.status.name,
+                     "dueValues and sentValue must suit the type of statusColumn");
+  }
+  return shape;
+}
+
+std::string archive_ddl(const Syntax& syntax, const CatalogTable& table) {
+  std::string out = "CREATE TABLE IF NOT EXISTS " + archive_table(table.sql_name) + " (";
+  for (const CatalogColumn& column : table.columns) {
+    if (column.generated) continue;
+    out += "\n  " + syntax.quoted(column.name) + " " + column.type +
+           (syntax.mysql() ? " NULL," : ",");  // else its first timestamp fills itself
+  }
+  out += "\n  drom_archived_at ";
+  switch (syntax.dialect) {
+    case Dialect::postgres: out += "timestamptz NOT NULL DEFAULT now()"; break;
+    case Dialect::mysql: out += "timestamp(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3)"; break;
+    case Dialect::sqlite: out += "TEXT NOT NULL DEFAULT (" + syntax.now() + ")"; break;
+  }
+  return out + (syntax.mysql() ? "\n) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;\n"
+                               : "\n);\n");
+}
+
 bool tells_of_schema(const Error& failure) {
   return failure.type == "42703" || failure.type == "42P01" || failure.type == "42S22" ||
          failure.type == "42S02" || failure.what.find("no such column") != std::string::npos ||
@@ -207,12 +213,12 @@ bool tells_of_schema(const Error& failure) {
 }
 
 async<Result<void>> prepare_archive(sql::Database& database, CatalogTable table, bool create) {
-  const Dialect dialect = database.dialect();
+  const Syntax& syntax = Syntax::of(database.dialect());
   const std::string name = archive_table(table.sql_name);
   Result<CatalogTable> archive = co_await read_catalog(database, name);
   if (!archive) co_return std::move(archive.error());
   if (archive->sql_name.empty()) {
-    std::string ddl = archive_ddl(dialect, table);
+    std::string ddl = archive_ddl(syntax, table);
     if (!create)
       co_return Error(ErrorKind::config, "table " + name + " does not exist",
                       "set createTable=true, or run: " + ddl);
@@ -225,9 +231,9 @@ async<Result<void>> prepare_archive(sql::Database& database, CatalogTable table,
   std::string ddl;
   std::string missing;
   for (const CatalogColumn& column : table.columns) {
-    if (column.generated || find(*archive, column.name)) continue;
+    if (column.generated || archive->find(column.name)) continue;
     missing += (missing.empty() ? "" : ", ") + column.name;
-    ddl += (ddl.empty() ? "" : " ") + alter(dialect, *archive, column.name, column.type);
+    ddl += (ddl.empty() ? "" : " ") + alter(syntax, *archive, column.name, column.type);
   }
   if (missing.empty()) co_return Result<void>();
   co_return Error(ErrorKind::config, "table " + name + " has no column " + missing, ddl);
@@ -269,125 +275,13 @@ async<Result<void>> probe(sql::Database& database, TableShape shape, SentPolicy 
 
 }  // namespace
 
-async<Result<CatalogTable>> read_catalog(sql::Database& database, std::string table) {
-  const Dialect dialect = database.dialect();
-  CatalogTable out;
-  std::string schema = "main";
-  std::string name = table;
-  const size_t dot = table.find('.');
-  if (dot != std::string::npos) {
-    schema = table.substr(0, dot);
-    name = table.substr(dot + 1);
-  }
-  std::string text;
-  List params;
-  if (dialect == Dialect::postgres) {
-    const bool is_quoted = table.find('"') != std::string::npos;
-    const std::string exact =
-        is_quoted ? table
-                  : (dot == std::string::npos ? "" : quoted(dialect, schema) + ".") +
-                        quoted(dialect, name);
-    text =
-        "SELECT coalesce(to_regclass($1::text), to_regclass($2::text))::text, a.attname::text, "
-        "format_type(a.atttypid, NULL), a.attgenerated <> '' FROM pg_attribute AS a WHERE "
-        "a.attrelid = coalesce(to_regclass($1::text), to_regclass($2::text)) AND a.attnum > 0 AND "
-        "NOT a.attisdropped ORDER BY a.attnum";
-    params = {exact, table};
-  } else if (dialect == Dialect::mysql) {
-    std::erase(name, '`');
-    std::erase(schema, '`');
-    text =
-        "SELECT table_name, column_name, column_type, coalesce(generation_expression, '') <> '' "
-        "FROM information_schema.columns WHERE table_schema = coalesce($1, database()) AND "
-        "table_name = $2 ORDER BY ordinal_position";
-    params = {dot == std::string::npos ? Value() : Value(schema), name};
-  } else {
-    std::erase(name, '"');
-    text =
-        "SELECT (SELECT m.name FROM sqlite_master AS m WHERE m.name = $1 COLLATE NOCASE), "
-        "name, type, hidden IN (2, 3) FROM pragma_table_xinfo($1)";
-    params = {name};
-  }
-  Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(params));
-  if (!rows) co_return std::move(rows.error());
-  for (const List& row : rows->rows) {
-    if (out.sql_name.empty()) {
-      out.sql_name = dialect == Dialect::postgres ? row[0].to_text() : quoted(dialect, name);
-      if (dialect == Dialect::mysql && dot != std::string::npos)
-        out.sql_name = quoted(dialect, schema) + "." + out.sql_name;
-    }
-    CatalogColumn column;
-    column.name = row[1].to_text();
-    column.type = row[2].to_text();
-    column.kind = kind_of(dialect, column.type);
-    column.generated = row[3] == Value(true) || row[3] == Value(1);
-    out.columns.push_back(std::move(column));
-  }
-  co_return out;
-}
-
-Result<TableShape> resolve(Dialect dialect, TableShape shape, const CatalogTable& table) {
-  shape.all_columns.clear();
-  for (const CatalogColumn& column : table.columns)
-    if (!column.generated) shape.all_columns.push_back({column.name, column.kind});
-  if (!shape.foreign()) return resolve_own(dialect, std::move(shape), table);
-  if (table.sql_name.empty()) return no_table(shape.table);
-  shape.sql_table = table.sql_name;
-  Resolver resolver(dialect, table);
-  resolver.take(shape.event_id, "text", "TEXT", "varchar(255)");
-  resolver.take(shape.key, "text", "TEXT", "varchar(255)");
-  resolver.take(shape.type, "text", "TEXT", "varchar(255)");
-  resolver.take(shape.payload, "text", "TEXT", "longtext");
-  resolver.take(shape.headers, "text", "TEXT", "longtext");
-  resolver.take(shape.created, "timestamptz NOT NULL DEFAULT now()", "TEXT",
-                "timestamp(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3)");
-  resolver.take(shape.available, "timestamptz", "TEXT", "timestamp(3) NULL DEFAULT NULL");
-  resolver.take(shape.sent, "timestamptz", "TEXT", "datetime(3)");
-  const std::string due = shape.due_values.empty() ? "due" : shape.due_values.front();
-  resolver.take(shape.status, "text NOT NULL DEFAULT '" + due + "'",
-                "TEXT NOT NULL DEFAULT '" + due + "'",
-                "varchar(20) NOT NULL DEFAULT '" + due + "'");
-  for (Column& column : shape.extras) resolver.take(column, "text", "TEXT", "longtext");
-  if (std::optional<Error> error = resolver.error()) return std::move(*error);
-  if (std::optional<Error> error = resolver.take_sequence(shape)) return std::move(*error);
-  if (shape.status.kind == ColumnKind::integer || shape.status.kind == ColumnKind::boolean) {
-    std::vector<std::string> values = shape.due_values;
-    values.push_back(shape.sent_value);
-    for (const std::string& value : values)
-      if (shape.status.kind == ColumnKind::boolean ? value != "true" && value != "false"
-                                                   : !Value(value).to_int())
-        return Error(ErrorKind::config,
-                     "'" + value + "' is no value of the column " + shape.status.name,
-                     "dueValues and sentValue must suit the type of statusColumn");
-  }
-  return shape;
-}
-
-std::string archive_ddl(Dialect dialect, const CatalogTable& table) {
-  std::string out = "CREATE TABLE IF NOT EXISTS " + archive_table(table.sql_name) + " (";
-  for (const CatalogColumn& column : table.columns) {
-    if (column.generated) continue;
-    out += "\n  " + quoted(dialect, column.name) + " " + column.type +
-           (dialect == Dialect::mysql ? " NULL," : ",");  // else its first timestamp fills itself
-  }
-  out += "\n  drom_archived_at ";
-  switch (dialect) {
-    case Dialect::postgres: out += "timestamptz NOT NULL DEFAULT now()"; break;
-    case Dialect::mysql: out += "timestamp(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3)"; break;
-    case Dialect::sqlite: out += "TEXT NOT NULL DEFAULT (" + time_now(dialect) + ")"; break;
-  }
-  return out + (dialect == Dialect::mysql
-                    ? "\n) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;\n"
-                    : "\n);\n");
-}
-
 async<Result<TableShape>> prepare_shape(sql::Database& database, TableShape shape, SentPolicy sent,
                                         bool create) {
   Result<CatalogTable> table = co_await read_catalog(database, shape.table);
   if (!table) co_return std::move(table.error());
   if (!shape.foreign()) {
     if (!table->sql_name.empty()) {  // names the column, where a failed statement cannot
-      Result<TableShape> known = resolve(database.dialect(), shape, *table);
+      Result<TableShape> known = resolve(Syntax::of(database.dialect()), shape, *table);
       if (!known) co_return known;
     }
     Result<void> prepared = co_await prepare_tables(database, shape.table, create);
@@ -398,7 +292,7 @@ async<Result<TableShape>> prepare_shape(sql::Database& database, TableShape shap
       table = std::move(created);
     }
   }
-  Result<TableShape> resolved = resolve(database.dialect(), std::move(shape), *table);
+  Result<TableShape> resolved = resolve(Syntax::of(database.dialect()), std::move(shape), *table);
   if (!resolved) co_return resolved;
   if (resolved->foreign()) {
     Result<void> companions = co_await prepare_companions(database, create);

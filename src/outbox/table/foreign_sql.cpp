@@ -5,6 +5,7 @@
 
 #include "outbox/table/mysql.hpp"
 #include "outbox/table/sql.hpp"
+#include "sql/leases.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -42,15 +43,15 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
 // The table name is checked: letters, digits, underscores and a dot.
 std::string resource_literal(const TableShape& shape) { return "'" + shape.table + "'"; }
 
-std::string payload_sql(Dialect dialect, const Column& column) {
-  const std::string name = column_sql(dialect, column, "t");
+std::string payload_sql(const Syntax& syntax, const Column& column) {
+  const std::string name = column_sql(syntax, column, "t");
   // SQLite tells texts from blobs row by row.
-  if (column.kind == ColumnKind::bytes || dialect != Dialect::postgres) return name;
+  if (column.kind == ColumnKind::bytes || !syntax.postgres()) return name;
   return name + "::text";
 }
 
-std::string read_statement(Dialect dialect, const TableShape& shape, Reading reading) {
-  const OneMoment now = one_moment(dialect);
+std::string read_statement(const Syntax& syntax, const TableShape& shape, Reading reading) {
+  const sql::OneMoment& now = syntax.one_moment;
   const std::string text =
       R"({with}SELECT {id}, {bucket}, {event_id}, {key}, {type}, {payload}, NULL, {headers},
   coalesce(x.attempts, 0), {created}, NULL{extras}
@@ -65,58 +66,57 @@ WHERE {unsent}{buckets}
 ORDER BY {id} LIMIT $3{bigint})";
   std::string extras;
   for (const Column& column : shape.extras)
-    extras += ", " + (column ? column_sql(dialect, column, "t") : std::string("NULL"));
-  const std::string id = column_sql(dialect, shape.sequence, "t");
-  return fill(
-      text, {{"with", now.with},
-             {"moment", now.from},
+    extras += ", " + (column ? column_sql(syntax, column, "t") : std::string("NULL"));
+  const std::string id = column_sql(syntax, shape.sequence, "t");
+  return syntax.fill(
+      text, {{"with", now.with()},
+             {"moment", now.from()},
              {"waits", waits_for(shape.ordering, "w.key = {key} AND w.key <> ''")},
-             {"bucket", bucket_sql(dialect, shape, "t")},
-             {"event_id", text_sql(dialect, shape.event_id ? shape.event_id : shape.sequence, "t")},
-             {"type", text_sql(dialect, shape.type, "t")},
-             {"payload", payload_sql(dialect, shape.payload)},
-             {"headers", text_sql(dialect, shape.headers, "t")},
-             {"created", shape.created ? column_sql(dialect, shape.created, "t") : "NULL"},
+             {"bucket", bucket_sql(syntax, shape, "t")},
+             {"event_id", text_sql(syntax, shape.event_id ? shape.event_id : shape.sequence, "t")},
+             {"type", text_sql(syntax, shape.type, "t")},
+             {"payload", payload_sql(syntax, shape.payload)},
+             {"headers", text_sql(syntax, shape.headers, "t")},
+             {"created", shape.created ? column_sql(syntax, shape.created, "t") : "NULL"},
              {"extras", extras},
              {"table", shape.sql_table},
              {"resource", resource_literal(shape)},
-             {"unsent", unsent_sql(dialect, shape, "t")},
+             {"unsent", unsent_sql(syntax, shape, "t")},
              {"buckets", reading != Reading::all
-                             ? " AND " + in_ids(dialect, bucket_sql(dialect, shape, "t"), "$4")
+                             ? " AND " + syntax.in_ids(bucket_sql(syntax, shape, "t"), "$4")
                              : std::string()},
-             {"next_past", retry_past(reading, dialect, "x.next_attempt_at")},
+             {"next_past", retry_past(reading, syntax, "x.next_attempt_at")},
              {"available", shape.available
-                               ? "\n  AND (" + column_sql(dialect, shape.available, "t") +
-                                     " IS NULL OR " + past_sql(dialect, shape.available, "t") + ")"
+                               ? "\n  AND (" + column_sql(syntax, shape.available, "t") +
+                                     " IS NULL OR " + past_sql(syntax, shape.available, "t") + ")"
                                : std::string()},
-             {"blocker_past", retry_past(reading, dialect, "w.next_attempt_at")},
-             {"busy_ids", in_ids(dialect, id, "$1")},
-             {"busy_keys", in_texts(dialect, "$2")},
-             {"fence", dialect == Dialect::postgres ? " OFFSET 0" : ""},  // one index probe per row
-             {"key", text_sql(dialect, shape.key, "t")},
-             {"id", id},
-             {"bigint", dialect == Dialect::postgres ? "::bigint" : ""}});
+             {"blocker_past", retry_past(reading, syntax, "w.next_attempt_at")},
+             {"busy_ids", syntax.in_ids(id, "$1")},
+             {"busy_keys", syntax.in_texts("$2")},
+             {"fence", syntax.postgres() ? " OFFSET 0" : ""},  // one index probe per row
+             {"key", text_sql(syntax, shape.key, "t")},
+             {"id", id}});
 }
 
 // Which rows a mark may change: not sent yet, in a bucket that this relay holds under this token.
-std::string mark_condition(Dialect dialect, const TableShape& shape) {
+std::string mark_condition(const Syntax& syntax, const TableShape& shape) {
   const std::string id =
-      shape.foreign() ? column_sql(dialect, shape.sequence, "") : std::string("id");
-  return in_ids(dialect, id, "$1") + " AND " + unsent_sql(dialect, shape, "") + " AND " +
-         is_leased(dialect, bucket_sql(dialect, shape, ""));
+      shape.foreign() ? column_sql(syntax, shape.sequence, "") : std::string("id");
+  return syntax.in_ids(id, "$1") + " AND " + unsent_sql(syntax, shape, "") + " AND " +
+         is_leased(syntax, bucket_sql(syntax, shape, ""));
 }
 
-std::string mark_statement(Dialect dialect, const TableShape& shape) {
-  return "UPDATE " + shape.sql_table + " SET " + sent_changes(dialect, shape, "") + " WHERE " +
-         mark_condition(dialect, shape);
+std::string mark_statement(const Syntax& syntax, const TableShape& shape) {
+  return "UPDATE " + shape.sql_table + " SET " + sent_changes(syntax, shape, "") + " WHERE " +
+         mark_condition(syntax, shape);
 }
 
 // Moves rows to the archive: one statement where the dialect can, else a copy and a delete in the
 // transaction of the mark.
-void add_archive(Dialect dialect, const TableShape& shape, Statements& out) {
-  const auto [insert, values] = archive_insert(dialect, shape, "");
-  const std::string condition = mark_condition(dialect, shape);
-  if (dialect == Dialect::postgres) {
+void add_archive(const Syntax& syntax, const TableShape& shape, Statements& out) {
+  const auto [insert, values] = archive_insert(syntax, shape, "");
+  const std::string condition = mark_condition(syntax, shape);
+  if (syntax.postgres()) {
     out.mark_sent = "WITH moved AS (DELETE FROM " + shape.sql_table + " WHERE " + condition +
                     " RETURNING *)\n" + insert + " SELECT " + values + " FROM moved";
     return;
@@ -125,8 +125,8 @@ void add_archive(Dialect dialect, const TableShape& shape, Statements& out) {
   out.mark_sent = "DELETE FROM " + shape.sql_table + " WHERE " + condition;
 }
 
-std::string mark_failed_statement(Dialect dialect, const TableShape& shape) {
-  return fill(
+std::string mark_failed_statement(const Syntax& syntax, const TableShape& shape) {
+  return syntax.fill(
       R"(INSERT INTO drom_trouble AS x (resource, row_id, key, status, attempts, next_attempt_at, last_error)
 SELECT {resource}, m.id, {key}, m.status, m.attempts,
   CASE m.status WHEN 'due' THEN {retry_at} WHEN 'parked' THEN {never} END, m.error
@@ -137,23 +137,22 @@ ON CONFLICT (resource, row_id) DO UPDATE SET key = excluded.key, status = exclud
   attempts = excluded.attempts, next_attempt_at = excluded.next_attempt_at,
   last_error = excluded.last_error WHERE x.status = 'due')",
       {{"resource", resource_literal(shape)},
-       {"key", text_sql(dialect, shape.key, "t")},
-       {"retry_at", time_after(dialect, "m.delay")},
-       {"never", time_never(dialect)},
-       {"marks", failed_marks_table(dialect)},
+       {"key", text_sql(syntax, shape.key, "t")},
+       {"retry_at", syntax.after_ms("m.delay")},
+       {"never", syntax.never()},
+       {"marks", failed_marks_table(syntax)},
        {"table", shape.sql_table},
-       {"id", column_sql(dialect, shape.sequence, "t")},
-       {"unsent", unsent_sql(dialect, shape, "t")},
-       {"bucket", bucket_sql(dialect, shape, "t")},
-       {"text", dialect == Dialect::postgres ? "::text" : ""}});
+       {"id", column_sql(syntax, shape.sequence, "t")},
+       {"unsent", unsent_sql(syntax, shape, "t")},
+       {"bucket", bucket_sql(syntax, shape, "t")}});
 }
 
 }  // namespace
 
 std::string companion_ddl(Dialect dialect) {
-  if (dialect == Dialect::mysql) return mysql_lease_ddl() + mysql_trouble_ddl();
-  return lease_ddl(dialect) +
-         std::string(dialect == Dialect::postgres ? kPostgresTrouble : kSqliteTrouble);
+  const Syntax& syntax = Syntax::of(dialect);
+  if (syntax.mysql()) return lease_ddl(syntax) + mysql_trouble_ddl();
+  return lease_ddl(syntax) + std::string(syntax.postgres() ? kPostgresTrouble : kSqliteTrouble);
 }
 
 std::string archive_table(std::string_view sql_table) {
@@ -166,28 +165,29 @@ std::string archive_table(std::string_view sql_table) {
 }
 
 Statements make_statements(Dialect dialect, const TableShape& shape, SentPolicy sent) {
-  if (dialect == Dialect::mysql) return make_mysql_statements(shape, sent);
+  const Syntax& syntax = Syntax::of(dialect);
+  if (syntax.mysql()) return make_mysql_statements(shape, sent);
   // What does not touch the table is the same for all.
   Statements out = make_statements(dialect, shape.table, sent, shape.ordering);
   if (shape.foreign()) {
     out.insert.clear();
-    out.read_all = read_statement(dialect, shape, Reading::all);
-    out.read_some = read_statement(dialect, shape, Reading::some);
-    out.read_untried = read_statement(dialect, shape, Reading::untried);
-    if (sent == SentPolicy::mark) out.mark_sent = mark_statement(dialect, shape);
+    out.read_all = read_statement(syntax, shape, Reading::all);
+    out.read_some = read_statement(syntax, shape, Reading::some);
+    out.read_untried = read_statement(syntax, shape, Reading::untried);
+    if (sent == SentPolicy::mark) out.mark_sent = mark_statement(syntax, shape);
     if (sent == SentPolicy::remove)
-      out.mark_sent = "DELETE FROM " + shape.sql_table + " WHERE " + mark_condition(dialect, shape);
-    out.end_trouble = fill(
+      out.mark_sent = "DELETE FROM " + shape.sql_table + " WHERE " + mark_condition(syntax, shape);
+    out.end_trouble = syntax.fill(
         R"(DELETE FROM drom_trouble WHERE resource = {resource} AND {ids} AND NOT EXISTS
   (SELECT 1 FROM {table} AS t WHERE {id} = drom_trouble.row_id AND {unsent}))",
         {{"resource", resource_literal(shape)},
-         {"ids", in_ids(dialect, "row_id", "$1")},
+         {"ids", syntax.in_ids("row_id", "$1")},
          {"table", shape.sql_table},
-         {"id", column_sql(dialect, shape.sequence, "t")},
-         {"unsent", unsent_sql(dialect, shape, "t")}});
-    out.mark_failed = mark_failed_statement(dialect, shape);
+         {"id", column_sql(syntax, shape.sequence, "t")},
+         {"unsent", unsent_sql(syntax, shape, "t")}});
+    out.mark_failed = mark_failed_statement(syntax, shape);
   }
-  if (sent == SentPolicy::archive) add_archive(dialect, shape, out);
+  if (sent == SentPolicy::archive) add_archive(syntax, shape, out);
   return out;
 }
 

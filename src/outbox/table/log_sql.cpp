@@ -7,6 +7,8 @@
 namespace drom::outbox {
 namespace {
 
+using sql::fill;
+
 // The default of `slot` reads the sequence without waiting and outside of any transaction, so that
 // turning to the next table needs no lock on this one. `xid` is that of the whole transaction, also
 // inside savepoints. Both indexes are small: the tables are. The index _held tells which keys have
@@ -46,10 +48,6 @@ CREATE TABLE IF NOT EXISTS {table}_log_mark (
 CREATE INDEX IF NOT EXISTS {index}_held ON {table} (key) WHERE status IN ('due', 'parked');
 )";
 
-std::string name_of(std::string_view table) {
-  return std::string(table.substr(table.rfind('.') + 1));
-}
-
 constexpr std::string_view kHeldAt =
     "CASE h.status WHEN 'parked' THEN 'infinity'::timestamptz WHEN 'due' THEN CASE WHEN h.delay > "
     "0 THEN now() + h.delay * interval '1 millisecond' END END";
@@ -67,7 +65,7 @@ constexpr std::string_view kIdentity =
 std::string log_row() {
   return "id, 0 AS bucket, event_id, key, type, payload, payload_bytes, headers, 0::bigint AS "
          "attempts, created_at, " +
-         ms_until(sql::Dialect::postgres, "expires_at") +
+         sql::kPostgres.ms_until("expires_at") +
          " AS expires_in, coalesce(available_at > now(), false) OR coalesce(expires_at <= now(), "
          "false) AS later";
 }
@@ -172,7 +170,7 @@ ORDER BY id LIMIT $4::bigint)",
       OR NOT pg_visible_in_snapshot(xid, $5::text::pg_snapshot))
     AND (available_at IS NULL OR available_at <= now())
   LIMIT $6::bigint) AS x)",
-      {{"table", table}, {"age", age_ms(sql::Dialect::postgres, "created_at")}});
+      {{"table", table}, {"age", sql::kPostgres.age_ms("created_at")}});
 }
 
 void add_rotation(const std::string& table, LogStatements& out) {
@@ -204,15 +202,6 @@ std::string to_hex(std::string_view bytes) {
   return out;
 }
 
-std::string_view status_of(FailedMark::To to) {
-  switch (to) {
-    case FailedMark::To::retry: return "due";
-    case FailedMark::To::dead: return "dead";
-    case FailedMark::To::parked: return "parked";
-  }
-  return "due";
-}
-
 void append_columns(const List& columns, Object& entry) {
   entry.append("event_id", columns[kColEventId]);
   entry.append("key", columns[kColKey]);
@@ -240,7 +229,8 @@ Snapshot::Snapshot(std::string snapshot) : text(std::move(snapshot)) {
 }
 
 std::string log_ddl(std::string_view table) {
-  return fill(std::string(kLogDdl), {{"table", std::string(table)}, {"index", name_of(table)}});
+  return fill(std::string(kLogDdl),
+              {{"table", std::string(table)}, {"index", sql::without_schema(table)}});
 }
 
 LogStatements make_log_statements(const std::string& table) {
@@ -261,8 +251,8 @@ std::string message_statement(std::string_view table) {
   'payload', $4::text, 'payload_bytes', encode($5::bytea, 'hex'), 'headers', $6::text,
   'created_at', now(), 'available_at', {available}, 'expires_at', {expires}))::text))",
       {{"prefix", message_prefix(table)},
-       {"available", time_after(sql::Dialect::postgres, "$7")},
-       {"expires", time_after(sql::Dialect::postgres, "$8")}});
+       {"available", sql::kPostgres.after_ms("$7")},
+       {"expires", sql::kPostgres.after_ms("$8")}});
 }
 
 std::string holds_json(const std::vector<Hold>& holds) {

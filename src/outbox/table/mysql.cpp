@@ -1,11 +1,12 @@
 #include "outbox/table/mysql.hpp"
 
-#include "machines/bucket_lease.hpp"
+#include "sql/leases.hpp"
 
 namespace drom::outbox {
 namespace {
 
-constexpr auto kMysql = sql::Dialect::mysql;
+using sql::fill;
+using sql::kMysql;
 
 // No partial indexes here: (status, id) gives the due rows in order, and `waiting_key` is null, and
 // so costs nothing to look past, for all rows that hold up nobody. A generated column cannot refer
@@ -35,16 +36,6 @@ constexpr std::string_view kDdl = R"(CREATE TABLE IF NOT EXISTS {table} (
 ) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 )";
 
-constexpr std::string_view kLease = R"(CREATE TABLE IF NOT EXISTS drom_lease (
-  resource varchar(250) NOT NULL,
-  bucket int NOT NULL,
-  owner varchar(100) NOT NULL,
-  token bigint NOT NULL,
-  expires_at datetime(3) NOT NULL,
-  PRIMARY KEY (resource, bucket)
-) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
-)";
-
 // The key is left to its own length: foreign tables have keys of any.
 constexpr std::string_view kTrouble = R"(CREATE TABLE IF NOT EXISTS drom_trouble (
   resource varchar(250) NOT NULL,
@@ -61,16 +52,12 @@ constexpr std::string_view kTrouble = R"(CREATE TABLE IF NOT EXISTS drom_trouble
 
 // As a condition that is not turned into a join: the rows are to come in the order of their ids.
 std::string filter(std::string_view column, std::string_view parameter) {
-  return "(" + in_ids(kMysql, column, parameter) + " IS TRUE)";
+  return "(" + kMysql.in_ids(column, parameter) + " IS TRUE)";
 }
 
 // A TIMESTAMP column holds times up to 2038.
 std::string timestamp_after(std::string_view parameter) {
-  return "least(" + time_after(kMysql, parameter) + ", TIMESTAMP'2038-01-19 03:14:07')";
-}
-
-std::string index_of(std::string_view table) {
-  return std::string(table.substr(table.rfind('.') + 1));
+  return "least(" + kMysql.after_ms(parameter) + ", TIMESTAMP'2038-01-19 03:14:07')";
 }
 
 // Left to itself, MariaDB takes the many rows that hold up nobody for rows of one key, and so goes
@@ -89,17 +76,17 @@ WHERE t.status = 'due'{buckets}
     WHERE w.next_attempt_at IS NOT NULL AND {waits} AND w.id < t.id AND NOT {blocker_past})
 ORDER BY t.id LIMIT $3)",
       {{"table", shape.sql_table},
-       {"blockers", index_of(shape.sql_table) + (total ? "_due" : "_wait")},
+       {"blockers", sql::without_schema(shape.sql_table) + (total ? "_due" : "_wait")},
        {"waits",
         total ? "w.status IN ('due', 'parked')"
               : waits_for(shape.ordering, "w.waiting_key = t.key AND length(w.waiting_key) > 0")},
-       {"expires_in", ms_until(kMysql, "t.expires_at")},
+       {"expires_in", kMysql.ms_until("t.expires_at")},
        {"buckets", reading != Reading::all ? " AND " + filter("t.bucket", "$4") : ""},
        {"next_past", retry_past(reading, kMysql, "t.next_attempt_at")},
-       {"available_past", is_past(kMysql, "t.available_at")},
+       {"available_past", kMysql.is_past("t.available_at")},
        {"blocker_past", retry_past(reading, kMysql, "w.next_attempt_at")},
-       {"busy_ids", in_ids(kMysql, "t.id", "$1")},
-       {"busy_keys", in_texts(kMysql, "$2")}});
+       {"busy_ids", kMysql.in_ids("t.id", "$1")},
+       {"busy_keys", kMysql.in_texts("$2")}});
 }
 
 std::string foreign_read_statement(const TableShape& shape, Reading reading) {
@@ -139,8 +126,8 @@ ORDER BY {id} LIMIT $3)",
                                past_sql(kMysql, shape.available, "t") + ")"
                          : std::string()},
        {"blocker_past", retry_past(reading, kMysql, "w.next_attempt_at")},
-       {"busy_ids", in_ids(kMysql, id, "$1")},
-       {"busy_keys", in_texts(kMysql, "$2")},
+       {"busy_ids", kMysql.in_ids(id, "$1")},
+       {"busy_keys", kMysql.in_texts("$2")},
        {"key", text_sql(kMysql, shape.key, "t")},
        {"id", id}});
 }
@@ -173,7 +160,7 @@ void add_mark_sent(const TableShape& shape, SentPolicy sent, Statements& out) {
   if (sent == SentPolicy::mark) {
     out.mark_sent = "UPDATE " + rows + " SET " +
                     (shape.foreign() ? sent_changes(kMysql, shape, "t")
-                                     : "t.status = 'sent', t.sent_at = " + time_now(kMysql) +
+                                     : "t.status = 'sent', t.sent_at = " + kMysql.now() +
                                            ", t.next_attempt_at = NULL") +
                     due;
     return;
@@ -186,8 +173,8 @@ void add_mark_sent(const TableShape& shape, SentPolicy sent, Statements& out) {
 }
 
 std::string next_attempt() {
-  return "CASE m.status WHEN 'due' THEN " + time_after(kMysql, "m.delay") + " WHEN 'parked' THEN " +
-         time_never(kMysql) + " END";
+  return "CASE m.status WHEN 'due' THEN " + kMysql.after_ms("m.delay") + " WHEN 'parked' THEN " +
+         kMysql.never() + " END";
 }
 
 std::string mark_failed_statement(const TableShape& shape) {
@@ -214,56 +201,13 @@ ON DUPLICATE KEY UPDATE `key` = if(drom_trouble.status = 'due', VALUES(`key`), d
        {"unsent", unsent_sql(kMysql, shape, "t")}});
 }
 
-std::string all_buckets() {
-  std::string out;
-  for (int b = 0; b < kLeaseBuckets; ++b) out += (b ? "," : "") + std::to_string(b);
-  return "'[" + out + "]'";
-}
-
-void add_lease_statements(Statements& out) {
-  const std::string mine = " WHERE resource = $1 AND owner = $2";
-  const std::string expires = time_after(kMysql, "$3");
-  const std::string now = time_now(kMysql);
-  out.heartbeat =
-      "INSERT INTO drom_lease (resource, bucket, owner, token, expires_at) VALUES (concat($1, '@', "
-      "$2), -1, $2, 0, " +
-      expires + ") ON DUPLICATE KEY UPDATE expires_at = " + expires;
-  out.renew = "UPDATE drom_lease SET expires_at = " + expires + mine;
-  out.seed =
-      "INSERT IGNORE INTO drom_lease (resource, bucket, owner, token, expires_at) SELECT "
-      "$1, j.b, '', 0, '2000-01-01' FROM JSON_TABLE(" +
-      all_buckets() +
-      ", '$[*]' COLUMNS (b int PATH '$')) AS j WHERE (SELECT count(*) FROM drom_lease AS x "
-      "WHERE x.resource = $1 AND x.bucket >= 0) < " +
-      std::to_string(kLeaseBuckets);
-  // Who waited for another's claim looks at the row again and finds it taken.
-  out.claim =
-      "UPDATE drom_lease SET token = greatest(token + 1, (SELECT m.n FROM (SELECT "
-      "coalesce(max(x.token), 0) + 1 AS n FROM drom_lease AS x WHERE x.resource = $1) AS m)), "
-      "owner = $2, expires_at = " +
-      expires + " WHERE resource = $1 AND bucket >= 0 AND owner <> $2 AND (" +
-      is_past(kMysql, "expires_at") + " OR $5 = 1) ORDER BY bucket LIMIT $4";
-  out.held = "SELECT bucket, token FROM drom_lease" + mine + " AND bucket >= 0 AND NOT " +
-             is_past(kMysql, "expires_at");
-  out.count_relays =
-      "SELECT count(*) FROM drom_lease WHERE bucket = -1 AND left(resource, char_length($1) + 1) = "
-      "concat($1, '@') AND NOT " +
-      is_past(kMysql, "expires_at");
-  out.forget_relays =
-      "DELETE FROM drom_lease WHERE bucket = -1 AND " + is_past(kMysql, "expires_at");
-  out.give_back_all = "UPDATE drom_lease SET owner = '', expires_at = " + now + mine;
-  out.give_back = out.give_back_all + " AND " + in_ids(kMysql, "bucket", "$3");
-  out.leave = "DELETE FROM drom_lease WHERE bucket = -1 AND resource = concat($1, '@', $2)";
-}
-
 }  // namespace
 
 std::string mysql_outbox_ddl(std::string_view table) {
-  return fill(std::string(kDdl), {{"table", std::string(table)}, {"index", index_of(table)}}) +
-         mysql_lease_ddl();
+  return fill(std::string(kDdl),
+              {{"table", std::string(table)}, {"index", sql::without_schema(table)}}) +
+         lease_ddl(kMysql);
 }
-
-std::string mysql_lease_ddl() { return std::string(kLease); }
 
 std::string mysql_trouble_ddl() { return std::string(kTrouble); }
 
@@ -283,9 +227,6 @@ std::string mysql_leased_rows(const TableShape& shape) {
 
 Statements make_mysql_statements(const TableShape& shape, SentPolicy sent) {
   Statements out;
-  out.exists =
-      "SELECT 1 FROM information_schema.tables WHERE (table_schema = database() AND table_name = "
-      "$1) OR concat(table_schema, '.', table_name) = $1";
   if (shape.foreign()) {
     out.read_all = foreign_read_statement(shape, Reading::all);
     out.read_some = foreign_read_statement(shape, Reading::some);
@@ -298,15 +239,15 @@ Statements make_mysql_statements(const TableShape& shape, SentPolicy sent) {
   } else {
     out.insert = "INSERT INTO " + shape.sql_table +
                  " (event_id, `key`, type, payload, payload_bytes, headers, available_at, "
-                 "expires_at) VALUES (coalesce($1, CAST(uuid() AS CHAR)), $2, $3, $4, $5, $6, " +
-                 timestamp_after("$7") + ", " + timestamp_after("$8") + ")";
+                 "expires_at) VALUES (coalesce($1, " +
+                 kMysql.uuid() + "), $2, $3, $4, $5, $6, " + timestamp_after("$7") + ", " +
+                 timestamp_after("$8") + ")";
     out.read_all = read_statement(shape, Reading::all);
     out.read_some = read_statement(shape, Reading::some);
     out.read_untried = read_statement(shape, Reading::untried);
   }
   add_mark_sent(shape, sent, out);
   out.mark_failed = mark_failed_statement(shape);
-  add_lease_statements(out);
   return out;
 }
 

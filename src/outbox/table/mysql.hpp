@@ -11,7 +11,6 @@
 namespace drom::outbox {
 
 std::string mysql_outbox_ddl(std::string_view table);
-std::string mysql_lease_ddl();
 std::string mysql_trouble_ddl();
 // For a shape that table_check has resolved.
 Statements make_mysql_statements(const TableShape& shape, SentPolicy sent);

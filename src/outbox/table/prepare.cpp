@@ -1,6 +1,7 @@
 #include "outbox/table/prepare.hpp"
 
 #include "outbox/table/sql.hpp"
+#include "sql/dialect/catalog.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -9,15 +10,6 @@ Error unusable_table(const std::string& table, const Error& cause) {
   return Error(ErrorKind::config,
                "table " + table + " is not an outbox that we can work with: " + cause.what,
                "`drom outbox init` prints the table definition");
-}
-
-async<Result<bool>> table_exists(sql::Database& database, const Statements& statements,
-                                 std::string table) {
-  List params;
-  params.push_back(table);
-  Result<sql::Rows> rows = co_await database.execute(statements.exists, std::move(params));
-  if (!rows) co_return std::move(rows.error());
-  co_return !rows->rows.empty();
 }
 
 // The meaning of a `timestamp` column depends on the time zone of the session, so it works only in
@@ -50,10 +42,10 @@ async<Result<void>> check_zone(sql::Database& database, std::string table) {
 
 async<Result<void>> prepare_tables(sql::Database& database, std::string table, bool create) {
   const Statements statements = make_statements(database.dialect(), table, SentPolicy::mark);
-  Result<bool> outbox = co_await table_exists(database, statements, table);
+  Result<bool> outbox = co_await sql::table_exists(database, table);
   if (!outbox) co_return std::move(outbox.error());
   std::string lease_table = "drom_lease";
-  Result<bool> lease = co_await table_exists(database, statements, lease_table);
+  Result<bool> lease = co_await sql::table_exists(database, lease_table);
   if (!lease) co_return std::move(lease.error());
   if (!*outbox || !*lease) {
     if (!create)
@@ -63,7 +55,7 @@ async<Result<void>> prepare_tables(sql::Database& database, std::string table, b
     Result<void> created = co_await database.script(outbox_ddl(database.dialect(), table));
     if (!created) {
       // Another process may have created it in between; PostgreSQL then reports a conflict.
-      Result<bool> there = co_await table_exists(database, statements, table);
+      Result<bool> there = co_await sql::table_exists(database, table);
       if (!there) co_return std::move(there.error());
       if (!*there) co_return created;
     }

@@ -8,8 +8,6 @@
 namespace drom::outbox {
 namespace {
 
-using sql::Dialect;
-
 constexpr size_t kColumnNameMax = 63;
 
 std::string prefix(std::string_view alias) {
@@ -23,22 +21,22 @@ std::string literal(const Column& column, const std::string& value) {
 }
 
 // What a sent row holds in `column`; the column itself where being sent changes nothing.
-std::string sent_value(Dialect dialect, const TableShape& shape, const Column& of,
+std::string sent_value(const Syntax& syntax, const TableShape& shape, const Column& of,
                        std::string_view alias) {
   const std::string& column = of.name;
   if (!shape.foreign()) {
     if (column == "status") return "'sent'";
-    if (column == "sent_at") return time_now(dialect);
+    if (column == "sent_at") return syntax.now();
     if (column == "next_attempt_at") return "NULL";
   } else if (shape.sent && column == shape.sent.name) {
-    return now_for(dialect, shape.sent);
+    return syntax.now_for(shape.sent.kind);
   } else if (shape.status && column == shape.status.name) {
     return literal(shape.status, shape.sent_value);
   }
-  const std::string value = column_sql(dialect, of, alias);
+  const std::string value = column_sql(syntax, of, alias);
   // A strict session cannot copy the zero dates that other programs store.
   const bool time = of.kind == ColumnKind::instant || of.kind == ColumnKind::local_time;
-  return dialect == Dialect::mysql && time ? "nullif(" + value + ", 0)" : value;
+  return syntax.mysql() && time ? "nullif(" + value + ", 0)" : value;
 }
 
 }  // namespace
@@ -48,16 +46,6 @@ TableShape own_shape(std::string table) {
   out.sql_table = table;
   out.table = std::move(table);
   return out;
-}
-
-std::string quoted(Dialect dialect, std::string_view name) {
-  const char quote = dialect == Dialect::mysql ? '`' : '"';
-  std::string out(1, quote);
-  for (const char c : name) {
-    if (c == quote) out += quote;
-    out += c;
-  }
-  return out + quote;
 }
 
 Result<std::string> checked_column(std::string_view option, const std::string& name) {
@@ -72,50 +60,34 @@ Result<std::string> checked_column(std::string_view option, const std::string& n
                "use the name of a column of the table, without quotes");
 }
 
-std::string column_sql(Dialect dialect, const Column& column, std::string_view alias) {
-  return prefix(alias) + quoted(dialect, column.name);
+std::string column_sql(const Syntax& syntax, const Column& column, std::string_view alias) {
+  return prefix(alias) + syntax.quoted(column.name);
 }
 
-std::string text_sql(Dialect dialect, const Column& column, std::string_view alias) {
+std::string text_sql(const Syntax& syntax, const Column& column, std::string_view alias) {
   if (!column) return "NULL";
-  const std::string name = column_sql(dialect, column, alias);
-  if (dialect == Dialect::postgres) return name + "::text";
-  if (dialect == Dialect::sqlite) return "CAST(" + name + " AS TEXT)";
-  if (column.kind == ColumnKind::bytes) return "lower(hex(" + name + "))";  // BINARY(16) ids
-  return "(CONVERT(" + name + " USING utf8mb4) COLLATE utf8mb4_bin)";
+  const std::string name = column_sql(syntax, column, alias);
+  const bool binary_id = syntax.mysql() && column.kind == ColumnKind::bytes;  // BINARY(16)
+  return binary_id ? "lower(hex(" + name + "))" : syntax.as_text(name);
 }
 
-std::string now_for(Dialect dialect, const Column& column) {
-  switch (column.kind) {
-    case ColumnKind::boolean: return dialect == Dialect::postgres ? "true" : "1";
-    case ColumnKind::integer:
-      if (dialect == Dialect::mysql) return "CAST(unix_timestamp(now(3)) * 1000 AS SIGNED)";
-      return dialect == Dialect::postgres
-                 ? "(extract(epoch FROM now()) * 1000)::bigint"
-                 : "CAST(round((julianday('now') - 2440587.5) * 86400000) AS INTEGER)";
-    case ColumnKind::local_time:
-      return dialect == Dialect::postgres ? "(now() AT TIME ZONE 'UTC')" : time_now(dialect);
-    default: return time_now(dialect);
-  }
+std::string past_sql(const Syntax& syntax, const Column& column, std::string_view alias) {
+  const std::string name = column_sql(syntax, column, alias);
+  if (column.kind == ColumnKind::integer || syntax.postgres())
+    return "(" + name + " <= " + syntax.now_for(column.kind) + ")";
+  return syntax.is_past(name);
 }
 
-std::string past_sql(Dialect dialect, const Column& column, std::string_view alias) {
-  const std::string name = column_sql(dialect, column, alias);
-  if (column.kind == ColumnKind::integer || dialect == Dialect::postgres)
-    return "(" + name + " <= " + now_for(dialect, column) + ")";
-  return is_past(dialect, name);
-}
-
-std::string unsent_sql(Dialect dialect, const TableShape& shape, std::string_view alias) {
+std::string unsent_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
   if (!shape.foreign()) return "(" + prefix(alias) + "status = 'due')";
   std::string out = "(true";
   if (shape.sent) {
-    const std::string name = column_sql(dialect, shape.sent, alias);
+    const std::string name = column_sql(syntax, shape.sent, alias);
     out =
         "(" + (shape.sent.kind == ColumnKind::boolean ? name + " IS NOT TRUE" : name + " IS NULL");
   }
   if (shape.status) {
-    const std::string name = column_sql(dialect, shape.status, alias);
+    const std::string name = column_sql(syntax, shape.status, alias);
     std::string values;
     for (const std::string& value : shape.due_values)
       values += (values.empty() ? "" : ", ") + literal(shape.status, value);
@@ -129,37 +101,36 @@ std::string unsent_sql(Dialect dialect, const TableShape& shape, std::string_vie
   return out + ")";
 }
 
-std::string sent_changes(Dialect dialect, const TableShape& shape, std::string_view alias) {
+std::string sent_changes(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
   std::string out;
   for (const Column& column : {shape.sent, shape.status})
     if (column)
-      out += (out.empty() ? "" : ", ") + column_sql(dialect, column, alias) + " = " +
-             sent_value(dialect, shape, column, alias);
+      out += (out.empty() ? "" : ", ") + column_sql(syntax, column, alias) + " = " +
+             sent_value(syntax, shape, column, alias);
   return out;
 }
 
-std::pair<std::string, std::string> archive_insert(Dialect dialect, const TableShape& shape,
+std::pair<std::string, std::string> archive_insert(const Syntax& syntax, const TableShape& shape,
                                                    std::string_view alias) {
   std::string names, values;
   for (const Column& column : shape.all_columns) {
-    names += (names.empty() ? "" : ", ") + quoted(dialect, column.name);
-    values += (values.empty() ? "" : ", ") + sent_value(dialect, shape, column, alias);
+    names += (names.empty() ? "" : ", ") + syntax.quoted(column.name);
+    values += (values.empty() ? "" : ", ") + sent_value(syntax, shape, column, alias);
   }
   return {"INSERT INTO " + archive_table(shape.sql_table) + " (" + names + ")", values};
 }
 
-std::string bucket_sql(Dialect dialect, const TableShape& shape, std::string_view alias) {
+std::string bucket_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
   if (!shape.foreign()) return prefix(alias) + "bucket";
-  const std::string id = column_sql(dialect, shape.sequence, alias);
-  if (dialect == Dialect::postgres) {
+  const std::string id = column_sql(syntax, shape.sequence, alias);
+  const std::string key = text_sql(syntax, shape.key, alias);
+  if (syntax.postgres()) {
     if (!shape.key) return "(" + id + "::bigint & 63)::integer";
-    const std::string key = column_sql(dialect, shape.key, alias) + "::text";
     return "(CASE WHEN coalesce(" + key + ", '') = '' THEN (" + id +
            "::bigint & 63)::integer ELSE hashtext(" + key + ") & 63 END)";
   }
-  if (dialect == Dialect::mysql) return mysql_bucket(text_sql(dialect, shape.key, alias), id);
+  if (syntax.mysql()) return mysql_bucket(key, id);
   if (!shape.key) return "(" + id + " & 63)";
-  const std::string key = "CAST(" + column_sql(dialect, shape.key, alias) + " AS TEXT)";
   return "(CASE WHEN coalesce(" + key + ", '') = '' THEN " + id + " & 63 ELSE (unicode(" + key +
          ") * 31 + unicode(substr(" + key + ", -1)) * 7 + unicode(substr(" + key +
          ", -2)) * 131 + length(" + key + ") * 17) & 63 END)";

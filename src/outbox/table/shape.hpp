@@ -12,8 +12,12 @@
 #include "drom/base/error.hpp"
 #include "drom/sql/database.hpp"
 #include "outbox/machine/outbox_relay.hpp"
+#include "sql/dialect/syntax.hpp"
 
 namespace drom::outbox {
+
+using sql::ColumnKind;
+using sql::Syntax;
 
 enum class TableFormat : uint8_t { drom, debezium, mapped };
 
@@ -22,15 +26,6 @@ enum class SentPolicy : uint8_t {
   mark,     // it stays, told apart by a column
   remove,   // deleted
   archive,  // moved to TABLE_archive
-};
-
-enum class ColumnKind : uint8_t {
-  unknown,  // not resolved yet, or of no further interest
-  integer,
-  boolean,
-  bytes,
-  instant,     // a time with its zone
-  local_time,  // a time without one: UTC is meant
 };
 
 struct Column {
@@ -71,27 +66,22 @@ struct TableShape {
 
 TableShape own_shape(std::string table);
 
-// `name` in the quotes of the dialect; for names that came out of the catalog.
-std::string quoted(sql::Dialect dialect, std::string_view name);
-
 // A column name that may be written in an option: letters, digits, underscores, at most 63.
 Result<std::string> checked_column(std::string_view option, const std::string& name);
 
 // SQL over the alias `t` (or none), for tables of any shape.
-std::string column_sql(sql::Dialect dialect, const Column& column, std::string_view alias);
+std::string column_sql(const Syntax& syntax, const Column& column, std::string_view alias);
 // The column as a text that compares byte by byte; NULL when there is no such column.
-std::string text_sql(sql::Dialect dialect, const Column& column, std::string_view alias);
+std::string text_sql(const Syntax& syntax, const Column& column, std::string_view alias);
 // True for rows that have not been sent yet; our own table has `status`.
-std::string unsent_sql(sql::Dialect dialect, const TableShape& shape, std::string_view alias);
-std::string bucket_sql(sql::Dialect dialect, const TableShape& shape, std::string_view alias);
+std::string unsent_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
+std::string bucket_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 // `column <= now`, by its kind.
-std::string past_sql(sql::Dialect dialect, const Column& column, std::string_view alias);
+std::string past_sql(const Syntax& syntax, const Column& column, std::string_view alias);
 // What marks a row as sent, as SET takes it; foreign tables only.
-std::string sent_changes(sql::Dialect dialect, const TableShape& shape, std::string_view alias);
+std::string sent_changes(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 // "INSERT INTO TABLE_archive (columns)" and the values of a row that has been sent now.
-std::pair<std::string, std::string> archive_insert(sql::Dialect dialect, const TableShape& shape,
+std::pair<std::string, std::string> archive_insert(const Syntax& syntax, const TableShape& shape,
                                                    std::string_view alias);
-// Now, as a value for the column.
-std::string now_for(sql::Dialect dialect, const Column& column);
 
 }  // namespace drom::outbox

@@ -5,7 +5,6 @@
 
 #include <string>
 #include <string_view>
-#include <utility>
 
 #include "drom/base/error.hpp"
 #include "drom/sql/database.hpp"
@@ -27,7 +26,6 @@ std::string outbox_ddl(sql::Dialect dialect, std::string_view table);
 std::string wake_channel(std::string_view table);
 
 struct Statements {
-  std::string exists;  // $1 table; a row when the table exists
   // $1 event id or null, $2 key, $3 type, $4 payload text, $5 payload bytes, $6 headers JSON,
   // $7 delay in ms or null, $8 time to live in ms or null.
   std::string insert;
@@ -41,21 +39,7 @@ struct Statements {
   std::string copy_sent;    // goes before mark_sent, same parameters; "" where not needed
   std::string mark_sent;    // $1 ids, $2 resource, $3 owner, $4 token
   std::string end_trouble;  // goes after mark_sent, $1 ids; "" where rows keep their own state
-  std::string lock_lease;   // $1 resource, $2 owner; "" where writers exclude each other anyway
   std::string mark_failed;  // $1 JSON list of {id, token, status, attempts, delay, error}, $2, $3
-
-  // $1 resource, $2 owner, $3 lease in ms.
-  std::string heartbeat;
-  std::string renew;  // returns bucket, token
-  std::string claim;  // and $4 limit, $5 force (1: although not expired); returns bucket, token
-  // Where statements that write return nothing: $1, $2; after the others, bucket, token of both.
-  std::string held;
-  std::string seed;          // $1; goes before claim; "" where claim makes the rows that it needs
-  std::string count_relays;  // $1
-  std::string forget_relays;
-  std::string give_back;      // $1, $2, $3 buckets
-  std::string give_back_all;  // $1, $2
-  std::string leave;          // $1, $2
 };
 
 Statements make_statements(sql::Dialect dialect, const std::string& table, SentPolicy sent,
@@ -84,48 +68,19 @@ enum RowColumn : size_t {
   kColExtras,     // the first of them
 };
 
-// Lists as one bound parameter: an array literal for PostgreSQL, JSON for the others.
-std::string id_list(sql::Dialect dialect, const std::vector<int64_t>& ids);
-// Replaces every {word} that `pairs` names.
-std::string fill(std::string text,
-                 std::initializer_list<std::pair<std::string_view, std::string>> pairs);
-// Pieces of SQL that differ; admin statements use them too.
-std::string in_ids(sql::Dialect dialect, std::string_view column, std::string_view parameter);
-std::string in_texts(sql::Dialect dialect, std::string_view parameter);
-// Whether the owner $3 of the resource $2 holds the bucket with the token $4.
-std::string is_leased(sql::Dialect dialect, std::string_view bucket);
 // A DELETE or UPDATE of the rows whose `id` is in the list $1, found by their ids also where IN
 // would walk over the whole table; `condition` names columns without an alias.
-std::string delete_by_ids(sql::Dialect dialect, const std::string& table, std::string_view id,
+std::string delete_by_ids(const Syntax& syntax, const std::string& table, std::string_view id,
                           const std::string& condition);
-std::string update_by_ids(sql::Dialect dialect, const std::string& table, std::string_view id,
+std::string update_by_ids(const Syntax& syntax, const std::string& table, std::string_view id,
                           const std::string& changes, const std::string& condition);
-std::string time_now(sql::Dialect dialect);
-// `parameter` in milliseconds from now; null when it is null.
-std::string time_after(sql::Dialect dialect, std::string_view parameter);
 // Whether row `w` is one that row `t` has to wait for, given their keys; `keyed` compares these.
 std::string waits_for(Ordering ordering, std::string_view keyed);
-// Milliseconds until the time in the column, and since then. Null if the column is null or
-// infinite.
-std::string ms_until(sql::Dialect dialect, std::string_view column);
-std::string age_ms(sql::Dialect dialect, std::string_view column);
-// The list of marks of mark_failed as a table `m`; and the time that never comes.
-std::string failed_marks_table(sql::Dialect dialect);
-std::string time_never(sql::Dialect dialect);
-std::string lease_ddl(sql::Dialect dialect);
-std::string is_past(sql::Dialect dialect, std::string_view column);
-// For a statement that compares rows with each other by their times: one moment for all of them.
-// The others take it from the beginning of the statement; SQLite looks at the clock anew for each
-// row that it returns, so that a row could be too early for its turn and, a moment later, no
-// longer hold back the next one of its key.
-struct OneMoment {
-  std::string with;  // before SELECT
-  std::string from;  // after FROM, before the first table
-  std::string past(sql::Dialect dialect, std::string_view column) const;
-};
-OneMoment one_moment(sql::Dialect dialect);
+// The list of marks of mark_failed as a table `m`, and the status that a mark gives its row.
+std::string failed_marks_table(const Syntax& syntax);
+std::string_view status_of(FailedMark::To to);
 // What a read takes, and whether it finds the time of a next attempt to be past.
 enum class Reading : uint8_t { all, some, untried };
-std::string retry_past(Reading reading, sql::Dialect dialect, std::string_view column);
+std::string retry_past(Reading reading, const Syntax& syntax, std::string_view column);
 
 }  // namespace drom::outbox

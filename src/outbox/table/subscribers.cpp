@@ -4,6 +4,8 @@
 
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/mysql.hpp"
+#include "sql/dialect/catalog.hpp"
+#include "sql/leases.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -29,32 +31,13 @@ bool is_name(std::string_view text) {
          std::ranges::all_of(text, [&](char c) { return letter(c) || digit(c); });
 }
 
-// Names of tables that begin with $1, whose case the database may have changed; $2 is a schema.
-std::string tables_statement(Dialect dialect, bool schema) {
-  switch (dialect) {
-    case Dialect::postgres:
-      return "SELECT c.relname::text FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = "
-             "c.relnamespace WHERE c.relkind = 'r' AND left(c.relname::text, length($1::text)) = "
-             "lower($1::text) AND " +
-             std::string(schema ? "n.nspname = lower($2::text)" : "pg_table_is_visible(c.oid)") +
-             " ORDER BY 1";
-    case Dialect::mysql:
-      return "SELECT table_name FROM information_schema.tables WHERE table_schema = " +
-             std::string(schema ? "$2" : "database()") +
-             " AND left(table_name, char_length($1)) = $1 ORDER BY 1";
-    case Dialect::sqlite: break;
-  }
-  return "SELECT name FROM sqlite_master WHERE type = 'table' AND "
-         "lower(substr(name, 1, length($1))) = lower($1) ORDER BY 1";
-}
-
 // Up to the tables, of which `t` has the rows.
-std::string insert(Dialect dialect, const std::string& to) {
+std::string insert(const Syntax& syntax, const std::string& to) {
   std::string names, values;
   for (const std::string& name :
-       {std::string("event_id"), quoted(dialect, "key"), std::string("type"),
-        std::string("payload"), std::string("payload_bytes"), std::string("headers"),
-        std::string("created_at"), std::string("expires_at")}) {
+       {std::string("event_id"), syntax.quoted("key"), std::string("type"), std::string("payload"),
+        std::string("payload_bytes"), std::string("headers"), std::string("created_at"),
+        std::string("expires_at")}) {
     names += (names.empty() ? "" : ", ") + name;
     values += (values.empty() ? "t." : ", t.") + name;
   }
@@ -76,18 +59,12 @@ std::string subscriber_table(std::string_view table, std::string_view subscriber
 }
 
 async<Result<std::vector<std::string>>> subscribers(sql::Database& database, std::string table) {
-  const Dialect dialect = database.dialect();
-  const size_t dot = dialect == Dialect::sqlite ? std::string::npos : table.find('.');
-  const bool schema = dot != std::string::npos;
-  List params{subscriber_table(std::string_view(table).substr(table.find('.') + 1), "")};
-  const size_t begin = params[0].raw().size();
-  if (schema) params.push_back(table.substr(0, dot));
-  Result<sql::Rows> rows =
-      co_await database.execute(tables_statement(dialect, schema), std::move(params));
-  if (!rows) co_return std::move(rows.error());
+  Result<std::vector<std::string>> suffixes =
+      co_await sql::table_suffixes(database, subscriber_table(table, ""));
+  if (!suffixes) co_return suffixes;
   std::vector<std::string> out;
-  for (const List& row : rows->rows) {
-    std::string name = lowered(row[0].to_text().substr(begin));
+  for (const std::string& suffix : *suffixes) {
+    std::string name = lowered(suffix);
     if (is_name(name)) out.push_back(std::move(name));
   }
   co_return out;
@@ -104,18 +81,18 @@ async<Result<std::vector<std::string>>> subscriber_tables(sql::Database& databas
   co_return names;
 }
 
-std::string copy_statement(Dialect dialect, const TableShape& from, const std::string& to) {
+std::string copy_statement(const Syntax& syntax, const TableShape& from, const std::string& to) {
   // Locked until the rows are marked, so that both statements mean the same ones.
-  if (dialect == Dialect::mysql)
-    return insert(dialect, to) + mysql_leased_rows(from) +
+  if (syntax.mysql())
+    return insert(syntax, to) + mysql_leased_rows(from) +
            " WHERE t.status = 'due' ORDER BY t.id FOR UPDATE";
-  return insert(dialect, to) + from.sql_table + " AS t WHERE " + in_ids(dialect, "t.id", "$1") +
-         " AND t.status = 'due' AND " + is_leased(dialect, "t.bucket") + " ORDER BY t.id";
+  return insert(syntax, to) + from.sql_table + " AS t WHERE " + syntax.in_ids("t.id", "$1") +
+         " AND t.status = 'due' AND " + is_leased(syntax, "t.bucket") + " ORDER BY t.id";
 }
 
 std::string copy_log_statement(const std::string& from, const std::string& to) {
-  return insert(Dialect::postgres, to) + from + " AS t WHERE " +
-         in_ids(Dialect::postgres, "t.id", "$1") + " ORDER BY t.id";
+  return insert(sql::kPostgres, to) + from + " AS t WHERE " + sql::kPostgres.in_ids("t.id", "$1") +
+         " ORDER BY t.id";
 }
 
 async<Result<void>> drop_queue(sql::Database& database, std::string queue) {

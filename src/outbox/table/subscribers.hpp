@@ -25,7 +25,7 @@ async<Result<std::vector<std::string>>> subscriber_tables(sql::Database& databas
 
 // Copies the unsent rows $1 of the outbox to `to`, in their order; $2, $3 and $4 are those of
 // Statements::mark_sent.
-std::string copy_statement(sql::Dialect dialect, const TableShape& from, const std::string& to);
+std::string copy_statement(const Syntax& syntax, const TableShape& from, const std::string& to);
 // Copies the rows $1 of a table of log mode, which have no state.
 std::string copy_log_statement(const std::string& from, const std::string& to);
 

@@ -12,8 +12,8 @@ namespace drom::outbox {
 // "(SELECT ...)": id, event_id, key, type, state, attempts, created_at, available_at,
 // next_attempt_at, sent_at, last_error, bucket, headers, payload, payload_bytes. The state is due,
 // waiting (due later), sent, dead, parked, or what the column says when we do not know it.
-std::string view_sql(sql::Dialect dialect, const TableShape& shape);
+std::string view_sql(const Syntax& syntax, const TableShape& shape);
 // Only the rows that are not sent, found by the index of due rows.
-std::string unsent_view_sql(sql::Dialect dialect, const TableShape& shape);
+std::string unsent_view_sql(const Syntax& syntax, const TableShape& shape);
 
 }  // namespace drom::outbox

@@ -1,5 +1,7 @@
 #include "sql/inbox/inbox_janitor.hpp"
 
+#include "sql/dialect/syntax.hpp"
+
 namespace drom {
 namespace {
 
@@ -8,19 +10,16 @@ constexpr milliseconds kBetweenChunks{200};
 constexpr milliseconds kBetweenRounds{60'000};
 
 // By the database's clock, which has also written created_at.
-std::string purge_statement(sql::Dialect dialect, const std::string& table) {
-  if (dialect == sql::Dialect::mysql)  // it cannot read the table that it deletes from
-    return "DELETE FROM " + table +
-           " WHERE created_at < utc_timestamp(3) - INTERVAL ($1 * 1000) MICROSECOND"
-           " ORDER BY created_at LIMIT " +
-           std::to_string(kChunk);
-  const std::string old =
-      dialect == sql::Dialect::sqlite
-          ? "created_at < strftime('%Y-%m-%dT%H:%M:%fZ', 'now', (-$1 / 1000.0) || ' seconds')"
-          : "created_at < now() - $1::float8 * interval '1 millisecond'";
+std::string purge_statement(const sql::Syntax& syntax, const std::string& table) {
+  // SQLite: all times in this table have one format, and a comparison of texts uses the index.
+  const std::string old = syntax.sqlite()
+                              ? "created_at < " + syntax.after_ms("-$1")
+                              : syntax.older_than_ms("created_at", sql::ColumnKind::instant, "$1");
+  const std::string oldest =
+      table + " WHERE " + old + " ORDER BY created_at LIMIT " + std::to_string(kChunk);
+  if (syntax.mysql()) return "DELETE FROM " + oldest;  // it cannot read the table it deletes from
   return "DELETE FROM " + table +
-         " WHERE (consumer, message_id) IN (SELECT consumer, message_id FROM " + table + " WHERE " +
-         old + " ORDER BY created_at LIMIT " + std::to_string(kChunk) + ")";
+         " WHERE (consumer, message_id) IN (SELECT consumer, message_id FROM " + oldest + ")";
 }
 
 }  // namespace
@@ -54,8 +53,8 @@ async<> InboxJanitor::run() {
 async<Result<bool>> InboxJanitor::purge() {
   List params;
   params.emplace_back(int64_t{retention_.count()});
-  Result<sql::Rows> deleted =
-      co_await database_.execute(purge_statement(database_.dialect(), table_), std::move(params));
+  Result<sql::Rows> deleted = co_await database_.execute(
+      purge_statement(sql::Syntax::of(database_.dialect()), table_), std::move(params));
   if (!deleted) co_return std::move(deleted.error());
   co_return deleted->affected == kChunk;
 }

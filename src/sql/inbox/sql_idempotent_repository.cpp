@@ -7,23 +7,13 @@
 #include "drom/spi/build_context.hpp"
 #include "rt/task_group.hpp"
 #include "sql/data_source.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/inbox/inbox_janitor.hpp"
 
 namespace drom {
 namespace {
 
 constexpr milliseconds kStopLimit{5000};
-
-bool is_table_name(std::string_view text) {
-  if (text.empty() || text.size() > 63 || (text.front() >= '0' && text.front() <= '9'))
-    return false;
-  for (const char c : text) {
-    const bool word =
-        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-    if (!word && c != '.') return false;
-  }
-  return text.front() != '.' && text.back() != '.' && text.find('.') == text.rfind('.');
-}
 
 // affected == 1 tells a new key. MySQL's INSERT IGNORE would also cut keys that are too long; there
 // a duplicate counts its deliveries, which affects two rows by MySQL's count.
@@ -178,7 +168,7 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   Result<sql::Database*> database =
       sql::find_data_source(context.registry(), config.text("dataSource"));
   if (!database) return std::move(database.error());
-  if (!is_table_name(config.text("table")))
+  if (!sql::is_table_name(config.text("table"), {.total_max = 63, .digit_after_dot = true}))
     return Error(ErrorKind::config,
                  "'" + config.text("table") + "' cannot be the name of the inbox table",
                  "use letters, digits and underscores");
@@ -211,12 +201,12 @@ std::string mysql_inbox_ddl(const std::string& table, const std::string& index_n
 
 std::string inbox_ddl(sql::Dialect dialect, const std::string& table) {
   const bool postgres = dialect == sql::Dialect::postgres;
-  const std::string index_name = table.substr(table.find('.') + 1);
+  const std::string index_name = sql::without_schema(table);
   if (dialect == sql::Dialect::mysql) return mysql_inbox_ddl(table, index_name);
   return "CREATE TABLE IF NOT EXISTS " + table +
          " (\n  consumer text NOT NULL,\n  message_id text NOT NULL,\n  created_at " +
          (postgres ? "timestamptz NOT NULL DEFAULT now()"
-                   : "text NOT NULL DEFAULT (strftime('%Y-%m-%dT%H:%M:%fZ', 'now'))") +
+                   : "text NOT NULL DEFAULT (" + sql::kSqlite.now() + ")") +
          ",\n  PRIMARY KEY (consumer, message_id)\n)" + (postgres ? "" : " WITHOUT ROWID") +
          ";\nCREATE INDEX IF NOT EXISTS " + index_name + "_created ON " + table +
          " (created_at);\n";

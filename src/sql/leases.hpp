@@ -1,0 +1,61 @@
+// The table drom_lease: which process holds which hash buckets of a resource, with a fencing token.
+// Executes the requests of the BucketLease state machine. A row with bucket -1 is the heartbeat of
+// a live owner. The database's clock decides expiry. One call at a time; shard thread.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "machines/bucket_lease.hpp"
+#include "sql/dialect/syntax.hpp"
+
+namespace drom::sql {
+
+class Leases {
+ public:
+  enum class Takeover : uint8_t {
+    expired,
+    any,  // the caller knows that it is the only live owner, for example from a lock file
+  };
+
+  // `database` outlives this object. `owner` is unique among all processes and their restarts.
+  Leases(Database& database, std::string resource, std::string owner);
+
+  // Releases, renews and claims. The caller sets LeaseAnswer::asked. After an error any part of the
+  // request can have taken effect.
+  async<Result<LeaseAnswer>> update(LeaseRequest request, milliseconds duration, Takeover takeover);
+  // Releases all buckets and deletes the heartbeat.
+  async<Result<void>> leave();
+  // Blocks takeovers until the transaction of this command ends. nullopt for SQLite, which has one
+  // writer, and for MySQL, where each write must join drom_lease and so lock its row.
+  std::optional<Command> lock() const;
+
+ private:
+  // $1 resource, $2 owner, $3 duration in ms.
+  struct Statements {
+    explicit Statements(const Syntax& syntax);
+    std::string heartbeat, forget_owners, count_owners, leave;
+    std::string renew;  // returns bucket, token
+    std::string claim;  // $4 limit, $5 1 for Takeover::any; returns bucket, token
+    std::string seed;   // MySQL: creates the rows that claim updates
+    std::string held;   // MySQL, whose updates return nothing: bucket, token
+    std::string release_all;
+    std::string release;  // $3 buckets
+  };
+
+  async<Result<std::vector<Rows>>> run(std::vector<Command> commands);
+
+  Database& database_;
+  const Syntax& syntax_;
+  Statements sql_;
+  std::string resource_, owner_;
+};
+
+// Creates drom_lease if it does not exist.
+std::string lease_ddl(const Syntax& syntax);
+// The fence of a write: whether the owner $3 of the resource $2 holds `bucket` with the token $4.
+std::string is_leased(const Syntax& syntax, std::string_view bucket);
+
+}  // namespace drom::sql

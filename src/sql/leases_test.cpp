@@ -1,0 +1,60 @@
+#include "sql/leases.hpp"
+
+#include "support/sql_fixture.hpp"
+
+namespace drom::sql {
+namespace {
+
+class SqlLeases : public testing::SqlTest {
+ protected:
+  void SetUp() override {
+    SqlTest::SetUp();
+    if (IsSkipped() || HasFatalFailure()) return;
+    ASSERT_TRUE(harness.run(database->script(lease_ddl(Syntax::of(GetParam())))).ok());
+  }
+  LeaseAnswer update(const char* owner, LeaseRequest request,
+                     Leases::Takeover takeover = Leases::Takeover::expired) {
+    Leases leases(*database, "sagas", owner);
+    const Result<LeaseAnswer> answer =
+        harness.run(leases.update(std::move(request), std::chrono::hours(1), takeover));
+    EXPECT_TRUE(answer.ok()) << answer.error().message();
+    return answer ? *answer : LeaseAnswer();
+  }
+  bool passes_fence(const char* owner, const Holding& holding) {
+    const Syntax& syntax = Syntax::of(GetParam());
+    return !run("SELECT 1 FROM drom_lease WHERE " + is_leased(syntax, syntax.cast("$1", "integer")),
+                List{holding.bucket, "sagas", owner, holding.token})
+                .rows.empty();
+  }
+};
+
+TEST_P(SqlLeases, ASecondOwnerGetsOnlyWhatTheFirstReleases) {
+  EXPECT_EQ(update("a", {{}, 64}).held.size(), 64U);
+  EXPECT_EQ(update("a", {{7}, 0}).held.size(), 63U);
+  const LeaseAnswer shared = update("b", {{}, 64});
+  ASSERT_EQ(shared.held.size(), 1U);
+  EXPECT_EQ(shared.held[0].bucket, 7);
+  EXPECT_EQ(shared.relays, 2);
+
+  Leases first(*database, "sagas", "a");
+  ASSERT_TRUE(harness.run(first.leave()).ok());
+  const LeaseAnswer alone = update("b", {{}, 64});
+  EXPECT_EQ(alone.held.size(), 64U);
+  EXPECT_EQ(alone.relays, 1);
+}
+
+TEST_P(SqlLeases, ATakeoverFencesTheFormerOwner) {
+  const Holding before = update("a", {{}, 1}).held.at(0);
+  EXPECT_TRUE(passes_fence("a", before));
+  const LeaseAnswer after = update("b", {{}, 1}, Leases::Takeover::any);
+  EXPECT_EQ(after.relays, 1);
+  EXPECT_GT(after.held.at(0).token, before.token);
+  EXPECT_TRUE(passes_fence("b", after.held.at(0)));
+  EXPECT_FALSE(passes_fence("a", before));
+}
+
+INSTANTIATE_TEST_SUITE_P(Dialects, SqlLeases, ::testing::ValuesIn(testing::all_dialects()),
+                         testing::dialect_name);
+
+}  // namespace
+}  // namespace drom::sql
