@@ -1,0 +1,11 @@
+# A user's project that builds the library as a part of itself. MAIN is its one source file.
+cmake_minimum_required(VERSION 3.25)
+project(fetching_consumer LANGUAGES CXX)
+enable_testing()
+
+include(FetchContent)
+FetchContent_Declare(dromedary GIT_REPOSITORY ${URL} GIT_TAG ${TAG})
+FetchContent_MakeAvailable(dromedary)
+
+add_executable(consumer ${MAIN})
+target_link_libraries(consumer PRIVATE drom::drom)
