@@ -23,6 +23,7 @@ include(cmake/DromCompiler.cmake)
 include(cmake/DromDependencies.cmake)
 include(cmake/DromLayer.cmake)
 include(cmake/DromPlugin.cmake)
+include(cmake/DromProgram.cmake)
 
 set(without_drivers)
 if(NOT DROM_POSTGRES)

@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
 """Start of `drom run` with one timer route until its first log line, and its memory then.
-Promise: below 15 ms and below 15 MB (release build)."""
+Promise: below 10 ms, below 10 times a run of /bin/true, and below 15 MB (release build)."""
 import os
 import statistics
 import subprocess
@@ -14,7 +14,7 @@ ROUTE = """- route:
       steps:
         - log: tick
 """
-RUNS = 31
+RUNS = 101
 
 
 def run_once(program, route):
@@ -36,12 +36,11 @@ def run_once(program, route):
         process.wait()
 
 
-def bare_once():
-    """The same measurement of a program that does nothing but print: what starting a process costs here."""
+def bare_once() -> float:
+    """A whole run of /bin/true: what starting a process costs here."""
     start = time.perf_counter()
-    with subprocess.Popen(["/bin/echo", "tick"], stdout=subprocess.PIPE) as process:
-        process.stdout.readline()
-        return (time.perf_counter() - start) * 1000
+    subprocess.run(["/bin/true"], stderr=subprocess.PIPE, stdout=subprocess.DEVNULL, check=True)
+    return (time.perf_counter() - start) * 1000
 
 
 def main():
@@ -50,12 +49,11 @@ def main():
         route = os.path.join(folder, "tick.yaml")
         with open(route, "w") as file:
             file.write(ROUTE)
-        runs = [run_once(program, route) for _ in range(RUNS)]
-        bare = statistics.median(bare_once() for _ in range(RUNS))
-    took = statistics.median(run[0] for run in runs)
-    rss = statistics.median(run[1] for run in runs)
-    print(f"start: first log line after {took:.1f} ms (promise 15; /bin/echo: {bare:.1f} ms), RSS {rss:.1f} MB (promise 15)")
-    return 0 if took < 15 and rss < 15 else 1
+        runs = [(*run_once(program, route), bare_once()) for _ in range(RUNS)]  # in turns, so load hits both
+    took, rss, bare = (statistics.median(column) for column in zip(*runs))
+    print(f"start: first log line after {took:.1f} ms (promise 10), {took / bare:.1f} times /bin/true "
+          f"({bare:.2f} ms; promise 10), RSS {rss:.1f} MB (promise 15)")
+    return 0 if took < 10 and took < 10 * bare and rss < 15 else 1
 
 
 if __name__ == "__main__":

@@ -5,29 +5,30 @@ include(CMakePackageConfigHelpers)
 
 set(DROM_CONFIG_DIR ${CMAKE_INSTALL_LIBDIR}/cmake/dromedary)
 
-foreach(library ${DROM_LINK_LIBRARIES})
-  target_link_libraries(drom INTERFACE $<INSTALL_INTERFACE:${library}>)
-endforeach()
-target_compile_definitions(drom INTERFACE $<INSTALL_INTERFACE:${DROM_PUBLIC_DEFINITIONS}>)
-target_compile_features(drom INTERFACE cxx_std_20)
-
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME library)
 install(TARGETS drom EXPORT dromedary-targets
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR}
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/drom DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}
   FILES_MATCHING PATTERN "*.hpp")
 install(EXPORT dromedary-targets NAMESPACE drom:: DESTINATION ${DROM_CONFIG_DIR})
+get_property(DROM_USERS_NEED GLOBAL PROPERTY DROM_USERS_NEED)
 configure_package_config_file(${PROJECT_SOURCE_DIR}/cmake/dromedary-config.cmake.in
   ${PROJECT_BINARY_DIR}/dromedary-config.cmake INSTALL_DESTINATION ${DROM_CONFIG_DIR})
 # 0.x: every minor version may break.
 write_basic_package_version_file(${PROJECT_BINARY_DIR}/dromedary-config-version.cmake
   COMPATIBILITY SameMinorVersion)
-install(FILES ${PROJECT_BINARY_DIR}/dromedary-config.cmake
-  ${PROJECT_BINARY_DIR}/dromedary-config-version.cmake DESTINATION ${DROM_CONFIG_DIR})
+foreach(name dromedary drom)
+  foreach(file config.cmake config-version.cmake)
+    install(FILES ${PROJECT_BINARY_DIR}/dromedary-${file} RENAME ${name}-${file}
+      DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/${name})
+  endforeach()
+endforeach()
 
-if(TARGET drom_exe)
-  install(TARGETS drom_exe RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
-endif()
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME program)  # what the packages contain
+install(TARGETS drom_exe RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+install(FILES packaging/completion.bash RENAME drom
+  DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
 foreach(folder examples docs)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${folder})

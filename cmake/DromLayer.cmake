@@ -18,8 +18,15 @@ endfunction()
 
 add_library(drom STATIC $<TARGET_OBJECTS:drom_pch_std> $<TARGET_OBJECTS:drom_pch_asio>)
 add_library(drom::drom ALIAS drom)
-# Inside the build the options of this repository; outside only what users need (DromInstall.cmake).
-target_link_libraries(drom PUBLIC $<BUILD_INTERFACE:drom_options>)
+target_compile_features(drom INTERFACE cxx_std_20)
+target_compile_definitions(drom INTERFACE ${DROM_PUBLIC_DEFINITIONS})
+# Our own programs get the warnings and private headers of this repository; those of users do not.
+if(PROJECT_IS_TOP_LEVEL OR DROM_TESTS)
+  target_link_libraries(drom PUBLIC $<BUILD_INTERFACE:drom_options>)
+else()
+  target_include_directories(drom INTERFACE ${PROJECT_SOURCE_DIR}/include ${PROJECT_BINARY_DIR}/include)
+endif()
+target_link_libraries(drom INTERFACE ${DROM_LINK_LIBRARIES})
 drom_pch(std)
 drom_pch(asio)
 if(DROM_TESTS)
@@ -66,19 +73,6 @@ endfunction()
 function(drom_layer name)
   drom_folder(drom_${name} ${PROJECT_SOURCE_DIR}/src/${name} ${name} ${ARGN})
   target_sources(drom PRIVATE $<TARGET_OBJECTS:drom_${name}>)
-endfunction()
-
-# drom_program(): the executable `drom`. Its verbs are compiled once for it, their tests and drom-chaos.
-function(drom_program)
-  drom_folder(drom_cli ${PROJECT_SOURCE_DIR}/src/app/cli cli COLD .)
-  target_link_libraries(drom_cli PUBLIC drom CLI11::CLI11)
-  add_executable(drom_exe ${PROJECT_SOURCE_DIR}/src/app/main.cpp)
-  set_target_properties(drom_exe PROPERTIES OUTPUT_NAME drom)
-  target_link_libraries(drom_exe PRIVATE drom_cli)
-  target_precompile_headers(drom_exe REUSE_FROM drom_pch_asio)
-  if(TARGET cli_test)
-    target_link_libraries(cli_test PRIVATE drom_cli)
-  endif()
 endfunction()
 
 # drom_gtest(TARGET NAME ctest-name LABEL label [SERVERS "a b"] SOURCES ...): a GoogleTest program that

@@ -2,7 +2,8 @@
 # CMakeLists.txt, and each file of src/eip/steps is a step. The build writes the calls that register them.
 #
 # drom_connector(NAME ...), drom_format(NAME ...), drom_language(NAME ...):
-#   LIBRARY lib header   the plugin is left out where these are missing, or with -DDROM_NAME=OFF
+#   LIBRARY lib header   the plugin is left out where these are missing, or with -DDROM_NAME=OFF;
+#                        the program loads lib on first use, if the plugin uses none of its variables
 #   PACKAGES ...         Debian packages of that library; ./dev reads this line
 #   HEADERS prefix...    message headers that are dropped on input and never sent
 #   CAMEL Prefix=ours... Camel's names of these headers, for expressions
@@ -20,11 +21,12 @@ function(_drom_plugin kind name)
     list(POP_FRONT arg_LIBRARY library header)
     string(TOUPPER DROM_${name} switch)
     option(${switch} "The ${kind} ${name} (lib${library}, where it is installed)" ON)
-    drom_optional(${switch} ${header} ${library} "the ${kind} ${name} is left out")
+    drom_optional(${switch} ${header} ${library} "${arg_PACKAGES}" "the ${kind} ${name} is left out")
     if(NOT ${switch})
       return()
     endif()
     target_link_libraries(drom PUBLIC ${library})
+    drom_lazy(${name} ${${switch}_LIBRARY})
     target_compile_definitions(drom_switches INTERFACE ${switch}=1)
   endif()
   set(test ${name})

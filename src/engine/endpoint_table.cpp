@@ -1,5 +1,6 @@
 #include "engine/endpoint_table.hpp"
 
+#include "base/lazy_library.hpp"
 #include "engine/catalog.hpp"
 #include "engine/context.hpp"
 #include "engine/endpoint_options.hpp"
@@ -51,7 +52,8 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
   const Config config = Config::validate(spec, options, where, context_.properties(), problems);
   for (size_t i = before; i < problems.items().size(); ++i)
     if (problems.items()[i].severity == Severity::error) return nullptr;
-  Result<std::unique_ptr<Endpoint>> made = info->make(config, context_);
+  const Result<void> loaded = load_libraries(info->scheme);
+  Result<std::unique_ptr<Endpoint>> made = loaded ? info->make(config, context_) : loaded.error();
   if (!made) {
     problems.error("E0402", where, made.error().what, made.error().hint);
     return nullptr;

@@ -91,7 +91,7 @@ Result<std::string> decode(std::string_view bytes, const std::string& charset) {
   if (iequals(charset, "UTF-16") && !begins_like_utf16(bytes) && is_little_endian(bytes))
     return decode_text(bytes, "UTF-16LE");
   const bool latin = iequals(charset, "ISO-8859-1") || iequals(charset, "latin1");
-  const auto is_control = [](char c) { return c >= '\x80' && c <= '\x9F'; };
+  const auto is_control = [](unsigned char c) { return c >= 0x80 && c <= 0x9F; };
   if (latin && std::ranges::any_of(bytes, is_control)) {
     Result<std::string> text = decode_text(bytes, "windows-1252");
     if (text) return text;

@@ -1,5 +1,11 @@
 #include "observe/spd_log.hpp"
 
+// The header-only form: Debian has no archives of spdlog and fmt, and the shared ones slow the start.
+#undef SPDLOG_COMPILED_LIB
+#undef SPDLOG_SHARED_LIB
+#undef FMT_SHARED
+#define FMT_HEADER_ONLY  // lint: allow(macro) the switch of a third-party header
+
 #include <spdlog/sinks/ansicolor_sink.h>
 #include <spdlog/spdlog.h>
 

@@ -1,5 +1,6 @@
 #include "sql/beans.hpp"
 
+#include "base/lazy_library.hpp"
 #include "sql/send_keeper.hpp"
 #include "sql/sql.hpp"
 #include "sql/sqlite/sqlite_database.hpp"
@@ -64,6 +65,7 @@ SqliteOptions common_options(const std::string& name, std::string file, const Co
 
 Result<void> make_sqlite_bean(const std::string& name, const Config& config,
                               BuildContext& context) {
+  if (Result<void> loaded = load_libraries("sqlite"); !loaded) return loaded.error();
   SqliteOptions options = common_options(name, config.text("file"), config);
   options.synchronous = config.text("synchronous");
   options.busy_timeout = config.duration("busyTimeout");
@@ -145,6 +147,7 @@ Result<std::shared_ptr<Database>> make_jdbc(const std::string& name, const std::
                                             const Config& config, BuildContext& context) {
   const std::string_view sqlite = "jdbc:sqlite:";
   if (url.starts_with(sqlite)) {
+    if (Result<void> loaded = load_libraries("sqlite"); !loaded) return loaded.error();
     SqliteOptions options = common_options(name, url.substr(sqlite.size()), config);
     return make_sqlite(std::move(options), context.io(), context.clock(), context.log());
   }

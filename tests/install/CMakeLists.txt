@@ -2,6 +2,6 @@
 cmake_minimum_required(VERSION 3.25)
 project(dromedary_consumer LANGUAGES CXX)
 
-find_package(dromedary 0.1 REQUIRED)
+find_package(drom 0.1 REQUIRED)
 add_executable(consumer main.cpp)
 target_link_libraries(consumer PRIVATE drom::drom)

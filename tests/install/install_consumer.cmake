@@ -13,3 +13,18 @@ set_tests_properties(install_consumer PROPERTIES LABELS repository FIXTURES_SETU
 add_test(NAME docs_cpp COMMAND ${Python3_EXECUTABLE} -B ${PROJECT_SOURCE_DIR}/tests/docs/cpp_test.py
   ${PROJECT_BINARY_DIR}/install_consumer/guide/shop)
 set_tests_properties(docs_cpp PROPERTIES LABELS system FIXTURES_REQUIRED installed)
+
+add_test(NAME foreign_projects COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_LIST_DIR}/projects_test.py
+  ${CMAKE_CXX_COMPILER} ${PROJECT_BINARY_DIR}/install_consumer/prefix)
+set_tests_properties(foreign_projects PROPERTIES LABELS repository FIXTURES_REQUIRED installed)
+
+if(DROM_LAZY AND NOT DROM_SANITIZE)
+  add_library(lazy_digits SHARED ${CMAKE_CURRENT_LIST_DIR}/lazy/library.cpp)
+  add_library(lazy_calls STATIC ${CMAKE_CURRENT_LIST_DIR}/lazy/caller.cpp)
+  add_executable(lazy_caller)
+  target_link_libraries(lazy_caller PRIVATE lazy_calls drom)
+  drom_load_lazily(lazy_caller lazy_calls digits=$<TARGET_FILE:lazy_digits>)
+  add_test(NAME lazy_libraries COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_LIST_DIR}/lazy/lazy_test.py
+    $<TARGET_FILE:drom_exe> $<TARGET_FILE:lazy_caller> $<TARGET_FILE:lazy_digits>)
+  set_tests_properties(lazy_libraries PROPERTIES LABELS system)
+endif()

@@ -283,7 +283,7 @@ Result<void> Connection::declare_lasting_queue(const std::string& name) {
 }
 
 Result<void> Connection::consume_replies(std::string_view queue) {
-  amqp_basic_consume(state_, kChannel, bytes(queue), amqp_empty_bytes, 0, 1, 0, amqp_empty_table);
+  amqp_basic_consume(state_, kChannel, bytes(queue), amqp_bytes_t{}, 0, 1, 0, amqp_table_t{});
   return check(amqp_get_rpc_reply(state_), uri_ + ": listening for replies");
 }
 
@@ -298,7 +298,7 @@ Result<void> Connection::consume(const Topology& topology, const ConsumerOptions
   if (!done) return done;
   Table arguments(topology.consumer_arguments);
   for (const std::string& queue : topology.queues) {
-    amqp_basic_consume(state_, kChannel, bytes(queue), amqp_empty_bytes, 0, 0,
+    amqp_basic_consume(state_, kChannel, bytes(queue), amqp_bytes_t{}, 0, 0,
                        options.exclusive ? 1 : 0, *arguments.get());
     done = check(amqp_get_rpc_reply(state_), uri_ + ": consuming from '" + queue + "'");
     if (!done) return done;

@@ -176,7 +176,7 @@ void ConsumerLink::send_reply(const Outgoing& reply) {
   Table table(reply.headers);
   const amqp_basic_properties_t properties = to_properties(reply, table);
   const int status =
-      amqp_basic_publish(connection_->get(), kReplyChannel, amqp_empty_bytes,
+      amqp_basic_publish(connection_->get(), kReplyChannel, amqp_bytes_t{},
                          bytes(reply.routing_key), 0, 0, &properties, bytes(reply.body.raw()));
   if (status != AMQP_STATUS_OK) connection_->lose(status);
 }

@@ -3,6 +3,7 @@
 #include <openssl/hmac.h>
 
 #include "base/base64.hpp"
+#include "base/lazy_library.hpp"
 #include "drom/spi/build_context.hpp"
 #include "model/typed_body.hpp"
 #include "net/http/client/client.hpp"
@@ -253,6 +254,7 @@ Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& conte
 }  // namespace
 
 Result<std::vector<std::string>> signing_keys(std::string_view secrets, SecretFormat format) {
+  if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
   std::vector<std::string> out;
   while (!secrets.empty()) {
     const std::string_view one = secrets.substr(0, secrets.find(' '));

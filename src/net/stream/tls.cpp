@@ -7,6 +7,8 @@
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ssl/error.hpp>
 
+#include "base/lazy_library.hpp"
+
 namespace drom::http {
 namespace {
 
@@ -31,6 +33,7 @@ Error unreadable(const std::string& file, const boost::system::error_code& error
 
 Result<TlsContext> make_server_tls(const std::string& certificate_file,
                                    const std::string& key_file) {
+  if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
   TlsContext context = make_context(ssl::context::tls_server);
   boost::system::error_code error;
   context->use_certificate_chain_file(certificate_file, error);
@@ -50,6 +53,7 @@ std::string ClientTls::id() const {
 }
 
 Result<TlsContext> make_client_tls(const ClientTls& files) {
+  if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
   TlsContext context = make_context(ssl::context::tls_client);
   boost::system::error_code error;
   if (files.ca_file.empty())

@@ -1,3 +1,4 @@
+#include "base/lazy_library.hpp"
 #include "sql/beans.hpp"
 #include "sql/mysql/mysql_database.hpp"
 
@@ -56,6 +57,7 @@ ConfigSpec mysql_spec() {
 
 Result<std::shared_ptr<Database>> make_from(MysqlOptions options, const Config& config,
                                             BuildContext& context) {
+  if (Result<void> loaded = load_libraries("mysql"); !loaded) return loaded.error();
   options.pool_size = static_cast<size_t>(config.integer("poolSize"));
   options.acquire_timeout = config.duration("acquireTimeout");
   options.connect_timeout = config.duration("connectTimeout");

@@ -1,8 +1,10 @@
 // How a session begins: dialling, TLS, and its settings.
+#include <dlfcn.h>
 #include <signal.h>
 
 #include <charconv>
 #include <chrono>
+#include <filesystem>
 
 #include "sql/mysql/mysql_connection.hpp"
 #include "sql/mysql/mysql_error.hpp"
@@ -20,6 +22,16 @@ void block_sigpipe() {
   sigemptyset(&pipe);
   sigaddset(&pipe, SIGPIPE);
   pthread_sigmask(SIG_BLOCK, &pipe, nullptr);
+}
+
+// The tar archive has the client's authentication plugins beside the client library.
+void use_bundled_plugins(MYSQL* mysql) {
+  Dl_info client{};
+  if (dladdr(mysql_get_client_info(), &client) == 0) return;  // that text lies in the library
+  const auto folder = std::filesystem::path(client.dli_fname).replace_filename("mariadb-plugins");
+  std::error_code ignored;
+  if (folder.is_absolute() && std::filesystem::is_directory(folder, ignored))
+    mysql_options(mysql, MYSQL_PLUGIN_DIR, folder.c_str());
 }
 
 Error no_tls(const MysqlOptions& options) {
@@ -63,6 +75,7 @@ Result<void> MysqlConnection::dial() {
   mysql_options(mysql, MYSQL_OPT_LOCAL_INFILE, &no);    // no server may ask for our files
   mysql_options(mysql, MYSQL_SET_CHARSET_NAME, "utf8mb4");
   mysql_options4(mysql, MYSQL_OPT_CONNECT_ATTR_ADD, "program_name", "drom");
+  use_bundled_plugins(mysql);
 
   Tls tls = options_.tls;
   if (tls == Tls::automatic) tls = options_.on_this_machine() ? Tls::prefer : Tls::verify_full;

@@ -1,3 +1,4 @@
+#include "base/lazy_library.hpp"
 #include "sql/beans.hpp"
 #include "sql/postgres/postgres_database.hpp"
 
@@ -69,6 +70,7 @@ Result<std::shared_ptr<Database>> make_postgres_from(
     const std::string& name, const std::string& url,
     std::vector<std::pair<std::string, std::string>> keywords, const Config& config,
     BuildContext& context) {
+  if (Result<void> loaded = load_libraries("postgres"); !loaded) return loaded.error();
   PostgresOptions options;
   options.name = name;
   options.url = url;

@@ -18,7 +18,7 @@
 kafka_version=3.9.1
 
 server_packages() {
-  echo maven openjdk-17-jre-headless openssl
+  echo maven default-jre-headless openssl
 }
 
 # kafka_jars: prints the folder with the jars, fetched on first use.

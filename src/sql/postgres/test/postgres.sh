@@ -4,7 +4,7 @@
 # with_servers.sh.
 
 server_packages() {
-  echo postgresql-15 pgbouncer
+  echo postgresql pgbouncer
 }
 
 start_pgbouncer() {
@@ -32,8 +32,10 @@ CONF
 }
 
 server_start() {
-  local dir=$1 bin=/usr/lib/postgresql/15/bin port
-  [[ -x $bin/postgres ]] || { echo "postgres: postgresql-15 is not installed" >&2; return 1; }
+  local dir=$1 bin port
+  bin=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | sort -V | tail -1)
+  bin=${bin%/*}
+  [[ -x $bin/postgres ]] || { echo "postgres: postgresql is not installed" >&2; return 1; }
   # The server refuses to run as root.
   if [[ $EUID -eq 0 ]]; then chown postgres: "$dir"; fi
   run_as postgres "$bin/initdb" -D "$dir/data" -A trust -U postgres -E UTF8 --locale=C.UTF-8 --no-sync \

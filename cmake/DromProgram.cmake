@@ -1,0 +1,64 @@
+# The executable `drom`. Loading shared libraries is most of its start time, so it contains the C++
+# libraries and loads the large C libraries on first use (src/base/lazy_library.hpp).
+# Neither applies to other programs that link drom::drom.
+
+string(COMPARE EQUAL "${CMAKE_SYSTEM_PROCESSOR}" x86_64 DROM_LAZY)  # the trampolines are assembly
+
+# drom_load_lazily(TARGET CALLERS PART=PATH...): TARGET defines the functions that the static library
+# CALLERS uses of these libraries, so the linker drops them as not needed.
+function(drom_load_lazily target callers)
+  set(source ${PROJECT_BINARY_DIR}/generated/${target}_libraries.cpp)
+  set(script ${PROJECT_SOURCE_DIR}/cmake/write_lazy_libraries.cmake)
+  add_custom_command(OUTPUT ${source}
+    COMMAND ${CMAKE_COMMAND} -DOUTPUT=${source} -DCALLERS=$<TARGET_FILE:${callers}> "-DLIBRARIES=${ARGN}"
+      -DNM=${CMAKE_NM} -DOBJDUMP=${CMAKE_OBJDUMP} -P ${script}
+    DEPENDS ${callers} ${script} ${PROJECT_SOURCE_DIR}/cmake/lazy_libraries.cpp.in VERBATIM)
+  target_sources(${target} PRIVATE ${source})
+  set_property(SOURCE ${source} PROPERTY COMPILE_OPTIONS -fno-lto -Wno-overlength-strings)
+  target_link_options(${target} PRIVATE -Wl,--as-needed)
+endfunction()
+
+# The archives of the C++ libraries, from the folders of their shared forms. Empty if one is missing:
+# a shared one would bring a second C++ runtime.
+function(_drom_cpp_archives out)
+  set(yaml yaml-cpp)
+  if(TARGET yaml-cpp::yaml-cpp)
+    set(yaml yaml-cpp::yaml-cpp)
+  endif()
+  set(found)
+  foreach(library Boost::json Boost::url Boost::container ${yaml})
+    get_target_property(path ${library} LOCATION)
+    string(REGEX REPLACE "\\.so[.0-9]*$" .a path ${path})
+    if(NOT EXISTS ${path})
+      return()
+    endif()
+    list(APPEND found ${path})
+  endforeach()
+  set(${out} ${found} -l:libstdc++.a -static-libstdc++ -static-libgcc PARENT_SCOPE)
+endfunction()
+
+# drom_program(): its verbs are compiled once for it, their tests and drom-chaos. drom_eager is the
+# same program with nothing lazy: packaging reads the dependencies from it.
+function(drom_program)
+  drom_folder(drom_cli ${PROJECT_SOURCE_DIR}/src/app/cli cli COLD .)
+  target_link_libraries(drom_cli PUBLIC drom CLI11::CLI11)
+  if(TARGET cli_test)
+    target_link_libraries(cli_test PRIVATE drom_cli)
+  endif()
+  set(archives)
+  if(NOT DROM_SANITIZE)  # sanitizers intercept functions of the shared C++ runtime
+    _drom_cpp_archives(archives)
+  endif()
+  foreach(program drom_exe drom_eager)
+    add_executable(${program} ${PROJECT_SOURCE_DIR}/src/app/main.cpp)
+    target_link_libraries(${program} PRIVATE drom_cli drom ${archives})
+    target_link_options(${program} PRIVATE -Wl,--as-needed,--gc-sections)
+    target_precompile_headers(${program} REUSE_FROM drom_pch_asio)
+  endforeach()
+  set_target_properties(drom_exe PROPERTIES OUTPUT_NAME drom)
+  set_target_properties(drom_eager PROPERTIES EXCLUDE_FROM_ALL ON)
+  if(DROM_LAZY)
+    get_property(libraries GLOBAL PROPERTY DROM_LAZY_LIBRARIES)
+    drom_load_lazily(drom_exe drom ${libraries})
+  endif()
+endfunction()

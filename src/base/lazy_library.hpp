@@ -1,0 +1,31 @@
+// Shared libraries that the program `drom` loads on first use (cmake/DromProgram.cmake). Other
+// programs link them as usual and have none of these. Any thread.
+#pragma once
+
+#include <atomic>
+#include <span>
+#include <string_view>
+
+#include "drom/base/error.hpp"
+
+namespace drom {
+
+struct LazyFunction {
+  const char* name;
+  const char* version;  // empty: the library does not version it
+};
+
+struct LazyLibrary {
+  const char* file;
+  std::span<const std::string_view> parts;  // plugins and other parts that use it
+  std::span<const LazyFunction> functions;  // at least one
+  std::atomic<void*>* addresses;            // one for each function; null until loaded
+};
+
+std::span<const LazyLibrary> lazy_libraries();
+
+// Loads what a plugin, or "postgres", "mysql", "sqlite" or "openssl", needs. The first call of a
+// library's function does so too, but on failure it can only print the error and exit with 69.
+Result<void> load_libraries(std::string_view part);
+
+}  // namespace drom
