@@ -4,17 +4,17 @@ declare -A codenames=([12]=bookworm [13]=trixie)
 
 # make_root NAME RELEASE [MMDEBSTRAP OPTION...]: a minimal system from this machine's mirror, unless it exists.
 make_root() {
-  local root=$roots/$1 mirror
+  local root=$roots/$1 mirror proxy
   [[ ! -d $root ]] || return 0
   # shellcheck disable=SC2016
   mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | sed -n 1p)
   [[ -n $mirror ]] || { echo "apt knows no Debian mirror; run 'apt-get update'" >&2; return 1; }
+  proxy=$(apt-config dump Acquire::http Acquire::https)
   echo "making a Debian $2 system in $root" >&2
   mkdir -p "$roots"
   rm -rf --one-file-system "$root.partial"
   unshare --mount mmdebstrap --quiet --variant=apt --dpkgopt=force-unsafe-io "${@:3}" \
-    --aptopt="$(apt-config dump Acquire::http Acquire::https)" \
-    "${codenames[$2]}" "$root.partial" "$mirror"
+    ${proxy:+--aptopt="$proxy"} "${codenames[$2]}" "$root.partial" "$mirror"
   mv "$root.partial" "$root"
 }
 

@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# try_packages.sh 12|13|source...: the slow installation tests behind `./dev try-install`; needs root.
+#   12, 13   the archive and the .deb of build/package in a clean system of that Debian release
+#   source   the last commit, built by g++ on Debian 13 through FetchContent, without optional libraries
+set -euo pipefail
+cd "$(dirname "$(realpath "$0")")/../.."
+. packaging/roots.sh
+
+try_release() {
+  local trial=$roots/trial-$1 file
+  local files=(build/package/dromedary_*deb"$1"_*.deb build/package/dromedary-*.tar.gz)
+  for file in "${files[@]}"; do
+    [[ -f $file ]] || { echo "no $file; './dev package' makes it" >&2; exit 1; }
+  done
+  make_root "clean-$1" "$1"
+  rm -rf --one-file-system "$trial"
+  cp -a "$roots/clean-$1" "$trial"
+  install -m 644 -t "$trial/opt" "${files[@]}" tests/install/as_user.sh
+  # The archive comes first, while none of the package's dependencies is installed.
+  in_root "trial-$1" setpriv --reuid nobody --regid nogroup --clear-groups bash /opt/as_user.sh archive
+  in_root "trial-$1" bash /opt/as_user.sh deb
+  rm -rf --one-file-system "$trial"
+}
+
+try_source() {
+  local origin=$roots/build-13/origin.git plugins off
+  in_build_root 13 ./dev deps
+  git init --quiet --bare "$origin"
+  git -C "$origin" fetch --quiet "$PWD" +HEAD:refs/heads/tried
+  plugins=$(grep -lw LIBRARY src/*/*/CMakeLists.txt | cut -d/ -f3)
+  # shellcheck disable=SC2086
+  mapfile -t off < <(printf -- '-DDROM_%s=OFF\n' POSTGRES MYSQL BROTLI ${plugins^^})
+  in_build_root 13 cmake -S tests/install/fetch -B /build/fetch -G Ninja -DCMAKE_CXX_COMPILER=g++ "${off[@]}" \
+    -DURL=file:///origin.git -DTAG="$(git rev-parse HEAD)" -DMAIN=/src/examples/quickstart_cpp/main.cpp
+  in_build_root 13 ninja -C /build/fetch -k 0 -j "${DROM_JOBS:-$(nproc)}"
+  in_build_root 13 bash tests/install/as_user.sh quickstart /src/README.md /build/fetch/consumer
+}
+
+for what in "$@"; do
+  case $what in
+    12 | 13) try_release "$what" ;;
+    source) try_source ;;
+    *) echo "cannot try '$what': expected 12, 13 or source" >&2; exit 2 ;;
+  esac
+  echo "try-install $what: ok"
+done
