@@ -4,6 +4,7 @@ set -Eeuo pipefail
 scratch=$(mktemp -d)
 trap 'echo "as_user.sh:$LINENO: failed: $BASH_COMMAND" >&2; tail -20 "$scratch/log" >&2' ERR
 cd "$scratch"
+export HOME=$scratch
 touch log
 
 eventually() {
@@ -84,7 +85,7 @@ deb() {
   local apt=(env DEBIAN_FRONTEND=noninteractive apt-get -y --no-install-recommends)
   "${apt[@]}" update >log 2>&1
   "${apt[@]}" install /opt/dromedary_*.deb >log 2>&1
-  [[ -z $(command -v cc c++) && -z $(dpkg --verify dromedary) ]]
+  [[ -z $(command -v cc c++ || true) && -z $(dpkg --verify dromedary) ]]
   loads_clients drom
   . /usr/share/bash-completion/completions/drom
   completes validate drom val
