@@ -1,5 +1,5 @@
-// A complete engine with everything built in: all steps, connectors, formats and data sources of
-// this build. What a C++ program starts from:
+// An engine with all steps, connectors, formats and data sources of this build. The usual entry
+// point of a C++ program:
 //
 //   int main(int argc, char** argv) {
 //     drom::App app(argc, argv);
@@ -9,7 +9,7 @@
 //
 // The command line takes `-D name=value` (properties for {{name}}); application.properties of the
 // current folder is read as well. run() prints every configuration error and returns 78, or runs
-// until SIGINT or SIGTERM. One thread; see Engine for what may be called when.
+// until SIGINT or SIGTERM. Single-threaded; Engine documents the call order.
 #pragma once
 
 #include <functional>
@@ -26,8 +26,8 @@ namespace drom {
 // Registers all components, steps, formats and bean types of this build.
 void register_builtin(Registry& registry);
 
-// Properties from -D pairs (first), application.properties of `folders` and the environment. A file
-// that cannot be read right is reported.
+// Properties from -D pairs (first), application.properties of `folders` and the environment. An
+// unreadable or malformed file is reported.
 std::shared_ptr<const PropertySource> load_properties(
     const std::vector<std::pair<std::string, std::string>>& defines,
     const std::vector<std::string>& folders, Diagnostics& diagnostics);
@@ -35,7 +35,7 @@ std::shared_ptr<const PropertySource> load_properties(
 class App {
  public:
   explicit App(EngineOptions options = {});
-  // `defaults` are properties that -D and application.properties may replace.
+  // `defaults` are properties that -D and application.properties can override.
   App(int argc, char** argv, Named defaults = {});
 
   Engine& engine() { return *engine_; }
@@ -45,10 +45,10 @@ class App {
   bool load(const std::string& file);
   // Builds; false: see engine().diagnostics().
   bool build();
-  // Builds and runs; the process exit code.
+  // Builds and runs the engine. Returns the process exit code.
   int run();
-  // What run() does after build(): serves health and metrics when a property asks for them
-  // (drom.management.port), and runs the engine. `end_early` as in Engine::run().
+  // The part of run() after build(): runs the engine, and serves health and metrics if
+  // drom.management.port is set. For `end_early`, see Engine::run().
   int serve(const std::function<bool()>& end_early = {});
 
  private:

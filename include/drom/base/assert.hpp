@@ -1,8 +1,8 @@
-// Assertions for our own mistakes, kept in release builds; never for input from outside.
+// Assertions for programming errors, kept in release builds. Never use them on external input.
 #pragma once
 
 namespace drom {
-// Prints the place and aborts.
+// Prints the source location and aborts.
 [[noreturn]] void assert_failed(const char* condition, const char* file, int line);
 }  // namespace drom
 

@@ -19,16 +19,16 @@ class Bytes {
   Bytes(std::shared_ptr<const void> owner, std::string_view view)
       : owner_(std::move(owner)), data_(view.data()), size_(view.size()) {}
 
-  // What a connector has received without knowing whether it is a text. Its letters decide, where
-  // a text would do (Value::is_readable). All other bytes are binary: a BLOB, a byte[].
+  // Marks bytes that a connector received without knowing whether they are text. Their content
+  // decides (Value::is_readable). Unmarked bytes are always binary: a BLOB, a byte[].
   static Bytes received(Bytes bytes) {
     bytes.received_ = 1;
     return bytes;
   }
   bool is_received() const { return received_ != 0; }
 
-  // The same, of a text in another character set than UTF-8: readers get its letters, and who
-  // passes it on the bytes as they came.
+  // Received text in a character set other than UTF-8. Readers get the decoded text; producers
+  // forward the original bytes.
   struct Encoded {
     std::string charset;
     std::string letters;  // in UTF-8
@@ -40,11 +40,11 @@ class Bytes {
     bytes.received_ = bytes.encoded_ = 1;
     return bytes;
   }
-  // Null: of UTF-8, or no text.
+  // Null for UTF-8 text and for binary data.
   const Encoded* encoded() const {
     return encoded_ ? static_cast<const Encoded*>(owner_.get()) : nullptr;
   }
-  // For readers who are told no character set.
+  // The decoded text if there is one, else the raw bytes.
   std::string_view in_utf8() const { return encoded_ ? encoded()->letters : view(); }
 
   std::string_view view() const { return {data_, size_}; }
@@ -59,7 +59,7 @@ class Bytes {
 
   std::shared_ptr<const void> owner_;
   const char* data_ = nullptr;
-  size_t size_ : 62 = 0;  // shares its word with the marks, so that a Value does not grow
+  size_t size_ : 62 = 0;  // shares its word with the flags, so that a Value does not grow
   size_t received_ : 1 = 0;
   size_t encoded_ : 1 = 0;  // owner_ is an Encoded
 };

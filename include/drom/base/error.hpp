@@ -1,6 +1,5 @@
-// Errors are values in Dromedary: a kind that decides what happens next (retry, dead letter, refuse
-// to start), a sentence for people, the place, and a hint what to change. Nothing throws for data.
-// Values and free functions; any thread.
+// Errors are values: a kind that selects the reaction (retry, dead letter, refuse to start), a
+// message, a location and a hint. Bad data never throws. Any thread.
 #pragma once
 
 #include <chrono>
@@ -15,29 +14,28 @@
 
 namespace drom {
 
-// Decides the reaction, not the text. `transient`, `timeout` and `not_connected` are worth a retry.
+// Selects the reaction. `transient`, `timeout` and `not_connected` are retryable.
 enum class ErrorKind : uint8_t {
   config,         // the route file or an option is wrong; the engine does not start
   data,           // the payload is wrong; retrying cannot help
   transient,      // may work next time
   timeout,        // a deadline passed
-  not_connected,  // the other side is not reachable; costs no delivery attempt
-  rejected,       // the other side refused this message for good (4xx, constraint, unroutable)
-  denied,         // it refuses whatever we send until somebody mends a setting, there or here (a
-                  // password, a right, a missing topic): no message is to blame
-  cancelled,      // we are stopping
-  bug,            // our own mistake
+  not_connected,  // the peer is unreachable; does not count as a delivery attempt
+  rejected,       // the peer permanently refused this message (4xx, constraint, unroutable)
+  denied,         // all messages are refused until a setting is fixed (password, grant, topic)
+  cancelled,      // stopped before completion
+  bug,            // a programming error
 };
 
 std::string_view to_string(ErrorKind kind);
 
-// Whose fault it is that a message failed, where another try may help. An outbox counts the
-// attempts of a message by it.
+// The likely cause of a retryable failure. An outbox uses it to decide whether the failure counts
+// as an attempt of the message.
 enum class Blame : uint8_t {
-  unclear,  // what becomes of other messages tells
-  suspect,  // the other side failed on this very message: its own fault, unless others fail too
-  message,  // the other side objects to this very message, but may change its mind
-  nobody,   // where it was to go is full, or not there yet: no attempt counts, others may go on
+  unclear,  // decided by the outcomes of other messages
+  suspect,  // the target failed on this message; counts unless other messages fail too
+  message,  // the target refuses this message, but might accept it later
+  nobody,   // the destination is full or missing; does not count, other messages continue
 };
 
 struct Error {
@@ -47,7 +45,7 @@ struct Error {
   std::string hint;   // what to change; may be empty
   std::string type;   // Camel exception name given by a route, or a stable code; may be empty
   std::optional<std::chrono::milliseconds> retry_after;
-  bool thrown = false;  // by a step of the route, which says nothing of who is to blame
+  bool thrown = false;  // raised by a route step; does not indicate who is at fault
   Blame blame = Blame::unclear;
 
   Error() = default;
@@ -58,13 +56,13 @@ struct Error {
     return kind == ErrorKind::transient || kind == ErrorKind::timeout ||
            kind == ErrorKind::not_connected;
   }
-  // The other side has said no, to this message or to all.
+  // True if the peer refused this message or refuses all messages.
   bool refused() const { return kind == ErrorKind::rejected || kind == ErrorKind::denied; }
   // "what (hint)" for logs.
   std::string message() const;
 };
 
-// A value or an Error. Check before use; reading the wrong side is our own mistake and aborts.
+// A value or an Error. Check before use: accessing the wrong alternative aborts.
 template <class T>
 class [[nodiscard]] Result {
  public:

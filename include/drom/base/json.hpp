@@ -1,5 +1,5 @@
-// JSON text <-> Value. No NaN, a depth limit; a byte order mark in front is passed over. Errors are
-// ErrorKind::data and name the byte offset. Any thread.
+// JSON text <-> Value. NaN is not allowed, depth is limited, and a leading byte order mark is
+// skipped. Errors are ErrorKind::data and name the byte offset. Any thread.
 #pragma once
 
 #include <string>
@@ -13,15 +13,15 @@ inline constexpr size_t kJsonDepthMax = 64;
 
 // Strict RFC 8259: no trailing bytes, no duplicate keys.
 Result<Value> parse_json(std::string_view text, size_t depth_max = kJsonDepthMax);
-// The document in a message, as Camel's library (Jackson) reads it: of a key that stands twice the
-// last value counts, and what follows the document is left alone.
+// Parses a message body leniently, like Camel's Jackson: the last duplicate key wins, and text
+// after the document is ignored.
 Result<Value> read_json(std::string_view text);
 
-// Compact. Bytes are written as text where their letters show one (Value::is_readable), else in
-// base64; times as ISO 8601 text.
+// Compact JSON. Bytes are written as text if Value::is_readable(), else in base64. Times are
+// written in ISO 8601.
 std::string to_json(const Value& value);
 void append_json(std::string& out, const Value& value);
-// Two-space indentation, for people.
+// Indents by two spaces.
 std::string to_json_pretty(const Value& value);
 
 }  // namespace drom

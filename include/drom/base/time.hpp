@@ -1,4 +1,4 @@
-// Time types. Wall time is UTC in microseconds; durations that steer waiting use the steady clock.
+// Time types. Wall time is UTC in microseconds; waits use the steady clock.
 #pragma once
 
 #include <chrono>
@@ -16,7 +16,7 @@ using std::chrono::nanoseconds;
 
 // UTC wall time, microseconds since 1970.
 using WallTime = std::chrono::time_point<std::chrono::system_clock, microseconds>;
-// Monotonic time for waits and leases; its epoch means nothing.
+// Monotonic time for waits and leases; its epoch is arbitrary.
 using SteadyTime = std::chrono::time_point<std::chrono::steady_clock, nanoseconds>;
 
 // "2026-11-30T12:00:00.123Z": the form used in JSON, SQL text and logs.

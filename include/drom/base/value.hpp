@@ -1,7 +1,7 @@
-// Value is the one dynamic type of the engine: header values, properties, JSON documents, SQL
-// parameters and rows, message bodies. Numbers survive exactly: what is not an int64 and was read
-// from text keeps its digits (`Decimal`). Lists and objects are copy-on-write, so copying a Value
-// is cheap. Not synchronised; copies may go to other threads.
+// The dynamic type of the engine: header values, properties, JSON documents, SQL parameters and
+// rows, message bodies. Numbers are exact: a parsed number that is not an int64 keeps its digits
+// (`Decimal`). Lists and objects are copy-on-write, so copying a Value is cheap. Not synchronised;
+// copies can be passed to other threads.
 #pragma once
 
 #include <cstdint>
@@ -21,10 +21,10 @@ namespace drom {
 
 class Value;
 
-// ASCII case folding, the rule of all wire protocols and of the names of columns.
+// Compares ignoring ASCII case, as wire protocols and column names require.
 bool iequals(std::string_view a, std::string_view b);
 
-// A number that is no int64, with the digits it was written with ("1.10", "12345678901234567890").
+// A non-int64 number with its original digits ("1.10", "12345678901234567890").
 struct Decimal {
   std::string digits;
   friend bool operator==(const Decimal&, const Decimal&) = default;
@@ -36,7 +36,7 @@ class Object;
 
 class Value {
  public:
-  // The order is the order of the variant below.
+  // Must match the order of the alternatives in `data_`.
   enum class Kind : uint8_t {
     null,
     boolean,
@@ -94,17 +94,17 @@ class Value {
     const auto* p = std::get_if<std::shared_ptr<Object>>(&data_);
     return p ? p->get() : nullptr;
   }
-  // For change: unshares first. The kind must match.
+  // Mutable access; copies shared data first. The kind must match.
   List& list();
   Object& object();
   std::string& text();
 
   // Text or bytes, as they are; empty view for other kinds.
   std::string_view raw() const;
-  // The same as people read it: without the byte order mark that bytes may begin with.
+  // Like raw(), but bytes are decoded from their charset and lose a leading byte order mark.
   std::string_view letters() const;
-  // True where this value is a text for whoever can take one (JSON, a header, a text column):
-  // texts, and received bytes that are UTF-8 without control characters.
+  // True if the value is written as text where the target allows it (JSON, a header, a text
+  // column): text, and received bytes that are UTF-8 without control characters.
   bool is_readable() const;
 
   // Conversions. They fail rather than round or guess.
@@ -122,7 +122,7 @@ class Value {
       data_;
 };
 
-// Keeps insertion order; lookup is linear, which wins for the sizes that messages have.
+// Keeps insertion order; lookup is linear, which is fastest at typical message sizes.
 class Object {
  public:
   using Entry = std::pair<std::string, Value>;
@@ -132,7 +132,7 @@ class Object {
   void set(std::string_view key, Value value);  // replaces or appends
   void append(std::string key, Value value);    // the caller knows that the key is new
   bool erase(std::string_view key);
-  // From now on a key that is not there is found in other letters: `id` finds `ID`.
+  // Makes lookups fall back to a case-insensitive match: `id` finds `ID`.
   void ignore_case() { ignores_case_ = true; }
   size_t size() const { return entries_.size(); }
   bool empty() const { return entries_.empty(); }

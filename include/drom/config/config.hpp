@@ -1,6 +1,6 @@
-// Validated, typed options. A Config is made from what a person wrote (texts with locations) by the
-// rules of a ConfigSpec; reading an option that the spec does not declare is our own mistake.
-// Immutable after construction; load time and any thread.
+// Validated, typed options, built from the user's option texts according to a ConfigSpec. Reading
+// an option that the spec does not declare is a programming error. Built at load time and immutable
+// afterwards; any thread.
 #pragma once
 
 #include <map>
@@ -36,8 +36,8 @@ struct OptionText {
   bool is_list = false;
   bool is_expression = false;
   Location name_where;    // of the name; line 0: use `where`
-  bool reported = false;  // the reader found it wrong and said so: no value, but not missing either
-  bool data = false;  // a message has written it: placeholders and expressions in it mean nothing
+  bool reported = false;  // already reported as invalid: has no value, but is not missing
+  bool data = false;      // literal data: placeholders and expressions in it are not expanded
 };
 
 // Looks up {{key}}; implemented over application.properties, -D and the environment.
@@ -49,7 +49,7 @@ class PropertySource {
 };
 
 // Replaces all placeholders: {{k}} {{k:default}} {{?k}} {{env:X}} {{env:X:default}} {{!k}}, nested.
-// nullopt with no error added: an optional {{?k}} is unset, drop the option.
+// nullopt without an error means that an optional {{?k}} is unset: drop the option.
 std::optional<std::string> resolve_placeholders(std::string_view text, const PropertySource& source,
                                                 const Location& where, Diagnostics& diagnostics);
 
@@ -64,14 +64,14 @@ class Config {
   static Config validate(const ConfigSpec& spec, const std::vector<OptionText>& options,
                          const Location& where, const PropertySource& properties,
                          Diagnostics& diagnostics);
-  // The same with the languages of a registry in place of the built-in ones.
+  // Uses `languages` instead of the built-in languages.
   static Config validate(const ConfigSpec& spec, const std::vector<OptionText>& options,
                          const Location& where, const PropertySource& properties,
                          Diagnostics& diagnostics, const Languages& languages);
 
-  // True when the person gave the option (a default does not count).
+  // True if the user set the option; a default does not count.
   bool given(std::string_view name) const;
-  // True when a message has written it: the text is no template, whatever it looks like.
+  // True if the value is literal data, e.g. from a message, and must not be used as a template.
   bool is_data(std::string_view name) const { return entry(name).data; }
   // True when there is a value, given or by default.
   bool has(std::string_view name) const;

@@ -1,5 +1,5 @@
-// Where something stands in a file that a person wrote, and the list of everything wrong with it.
-// All errors are reported at once, each with a stable code and a hint. Load time, one thread.
+// Source locations and configuration diagnostics. All errors are reported together, each with a
+// stable code and a hint. Load time, one thread.
 #pragma once
 
 #include <cstdint>
@@ -35,16 +35,15 @@ class Diagnostics {
   void warning(std::string code, Location where, std::string what, std::string hint = {});
   // Secrets in `what` and `hint` are masked.
   void add(Diagnostic problem);
-  // The text of a file that locations name: render() shows its lines, inside() looks into them.
+  // Registers the text of a source file for render() and inside().
   void add_source(std::string file, std::string text);
-  // The place of byte `offset` of `text`, which is (a part of) the YAML scalar that starts at
-  // `where`; quotes, escapes and block scalars are followed. `where` itself when that cannot be
-  // told.
+  // The location of byte `offset` of `text`, which is all or part of the YAML scalar at `where`.
+  // Accounts for quotes, escapes and block scalars. Falls back to `where`.
   Location inside(const Location& where, std::string_view text, size_t offset) const;
   bool has_errors() const { return errors_ > 0; }
   const std::vector<Diagnostic>& items() const { return items_; }
-  // `error[E0201] orders.yaml:14:11: unknown option ...` with the source line and a caret, in the
-  // order of the places; at most 100 problems. Secrets are masked.
+  // `error[E0201] orders.yaml:14:11: unknown option ...` with the source line and a caret, sorted
+  // by location; at most 100 problems. Secrets are masked.
   std::string render() const;
 
  private:

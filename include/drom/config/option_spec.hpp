@@ -37,9 +37,9 @@ struct OptionSpec {
   int64_t maximum = INT64_MAX;
 };
 
-// An option of Camel's component that we do not have, and what to write in its place.
+// An unsupported option of the Camel component, and its replacement.
 struct ForeignOption {
-  std::string name;  // with a dot at its end: all that begin so
+  std::string name;  // a trailing dot makes it a prefix
   std::string instead;
 };
 
@@ -52,20 +52,20 @@ struct ConfigSpec {
   std::vector<OptionSpec> options;
   std::string scalar;  // the option that takes a scalar (`to: "uri"`); empty = none
   std::string
-      inline_expression;  // the option whose languages may stand inline (`setBody: {simple}`)
+      inline_expression;  // the option whose languages can appear inline (`setBody: {simple}`)
   StepsRule steps = StepsRule::none;
   bool parameters = false;          // takes a `parameters` map (to, toD, from)
   std::vector<ConfigSpec> clauses;  // when/otherwise, doCatch/doFinally, headers ...
-  bool repeat = false;              // as a clause: may stand several times (a YAML list)
+  bool repeat = false;              // as a clause: can be repeated (a YAML list)
   std::string example;              // YAML, runnable
   // Endpoints only.
   std::string syntax;     // "file:directory"
-  bool consumes = false;  // may stand in `from`
-  bool produces = false;  // may stand in `to`
-  // Endpoints only: options whose names are free (http query parameters that are sent on).
+  bool consumes = false;  // usable in `from`
+  bool produces = false;  // usable in `to`
+  // Endpoints only: accepts undeclared options (forwarded HTTP query parameters).
   bool free_parameters = false;
   std::vector<std::string> free_prefixes = {};  // or only those that begin with one of these
-  std::vector<ForeignOption> foreign = {};      // these are errors in any case
+  std::vector<ForeignOption> foreign = {};      // rejected even with free_parameters
 };
 
 }  // namespace drom

@@ -1,8 +1,7 @@
-// mock: endpoints keep what they get, so that a test can say what should have come and ask whether
-// it did; and they can answer, fail or be slow on demand. All mocks of an engine are in one Mocks,
-// bound in its Registry: `mocks(engine.registry()).get("result")` is the Mock behind `to:
-// mock:result`, also before the routes are built. Any thread: the routes run on their shard, the
-// test elsewhere.
+// mock: endpoints record messages so that a test can check expectations. They can also reply, fail
+// or delay on demand. One Mocks object in the Registry holds all mocks of an engine:
+// `mocks(engine.registry()).get("result")` is the Mock for `to: mock:result`, even before the
+// routes are built. Thread-safe: the test can run on a different thread than the routes.
 #pragma once
 
 #include <chrono>
@@ -28,7 +27,7 @@ class Mock {
   explicit Mock(std::string name) : name_(std::move(name)) {}
   const std::string& name() const { return name_; }
 
-  // What should come. Expectations add up; reset() forgets them.
+  // Expectations accumulate until reset().
   void expect_count(size_t count);
   void expect_minimum_count(size_t count);
   void expect_bodies(List bodies);                      // exactly these, in this order
@@ -38,38 +37,38 @@ class Mock {
   // `what` completes "message 0 ..." in the report: "has no body".
   void expect_message(size_t index, std::string what, Predicate predicate);
   void expect_every(std::string what, Predicate predicate);
-  // The same from data, for text tests: {count, minimumCount, bodies, bodiesInAnyOrder,
+  // Sets expectations from data, for text tests: {count, minimumCount, bodies, bodiesInAnyOrder,
   // headers: {..}, properties: {..}}. An unknown key or a wrong type is an error.
   Result<void> expect(const Object& description);
 
-  // One sentence per expectation that does not hold now; empty: all is well.
+  // One sentence per unmet expectation.
   std::vector<std::string> problems() const;
   bool satisfied() const { return problems().empty(); }
-  // Blocks the calling thread, never a shard, until satisfied or the real time is up.
+  // Blocks until satisfied or until `timeout` of real time passes. Never call on the event loop.
   bool wait(std::chrono::milliseconds timeout) const;
 
-  // What came and was taken without an injected failure.
+  // Messages received without an injected failure.
   size_t count() const;
   // All sends, the failed ones included.
   size_t attempts() const;
-  // Copies; index counts from the oldest that is kept.
+  // Returns a copy. Index 0 is the oldest retained message.
   Exchange received(size_t index) const;
   std::vector<Value> bodies() const;
 
   // Behaviour of the endpoint, from the next message on.
-  void reply(std::function<void(Exchange&)> function);  // runs on the shard
+  void reply(std::function<void(Exchange&)> function);  // runs on the event loop thread
   void fail_next(size_t count, Error error);
   void fail_when(Predicate predicate, Error error);
   void delay_next(size_t count, std::chrono::milliseconds delay);  // by the engine's clock
 
-  // Keep only the first / the last so many messages; counting goes on.
+  // Retains only the first or last `count` messages. All messages are still counted.
   void retain_first(size_t count);
   void retain_last(size_t count);
 
-  // As new: nothing received, expected, injected.
+  // Clears messages, expectations and injected behaviour.
   void reset();
 
-  // For the endpoint. `arrive` decides about one message; `take` keeps it.
+  // Used by the endpoint: arrive() decides how to treat a message, take() records it.
   struct Decision {
     std::chrono::milliseconds delay{0};
     std::optional<Error> error;
@@ -129,8 +128,8 @@ class Mocks {
 // The mocks of an engine with this registry; `mock` must have been registered there.
 Mocks& mocks(Registry& registry);
 
-// Equal as a test means it: texts and bytes by content, JSON text as its document, numbers by
-// digits.
+// Lenient equality for tests: compares text and bytes by content, JSON text as a document, and
+// numbers by digits.
 bool matches_expected(const Value& expected, const Value& actual);
 
 }  // namespace drom

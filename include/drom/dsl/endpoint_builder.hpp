@@ -3,7 +3,7 @@
 //
 //   route.to(kafka::topic("orders").brokers(expanded("{{brokers}}")).key(header("orderId")));
 //
-// Values never pass through a URI, and a string is taken literally: &, ?, {{ and ${ mean nothing.
+// Values never pass through a URI. Strings are literal, including &, ?, {{ and ${.
 #pragma once
 
 #include <concepts>

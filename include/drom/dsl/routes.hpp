@@ -16,7 +16,7 @@ class OnException {
   OnException& handled(bool value = true);
   OnException& continued(bool value = true);
   OnException& on_when(Expr predicate);
-  OnException& maximum_redeliveries(int64_t count);  // -1: without end
+  OnException& maximum_redeliveries(int64_t count);  // -1: unlimited
   OnException& redelivery_delay(milliseconds delay);
   OnException& use_original_message();
   // Any other option: "redeliveryPolicy.useExponentialBackOff".
@@ -33,7 +33,7 @@ class OnException {
   StepSpec* spec_;
 };
 
-// A route being written: the steps, and what belongs to the route itself.
+// Builder for a route's steps and route-level settings.
 class Route : public Steps {
  public:
   Route(RouteSpec& spec, Steps steps) : Steps(steps), spec_(&spec) {}
@@ -59,7 +59,7 @@ class Routes {
   Routes& default_error_handler(Named options, Here here = Here::current());
   Routes& dead_letter_channel(std::string uri, Named options = {}, Here here = Here::current());
 
-  // What was written so far; the engine takes it with Engine::add().
+  // Moves out everything declared so far, for Engine::add().
   ContextSpec take();
 
  private:

@@ -1,6 +1,6 @@
 // The fluent DSL: the same routes as in YAML, written in C++. Everything here only fills RouteSpec,
-// plain data with the place in the source (std::source_location), so that errors read
-// `main.cpp:14:7`. Load time, one thread.
+// plain data with the source location (std::source_location), so that errors read `main.cpp:14:7`.
+// Load time, one thread.
 //
 //   routes.from("direct:orders").id("orders")
 //       .unmarshal_json()
@@ -65,7 +65,7 @@ class Choice;
 class EndpointBuilder;  // drom/dsl/endpoint_builder.hpp
 class Try;
 
-// A sequence of steps being written. Refers to the vector that it fills, which must outlive it.
+// Builder for a sequence of steps. The vector that it fills must outlive it.
 class Steps {
  public:
   explicit Steps(std::vector<StepSpec>& steps) : steps_(&steps) {}
@@ -152,11 +152,11 @@ class Steps {
   template <class F>
   Steps& do_try(F body, Here here = Here::current());
 
-  // The id, and any other option, of the step written last.
+  // Sets the id or another option of the most recently added step.
   Steps& id(std::string name);
   Steps& with(std::string option, std::string value);
   Steps& with(std::string option, Expr expression);
-  // A step of your own, registered with Registry::add(StepInfo).
+  // Adds a custom step that was registered with Registry::add(StepInfo).
   StepSpec& add(std::string name, Here here);
 
  private:

@@ -1,6 +1,6 @@
-// The engine: takes route specs, builds them into plans, runs them on one shard (one thread, the
-// one that calls run()), stops them without losing a message. Construct, fill the registry, add
-// specs, build(), then run() or start()/stop(). Not thread-safe except request_stop().
+// The engine builds route specs into plans, runs them, and stops them without losing messages.
+// Routes run on one event loop thread (the shard): the caller of run(). Call order: construct, fill
+// the registry, add(), build(), then run() or start()/stop(). Only request_stop() is thread-safe.
 #pragma once
 
 #include <functional>
@@ -23,9 +23,9 @@ struct EngineOptions {
   std::shared_ptr<const PropertySource> properties;  // null: none defined
   std::shared_ptr<Log> log;                          // null: text lines on standard error
   std::string instance;                              // prefix of exchange ids; empty: random
-  std::vector<std::string> stub_schemes;  // taken by `stub` instead; "*" takes unknown ones
-  milliseconds shutdown_timeout{30'000};  // then in-flight work is given back
-  bool manual_time = false;               // `drom test`: time moves only when told
+  std::vector<std::string> stub_schemes;  // replaced by `stub`; "*" matches unknown schemes
+  milliseconds shutdown_timeout{30'000};  // then in-flight work is released
+  bool manual_time = false;               // `drom test`: use a ManualClock
   uint64_t seed = 0;                      // 0: differs per process
   bool will_start = true;                 // false: only build() is called, to check the routes
 };
@@ -33,7 +33,7 @@ struct EngineOptions {
 class Engine {
  public:
   explicit Engine(EngineOptions options = {});
-  ~Engine();  // stops first, when it runs
+  ~Engine();  // stops the engine if it is running
   Engine(const Engine&) = delete;
   Engine& operator=(const Engine&) = delete;
 
@@ -44,39 +44,39 @@ class Engine {
   Clock& clock();
   ManualClock* manual_clock();  // null unless manual_time
   boost::asio::io_context& io();
-  // What component and step makers see; tests use it to reach shared objects (mock endpoints).
+  // The context passed to factories. Tests use it to reach shared objects (mock endpoints).
   BuildContext& context();
 
   void add(ContextSpec spec);
-  // Makes beans, endpoints and plans. False: nothing may start, see diagnostics(). Once.
+  // Creates beans, endpoints and plans. Call once. If false, do not start; see diagnostics().
   bool build();
 
   // Opens everything and starts all routes; returns when intake has begun. May wait for databases.
   async<Result<void>> start();
-  // Stops intake, finishes or gives back what is in flight, closes. Idempotent.
+  // Stops intake, finishes or releases in-flight exchanges, then closes. Idempotent.
   async<> stop();
-  // The same, driving the shard from here: for programs and tests without a loop of their own.
+  // Blocking forms of start() and stop(), for callers that do not run the event loop.
   Result<void> start_now();
   void stop_now();
-  // start, wait for SIGINT, SIGTERM or request_stop(), stop. The process exit code: 0 well ended,
-  // 78 a configuration error found at the start, 1 work had to be abandoned. `end_early`, when
-  // given, is asked twice a second and ends the run by true.
+  // Starts, waits for SIGINT, SIGTERM or request_stop(), then stops. Returns the exit code: 0 for
+  // success, 78 for a configuration error at startup, 1 if work was abandoned. `end_early`, if set,
+  // is called twice a second and ends the run by returning true.
   int run(const std::function<bool()>& end_early = {});
-  // From any thread and from signal handlers of your own.
+  // Thread-safe, but not async-signal-safe: it posts to the event loop.
   void request_stop();
 
   // Sends one exchange to an endpoint (`direct:orders`, `http://...`) and returns it as the target
   // left it; errors are on the exchange.
   async<Exchange> send(std::string uri, Exchange exchange);
   Exchange send_now(std::string uri, Exchange exchange);
-  // Runs one exchange through the steps of a route, past its source: how tests feed routes whose
-  // source is a socket or a broker. Fails with kind config when there is no such route.
+  // Runs one exchange through the steps of a route, bypassing its source. Lets tests feed routes
+  // whose source is a socket or a broker. Fails with kind config for an unknown route.
   Exchange run_route_now(std::string_view id, Exchange exchange);
-  // Drives the shard until `work` has ended.
+  // Runs the event loop until `work` completes.
   void run_now(async<> work);
-  // Drives the shard until `ready` holds or `timeout` of the engine's clock has passed. Virtual
-  // time jumps to what is due next, and goes as real time does while somebody outside is waited
-  // for; with Pace::real always, for news from outside.
+  // Runs the event loop until `ready` is true or `timeout` passes on the engine's clock. Virtual
+  // time jumps to the next timer, but follows real time while external I/O is pending. With
+  // Pace::real it always follows real time, so that external events can arrive.
   enum class Pace : uint8_t { virtual_time, real };
   bool drive_until(const std::function<bool()>& ready, milliseconds timeout,
                    Pace pace = Pace::virtual_time);

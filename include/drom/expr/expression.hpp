@@ -1,6 +1,6 @@
-// An expression is parsed once, at load time, and evaluated many times without changing anything.
-// Languages: constant, simple, json, jsonpath, header, exchangeProperty, variable; C++ callables count as
-// expressions too. Compiled expressions are immutable: any thread, many shards.
+// An expression is parsed once, at load time, and evaluated many times without side effects.
+// Languages: constant, simple, json, jsonpath, header, exchangeProperty, variable; C++ callables
+// count as expressions too. Compiled expressions are immutable and thread-safe.
 #pragma once
 
 #include <functional>
@@ -17,7 +17,7 @@
 
 namespace drom {
 
-// Everything impure that an expression may ask for. The engine and the tests implement it.
+// The impure inputs of an expression. Implemented by the engine and by tests.
 class EvalEnv {
  public:
   virtual ~EvalEnv() = default;
@@ -38,7 +38,7 @@ struct EvalScope {
 class Expression {
  public:
   virtual ~Expression() = default;
-  // Errors are ErrorKind::data. May not wait.
+  // Errors are ErrorKind::data. Must not wait.
   virtual Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const = 0;
   // As a predicate, by Camel's truth rules; the default evaluates and calls is_truthy().
   virtual Result<bool> matches(const Exchange& exchange, const EvalScope& scope) const;
@@ -58,10 +58,10 @@ struct ExpressionError {
   std::string what;
   std::string hint;
   size_t offset = 0;
-  std::string option = {};  // the option that is wrong, rather than the text
+  std::string option = {};  // set if the error is in this option, not in the text
 };
 
-// What a language takes beside its text, as written: {"resultType", "int"}.
+// Language options as written: {"resultType", "int"}.
 using ExpressionOptions = std::vector<std::pair<std::string, std::string>>;
 
 // Compiles `text` of `language`; on failure returns null and fills `error`.

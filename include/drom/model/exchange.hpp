@@ -1,6 +1,6 @@
-// An Exchange is one message on its way through one route, with its properties, its fate so far and
-// its unit of work. It is moved, not copied; copy() is explicit (multicast, split, redelivery).
-// Owned by the batch it is in; lives on one shard.
+// An Exchange is one message in one route, with its properties, state and unit of work. It is
+// move-only; copy() is explicit (multicast, split, redelivery). Owned by its batch and confined to
+// one event loop thread.
 #pragma once
 
 #include <cstdint>
@@ -17,14 +17,14 @@
 
 namespace drom {
 
-// A body that is read once, piece by piece; defined in rt/body_stream.hpp.
+// A body that is read once, in chunks; defined in rt/body_stream.hpp.
 class BodyStream;
 
-// Knows a body again without keeping it: fields of HTTP that describe it (ETag, Digest) are wrong
-// for every other one.
+// Identifies a body without keeping it alive. HTTP fields that describe a body (ETag, Digest) are
+// invalid once the body is replaced.
 class BodyMark {
  public:
-  BodyMark() = default;  // of no body
+  BodyMark() = default;  // no body
   BodyMark(const Value& body, const std::shared_ptr<BodyStream>& stream);
   friend bool operator==(const BodyMark& a, const BodyMark& b);
 
@@ -37,28 +37,28 @@ class BodyMark {
 struct Message {
   Value body;
   Headers headers;
-  std::shared_ptr<BodyStream> stream{};  // in place of `body`, for endpoints that pass streams on
-  // What another system has answered: when it is bad data, the sender of the first message is not
-  // to blame.
+  std::shared_ptr<BodyStream> stream{};  // replaces `body` for streaming endpoints
+  // True for a reply from another system. Bad data in a reply is not the fault of the original
+  // sender.
   bool answer{};
   BodyMark described{};  // the body that came with the headers
 
   bool has_its_own_body() const { return BodyMark(body, stream) == described; }
 };
 
-// InOut: the sender waits for the message that the route leaves behind.
+// InOut: the sender waits for the route's final message as the reply.
 enum class ExchangePattern : uint8_t { in_only, in_out };
 
-// Where the exchange stands. Only `running` exchanges are given to the next step.
+// Only `running` exchanges are passed to the next step.
 enum class Flow : uint8_t {
   running,
-  stopped,  // ended early and well: stop, handled error, duplicate skipped
-  failed,   // carries an error that nobody has handled
+  stopped,  // ended early without failure: stop, handled error, duplicate skipped
+  failed,   // has an unhandled error
 };
 
-// What the engine knows of an open unit of work; defined in rt/unit_of_work.hpp.
+// Defined in rt/unit_of_work.hpp.
 class UnitOfWork;
-// What steps have left to do at the end of an exchange; the engine's own.
+// Actions that steps register for the end of an exchange. Internal to the engine.
 class Completions;
 
 // Exchange properties and variables: names are case-sensitive, as in Camel.
@@ -72,10 +72,10 @@ class Exchange {
   Exchange(Exchange&&) = default;
   Exchange& operator=(Exchange&&) = default;
 
-  // A deep-enough copy: message, properties, variables, unit of work, ids. Not the error.
+  // Copies the message, properties, variables, unit of work and ids, but not the error.
   Exchange copy() const;
-  // A copy for another route, which may go on when this exchange has ended: it stands outside of
-  // its transactions and its order.
+  // A copy for another route that can outlive this exchange. It does not share this exchange's
+  // transactions or ordering.
   Exchange detached() const;
 
   bool running() const { return flow == Flow::running; }
@@ -86,18 +86,18 @@ class Exchange {
     handled = false;
   }
   void stop() { flow = Flow::stopped; }
-  // Ends as `other`, a message of another route or a part of this one, has ended.
+  // Stops if `other` (another route's exchange, or a part of this one) has stopped.
   void stop_like(const Exchange& other) {
     if (other.flow != Flow::stopped) return;
     flow = Flow::stopped;
     handled = other.handled;
   }
-  // Stopped by an error handler that has dealt with the error.
+  // Stops the exchange after an error handler has handled its error.
   void stop_handled() {
     flow = Flow::stopped;
     handled = true;
   }
-  // The caught error becomes readable as ${exception.message}; the exchange runs again.
+  // Resumes the exchange and makes its error available as ${exception.message}.
   void catch_error();
 
   Message message;
@@ -109,30 +109,30 @@ class Exchange {
   bool error_exhausted = false;
   uint16_t depth = 0;             // nested direct calls, bounded by the engine
   uint64_t delivery = 0;          // the consumer's own handle for settling
-  bool kept = false;              // by its source, which tries again what fails, and tells of it
+  bool kept = false;              // the source retains the message, retries it and logs failures
   std::unique_ptr<Error> error;   // set while failed
   std::unique_ptr<Error> caught;  // the last error that was handled; ${exception}
   UnitOfWork* unit = nullptr;     // not owned; null outside `transacted`
   uint64_t serial = 0;            // ${exchangeId} is the instance name and this number
-  std::string key;                // order is kept per key; empty = no order asked for
-  // Set by a source that keeps another order than that of keys: what goes one after another.
+  std::string key;                // order is kept per key; empty = unordered
+  // Ordering group, for sources that order by something other than `key` (Kafka: the partition).
   std::string sequence;
   const std::string& ordered_by() const { return sequence.empty() ? key : sequence; }
-  uint64_t transaction = 0;  // of the source, for endpoints of the same kind to join; 0: none
+  uint64_t transaction = 0;  // source transaction that the same connector can join; 0: none
   WallTime created{};
   // The message as its first route received it; kept when an error handler asks for it.
   std::shared_ptr<const Message> original;
-  bool handled = false;  // when stopped; when failed: the handler has ended all, no doTry catches
-  // The endpoint of the latest send, as ${exchangeProperty.CamelToEndpoint} shows it; owned by the
-  // plan. Null: that property tells it, if there was one.
+  bool handled = false;  // stopped: by a handler; failed: final, so doTry does not catch it
+  // The endpoint of the latest send (${exchangeProperty.CamelToEndpoint}); owned by the plan. If
+  // null, the stored property applies, if any.
   const std::string* sent_to = nullptr;
   std::shared_ptr<Completions> completions;
 };
 
-// The exchanges that walk through a step together.
+// Exchanges that pass through a step together.
 using Batch = std::vector<Exchange>;
 
-// Several exchanges of one unit of work: they share their fate, so they may share their trips.
+// True for several exchanges in one unit of work. They commit together and can share round trips.
 bool shares_a_unit(const Batch& batch);
 
 }  // namespace drom

@@ -13,14 +13,12 @@
 
 namespace drom {
 
-// Where a header comes from.
 enum class HeaderOrigin : uint8_t {
-  route,      // a step has set it, or it belongs to the message that a connector has received
-  request,    // a field of the request that the route is to answer; it does not go back
-  parameter,  // of the path, the query or a form of that request: who made the link chose its name;
-              // and all else that only the route may read
-  answer,     // a field of what an HTTP server has answered
-  server,     // a credential that a step has set, and that has been for a server: no caller gets it
+  route,      // set by a step, or part of a message that a connector received
+  request,    // a field of the incoming request; not echoed in the response
+  parameter,  // route-only, e.g. a path, query or form parameter, which a link's author names
+  answer,     // a field of an HTTP server's response
+  server,     // a credential that a step set for a server; never returned to a caller
 };
 
 class Headers {
@@ -34,18 +32,18 @@ class Headers {
   };
 
   const Value* find(std::string_view name) const;
-  // Text of a header, or "" when it is absent or no text.
+  // Text of a header, or "" when it is absent or not text.
   std::string_view text(std::string_view name) const;
   void set(std::string_view name, Value value, HeaderOrigin origin = HeaderOrigin::route);
-  // Appends without looking for the name: for codecs that have checked. The value is made in place.
+  // Appends in place without checking for a duplicate name. For codecs that have already checked.
   template <class V>
   void append(std::string name, V&& value, HeaderOrigin origin = HeaderOrigin::route) {
     entries_.emplace_back(std::move(name), std::forward<V>(value), origin);
   }
-  // Is found in place of the one that has the name, which stays behind it until somebody sets or
-  // erases it: a field of a request that a parameter hides still goes on to a server.
+  // Shadows a header of the same name, which remains until the name is set or erased. A request
+  // field shadowed by a parameter is therefore still forwarded to a server.
   void set_before(std::string_view name, Value value, HeaderOrigin origin);
-  void set_origin(HeaderOrigin origin);  // of all
+  void set_origin(HeaderOrigin origin);  // of all headers
   template <class Predicate>
   void set_origin_if(HeaderOrigin origin, Predicate predicate) {
     for (Entry& entry : entries_)
@@ -67,27 +65,27 @@ class Headers {
   void drop_from(size_t begin, std::string_view name);
 
   std::vector<Entry> entries_;
-  bool hides_ = false;  // set_before() has hidden one
+  bool hides_ = false;  // set_before() has shadowed a header
 };
 
-// True for what no producer sends on: engine metadata, and parameters of a request that no step has
+// True for headers that no producer sends: engine metadata, and request parameters that no step has
 // set.
 bool is_local_header(const Headers::Entry& entry);
 
-// True when a name or a text value holds CR, LF or NUL, which no protocol may carry.
+// True when a name or a text value holds CR, LF or NUL, which no protocol allows.
 bool has_header_injection(std::string_view text);
 
 // True for engine metadata: "kafka.topic", "CamelFileName", ...
 bool is_engine_header(std::string_view name);
 
-// True for credentials and for what belongs to one hop (Host, Content-Length ...): it does not
-// travel on to a broker or into a row unless somebody names it.
+// True for credentials and per-hop headers (Host, Content-Length ...). They are not sent to a
+// broker or stored in a row unless named explicitly.
 bool is_private_header(std::string_view name);
-// True for what stays behind when a message goes to a broker or into a row: what is local, what is
-// private, and what HTTP says of one request, its answer and their bodies (Accept, Range, ETag ...)
-// unless a step has set it.
+// True for headers omitted when a message goes to a broker or into a row: local headers, private
+// headers, and HTTP fields that describe one request, response or body (Accept, Range, ETag ...)
+// and were not set by a step.
 bool stays_behind(const Headers::Entry& entry);
-// Of a header in a message from a broker: credentials are the sender's, not the route's.
+// The origin for a header received from a broker. Credentials belong to the sender, not the route.
 HeaderOrigin received_origin(std::string_view name);
 
 }  // namespace drom

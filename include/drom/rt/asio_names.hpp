@@ -1,6 +1,6 @@
-// Lets programs of g++ link with a libdrom of clang. The two compilers name six functions of Asio
-// differently, and the library has only those of its own compiler. So the file of g++ that includes
-// the engine has them for the whole program; they do what boost/asio/impl/any_io_executor.ipp does.
+// Lets g++ programs link with a libdrom built by clang. The compilers mangle six Asio functions
+// differently, and the library has only its own compiler's symbols. A g++ translation unit that
+// includes the engine defines them for the program, as boost/asio/impl/any_io_executor.ipp does.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>

@@ -1,5 +1,5 @@
-// The coroutine type of everything that waits. Rules (STYLE 11): one co_await per statement, its
-// result in a named local; arguments are named locals; no capturing coroutine lambdas.
+// The coroutine type of everything that waits. Rules: one co_await per statement, its result in a
+// named local; arguments are named locals; no capturing coroutine lambdas.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>

@@ -1,8 +1,8 @@
-// A body that is read once, piece by piece, and never is in memory as a whole (Camel: a raw stream
-// in place of a cached one). Only endpoints that are told to make one: `http:` with
-// disableStreamCache, `platform-http:` with useStreaming. It travels in Message::stream, whose body
-// is null meanwhile. A step that looks at bodies gets it read into memory first (read_in), so that
-// no step but those that pass streams on has to know of them. Shard thread only.
+// A body that is read once, in chunks, and is never fully in memory (Camel: an uncached stream).
+// Endpoints create one only on request: `http:` with disableStreamCache, `platform-http:` with
+// useStreaming. It is stored in Message::stream, and Message::body is then null. read_in() buffers
+// it before any step that reads bodies, so only steps that forward streams need to handle them.
+// Event loop thread only.
 #pragma once
 
 #include <cstdint>
@@ -18,25 +18,25 @@ namespace drom {
 
 class BodyStream {
  public:
-  // What has not been read is given up, and so is what it would have come from.
+  // Discards unread data and abandons its source.
   virtual ~BodyStream() = default;
-  // Bytes from the first to the last, when that is known beforehand.
+  // The total size in bytes, if known in advance.
   virtual std::optional<uint64_t> size() const = 0;
-  // Back to the first byte. False: it is gone, so that nothing can be tried again.
+  // Returns to the first byte. False if that data is gone, so a retry is impossible.
   virtual bool rewind() = 0;
-  // The next bytes; none at the end. One call at a time. Errors are final.
+  // The next chunk; empty at the end. One call at a time. Errors are final.
   virtual async<Result<std::string>> next() = 0;
 };
 
-// What a stream may take up in memory when a step wants to look at it, in bytes.
+// The maximum size of a stream that is buffered for a step, in bytes.
 inline constexpr size_t kStreamMemoryMax = 10 * 1024 * 1024;
 
 // Turns the stream of a message, if it has one, into its body. Errors: rejected (larger than
 // kStreamMemoryMax), data (read already), and those of the stream.
 async<Result<void>> read_in(Message& message);
-// The same for exchanges that still run; those whose stream cannot be read fail.
+// Buffers the streams of all running exchanges. A read error fails the exchange.
 async<> read_in(Batch& batch);
-// At least `bytes` of what comes next, or all that is left of it.
+// Reads at least `bytes`, or the rest of the stream if it is shorter.
 async<Result<std::string>> next_block(BodyStream& stream, size_t bytes);
 bool has_streams(const Batch& batch);
 

@@ -1,6 +1,5 @@
-// The one source of time and of waiting. The real clock lives on a shard; ManualClock is advanced
-// by tests and by `drom test`, so that hours of route time pass in milliseconds.
-// Shard thread only.
+// The only source of time and timers. The real clock runs on the event loop. Tests and `drom test`
+// advance a ManualClock, so hours of route time pass in milliseconds. Event loop thread only.
 #pragma once
 
 #include <memory>
@@ -10,12 +9,12 @@
 
 namespace drom {
 
-// A wait that can be ended early: the tool for "look again in a second, or when told". One waiter
-// at a time. A ring while nobody waits is kept: the next wait returns at once.
+// A timed wait that ring() ends early. One waiter at a time. A ring without a waiter is remembered,
+// and the next wait returns immediately.
 class Alarm {
  public:
   virtual ~Alarm() = default;
-  // True: rung. False: `timeout` has passed (milliseconds::max() never does).
+  // True if rung, false on timeout. milliseconds::max() disables the timeout.
   virtual async<bool> wait(milliseconds timeout) = 0;
   virtual void ring() = 0;
 };

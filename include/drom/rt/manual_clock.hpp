@@ -1,5 +1,5 @@
-// A clock that stands still until it is told to move: tests and `drom test` run hours of route time
-// in milliseconds. Shard thread only.
+// A clock that moves only in advance(), so tests and `drom test` can run hours of route time in
+// milliseconds. Event loop thread only.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -24,10 +24,9 @@ class ManualClock final : public Clock {
   async<> sleep(milliseconds duration) override;
   std::unique_ptr<Alarm> make_alarm() override;
 
-  // Moves time on and wakes the sleepers that are due, earliest first; run the io_context
-  // afterwards.
+  // Advances time and wakes due sleepers, earliest first. Run the io_context afterwards.
   void advance(milliseconds duration);
-  // How long until the earliest sleeper is due; nullopt when nobody sleeps.
+  // How long until the earliest sleeper is due; nullopt if there is none.
   std::optional<milliseconds> next_due() const;
 
  private:

@@ -1,4 +1,4 @@
-// Randomness that can be seeded. Not for secrets. One per shard.
+// A seedable random number generator. Not for secrets. One per event loop thread.
 #pragma once
 
 #include <cstdint>

@@ -1,7 +1,7 @@
 // One attempt of a `transacted` block: at most one database transaction, opened on first use, plus
 // the sends that must wait for its commit. Order at the end: commit, deferred sends, then the
 // source is acknowledged (by the engine). Owned by the transacted step; exchanges point to it.
-// Shard thread only. Pattern: Unit of Work (Fowler), Transactional Client (EIP).
+// Event loop thread only. Pattern: Unit of Work (Fowler), Transactional Client (EIP).
 #pragma once
 
 #include <functional>
@@ -25,7 +25,7 @@ class TransactionResource {
   virtual async<> rollback() = 0;
 };
 
-// A send that a table can keep: where to, and what.
+// A deferred send in a form that can be stored in a table.
 struct KeptSend {
   std::string target;  // names one of the endpoints that the routes send to
   Exchange exchange;
@@ -36,14 +36,14 @@ class DeferredAction {
  public:
   virtual ~DeferredAction() = default;
   virtual async<Result<void>> run() = 0;
-  // Gives up the send so that it can be stored; nothing: it can only be run.
+  // Moves the message out for storage in an outbox. nullopt: the action can only be run.
   virtual std::optional<KeptSend> take() { return std::nullopt; }
 };
 
 class UnitOfWork;
 
-// Stores sends in the transaction that has joined the unit, all in one trip and in order; a relay
-// sends them later. So the work is never committed without what it announces.
+// Stores sends in the unit's transaction, in order and in one round trip. A relay delivers them
+// later. Database changes therefore never commit without their messages.
 class SendStore {
  public:
   virtual ~SendStore() = default;
@@ -59,7 +59,7 @@ class UnitOfWork {
   // The joined resource when it belongs to `source`, null when none has joined yet. A second data
   // source is an error: two databases cannot commit together.
   Result<TransactionResource*> joined(const void* source, const std::string& name) const;
-  // With a store, deferred sends become part of the transaction; it outlives the unit.
+  // If `sends` is set, deferred sends are stored in the transaction. It must outlive the unit.
   void enlist(const void* source, std::string name, std::unique_ptr<TransactionResource> resource,
               SendStore* sends = nullptr);
 
@@ -67,15 +67,15 @@ class UnitOfWork {
   void mark_rollback_only() { rollback_only_ = true; }
   bool rollback_only() const { return rollback_only_; }
 
-  // Stores the deferred sends where the data source keeps them, commits, and runs the others in
-  // order; or rolls back and drops them. A deferred send that fails after the commit is reported as
-  // the result; the commit stands.
+  // Stores deferred sends in the SendStore, if any, commits, then runs the remaining sends in
+  // order. A rollback drops them. If a send fails after the commit, its error is returned and the
+  // transaction stays committed.
   async<Result<void>> commit();
-  // After commit(): the database (if one has joined) has committed, whatever became of the sends.
+  // True once commit() has committed the database (if any), even if a deferred send then failed.
   bool committed() const { return committed_; }
   async<> rollback();
 
-  // Run after a commit or after a rollback: caches that may only learn what the database knows.
+  // Runs `callback` after a successful commit. For caches that must hold only committed data.
   void on_commit(std::function<void()> callback) { after_commit_.push_back(std::move(callback)); }
 
  private:

@@ -1,7 +1,7 @@
-// How the replies of several branches become one message: split, multicast, and every later pattern
-// that gathers. A strategy is a bean, `registry.bind<AggregationStrategy>("name", ...)`, and is
-// named in a route by `aggregationStrategy: "#name"`. Called on the shard, one call at a time per
-// message, in the order of the parts whatever the order of arrival.
+// Merges the results of several branches (split, multicast ...) into one message. A strategy is a
+// bean: bind it with `registry.bind<AggregationStrategy>("name", ...)` and refer to it with
+// `aggregationStrategy: "#name"`. Called on the event loop thread, one call at a time per message,
+// in part order regardless of completion order.
 #pragma once
 
 #include <functional>
@@ -12,9 +12,8 @@
 namespace drom {
 
 struct AggregationStrategy {
-  // `merged` is empty for the first part. A part that failed comes with its error set: leave the
-  // error out of the answer to swallow it; an answer that has failed fails the whole step. An
-  // exception fails the step too.
+  // `merged` is empty for the first part. A failed part has its error set; return an exchange
+  // without the error to ignore it. Returning a failed exchange or throwing fails the whole step.
   std::function<Exchange(std::optional<Exchange> merged, Exchange part)> merge;
 };
 

@@ -1,5 +1,5 @@
-// What makers of steps, endpoints and beans may use while a plan is built. Implemented by the
-// engine. Load time, shard thread.
+// Services for step, endpoint and bean factories while a plan is built. Implemented by the engine.
+// Load time, event loop thread.
 #pragma once
 
 #include <functional>
@@ -18,12 +18,12 @@ class io_context;
 
 namespace drom {
 
-// Placeholders and expressions in what a message has written mean nothing: they are data.
+// Placeholders and expressions are not expanded in text that comes from a message.
 enum class UriAuthor : uint8_t { program, message };
 
 struct DynamicTarget {
-  std::unique_ptr<Endpoint> endpoint;  // null: the endpoint of a route serves
-  std::unique_ptr<Producer> producer;  // not yet open; null: `known` serves
+  std::unique_ptr<Endpoint> endpoint;  // null: a route's existing endpoint is used
+  std::unique_ptr<Producer> producer;  // not yet open; null: use `known`
   Producer* known = nullptr;           // opened and closed by the engine
   std::string uri;                     // without secrets
 };
@@ -52,11 +52,11 @@ class PartFactory {
   // The producer of a URI, opened and closed by the engine with the routes. Null: reported.
   virtual Producer* producer(const std::string& uri, const std::vector<OptionText>& parameters,
                              const Location& where) = 0;
-  // What a URI made while routes run leads to. For ProducerCache, which opens, keeps and closes it.
+  // Resolves a URI computed at run time. ProducerCache opens, caches and closes the result.
   virtual Result<DynamicTarget> dynamic_target(const std::string& uri, UriAuthor author) = 0;
 
-  // What is built until end_unit() belongs to one transaction: that of the block around it, one of
-  // its own, or none. Two data sources in one are an error at load time.
+  // Steps built until end_unit() join the enclosing transaction, use a new one, or use none. Two
+  // data sources in one transaction are a load-time error.
   enum class Unit : uint8_t { join, own, none };
   virtual void begin_unit(Unit) {}
   virtual void end_unit() {}
@@ -83,12 +83,12 @@ class Lifetime {
     return *static_cast<T*>(slot.get());
   }
 
-  // A route that belongs to what is being built, made after those of the files; one of them with
-  // the same source takes its place.
+  // Adds a helper route, built after the user's routes. A user route with the same source replaces
+  // it.
   virtual void add_route(RouteSpec route) = 0;
 
-  // Work at the end of the start and at the start of the stop (a server that must listen only when
-  // all its routes are there). Names appear in error messages.
+  // Hooks that run at the end of startup and at the beginning of shutdown, e.g. for a server that
+  // must listen only when all its routes are ready. `name` appears in error messages.
   virtual void on_start(std::string name, std::function<async<Result<void>>()> work) = 0;
   virtual void on_stop(std::string name, std::function<async<>()> work) = 0;
 
@@ -111,10 +111,10 @@ class BuildContext : public PartFactory, public Lifetime {
   virtual Log& log() = 0;
   virtual Rng& rng() = 0;
   virtual const EvalEnv& env() const = 0;
-  virtual boost::asio::io_context& io() = 0;      // the shard's
+  virtual boost::asio::io_context& io() = 0;      // the event loop
   virtual std::string_view route_id() const = 0;  // the route being built; "" for beans
 
-  // Whether what is built now belongs to a transaction.
+  // True if the step being built is inside a transaction.
   virtual bool in_unit() const { return false; }
   // A step at `where` takes part in the transaction with this data source.
   virtual void joins(const std::string& data_source, const Location& where) {

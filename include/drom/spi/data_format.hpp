@@ -1,4 +1,4 @@
-// What marshal and unmarshal ask of a format. Called on the shard; never waits, never throws.
+// The interface behind marshal and unmarshal. Runs on the event loop; must not wait or throw.
 #pragma once
 
 #include <string_view>

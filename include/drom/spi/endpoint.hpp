@@ -1,6 +1,6 @@
-// What a connector implements. A Component makes Endpoints from URIs; an Endpoint makes Consumers
+// The connector interfaces. A Component makes Endpoints from URIs; an Endpoint makes Consumers
 // (sources of a route) and Producers (targets of `to`). The engine owns reconnecting, backoff,
-// concurrency, metrics and stopping. All calls come from the endpoint's shard.
+// concurrency, metrics and stopping. All calls come from the event loop thread.
 #pragma once
 
 #include <cstdint>
@@ -16,9 +16,9 @@
 namespace drom {
 
 enum class Outcome : uint8_t {
-  done,      // the route ended well, or its error was handled
+  done,      // the route succeeded, or its error was handled
   failed,    // the route ended with exchange.error set
-  released,  // never attempted, or given up while stopping: deliver again
+  released,  // never attempted, or abandoned at shutdown: redeliver
 };
 
 struct Receipt {
@@ -26,21 +26,21 @@ struct Receipt {
   Outcome outcome = Outcome::released;
 };
 
-// How many exchanges of one consumer may be on their way at once, and whether exchanges with equal
-// Exchange::key must keep their order (the engine then never runs two of one key at once, and
-// releases the later ones of a key in the same poll when an earlier one fails).
+// Concurrency limits of a consumer. With `keyed`, exchanges with equal Exchange::key keep their
+// order: the engine never runs two of them at once, and when one fails it releases the later ones
+// from the same poll.
 struct ConsumerTraits {
   size_t in_flight_max = 1;
   bool keyed = false;
   size_t poll_max = 1;  // exchanges asked for in one poll
-  // In place of in_flight_max (when larger) on a route whose only waiting step is its last one and
-  // pipelines: exchanges still begin in the order in which they were polled.
+  // Replaces in_flight_max, if larger, when only the route's last step waits and that step
+  // pipelines. Exchanges still start in poll order.
   size_t window = 1;
-  // Fed by other routes of this process (seda): stopped after the others, and polled until an empty
-  // batch says that nothing is left.
+  // Fed by other routes of this process (seda): stopped after the others, and polled until it
+  // returns an empty batch.
   bool internal = false;
-  // In place of window (when larger) where all that is polled shares a transaction, and so one
-  // commit, whatever its keys.
+  // Replaces `window`, if larger, when all polled exchanges share one transaction and one commit,
+  // regardless of their keys.
   size_t together_max = 1;
 };
 
@@ -48,18 +48,18 @@ class Consumer {
  public:
   virtual ~Consumer() = default;
   virtual ConsumerTraits traits() const { return {}; }
-  // Connects, creates what is needed. On failure the engine tries again with backoff, unless the
-  // error kind is config. May be called again after close().
+  // Connects and creates the required resources. The engine retries a failure with backoff unless
+  // its kind is config. Can be called again after close().
   virtual async<Result<void>> open() = 0;
-  // Waits until something is there, at most `max` exchanges. An empty batch is fine ("look again")
-  // and is the answer after stop(). ErrorKind::not_connected makes the engine close and reopen.
-  // After an error the source counts as not ready until a poll or an open() works: a source that
-  // looks from time to time answers each look, with an empty batch when it has found nothing.
+  // Waits for messages and returns at most `max`. The batch can be empty, and always is after
+  // stop(). ErrorKind::not_connected makes the engine close and reopen the consumer. After an error
+  // the source is not ready until a poll() or open() succeeds, so a periodic source must return
+  // after every check, with an empty batch if it found nothing.
   virtual async<Result<Batch>> poll(size_t max) = 0;
-  // Asked when a polled exchange is about to begin. False: it is settled as released instead, for
-  // what has happened since lets it come later, or to somebody else.
+  // Called just before a polled exchange starts. False settles it as released: since the poll, the
+  // message has become due for redelivery or was assigned to another consumer.
   virtual bool wants(const Exchange&) const { return true; }
-  // Acknowledges, replies, or gives back. Called once per polled exchange, in batches, any order.
+  // Acknowledges, replies, or releases. Called once per polled exchange, in batches, any order.
   virtual async<Result<void>> settle(std::vector<Receipt> receipts) = 0;
   // No new intake; a waiting poll() returns soon. In-flight exchanges are settled afterwards.
   // Idempotent, any time after construction.
@@ -67,7 +67,7 @@ class Consumer {
   virtual async<> close() = 0;
 };
 
-// The body of a route as an inline call, for sources that have no queue of their own (direct).
+// The body of a route as an inline call, for sources without a queue (direct).
 class RouteEntry {
  public:
   virtual ~RouteEntry() = default;
@@ -90,12 +90,12 @@ class Producer : public AsyncProcessor {
   // stop the start, the producer connects on use.
   virtual async<Result<void>> open() { co_return Result<void>(); }
   virtual async<> close() { co_return; }
-  // The data source whose transaction its work joins; empty: none.
+  // The data source whose transaction this producer joins; empty if none.
   virtual std::string data_source() const { return {}; }
   // True when a send inside `transacted` must wait for the commit (an effect outside the database
   // that expects no reply).
   virtual bool defers_in_transaction() const { return false; }
-  // True when it must wait only if the step says that no reply is wanted (`pattern: InOnly`).
+  // True if a send waits for the commit only when the step has `pattern: InOnly`.
   virtual bool defers_when_in_only() const { return false; }
 };
 
@@ -104,15 +104,14 @@ class Endpoint {
   virtual ~Endpoint() = default;
   // The canonical URI without secrets, for logs and metrics.
   virtual std::string uri() const = 0;
-  // What a route that starts here takes from: endpoints with other options may have the same
-  // source.
+  // Identifies the source that a route consumes. Endpoints with different options can share it.
   virtual std::string source() const { return uri(); }
-  // Exactly one of the two kinds of consumer; both null with a config error: not a source.
+  // A source implements exactly one of these two. By default they return a config error and null.
   virtual Result<std::unique_ptr<Consumer>> make_consumer();
   virtual std::unique_ptr<InlineConsumer> make_inline_consumer() { return nullptr; }
   virtual Result<std::unique_ptr<Producer>> make_producer();
-  // Called once when all routes are built and nothing has started: a config error here (nobody
-  // serves this name) stops the start.
+  // Called once after all routes are built and before any starts. A config error (such as a name
+  // without a consumer) aborts startup.
   virtual Result<void> verify() const { return {}; }
 };
 

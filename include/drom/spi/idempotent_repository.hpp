@@ -1,6 +1,6 @@
 // Remembers which messages a consumer has handled (Idempotent Receiver, EIP). The SQL repository
-// inserts in the current unit of work, so that key and effect commit together: the inbox.
-// Shard thread.
+// inserts in the current unit of work, so that key and effect commit together: the inbox. Event
+// loop thread.
 #pragma once
 
 #include <string>
@@ -19,11 +19,11 @@ class IdempotentRepository {
   // True: the key is new and now claimed by this exchange. False: seen before.
   virtual async<Result<bool>> add(std::string_view consumer, std::string_view key,
                                   Exchange& exchange) = 0;
-  // The same for exchanges that share a unit of work, in one trip; the answer has their order. Only
-  // for repositories that are transactional().
+  // add() for exchanges that share a unit of work, in one round trip. Results are in input order.
+  // Requires transactional().
   virtual async<Result<std::vector<bool>>> add_all(std::string consumer,
                                                    std::vector<std::string> keys, Batch& exchanges);
-  // The data source with whose transaction keys live and die; empty: none.
+  // The data source whose transaction stores the keys; empty if none.
   virtual std::string data_source() const { return {}; }
   bool transactional() const { return !data_source().empty(); }
   // The exchange was processed. Repositories in a unit of work have nothing to do.

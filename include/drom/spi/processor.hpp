@@ -1,7 +1,7 @@
-// The two colours of a step. A Processor is a plain function over a batch and never waits; an
-// AsyncProcessor may. Neither throws for data: a failure is set on the exchange it concerns
-// (Exchange::fail). Only running exchanges are given to a step. One route instance = one shard: no
-// step needs a lock.
+// The two kinds of step. A Processor is a plain function over a batch and never waits; an
+// AsyncProcessor can wait. Neither throws on bad data: it calls Exchange::fail on the affected
+// exchange. Steps receive only running exchanges. A route instance runs on one thread, so steps
+// need no locks.
 #pragma once
 
 #include <functional>
@@ -22,8 +22,8 @@ class Processor {
  public:
   virtual ~Processor() = default;
   virtual void run(Batch& batch, Scope& scope) = 0;
-  // True when run() leaves bodies alone, or passes streams on (Message::stream). All other steps
-  // are given bodies in memory.
+  // True if run() ignores bodies or forwards streams (Message::stream). Other steps receive
+  // buffered bodies.
   virtual bool takes_streams() const { return false; }
 };
 
@@ -31,13 +31,13 @@ class AsyncProcessor {
  public:
   virtual ~AsyncProcessor() = default;
   virtual async<> run(Batch& batch, Scope& scope) = 0;
-  // True when run() may get a batch where the route promises one exchange after another, because
-  // nobody can see the difference: all effects belong to the transaction of the exchanges.
+  // True if run() can take a batch even where the route guarantees sequential processing. The
+  // difference must not be observable: all effects belong to the exchanges' transaction.
   virtual bool takes_batches() const { return false; }
-  // True for a send that may be given several exchanges at once, and be called again while earlier
-  // calls wait: effects come about in the order in which exchanges were given, and each exchange
-  // learns its own end. As the last step of a route it lets the next exchanges start while one
-  // waits; exchanges of one key are never given before the one ahead of them has ended.
+  // True for a send that accepts several exchanges at once and overlapping calls. Effects must
+  // occur in submission order, and each exchange gets its own outcome. As the last step of a route
+  // it lets later exchanges start while one waits. An exchange is never submitted before the
+  // previous one with the same key has completed.
   virtual bool pipelines() const { return false; }
   // As for a Processor.
   virtual bool takes_streams() const { return false; }
@@ -47,7 +47,7 @@ class AsyncProcessor {
 struct Step {
   std::unique_ptr<Processor> plain;
   std::unique_ptr<AsyncProcessor> waiting;
-  std::string id;  // ${stepId}, metrics, error places
+  std::string id;  // ${stepId}, metrics, error locations
   Location where;
 
   bool takes_streams() const { return plain ? plain->takes_streams() : waiting->takes_streams(); }
@@ -57,38 +57,37 @@ struct Step {
   explicit Step(std::unique_ptr<AsyncProcessor> p) : waiting(std::move(p)) {}
 };
 
-// What happens to an exchange whose step failed: redelivery, onException, dead letter channel.
+// Handles an exchange whose step failed: redelivery, onException, dead letter channel.
 class ErrorPolicy {
  public:
   virtual ~ErrorPolicy() = default;
-  // True when a failed step may be run again, so that the pipeline keeps a copy for it.
+  // True when a failed step can be run again, so that the pipeline keeps a copy for it.
   virtual bool redelivers() const = 0;
   // `exchange` has failed at `step`; `before` is its copy from before the step (only when
   // redelivers()). Afterwards it runs, is stopped (handled) or has failed with error_exhausted.
   virtual async<> handle(Exchange& exchange, const Exchange* before, Step& step, Scope& scope) = 0;
 };
 
-// Steps one after another. Exchanges that stop or fail leave the walk but stay in the batch, in
-// their place.
+// Runs steps in sequence. Exchanges that stop or fail skip the remaining steps but keep their
+// position in the batch.
 class Pipeline final : public AsyncProcessor {
  public:
   explicit Pipeline(std::vector<Step> steps);
   async<> run(Batch& batch, Scope& scope) override;
   bool plain() const { return plain_; }  // no step waits
-  // Every step is plain or takes batches; who gives it a batch gives all one transaction, or none
-  // of the steps has effects.
+  // True if every step is plain or takes batches. The caller must run the whole batch in one
+  // transaction unless no step has side effects.
   bool takes_batches() const override;
-  // Only the last step waits, and it pipelines: run_to_send() may be called while earlier calls
-  // wait.
+  // True if only the last step waits and it pipelines. Calls to run_to_send() can then overlap.
   bool pipelines() const override;
-  bool takes_streams() const override { return true; }  // each step as it wants
-  // The plain steps, then the last one without its error policy: what failed there is left to the
-  // caller, with its copy from before the step in `before` (empty unless the policy redelivers).
+  bool takes_streams() const override { return true; }  // decided per step
+  // Runs the plain steps, then the last step without the error policy. The caller handles failures
+  // of that step; `before` receives the copies taken before it, if the policy redelivers.
   async<> run_to_send(Batch& batch, Batch& before, Scope& scope);
   bool empty() const { return steps_.empty(); }
   std::vector<Step>& steps() { return steps_; }
-  // Only when plain(): the same without a coroutine. The error policy is not asked: failed
-  // exchanges stay failed for the step that holds this pipeline.
+  // run() without a coroutine; requires plain(). Skips the error policy: failed exchanges are left
+  // to the enclosing step.
   void run_plain(Batch& batch, Scope& scope);
 
  private:
@@ -100,8 +99,8 @@ class Pipeline final : public AsyncProcessor {
 using ProcessFunction = std::function<void(Exchange&)>;
 std::unique_ptr<Processor> make_processor(ProcessFunction function);
 
-// The same for code that waits: a coroutine. It is called for one exchange after another. What the
-// step owns, so the captures of a lambda too, outlives each call.
+// A coroutine as a processor, called for one exchange at a time. State owned by the step, including
+// lambda captures, outlives each call.
 using ProcessCoroutine = std::function<async<>(Exchange&)>;
 
 template <class T>
@@ -118,7 +117,7 @@ async<> fail_by_result(F& function, Exchange& exchange) {
   if (!done) exchange.fail(std::move(done.error()));
 }
 
-// A coroutine where a ProcessFunction is expected. Only make_process_step() can run it.
+// Wraps a coroutine as a ProcessFunction. Only make_process_step() can run it.
 template <WaitingFunction F>
 ProcessFunction as_process_function(F function) {
   using Returned = std::invoke_result_t<F&, Exchange&>;
@@ -133,7 +132,7 @@ ProcessFunction as_process_function(F function) {
   }
 }
 
-// The step of either kind of function.
+// Creates a step from a plain function or a wrapped coroutine.
 Step make_process_step(ProcessFunction function);
 
 // Runs `step` on one exchange: a batch of one, moved in and out.

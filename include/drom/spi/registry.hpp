@@ -39,7 +39,7 @@ struct ComponentInfo {
   // the location of the URI.
   Result<std::unique_ptr<Endpoint>> (*make)(const Config& config, BuildContext& context) = nullptr;
   std::vector<std::string> aliases = {};  // further schemes ("https" of "http")
-  bool path_is_code = false;              // as SQL is: no message may write in it
+  bool path_is_code = false;              // e.g. SQL: the path must not contain message data
   std::vector<SteeringHeader> steering = {};
   bool calls_route = false;  // a send runs the route that starts at the same URI, in the same unit
   bool stands_in = false;    // replaces the components that --stub names
@@ -81,7 +81,7 @@ struct BeanInfo {
   // Stores the bean with context.registry().bind(name, shared_ptr).
   Result<void> (*make)(const std::string& name, const Config& config,
                        BuildContext& context) = nullptr;
-  std::vector<std::string> aliases;  // Java class names that mean the same
+  std::vector<std::string> aliases;  // equivalent Java class names
 };
 
 class Registry {
@@ -89,7 +89,7 @@ class Registry {
   void add(ComponentInfo info);
   void add(StepInfo info);
   void add(BeanInfo info);
-  // These have names of their own, so that add({"name", spec, make}) stays unambiguous.
+  // These are not overloads of add(), so that add({"name", spec, make}) stays unambiguous.
   void add_format(FormatInfo info);
   void add_language(LanguageInfo info);
   void add_expander(ExpanderInfo info);
@@ -106,7 +106,7 @@ class Registry {
   std::vector<std::string> component_names() const;
   std::vector<std::string> step_names() const;
   std::vector<std::string> bean_types() const;
-  // Those to suggest: without the classes of Java's drivers.
+  // Bean types to suggest in hints; excludes Java driver classes.
   std::vector<std::string> own_bean_types() const;
 
   // Functions that YAML reaches by `process: {ref: name}` and `bean: {ref: name}`.

@@ -1,4 +1,4 @@
-// The specs of what stands around the steps: from, route, onException, the error handlers,
+// The specs of the elements around the steps: from, route, onException, the error handlers,
 // routeConfiguration, rest. Read by the YAML reader (validation, schema), the reference pages and
 // the engine. Plain data.
 #pragma once
@@ -16,7 +16,7 @@ ConfigSpec default_error_handler_spec();  // "defaultErrorHandler"
 ConfigSpec dead_letter_channel_spec();    // "deadLetterChannel"
 ConfigSpec no_error_handler_spec();       // "noErrorHandler"
 
-// `rest`: its clauses are the verbs, each with `to` or steps; and what all of them share.
+// `rest`: its clauses are the verbs, each with `to` or steps; plus their shared settings.
 ConfigSpec rest_spec();
 ConfigSpec rest_configuration_spec();
 const std::vector<std::string>& rest_verbs();  // "get", "post" ...

@@ -1,7 +1,7 @@
-// SQL data sources: one Database per named bean, over SQLite (blocking lanes), PostgreSQL (libpq,
-// non-blocking, pipelined) or MariaDB and MySQL (blocking lanes). Statements carry `$1`, `$2` ...
-// in every dialect and are prepared once per connection; values travel only as bound parameters.
-// Shard thread only.
+// SQL data sources: one Database per named bean, over SQLite (worker threads), PostgreSQL (libpq,
+// non-blocking, pipelined) or MariaDB and MySQL (worker threads). Statements carry `$1`, `$2` ...
+// in every dialect and are prepared once per connection; values are sent only as bound parameters.
+// Event loop thread only.
 #pragma once
 
 #include <cstdint>
@@ -39,16 +39,16 @@ struct Command {
   bool server_zone = false;
 };
 
-// Errors of all calls: `rejected` = the statement or a constraint says no (type holds the SQLSTATE
-// or the SQLite result name), `denied` = no such login, table or grant, `transient` = busy,
-// deadlock, serialization, `not_connected` = no session, `timeout` = no free connection in time.
+// Errors of all calls: `rejected` = the statement or a constraint fails (type holds the SQLSTATE or
+// the SQLite result name), `denied` = no such login, table or grant, `transient` = busy, deadlock,
+// serialization, `not_connected` = no session, `timeout` = no free connection in time.
 
 // An open transaction on one connection, one call at a time. After a failed statement it can only
 // roll back, in every dialect. Destroyed unfinished: rolled back.
 class Transaction : public TransactionResource {
  public:
   async<Result<Rows>> execute(std::string sql, List params);
-  // All commands in order, in one trip where the dialect can; the first failure ends the call.
+  // Runs the commands in order, in one round trip if possible. Stops at the first failure.
   virtual async<Result<std::vector<Rows>>> execute_all(std::vector<Command> commands) = 0;
 };
 
@@ -59,30 +59,30 @@ class Database {
   virtual ~Database() = default;
   virtual Dialect dialect() const = 0;
   virtual const std::string& name() const = 0;  // the bean's name
-  // Connects once to see that it works; later connections open on use.
+  // Connects once to verify the settings; later connections open on use.
   virtual async<Result<void>> open() = 0;
   virtual async<> close() = 0;
   // One statement in its own transaction.
   virtual async<Result<Rows>> execute(std::string sql, List params) = 0;
   virtual async<Result<Rows>> run(Command command);
-  // All commands in one transaction of their own, in one trip where the dialect can.
+  // Runs the commands in one new transaction, in one round trip if the dialect allows it.
   virtual async<Result<std::vector<Rows>>> execute_all(std::vector<Command> commands) = 0;
   // A script without parameters and results (DDL); statements separated by semicolons. One
   // transaction, except that each DDL statement commits what came before it in MySQL.
   virtual async<Result<void>> script(std::string text) = 0;
   virtual async<Result<std::unique_ptr<Transaction>>> begin() = 0;
 
-  // Wake-up hints between a writer and a poller of this database. Correct with every hint lost.
+  // Wake-up hints between a writer and a poller of this database. Losing a hint is harmless.
   // signal() wakes the waiters of `channel` in this process; wait() returns at a signal or after
   // `timeout`, also when cancel_waits() was called.
   virtual void signal(std::string_view channel) = 0;
   virtual async<> wait(std::string channel, milliseconds timeout) = 0;
   virtual void cancel_waits() = 0;
 
-  // A stream of what is committed (PostgreSQL), on a session of its own; kind config elsewhere.
+  // Streams committed changes on a separate session. PostgreSQL only; otherwise a config error.
   virtual async<Result<std::unique_ptr<ReplicationStream>>> replicate();
 
-  // Where transactions of this database keep their sends; null: they run after the commit.
+  // The store for deferred sends. If null, they run after the commit.
   SendStore* sends() const { return sends_.get(); }
   void keep_sends(std::unique_ptr<SendStore> store) { sends_ = std::move(store); }
 
@@ -94,8 +94,8 @@ class Database {
 // The exchange must be in a unit. Two data sources in one unit are an error of kind config.
 async<Result<Transaction*>> join(UnitOfWork& unit, Database& database);
 
-// In the exchange's unit of work when it has one, else in a transaction of its own. A failure in a
-// unit marks the unit for rollback.
+// Runs in the exchange's unit of work, or in a new transaction if it has none. A failure marks the
+// unit for rollback.
 async<Result<Rows>> execute(Exchange& exchange, Database& database, std::string sql, List params);
 async<Result<Rows>> run(Exchange& exchange, Database& database, Command command);
 async<Result<std::vector<Rows>>> execute_all(Exchange& exchange, Database& database,
