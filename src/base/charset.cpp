@@ -19,7 +19,7 @@ std::string lower(std::string_view name) {
   return out;
 }
 
-// What iconv reads beyond names ("//TRANSLIT") must not come from the wire.
+// Keeps remote input from passing iconv options such as "//TRANSLIT".
 bool is_name(std::string_view charset) {
   return !charset.empty() && charset.size() <= kNameMax && std::ranges::all_of(charset, [](char c) {
     return (c >= '0' && c <= '9') || (c >= 'A' && c <= 'Z') || (c >= 'a' && c <= 'z') || c == '-' ||
@@ -27,7 +27,7 @@ bool is_name(std::string_view charset) {
   });
 }
 
-// Sets that everybody takes for their larger successors. iconv's own Shift_JIS has no backslash.
+// Maps charsets to the supersets that senders mean by them. iconv's Shift_JIS has no backslash.
 std::string iconv_name(const std::string& charset) {
   const std::string name = lower(charset);
   if (name == "shift_jis" || name == "shift-jis" || name == "sjis") return "cp932";
@@ -45,7 +45,7 @@ class Converter {
   Converter(const Converter&) = delete;
   Converter& operator=(const Converter&) = delete;
 
-  // iconv_open answers an error with the pointer -1.
+  // iconv_open returns -1 as a pointer on error.
   bool known() const { return reinterpret_cast<intptr_t>(handle_) != -1; }
 
   // False at the first byte of `in` that cannot be converted; `in` then begins with it.
@@ -53,7 +53,7 @@ class Converter {
     std::string piece(std::max<size_t>(in.size() * 2, 64), '\0');
     auto* from = const_cast<char*>(in.data());  // NOLINT: iconv does not write there
     size_t left = in.size();
-    // The last round has no input and writes what the converter holds back.
+    // The last round has no input and flushes the converter.
     for (bool last = false;;) {
       char* to = piece.data();
       size_t room = piece.size();

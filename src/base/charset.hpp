@@ -1,5 +1,5 @@
-// Texts in other character sets than UTF-8, by the names that Content-Type, files and Java use
-// ("ISO-8859-1", "windows-1252", "UTF-16"). Pure functions; any thread.
+// Converts between UTF-8 and other character sets, by the names that Content-Type, files and Java
+// use ("ISO-8859-1", "windows-1252", "UTF-16"). Pure functions; any thread.
 #pragma once
 
 #include <string>
@@ -13,7 +13,7 @@ namespace drom {
 bool is_utf8_charset(std::string_view charset);
 bool is_known_charset(std::string_view charset);
 
-// To UTF-8. A byte order mark is left out. Errors are ErrorKind::data and name the first bad byte.
+// To UTF-8. A byte order mark is dropped. Errors are ErrorKind::data and name the first bad byte.
 Result<std::string> decode_text(std::string_view bytes, std::string_view charset);
 // From UTF-8. A character that the set lacks is an error, never a question mark.
 Result<std::string> encode_text(std::string_view text, std::string_view charset);

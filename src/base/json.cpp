@@ -79,11 +79,11 @@ class Builder {
   struct Frame {
     Value container;
     std::string key{};
-    std::optional<size_t> earlier{};  // where the object has this key already
+    std::optional<size_t> earlier{};  // index of an earlier entry with this key
     std::shared_ptr<std::unordered_map<std::string, size_t>> places{};  // large objects only
   };
 
-  // Looking at every key is quadratic; a hostile object of 100,000 keys must not cost seconds.
+  // Linear key search is quadratic; a hostile object of 100,000 keys must not cost seconds.
   static std::optional<size_t> place_of(Frame& frame, const std::string& key) {
     const Object& object = *frame.container.as_object();
     if (object.size() < kLinearKeysMax) {
@@ -183,7 +183,7 @@ void append(std::string& out, const Value& value, int indent) {
       return;
     }
     case Value::Kind::real:
-      // JSON knows no NaN and no infinity.
+      // JSON has no NaN or infinity.
       out += std::isfinite(*value.as_real()) ? value.to_text() : "null";
       return;
     case Value::Kind::decimal: out += value.as_decimal()->digits; return;

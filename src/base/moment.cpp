@@ -6,10 +6,10 @@ namespace {
 using std::chrono::seconds;
 
 // As milliseconds since 1970 this is the year 1973, as a duration more than three years, as seconds
-// since 1970 the year 5138: each meaning has its side.
+// since 1970 the year 5138: it separates the readings.
 constexpr int64_t kMillisecondsFrom = 100'000'000'000;
 constexpr int64_t kYear10000Ms = 253'402'300'800'000;
-// What may be meant by seconds since 1970: from yesterday until a year from now.
+// The plausible range for seconds since 1970: from yesterday to a year from now.
 constexpr seconds kPast = std::chrono::hours(24);
 constexpr seconds kFuture = std::chrono::days(366);
 constexpr int64_t kHourMs = 3'600'000;
@@ -25,7 +25,7 @@ Error unreadable(const Value& value, const char* what, const char* hint) {
 }
 
 bool may_be_seconds(int64_t number, WallTime now) {
-  if (number % kHourMs == 0) return false;  // so many hours: 21 days, for one
+  if (number % kHourMs == 0) return false;  // whole hours indicate a duration, e.g. 21 days
   const WallTime moment{seconds(number)};
   return moment > now - kPast && moment < now + kFuture;
 }

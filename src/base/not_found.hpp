@@ -1,6 +1,5 @@
-// The error of a message that asks for something that is not there: a row, a file. It is of kind
-// `rejected`, and its type tells it apart: routes catch it as not_found, HTTP answers 404. Any
-// thread.
+// The error for a missing row or file. Its kind is `rejected` and it has a distinct type: routes
+// catch it as not_found, and HTTP responds with 404. Any thread.
 #pragma once
 
 #include <string>

@@ -95,7 +95,7 @@ Result<WallTime> parse_iso8601(std::string_view text) {
     ++at;
   } else if (at < text.size() && (text[at] == '+' || text[at] == '-')) {
     const int sign = text[at++] == '-' ? -1 : 1;
-    int oh = 0, om = 0, os = 0;  // PostgreSQL writes seconds for the local times of old
+    int oh = 0, om = 0, os = 0;  // PostgreSQL writes seconds for historical offsets
     if (!digits(text, at, 2, oh)) return bad_time(text);
     literal(text, at, ':');
     if (at < text.size() && !digits(text, at, 2, om)) return bad_time(text);

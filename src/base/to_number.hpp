@@ -1,4 +1,4 @@
-// A number that is the whole of a text: no blanks, no '+', nothing behind it. Pure; any thread.
+// Parses a whole string as a number: no blanks, '+' or trailing characters. Pure; any thread.
 #pragma once
 
 #include <charconv>
@@ -7,7 +7,7 @@
 
 namespace drom {
 
-// False: `text` is none, or too large for T.
+// False if `text` is not a number or is out of range for T.
 template <class T>
 bool to_number(std::string_view text, T& out) {
   const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), out);

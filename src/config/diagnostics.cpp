@@ -12,7 +12,7 @@ namespace {
 constexpr size_t kShownMax = 100;
 constexpr size_t kLineCharactersMax = 160;
 
-// Texts of route files reach a terminal: no control characters, nothing that is no UTF-8.
+// Route file text is printed to a terminal, so replace control characters and invalid UTF-8.
 std::string printable(std::string_view wild) {
   std::string text(wild);
   for (size_t from = 0; from < text.size();) {
@@ -68,7 +68,7 @@ std::string counted(size_t n, const char* word) {
   return std::to_string(n) + " " + word + (n == 1 ? "" : "s");
 }
 
-// One mistake can be met twice (an endpoint that two steps name); people need to read it once.
+// One mistake can be found twice (an endpoint that two steps use); report it once.
 bool same(const Diagnostic& a, const Diagnostic& b) {
   return a.code == b.code && a.what == b.what && a.where.text() == b.where.text();
 }
@@ -117,7 +117,7 @@ Location Diagnostics::inside(const Location& where, std::string_view text, size_
 }
 
 std::string Diagnostics::render() const {
-  // By place; files in the order in which they appear.
+  // Sort by location; files in the order in which they appear.
   std::vector<const Diagnostic*> sorted;
   std::map<std::string_view, size_t> files;
   const auto file_of = [](const Diagnostic& item) {

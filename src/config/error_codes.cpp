@@ -99,7 +99,7 @@ constexpr ErrorCode kCodes[] = {
     {"E0319", "specification cannot be used",
      "`openApi` names no readable OpenAPI 3 document in JSON or YAML, or one whose operations have "
      "no route that starts from `direct:` and the operationId."},
-    // What the engine finds when it builds the routes.
+    // Errors from building the routes.
     {"E0401", "unknown component",
      "The part of the URI before the first `:` names no component of this build, nor one of "
      "Camel."},
@@ -119,7 +119,7 @@ constexpr ErrorCode kCodes[] = {
      "The bean refused its properties, or what they name is not there."},
     {"E0411", "unknown routeConfiguration", "`routeConfigurationId` names no routeConfiguration."},
     {"E0413", "wrong delay pattern", "`delayPattern` is written like `5:1000;10:5000`."},
-    // What steps find.
+    // Errors reported by steps.
     {"E0501", "template cannot be read",
      "A text with `${...}` in it is no valid simple expression."},
     {"E0502", "unknown reference",

@@ -1,5 +1,5 @@
-// Signs that look like a space, or like nothing, and are letters to YAML: texts copied from web
-// pages and word processors have them. Pure; any thread.
+// Finds blank or invisible characters that YAML does not treat as white space. They are common in
+// text copied from web pages and word processors. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -18,9 +18,9 @@ struct FalseSpace {
 
 // The first in `text`.
 std::optional<FalseSpace> find_false_space(std::string_view text);
-// The last that stands in the indentation of a line, up to the line of `byte`.
+// The last one in the indentation of a line, up to the line of `byte`.
 std::optional<FalseSpace> false_space_in_indentation(std::string_view text, size_t byte);
-// The last that stands right behind a ':', where YAML needs a plain space.
+// The last one directly after a ':', where YAML needs a plain space.
 std::optional<FalseSpace> false_space_behind_colon(std::string_view text);
 
 }  // namespace drom

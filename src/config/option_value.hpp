@@ -1,4 +1,4 @@
-// The value types of options as people write them. Pure functions; any thread.
+// Parses and formats option values. Pure functions; any thread.
 #pragma once
 
 #include <optional>
@@ -15,10 +15,9 @@ std::optional<double> parse_number(std::string_view text);
 std::optional<bool> parse_boolean(std::string_view text);
 // Bytes: "512", "64KB", "10 MB", "1g"; 1 KB is 1024 bytes.
 std::optional<int64_t> parse_size(std::string_view text);
-// Milliseconds. A negative number is read only where the minimum of the option allows it ("-1: for
-// ever").
+// Accepts a negative number only if the option's minimum allows it (-1 for "unlimited").
 std::optional<int64_t> parse_milliseconds(std::string_view text, const OptionSpec& spec);
-// The value of `values` that is meant: case, `-` and `_` do not count, as in Camel. Null: none.
+// The matching entry of `values`, or null. Ignores case, `-` and `_`, as Camel does.
 const std::string* find_enum_value(const OptionSpec& spec, std::string_view text);
 // Without case, `-` and `_`.
 std::string folded_name(std::string_view text);

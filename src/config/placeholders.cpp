@@ -68,7 +68,7 @@ class Resolver {
           return fail(text, at, "'{{' is never closed",
                       "add the missing '}}', or write \\{{ for the signs themselves");
         std::optional<std::string> value = placeholder(text, at, text.substr(at + 2, end - at - 2));
-        // An unset {{?name}} is nothing among other letters, and no value alone.
+        // An unset {{?name}} is empty inside other text, and no value at all when alone.
         const bool alone = at == 0 && end + 2 == text.size();
         if (failed_ || (!value && alone)) return std::nullopt;
         out += value.value_or("");
@@ -90,7 +90,7 @@ class Resolver {
     diagnostics_.error(std::move(code), locate(text, offset), std::move(what), std::move(hint));
     return std::nullopt;
   }
-  // Only what stands in the file has a place in it; a property's value has not.
+  // Only text from the file has a location; a property's value does not.
   Location locate(std::string_view text, size_t offset) const {
     const bool inside =
         text.data() >= whole_.data() && text.data() <= whole_.data() + whole_.size();
@@ -99,7 +99,7 @@ class Resolver {
                                static_cast<size_t>(text.data() - whole_.data()) + offset);
   }
 
-  // `inner` is what stands between the braces at text[at].
+  // `inner` is the text between the braces at text[at].
   std::optional<std::string> placeholder(std::string_view text, size_t at, std::string_view inner) {
     const std::string written = "{{" + std::string(inner) + "}}";
     bool optional = false;

@@ -30,7 +30,7 @@ void PropertyTable::define(std::string name, std::string value) {
 }
 
 void PropertyTable::read(std::string_view text, const std::string& file, Diagnostics& diagnostics) {
-  // Java takes the last of equal names in one file; an earlier file goes before a later one.
+  // Within a file the last duplicate wins, as in Java. Across files the first wins.
   std::map<std::string, std::string, std::less<>> here;
   for (PropertyEntry& entry : parse_properties(text, file, diagnostics))
     here[std::move(entry.name)] = std::move(entry.value);

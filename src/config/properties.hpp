@@ -18,16 +18,16 @@ class PropertyTable final : public PropertySource {
  public:
   using Environment = std::function<std::optional<std::string>(std::string_view name)>;
 
-  // Reading the process environment is the caller's business; an empty function has none.
+  // The caller supplies the environment lookup; an empty function means no environment.
   explicit PropertyTable(Environment environment = {});
 
   void define(std::string name, std::string value);  // -D; the last one wins
-  // Adds what a .properties text defines and no file before it has. What cannot be read is reported
-  // with its place in `file`.
+  // Adds the entries of a .properties text; earlier files take precedence. Syntax errors are
+  // reported with their location in `file`.
   void read(std::string_view text, const std::string& file, Diagnostics& diagnostics);
 
   std::optional<std::string> property(std::string_view key) const override;
-  // Exactly as written, else in capitals with `_` for other signs.
+  // Tries the exact name, then upper case with `_` for other characters.
   std::optional<std::string> environment(std::string_view name) const override;
   std::vector<std::string> names() const;  // all but the environment
 

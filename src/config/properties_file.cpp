@@ -59,7 +59,7 @@ class Lines {
   uint32_t number_ = 0;
 };
 
-// Reads one escape at text[at] == '\\'; moves `at` behind it. False: a broken \uXXXX.
+// Reads one escape at text[at] == '\\'; moves `at` past it. False: a broken \uXXXX.
 bool read_escape(std::string_view text, size_t& at, std::string& out, uint32_t& high_surrogate) {
   const char letter = at + 1 < text.size() ? text[at + 1] : '\\';
   at += 2;
@@ -76,7 +76,7 @@ bool read_escape(std::string_view text, size_t& at, std::string& out, uint32_t& 
   const auto [end, error] = std::from_chars(hex.data(), hex.data() + hex.size(), code, 16);
   if (hex.size() != 4 || error != std::errc() || end != hex.data() + 4) return false;
   at += 4;
-  // Characters beyond 16 bits are written as two.
+  // A surrogate pair.
   if (code >= 0xD800 && code < 0xDC00) {
     high_surrogate = code;
     return true;

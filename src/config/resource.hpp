@@ -1,5 +1,5 @@
-// `resource:file:name` and `resource:classpath:name` in the place of an expression's text: the text
-// is in that file. Load time; only for texts that a route's author has written.
+// Loads an expression's text from `resource:file:name` or `resource:classpath:name`. Load time; use
+// only for text written by the route's author.
 #pragma once
 
 #include <optional>
@@ -10,8 +10,8 @@
 
 namespace drom {
 
-// A `file:` is looked for where the program was started, as in Camel, then beside the route file; a
-// `classpath:` the other way round. The text itself when it names no resource; nullopt: reported.
+// Searches for `file:` in the working directory, as Camel does, then beside the route file;
+// `classpath:` in the opposite order. Other text is returned unchanged. nullopt: error reported.
 std::optional<std::string> read_resource(std::string text, const Location& where,
                                          Diagnostics& diagnostics);
 

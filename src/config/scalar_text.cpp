@@ -46,7 +46,7 @@ class Reader {
       out_.bytes.pop_back();
     }
   }
-  // At a line end inside a quoted or plain scalar: one break is a space, more are one less breaks.
+  // Line folding in a quoted or plain scalar: one break becomes a space, n breaks become n - 1.
   void fold() {
     trim_blanks();
     const size_t start = at_;

@@ -1,5 +1,5 @@
-// A YAML scalar read back from the file, with the byte where each byte of its value stands. Only
-// for places in messages: what is odd in the file gives a shorter or other text, never a failure.
+// Re-reads a YAML scalar and maps each byte of its value to a source offset. Used only for error
+// locations: malformed input gives a shorter or different text, never a failure.
 #pragma once
 
 #include <cstddef>

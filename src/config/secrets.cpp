@@ -44,7 +44,7 @@ std::pair<size_t, size_t> value_range(std::string_view text, size_t after_name) 
     const size_t begin = skip_blanks(text, at + 1);
     return {begin, query_value_end(text, begin)};
   }
-  // In YAML and JSON a comma may belong to the secret: all that is left of the line.
+  // In YAML and JSON a comma may belong to the secret, so mask the rest of the line.
   if (text[at] != ':' || (at + 1 < text.size() && text[at + 1] == '/')) return {0, 0};
   const size_t begin = skip_blanks(text, at + 1);
   size_t end = std::min(text.find('\n', begin), text.size());
@@ -102,10 +102,10 @@ bool is_secret_name(std::string_view name) {
     if (c == '-' || c == '_' || c == '.' || c == ' ') continue;
     text += c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
   }
-  // The language tokenize is no secret.
+  // The language name tokenize is not a secret.
   for (const std::string_view harmless : {"tokenize", "tokenizer"})
     if (text == harmless) return false;
-  if (text == "sig") return true;  // of shared access signatures; many words hold these letters
+  if (text == "sig") return true;  // shared access signatures; too common as a substring
   for (const std::string_view word :
        {"authorization", "cookie", "password", "passwd", "pwd", "passphrase", "token", "secret",
         "apikey", "credential", "privatekey", "accesskey", "signature", "keypem",

@@ -1,5 +1,5 @@
-// Which names and texts hold secrets, and their masks, so that no message for people shows one.
-// Pure functions; any thread.
+// Detects and masks secrets, so that logs and error messages do not show them. Pure functions; any
+// thread.
 #pragma once
 
 #include <string>
@@ -10,8 +10,7 @@ namespace drom {
 // password, token, api-key, Authorization ... in any case and with any separators.
 bool is_secret_name(std::string_view name);
 
-// The same for the query of a web address, where `key` is one that opens: elsewhere it is a
-// message's.
+// For URL query parameters, where `key` is a secret too. Elsewhere it means a message key.
 bool is_secret_parameter(std::string_view name);
 
 // Replaces the values of secret names (`password=x`, `password: x`) and the password of

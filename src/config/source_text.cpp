@@ -49,7 +49,7 @@ std::optional<Place> SourceText::inside_scalar(Place scalar, std::string_view te
   const size_t found = read.value.find(text);
   if (found == std::string::npos) return std::nullopt;
   const size_t index = found + std::min(offset, text.size());
-  // Behind the last letter is where something is missing.
+  // An offset past the end points just after the last character.
   if (offset >= text.size()) return place(read.bytes[index - 1] + 1);
   return place(read.bytes[index]);
 }

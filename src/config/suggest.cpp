@@ -8,7 +8,7 @@ namespace {
 
 constexpr size_t kListMax = 8;
 
-// Edits between two words: insert, delete, replace, swap of neighbours (optimal string alignment).
+// Edit distance: insert, delete, replace, swap of neighbours (optimal string alignment).
 size_t distance(const std::string& a, const std::string& b) {
   std::vector<std::vector<size_t>> d(a.size() + 1, std::vector<size_t>(b.size() + 1));
   for (size_t i = 0; i <= a.size(); ++i) d[i][0] = i;
@@ -28,7 +28,7 @@ size_t distance(const std::string& a, const std::string& b) {
 std::string did_you_mean(std::string_view wrong, const std::vector<std::string>& candidates) {
   constexpr size_t kWordMax = 64;
   const std::string word = folded_name(wrong.substr(0, kWordMax));
-  // Short words are near to everything.
+  // Short words get a lower limit, because they are close to many others.
   const size_t limit = word.size() <= 4 ? 1 : 2;
   const std::string* best = nullptr;
   size_t best_distance = limit + 1;

@@ -18,7 +18,7 @@ void append_percent(std::string& out, char c) {
   ((out += '%') += kHex[byte >> 4U]) += kHex[byte & 15U];
 }
 
-// {{...}} at `at`, with what it nests; 0 when there is none.
+// The size of the {{...}} at `at`, including nested ones; 0 if there is none.
 size_t placeholder_size(std::string_view text, size_t at) {
   if (!text.substr(at).starts_with("{{") || (at > 0 && text[at - 1] == '\\')) return 0;
   size_t depth = 0;
@@ -32,8 +32,8 @@ size_t placeholder_size(std::string_view text, size_t at) {
   return text.size() - at;
 }
 
-// Behind the `?` or `&` at text[at - 1]: the size of `name=`, of a placeholder that is a whole
-// option, or 0. The first `?` before such a thing begins the options; SQL texts hold others.
+// After the `?` or `&` at text[at - 1]: the size of `name=`, of a placeholder that is a whole
+// option, or 0. The first `?` before either begins the options; SQL has other `?`.
 size_t option_start(std::string_view text, size_t at) {
   const size_t begin = at;
   while (at < text.size()) {
@@ -53,8 +53,8 @@ bool is_url(std::string_view text) {
          text.find(":https://") != npos;
 }
 
-// The beginning of the options: in a URL the first `?`, elsewhere the first before an option.
-// Behind a beginning such as {{url}}, which may have options of its own, an `&` begins more.
+// The beginning of the options: in a URL the first `?`, elsewhere the first before an option. After
+// a leading placeholder such as {{url}}, which can contain options, an `&` also counts.
 size_t options_begin(std::string_view text) {
   const bool url = is_url(text);
   const bool open = placeholder_size(text, 0) > 0;
@@ -90,8 +90,8 @@ int hex(char c) {
   return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
 }
 
-// Written for a URL already: group%2Fproject, orders?status=new. A %41 is none, nobody encodes an
-// A.
+// True if already URL text: group%2Fproject, orders?status=new. %41 does not count, because
+// encoders never escape an A.
 bool is_url_text(std::string_view value) {
   for (size_t at = value.find('?'); at != npos; at = value.find('?', at + 1))
     if (option_start(value, at + 1) > 0) return true;
@@ -222,7 +222,7 @@ std::string_view without_end(std::string_view text) {
   return text.substr(0, text.find_last_not_of(kBlanks) + 1);
 }
 
-// Editors fold long URIs: `file:out?`, and each option on a line of its own.
+// Editors fold long URIs: `file:out?`, and each option on a separate line.
 std::string one_line(std::string_view text) {
   text = without_end(text);
   text.remove_prefix(std::min(text.find_first_not_of(kBlanks), text.size()));

@@ -1,7 +1,6 @@
-// The placeholders of an endpoint's URI. What stands at the beginning, or right behind `?` or `&`,
-// is a part of the URI as if it was written there: {{base}}/orders?{{options}}. What stands in the
-// value of an option is a value: its signs are escaped, so that a password with & or % stays one.
-// Pure functions; any thread.
+// Resolves placeholders in an endpoint URI. At the start, or directly after `?` or `&`, the value
+// is inserted as URI syntax: {{base}}/orders?{{options}}. Inside an option value it is escaped, so
+// that a password with & or % stays intact. Pure functions; any thread.
 #pragma once
 
 #include <optional>
@@ -12,13 +11,12 @@
 
 namespace drom {
 
-// An unset {{?name}} takes its whole option with it when it is all there is of it, else it is
-// empty. nullopt: reported, or the whole URI is unset.
+// An unset {{?name}} removes its option if it is the whole value; otherwise it becomes empty.
+// nullopt if an error was reported or the whole URI is unset.
 std::optional<std::string> resolve_uri(std::string_view text, const PropertySource& source,
                                        const Location& where, Diagnostics& diagnostics);
 
-// As the value of an option in a URI, which is read as a form: %, &, # and + are escaped, except in
-// expressions.
+// Escapes %, &, # and + outside expressions, because a URI's options are form-decoded.
 std::string escape_option_value(std::string_view value);
 
 // The address that `uri: https` and the parameter `httpUri: example.com/x` give together.

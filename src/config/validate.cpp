@@ -13,7 +13,7 @@
 namespace drom {
 namespace {
 
-// Where byte `offset` of a text with resolved placeholders stood before: exact outside of them.
+// Maps an offset in the resolved text back to the written text. Exact outside placeholders.
 size_t offset_as_written(std::string_view written, std::string_view resolved, size_t offset) {
   const auto [a, b] =
       std::mismatch(written.begin(), written.end(), resolved.begin(), resolved.end());
@@ -98,7 +98,7 @@ class ConfigBuilder {
     entry.present = entry.given;
     if (entry.given && written.is_expression && written.expression.language == "simple")
       check_json(written.expression);
-    // An unset {{?optional}}: as if it were not there, so that the default counts.
+    // An unset {{?optional}} counts as not given, so the default applies.
     if (!entry.given && diagnostics_.items().size() == before) written_.erase(written.name);
   }
 
@@ -109,7 +109,7 @@ class ConfigBuilder {
     if (year == std::string::npos) return;
     const Location where =
         diagnostics_.inside(expression ? written.expression.where : written.where, text, year);
-    // An endpoint's option stands in the URI of its step, too.
+    // Warn once: an endpoint's option also appears in its step's URI.
     for (const Diagnostic& item : diagnostics_.items())
       if (item.code == "E0214" && item.where.text() == where.text()) return;
     diagnostics_.warning("E0214", where,
@@ -306,7 +306,7 @@ class ConfigBuilder {
     written.text = option.fallback;
     Entry& entry = config_.entries_[option.name];
     entry.present = read(option, written, entry);
-    DROM_ASSERT(entry.present);  // a default that its own type refuses
+    DROM_ASSERT(entry.present);  // the spec's default is invalid for its type
   }
 
   void missing(const OptionSpec& option) {
@@ -349,7 +349,7 @@ class ConfigBuilder {
         names.empty() ? spec_.name + " has no options" : did_you_mean(written.name, names));
   }
 
-  // A misspelt option that is free to be anything else would have no effect, and nobody knew why.
+  // With free parameters, a misspelt option would be accepted and silently have no effect.
   void warn_of_typo(const OptionText& written) {
     constexpr size_t kTelling = 8;  // shorter names are near to each other by chance
     if (!spec_.free_parameters || written.name.size() < kTelling) return;
@@ -383,7 +383,7 @@ class ConfigBuilder {
     return false;
   }
 
-  // Inside of the URI when the option stands in its query.
+  // Points into the URI if the option is in its query.
   Location place_of(const OptionText& written) const {
     return diagnostics_.inside(written.where, written.name + "=" + written.text,
                                written.name.size() + 1);

@@ -40,7 +40,7 @@ size_t tab_in_indentation(std::string_view text, size_t byte) {
 }
 
 struct Explanation {
-  std::string_view message;  // what yaml-cpp says, its start
+  std::string_view message;  // the prefix of yaml-cpp's message
   std::string_view what;
   std::string_view hint;
 };
@@ -70,7 +70,7 @@ constexpr Explanation kExplanations[] = {
      "start the text on the next line"},
 };
 
-// Where the line before that of `byte` begins: YAML may have read on from there.
+// The start of the line before that of `byte`. The parser might have continued from there.
 size_t line_before(std::string_view text, size_t byte) {
   const auto start = [&](size_t at) { return at == 0 ? 0 : text.rfind('\n', at - 1) + 1; };
   const size_t own = start(byte);
@@ -118,7 +118,7 @@ YamlProblem explain_yaml_error(std::string_view text, size_t byte, const std::st
             std::string(kFalseSpaceHint)};
   if (message.starts_with("the referenced anchor is not defined"))
     return {"E0104", byte, std::string(kAnchorWhat), std::string(kAnchorHint)};
-  if (message.starts_with("bad file"))  // its own limit of depth
+  if (message.starts_with("bad file"))  // yaml-cpp's depth limit
     return {"E0107", byte, "the file is nested too deep",
             "move inner steps into routes of their own"};
   for (const Explanation& known : kExplanations)

@@ -1,5 +1,4 @@
-// What is wrong with a text before it is looked at as YAML: its encoding and its size. And what to
-// say when yaml-cpp cannot read it.
+// Checks the encoding and size of a text before YAML parsing, and explains yaml-cpp's errors.
 #pragma once
 
 #include <string>
@@ -22,10 +21,10 @@ inline constexpr std::string_view kAnchorHint =
     "write the part out, or use a routeConfiguration or a placeholder; put texts that start with * "
     "or & into quotes";
 
-// False: `problem` says what.
+// Returns false and fills `problem` if the text is invalid.
 bool check_yaml_text(std::string_view text, YamlProblem& problem);
 
-// Puts yaml-cpp's words into ours. `byte` is where it gave up.
+// Rewords a yaml-cpp error. `byte` is the offset at which parsing failed.
 YamlProblem explain_yaml_error(std::string_view text, size_t byte, const std::string& message);
 
 }  // namespace drom

@@ -32,7 +32,7 @@ size_t count_nodes(const YamlNode& node) {
   return out;
 }
 
-// `<<: *x` and `<<: [*x, *y]`: what the map has itself counts, then the first that has it.
+// `<<: *x` and `<<: [*x, *y]`: the map's own keys win, then the first merged map with the key.
 void merge(YamlNode& map) {
   const auto at = std::ranges::find(map.entries, "<<", &YamlEntry::name);
   if (at == map.entries.end()) return;
@@ -130,7 +130,7 @@ class TreeBuilder final : public YAML::EventHandler {
     YamlNode node;
     std::optional<YamlEntry> entry;  // of a map: its name is read, its value not
     std::map<std::string, Location> names;
-    bool repeated = false;  // the name of `entry` stood before
+    bool repeated = false;  // the name of `entry` is a duplicate
     YAML::anchor_t anchor = YAML::NullAnchor;
   };
 
@@ -163,7 +163,7 @@ class TreeBuilder final : public YAML::EventHandler {
     if (anchor != YAML::NullAnchor) kept_.insert_or_assign(anchor, node);
   }
 
-  // A value that is left out has the place of what comes next.
+  // An omitted value has the position of the next token.
   std::string null_at(size_t at) const {
     const std::string_view rest = text_.substr(std::min(at, text_.size()));
     const std::string_view word = rest.substr(0, rest.find_first_of(" \t\r\n,]}#:"));
@@ -172,7 +172,7 @@ class TreeBuilder final : public YAML::EventHandler {
     return {};
   }
 
-  // yaml-cpp takes a text that is still open at the end of the file.
+  // yaml-cpp accepts a quote that is still open at the end of the file.
   void check_quote(const YAML::Mark& mark) {
     const size_t at = byte(mark);
     const bool quoted = at < text_.size() && (text_[at] == '"' || text_[at] == '\'');
@@ -223,7 +223,7 @@ class TreeBuilder final : public YAML::EventHandler {
     if (name.is_list() || name.is_map())
       stop("E0101", name.where, "no well-formed YAML: a name must be a text",
            "put a text with { or [ into quotes");
-    // A name that the route's author cannot see to be another one.
+    // An invisible character would change the name without the author noticing.
     if (const auto odd = name.plain ? find_false_space(name.text) : std::nullopt)
       stop("E0103", name.where,
            std::string(odd->name) + (odd->at == 0 ? " in the indentation" : " in a name"),

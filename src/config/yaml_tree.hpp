@@ -1,5 +1,5 @@
-// A YAML text as a plain tree in which every node and every name knows its line and column. Only
-// the YAML that route files need: tags, further documents and mostly anchors are refused, and
+// A YAML text as a plain tree in which every node and every name has its line and column. Only the
+// YAML that route files need: tags, further documents and (by default) anchors are refused, and
 // depth, size and number of nodes have limits. yaml-cpp stays behind this header. Load time, one
 // thread.
 #pragma once
@@ -26,9 +26,9 @@ struct YamlNode {
   Kind kind = Kind::null;
   Location where;
   std::string text;                // scalar; of null as written: null, ~ or nothing
-  bool plain = false;              // scalar without quotes: 1 and true are no texts then
+  bool plain = false;              // unquoted scalar: 1 and true are not strings
   std::vector<YamlNode> items;     // list
-  std::vector<YamlEntry> entries;  // map, in the order written; names differ
+  std::vector<YamlEntry> entries;  // map, in the order written; names are unique
 
   bool is_null() const { return kind == Kind::null; }
   bool is_scalar() const { return kind == Kind::scalar; }

@@ -65,7 +65,7 @@ class LogicNode final : public Node {
   Result<bool> test(Frame& frame) const override {
     Result<bool> answer = operands_[0]->test(frame);
     for (size_t i = 0; i < operators_.size() && answer; ++i) {
-      // The operand is not looked at when it cannot change the answer.
+      // Short-circuit evaluation.
       if (*answer == (operators_[i] == Logic::both)) answer = operands_[i + 1]->test(frame);
     }
     return answer;
@@ -164,7 +164,7 @@ class Chain final : public Node {
       const Value body = std::move(*value).take();
       Frame inner(frame.exchange, frame.scope, body);
       Result<Operand> next = links_[i].node->evaluate(inner);
-      // A borrowed result may point into the body that dies here.
+      // A borrowed result may point into the body that is destroyed here.
       if (next && next->borrowed()) next = Operand(Value(next->get()));
       value = std::move(next);
     }

@@ -9,7 +9,7 @@
 namespace drom::expr {
 
 NodePtr make_literal(Value value);
-// Text from parts; null parts give nothing.
+// Concatenates the parts as text, skipping nulls.
 NodePtr make_template(Nodes parts);
 // `a && b || c`: Camel evaluates strictly from left to right, without precedence.
 enum class Logic : uint8_t { both, either };

@@ -13,10 +13,10 @@ namespace drom::expr {
 
 bool loosely_equal(const Value& a, const Value& b, bool ignore_case = false);
 
-// Negative, zero, positive. Nulls are the caller's business. nullopt: the two have no order.
+// Negative, zero or positive; nullopt if the values are unordered. The caller handles nulls.
 std::optional<int> compare_values(const Value& a, const Value& b);
 
-// Exact comparison of the numbers that two texts write; both must be numeric.
+// Compares two numbers in text form exactly; both must be numeric.
 int compare_numbers(std::string_view a, std::string_view b);
 
 // Part of a text, element of a list, key of an object.
@@ -25,7 +25,7 @@ bool contains_value(const Value& whole, const Value& part, bool ignore_case = fa
 // The text of a value; `buffer` holds it when it has to be built.
 std::string_view text_of(const Value& value, std::string& buffer);
 
-// Digits with an optional sign: Camel's idea of a whole number in text.
+// Digits with an optional sign: Camel's definition of a whole number in text.
 bool is_digits(std::string_view text);
 // A number in any JSON-like form.
 bool is_numeric(std::string_view text);

@@ -34,7 +34,7 @@ Error cannot(const Value& value, std::string_view type) {
                                     " cannot be converted to " + std::string(type));
 }
 
-// A number as it stands in the text, so that no digit is lost.
+// Keeps the digits as written, so that no precision is lost.
 Result<Value> to_number(const Value& value) {
   if (value.is_number()) return value;
   if (const auto whole = value.to_int()) return Value(*whole);

@@ -29,9 +29,9 @@ std::optional<TypeName> type_named(std::string_view name);
 std::vector<std::string_view> type_names();
 
 bool is_instance(const Value& value, TypeName type);
-// Of a number without its fraction, as Java casts it: 5.7 is 5. A text must be whole already.
+// Truncates a number like a Java cast: 5.7 is 5. Text must already be a whole number.
 std::optional<int64_t> to_whole(const Value& value);
-// Of a boolean, of the texts true and false, and of whole numbers, where 0 is false.
+// Accepts booleans, the texts true and false, and whole numbers (0 is false).
 std::optional<bool> to_truth(const Value& value);
 // Null stays null. Errors are ErrorKind::data.
 Result<Value> convert(const Value& value, TypeName type);

@@ -11,20 +11,20 @@
 
 namespace drom::expr {
 
-// Where the moment comes from, with offsets taken off: "header.due" and 90 minutes.
+// The source of the time and its offset: "header.due" and 90 minutes.
 struct DateCommand {
   enum class Source : uint8_t { now, millis, created, header, variable, property, file };
   Source source = Source::now;
   std::string name;
   milliseconds shift{0};
 
-  // False with `what` and `hint` when the text is no command.
+  // Returns false and fills `what` and `hint` if the text is not a valid command.
   static bool parse(std::string_view text, DateCommand& out, std::string& what, std::string& hint);
 };
 
-// Gives a time.
+// Evaluates to a time.
 NodePtr make_date(DateCommand command);
-// Gives text.
+// Evaluates to text.
 NodePtr make_formatted_date(DateCommand command, DatePattern pattern,
                             std::shared_ptr<const TimeZone> zone);
 

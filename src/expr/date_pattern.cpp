@@ -16,7 +16,7 @@ constexpr std::array<std::string_view, 12> kMonths = {
 constexpr std::array<std::string_view, 7> kWeekdays = {"Sunday",   "Monday", "Tuesday", "Wednesday",
                                                        "Thursday", "Friday", "Saturday"};
 
-// A moment on the clock and the calendar of one zone.
+// A local date and time in one zone.
 struct Local {
   year_month_day date;
   sys_days day;

@@ -26,8 +26,8 @@ class DatePattern {
   std::vector<Part> parts_;
 };
 
-// Where a text of `simple` writes the year of the week (YYYY) without its week, or npos: on the
-// last days of December that is the next year, and mostly yyyy is meant.
+// Offset of a week year (YYYY) used without a week in a `simple` text, or npos. In late December
+// YYYY is already the next year; the author usually means yyyy.
 size_t find_week_year(std::string_view text);
 
 }  // namespace drom::expr

@@ -1,5 +1,5 @@
 // The functions of `simple` that look like calls: `trim()`, `substring(1,2)`, `join(';')`. Most
-// work on the message body when they get no value. Pure: chance comes from the EvalEnv alone.
+// work on the message body when they get no value. Pure: randomness comes from the EvalEnv alone.
 #pragma once
 
 #include <span>
@@ -45,7 +45,7 @@ std::span<const Function> number_functions();
 std::span<const Function> exchange_functions();
 
 const Function* function_named(std::string_view name);
-// Every name that may stand behind `${`, for did-you-mean.
+// Every name that can follow `${`, for did-you-mean.
 std::vector<std::string_view> function_names();
 
 NodePtr make_call(const Function& function, Nodes arguments);

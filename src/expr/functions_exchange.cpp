@@ -22,7 +22,7 @@ Result<Operand> pattern(const Call& c) {
   return Operand(Value(c.frame().exchange.pattern == ExchangePattern::in_out ? "InOut" : "InOnly"));
 }
 
-// When the message began at its source, in milliseconds since 1970; 0 when nobody knows.
+// The source timestamp in milliseconds since 1970; 0 if unknown.
 Result<Operand> message_timestamp(const Call& c) {
   const Value* found = c.frame().exchange.message.headers.find("CamelMessageTimestamp");
   if (!found) return Operand(Value(int64_t{0}));
@@ -42,7 +42,7 @@ std::string hex(uint64_t value) {
   return out;
 }
 
-// A random UUID (version 4); `short` is 16 digits of chance, `simple` the UUID without dashes.
+// A random UUID (version 4); `short` is 16 random digits, `simple` the UUID without dashes.
 Result<Operand> uuid(const Call& c) {
   const Result<std::string> kind =
       c.size() > 0 ? c.text(0) : Result<std::string>(std::string("default"));

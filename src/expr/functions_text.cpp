@@ -92,7 +92,7 @@ Result<Operand> json_text(const Call& c) {
   return Operand(Value(to_json(value->get())));
 }
 
-// &quot; &apos; &empty; stand for what is hard to write in an argument.
+// &quot; &apos; &empty; represent values that are hard to write in an argument.
 std::string plain_argument(std::string text) {
   for (const auto& [name, value] : {std::pair<std::string_view, std::string_view>{"&quot;", "\""},
                                     {"&apos;", "'"},

@@ -70,7 +70,7 @@ class Compiler {
     NodePtr node = parser.parse_value({value.raw(), 0});
     if (!node) {
       error_.what = "'" + path + "': " + error_.what;
-      error_.offset = 0;  // that of the text within the document
+      error_.offset = 0;  // the inner offset does not apply to the document
     }
     return node;
   }

@@ -1,5 +1,5 @@
 // The language `json`: a JSON document whose texts may be `simple` expressions. It is parsed before
-// any message is looked at, so that no value can add a field or break a quote.
+// any message is processed, so that no value can add a field or break a quote.
 #pragma once
 
 #include <string_view>
@@ -8,11 +8,11 @@
 
 namespace drom::expr {
 
-// Null: `error` says why.
+// Returns null and fills `error` on failure.
 NodePtr compile_json(std::string_view text, ExpressionError& error);
 
-// Where a `simple` text that looks like JSON has an expression between quotes, or npos: a quote in
-// its value ends the text there, and what follows is read as JSON.
+// Offset of a quoted expression in a JSON-like `simple` text, or npos. A quote in its value would
+// end the string and inject the rest as JSON.
 size_t find_glued_json(std::string_view text);
 
 }  // namespace drom::expr

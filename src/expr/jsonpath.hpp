@@ -1,5 +1,5 @@
-// JSONPath as Camel has it, by Jayway: a definite path (names and indexes alone) gives its value,
-// any other path a list. RFC 9535's own additions (filters without parentheses, slices with steps,
+// JSONPath as in Camel (Jayway): a definite path (names and indexes alone) gives its value, any
+// other path a list. RFC 9535's own additions (filters without parentheses, slices with steps,
 // match() and so on) work as well. Numbers keep their digits. Immutable.
 #pragma once
 
@@ -14,7 +14,7 @@
 
 namespace drom::expr {
 
-// How many values one evaluation may look at.
+// The maximum number of values that one evaluation visits.
 inline constexpr size_t kJsonPathVisitsMax = 1'000'000;
 inline constexpr size_t kJsonPathSizeMax = 8 * 1024;
 
@@ -68,8 +68,7 @@ class JsonPath {
   static std::optional<JsonPath> parse(std::string_view text, JsonPathError& error);
 
   bool definite() const;
-  // What to do where the path leads nowhere: give null (an empty list, if the path is no definite
-  // one), or fail.
+  // Handling of a path without a match: return null (an empty list if it is indefinite), or fail.
   enum class Missing : uint8_t { gives_null, fails };
   // Errors are ErrorKind::data: a regular expression or the whole path costs too much.
   Result<Value> evaluate(const Value& root, Missing missing = Missing::gives_null) const;
@@ -98,7 +97,7 @@ struct JsonFilter {
   enum class Compare : uint8_t {
     equal,
     not_equal,
-    same,  // === and !== tell 1 from '1'
+    same,  // === and !== distinguish 1 from '1'
     not_same,
     less,
     less_or_equal,

@@ -27,7 +27,7 @@ std::optional<Value> JsonPathEvaluator::value_at(const Value& from, const JsonPa
 
 bool JsonPathEvaluator::walk(const Value& from, const JsonPath& path, Found& out) {
   out = {&from};
-  bool definite = true;  // so far: what is absent is missing
+  bool definite = true;  // while true, an absent value counts as missing
   for (const JsonSegment& segment : path.segments) {
     const bool last = &segment == &path.segments.back() && path.function == JsonFunction::none;
     Found next;
@@ -81,7 +81,7 @@ bool JsonPathEvaluator::step(const Value& node, const JsonSegment& segment, bool
   return true;
 }
 
-// False: the path cannot go on, because `definite` tells that there must be something.
+// False if the path is definite and the selected value is missing.
 bool JsonPathEvaluator::select(const Value& node, const JsonSelector& selector, bool definite,
                                Found& out) {
   if (!visit()) return true;
@@ -114,7 +114,7 @@ bool JsonPathEvaluator::select(const Value& node, const JsonSelector& selector, 
       return true;
     case Kind::filter: break;
   }
-  // Of an object its own members are asked for, of a list those of each item.
+  // A filter tests an object itself, but each item of a list.
   if (object && passes(*selector.filter, node)) out.push_back(&node);
   if (list)
     for (const Value& item : *list)

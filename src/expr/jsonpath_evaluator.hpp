@@ -12,7 +12,7 @@ class JsonPathEvaluator {
  public:
   explicit JsonPathEvaluator(const Value& root) : root_(root) {}
 
-  // nullopt: the path leads nowhere, or failure() says what went wrong.
+  // nullopt if nothing matches or on an error; see failure().
   std::optional<Value> value_at(const Value& from, const JsonPath& path);
   const std::optional<Error>& failure() const { return failure_; }
   // The name or index that was not there.
@@ -21,7 +21,7 @@ class JsonPathEvaluator {
  private:
   using Found = std::vector<const Value*>;
 
-  // jsonpath_eval.cpp. False: the path leads nowhere.
+  // jsonpath_eval.cpp. False: no match.
   bool walk(const Value& from, const JsonPath& path, Found& out);
   bool step(const Value& node, const JsonSegment& segment, bool definite, Found& out);
   void descend(const Value& node, const JsonSegment& segment, bool last, Found& out);

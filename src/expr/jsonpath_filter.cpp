@@ -86,7 +86,7 @@ bool JsonPathEvaluator::passes(const JsonFilter& filter, const Value& current) {
   return compare(filter, current);
 }
 
-// What is absent equals nothing, not even what is absent too.
+// An absent value equals nothing, not even another absent value.
 bool JsonPathEvaluator::compare(const JsonFilter& filter, const Value& current) {
   const std::optional<Value> left = value_of(filter.left, current);
   if (filter.compare == Compare::match) return left && matches(*filter.right.regex, *left);
@@ -102,7 +102,7 @@ bool JsonPathEvaluator::compare(const JsonFilter& filter, const Value& current) 
   }
 }
 
-// A whole text, or one of a list.
+// Matches a whole string, or any element of a list.
 bool JsonPathEvaluator::matches(const Regex& regex, const Value& value) {
   if (const List* list = value.as_list())
     return std::ranges::any_of(*list, [&](const Value& item) { return matches(regex, item); });

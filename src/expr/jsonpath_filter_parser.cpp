@@ -12,12 +12,12 @@ struct Symbol {
   std::string_view text;
   Compare compare;
 };
-// Longer symbols before their beginnings.
+// Longer symbols before their prefixes.
 constexpr Symbol kSymbols[] = {
     {"===", Compare::same},     {"!==", Compare::not_same},     {"==", Compare::equal},
     {"!=", Compare::not_equal}, {"<=", Compare::less_or_equal}, {">=", Compare::greater_or_equal},
     {"<", Compare::less},       {">", Compare::greater},        {"=~", Compare::match}};
-// In any case.
+// Case-insensitive.
 constexpr Symbol kWords[] = {
     {"contains", Compare::contains}, {"nin", Compare::not_in},     {"in", Compare::in},
     {"anyof", Compare::any_of},      {"noneof", Compare::none_of}, {"subsetof", Compare::subset_of},
@@ -161,7 +161,7 @@ bool JsonPathParser::parse_call(JsonOperand& out) {
   return expect(')');
 }
 
-// /pattern/, with Java's flags behind it: /pattern/i. A slash inside is written \/.
+// /pattern/, with Java's flags after it: /pattern/i. A slash inside is written \/.
 bool JsonPathParser::parse_regex(JsonOperand& out) {
   const size_t start = at_++;
   std::string pattern;

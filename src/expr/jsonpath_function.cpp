@@ -29,7 +29,7 @@ void add(const Value& value, List& out) {
   }
 }
 
-// The values themselves, so that no digit is lost.
+// Returns the original value, so that no precision is lost.
 Value extreme(const List& values, bool largest) {
   const auto less = [](const Value& a, const Value& b) {
     return compare_values(a, b).value_or(0) < 0;
@@ -68,7 +68,7 @@ Value at(const List& list, std::optional<int64_t> index) {
 
 }  // namespace
 
-// Of one value, a list or an object, with the arguments behind it.
+// Applies the path's function to one value, list or object, followed by the arguments.
 Value JsonPathEvaluator::apply(const JsonPath& path, const Value& value) {
   if (path.function == JsonFunction::length) return number_of_members(value);
   if (path.function == JsonFunction::keys) return keys_of(value);
@@ -92,7 +92,7 @@ Value JsonPathEvaluator::apply(const JsonPath& path, const Value& value) {
   return statistic(path.function, items);
 }
 
-// Behind a path that may find several values: of each list among them, or of them all together.
+// After an indefinite path, the function applies to each matched list or to all matches together.
 std::optional<Value> JsonPathEvaluator::function_of(const JsonPath& path, const Found& found) {
   if (path.definite()) return apply(path, *found.front());
   const bool descends = std::ranges::any_of(path.segments, &JsonSegment::descendant);

@@ -29,7 +29,7 @@ class JsonPathNode final : public Node {
 };
 
 struct Settings {
-  bool suppress = false;       // what is absent is null
+  bool suppress = false;       // a missing value is null
   bool allow_simple = true;    // ${...} in the path
   bool allow_easy = true;      // `price < 10` as a predicate
   bool write_as_text = false;  // each result as JSON text
@@ -71,7 +71,7 @@ class Language final : public Node {
                                                                  : JsonPath::Missing::fails);
   }
 
-  // Items and members each, so that split still gets its parts.
+  // Converts each item or member separately, so that split still sees the parts.
   static Value as_text(const Value& value) {
     if (const List* list = value.as_list()) {
       List out;

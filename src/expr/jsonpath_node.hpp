@@ -1,4 +1,4 @@
-// JSONPath inside of `simple`, where what is absent is null, and as a language of its own.
+// JSONPath as a function of `simple`, where a missing value is null, and as a separate language.
 #pragma once
 
 #include "drom/expr/expression.hpp"
@@ -10,8 +10,8 @@ namespace drom::expr {
 // `input` gives the document: a tree, or text or bytes that hold JSON.
 NodePtr make_jsonpath(NodePtr input, JsonPath path);
 
-// The language: an absent value is an error, unless suppressExceptions says otherwise. Null with
-// `error` filled when the text or an option is wrong.
+// The language: an absent value is an error, unless suppressExceptions is set. Null with `error`
+// filled when the text or an option is wrong.
 NodePtr compile_jsonpath(std::string_view text, ExpressionUse use, const ExpressionOptions& options,
                          ExpressionError& error);
 

@@ -14,7 +14,7 @@ std::shared_ptr<const JsonPath> parse(const std::string& text, JsonPathError& pr
   return path ? std::make_shared<const JsonPath>(std::move(*path)) : nullptr;
 }
 
-// `a.b < 10` is $.a[?(@.b < 10)], and `b < 10` looks at all that has a `b`. Other texts stay.
+// `a.b < 10` is $.a[?(@.b < 10)], and `b < 10` tests every node with a `b`. Other text is kept.
 std::string easy_predicate(std::string_view text) {
   static const std::vector<std::string_view> kOperators = {
       "==", "!=", "<", "<=", ">", ">=", "=~", "in", "nin", "size", "empty"};

@@ -1,6 +1,6 @@
-// The text of a JSONPath as the language takes it: with ${...} of `simple` in it, filled in per
-// message, and as a predicate in the easy form `store.book.price < 10`. What a message fills in is
-// a name, a number or a part of a quoted text, never more of the path. Immutable.
+// A JSONPath that can contain `simple` placeholders (${...}), filled in per message. Predicates can
+// use the easy form `store.book.price < 10`. A placeholder supplies a name, a number or part of a
+// quoted string, never path syntax. Immutable.
 #pragma once
 
 #include <memory>
@@ -14,17 +14,17 @@ namespace drom::expr {
 
 class JsonPathTemplate {
  public:
-  // nullopt: `error` says why.
+  // Returns nullopt and fills `error` on failure.
   static std::optional<JsonPathTemplate> compile(std::string_view text, bool allow_simple,
                                                  bool allow_easy, ExpressionError& error);
-  // Errors are ErrorKind::data: a value does not fit its place, or makes no path.
+  // Errors are ErrorKind::data: a value does not fit its position, or the path is invalid.
   Result<std::shared_ptr<const JsonPath>> fill(Frame& frame) const;
 
  private:
   struct Part {
     std::string literal;
     NodePtr value;        // null: literal
-    bool quoted = false;  // the value stands between quotes
+    bool quoted = false;  // the value is inside quotes
   };
   std::vector<Part> parts_;
   std::shared_ptr<const JsonPath> fixed_;  // when nothing is filled in

@@ -52,7 +52,7 @@ class TreeExpression final : public Expression {
   NodePtr root_;
 };
 
-// A comparison as a value is its truth.
+// A predicate used as a value evaluates to a boolean.
 class PredicateExpression final : public Expression {
  public:
   explicit PredicateExpression(NodePtr root) : inner_(std::move(root)) {}
@@ -74,7 +74,7 @@ class FunctionExpression final : public Expression {
  public:
   explicit FunctionExpression(std::function<Value(const Exchange&)> function)
       : function_(std::move(function)) {}
-  // User code may throw: that is the fault of this message, not the end of the engine.
+  // An exception from user code fails only this message.
   Result<Value> evaluate(const Exchange& exchange, const EvalScope&) const override {
     try {
       return function_(exchange);
@@ -102,7 +102,7 @@ NodePtr compile_simple(std::string_view text, ExpressionUse use, ExpressionError
                                          : parser.parse_value({text, 0});
 }
 
-// What `resultType` and `pretty` make of the value.
+// Applies the options `resultType` and `pretty`.
 NodePtr with_result(NodePtr node, const ExpressionOptions& options, ExpressionError& error) {
   for (const auto& [name, value] : options) {
     if (!node) return nullptr;

@@ -37,7 +37,7 @@ Result<Value> to_bytes(const Value& self, Arguments) { return convert(self, Type
 Result<Value> to_integer(const Value& self, Arguments) { return convert(self, TypeName::integer); }
 Result<Value> to_real(const Value& self, Arguments) { return convert(self, TypeName::real); }
 
-// The length alone is asked for twice below; a substring must lie inside the text, as in Java.
+// A substring must lie inside the text, as in Java.
 Result<Value> substring(const Value& self, Arguments arguments) {
   const std::string text = self.to_text();
   const auto size = static_cast<int64_t>(count_characters(text));
@@ -96,7 +96,7 @@ Result<Value> ends_with(const Value& self, Arguments arguments) {
   return Value(self.to_text().ends_with(arguments[0].to_text()));
 }
 
-// Of the first or, from the end, of the last one that begins at `from` or behind, or before it.
+// The first occurrence at or after `from`; with `from_end`, the last one at or before it.
 Result<Value> position(const Value& self, Arguments arguments, bool from_end) {
   const Value& part = arguments[0];
   if (const List* list = self.as_list()) {

@@ -1,6 +1,6 @@
 // The tree that a `simple` text is parsed into. Nodes are immutable after parsing and may be shared
-// by threads; what changes during one evaluation lives in the Frame on the caller's stack. The
-// parser bounds the depth of the tree, so that evaluation recurses safely.
+// by threads; evaluation state lives in the Frame on the caller's stack. The parser bounds the
+// depth of the tree, so that evaluation recurses safely.
 #pragma once
 
 #include <memory>
@@ -14,7 +14,7 @@
 
 namespace drom::expr {
 
-// What a node yields: a value borrowed from the exchange or the tree, or one that it had to build.
+// A node's result: a value borrowed from the exchange or the tree, or one that it had to build.
 // Borrowing keeps comparisons such as `${header.a} == 'x'` free of allocations.
 class Operand {
  public:
@@ -38,7 +38,7 @@ class Operand {
   Value built_;
 };
 
-// One evaluation: what it may look at. `~>` gives its right side a frame with another body.
+// The inputs of one evaluation. `~>` gives its right side a frame with a different body.
 struct Frame {
   Frame(const Exchange& e, const EvalScope& s, const Value& b) : exchange(e), scope(s), body(b) {}
 
@@ -53,7 +53,7 @@ class Node {
  public:
   virtual ~Node() = default;
   virtual Result<Operand> evaluate(Frame& frame) const = 0;
-  // As a predicate; the default looks at the truth of the value.
+  // As a predicate; the default tests the truth of the value.
   virtual Result<bool> test(Frame& frame) const;
   // The value of a literal, so that parents can prepare patterns and ranges; null otherwise.
   virtual const Value* constant() const { return nullptr; }

@@ -52,7 +52,7 @@ bool in_values(const Value& value, const Value& set) {
   return loosely_equal(value, set);
 }
 
-// What a constant right side was turned into.
+// The precompiled form of a constant right side.
 struct Prepared {
   std::optional<Regex> regex;
   std::optional<Range> range;

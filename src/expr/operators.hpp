@@ -1,5 +1,5 @@
-// The binary operators of `simple` predicates. What can be prepared is prepared when the expression
-// is compiled: patterns, ranges, sets and type names that are constants.
+// The binary operators of `simple` predicates. Constant patterns, ranges, sets and type names are
+// prepared at compile time.
 #pragma once
 
 #include <string>
@@ -38,8 +38,8 @@ const std::vector<OperatorName>& operator_names();
 // The same names alone, in the same order.
 const std::vector<std::string_view>& operator_words();
 
-// Null when a constant right side does not fit (no pattern, range or type): `what` and `hint` say
-// why.
+// Returns null and fills `what` and `hint` if a constant right side is not a valid pattern, range
+// or type.
 NodePtr make_comparison(const OperatorName& name, NodePtr left, NodePtr right, std::string& what,
                         std::string& hint);
 

@@ -1,5 +1,5 @@
-// The nodes that read what lies outside of the message: configuration properties, the environment,
-// and the file that a file consumer has read (by its headers).
+// The nodes that read values outside the message: configuration properties, the environment, and
+// the file that a file consumer has read (by its headers).
 #pragma once
 
 #include <optional>

@@ -51,7 +51,7 @@ NodePtr Parser::parse_value(Piece piece) {
   if (!enter(piece.offset)) return nullptr;
   const Piece inner = piece.trimmed();
   if (function_start(inner.text, 0)) {
-    // Only a text that is operators all the way counts as such; otherwise it is a template.
+    // Text that does not parse entirely as an operator expression is a template.
     const ExpressionError before = error_;
     bool is_operators = false;
     if (NodePtr node = parse_value_operators(inner, Place::outside, is_operators)) return node;

@@ -1,5 +1,5 @@
-// Parses `simple` text into a tree. One parser per text; every piece knows its offset, so that an
-// error points at its place. Functions return null after having filled the error.
+// Parses `simple` text into a tree. One parser per text; every piece carries its offset for error
+// messages. Functions return null after setting the error.
 #pragma once
 
 #include <string>
@@ -31,7 +31,7 @@ class Parser {
   NodePtr parse_ternary(Piece piece, size_t question, Place place);
   NodePtr parse_chain(Piece piece, Place place);
   NodePtr parse_elvis(Piece piece, size_t at, Place place);
-  // A function at the start of `piece`, with ++ or -- behind it; `size` is what it took.
+  // Parses a function and any trailing ++ or -- at the start of `piece`. `size`: bytes consumed.
   NodePtr parse_function_at(Piece piece, size_t& size);
   NodePtr parse_operand(Piece piece, Place place);
   // A quoted text, a number, true, false or null; null without an error when it is none of them.
@@ -42,7 +42,7 @@ class Parser {
   NodePtr parse_logic(Piece piece, Place place);
   NodePtr parse_comparison(Piece piece, Place place);
 
-  // parser_function.cpp: what stands between `${` and `}`.
+  // parser_function.cpp: the text between `${` and `}`.
   NodePtr parse_function(Piece content);
   NodePtr parse_named(Piece content);
   NodePtr parse_reference(std::string_view name, Piece rest);
@@ -58,7 +58,7 @@ class Parser {
   bool parse_bracket(Piece key, Path& out);
   bool parse_member(Piece rest, size_t& size, Path& out);
   NodePtr parse_named_value(std::string_view kind, Piece rest);
-  // "(a,b)" at the start of `rest`; what stands behind the parentheses goes to `tail`.
+  // "(a,b)" at the start of `rest`; the text after the parentheses goes to `tail`.
   bool parse_arguments(std::string_view function, Piece rest, Nodes& out, Piece& tail);
   bool take_parentheses(std::string_view function, Piece rest, Piece& inner, Piece& tail);
   NodePtr parse_argument(Piece piece);

@@ -15,14 +15,14 @@ namespace {
 
 constexpr size_t kNone = std::string_view::npos;
 
-// Functions of Camel that live on Java or need what Dromedary does not have.
+// Camel functions that depend on Java or on features that Dromedary lacks.
 constexpr std::string_view kUnsupported[] = {
     "bean",        "ref",         "type",      "xpath",        "groovy",         "camelContext",
     "camelId",     "exchange",    "messageAs", "hostname",     "threadId",       "threadName",
     "attachments", "hash",        "load",      "originalBody", "messageHistory", "fromRouteId",
     "routeGroup",  "logExchange", "setHeader", "setVariable",  "throwException"};
 
-// Behind these names a colon begins free text, in which an operator is no operator.
+// After these names, a colon starts free text in which operators are not recognised.
 bool has_free_text(std::string_view name) {
   for (const std::string_view known :
        {"date", "date-with-timezone", "properties", "propertiesExist", "file"})
@@ -102,7 +102,7 @@ NodePtr Parser::unknown_function(std::string_view name, size_t offset) {
 NodePtr Parser::parse_reference(std::string_view name, Piece rest) {
   if (name == "body") return with_path(make_body(), rest);
   if (NodePtr node = make_exception(rest.text)) return node;
-  // Methods of a text behind it: .message.toUpperCase()
+  // Trailing string methods: .message.toUpperCase()
   for (size_t dot = rest.text.rfind('.'); dot != kNone && dot > 0;
        dot = rest.text.rfind('.', dot - 1)) {
     const std::string_view method = rest.text.substr(dot + 1);
@@ -111,7 +111,7 @@ NodePtr Parser::parse_reference(std::string_view name, Piece rest) {
     if (NodePtr node = make_exception(rest.text.substr(0, dot)))
       return with_path(std::move(node), rest.sub(dot));
   }
-  // Of Camel's HttpOperationFailedException.
+  // Fields of Camel's HttpOperationFailedException.
   if (rest.text == ".statusCode" || rest.text == ".responseBody")
     return fail(rest.offset, "the exception has no '" + std::string(rest.text) + "'",
                 "the answer of http: is in ${exchangeProperty.CamelHttpResponseCode} and "

@@ -10,7 +10,7 @@ namespace {
 
 constexpr size_t kNone = std::string_view::npos;
 
-// The place behind the bracket that matches text[0]; npos when it is missing.
+// The offset after the bracket that matches text[0]; npos when it is missing.
 size_t bracket_end(std::string_view text) {
   const char close = text[0] == '(' ? ')' : ']';
   TopLevel walk(text.substr(1));
@@ -19,7 +19,7 @@ size_t bracket_end(std::string_view text) {
   return kNone;
 }
 
-// The length of the name at the start when it is that of the caught exception; 0: another property.
+// The length of a leading CamelExceptionCaught accessor; 0 for any other property.
 size_t caught_property(std::string_view text) {
   for (const std::string_view name : {".CamelExceptionCaught", ":CamelExceptionCaught",
                                       "[CamelExceptionCaught]", "['CamelExceptionCaught']"}) {
@@ -101,7 +101,7 @@ bool Parser::parse_bracket(Piece key, Path& out) {
   return true;
 }
 
-// A name behind a dot, perhaps with arguments.
+// A name after a dot, perhaps with arguments.
 bool Parser::parse_member(Piece rest, size_t& size, Path& out) {
   size_t end = 0;
   while (end < rest.text.size() && std::string_view(".[(?").find(rest.text[end]) == kNone &&

@@ -9,7 +9,7 @@ constexpr size_t kNone = std::string_view::npos;
 
 const std::vector<std::string_view> kLogicWords = {"&&", "||", "and", "or"};
 
-// An operator that is glued to its neighbours, for the hint: "${a}=='b'".
+// An operator without surrounding spaces, for the hint: "${a}=='b'".
 bool starts_with_operator(std::string_view text) {
   for (const std::string_view word : operator_words())
     if (!is_name_char(word.back()) && text.starts_with(word)) return true;
@@ -75,7 +75,7 @@ NodePtr Parser::parse_comparison(Piece piece, Place place) {
   if (right_text.empty()) return fail(piece.offset + at, quoted + " has no right side");
   NodePtr left = parse_operand(left_text, place);
   if (!left) return nullptr;
-  // `range 100..199` is the one right side that may stand without quotes.
+  // `range 100..199` is the only right side allowed without quotes.
   const bool range = name.op == Operator::range && right_text.text.find("..") != kNone &&
                      (right_text.text[0] == '-' || is_digit(right_text.text[0]));
   NodePtr right = range ? make_literal(Value(right_text.text)) : parse_operand(right_text, place);

@@ -15,7 +15,7 @@ bool looks_like_json(std::string_view text) {
   return start != std::string_view::npos && (text[start] == '{' || text[start] == '[');
 }
 
-// Takes a part out of a value that is owned here: copies it (cheap) before the whole goes away.
+// Borrows `part` if `whole` is borrowed; otherwise copies it (cheap) before `whole` is destroyed.
 Operand part_of(const Operand& whole, const Value* part) {
   return whole.borrowed() || !part ? Operand::borrow(part) : Operand(Value(*part));
 }

@@ -1,6 +1,6 @@
-// `.field`, `[index]`, `['key']`, `[last-1]` and `.method(args)` behind a function of `simple`, as
-// in Camel's OGNL notation. What is absent is null, and null stays null along the way. Text and
-// bytes that hold JSON are parsed when a field or index of them is asked for.
+// `.field`, `[index]`, `['key']`, `[last-1]` and `.method(args)` after a function of `simple`, as
+// in Camel's OGNL notation. A missing value is null, and null propagates. Text and bytes that hold
+// JSON are parsed when a field or index of them is asked for.
 #pragma once
 
 #include <string>
@@ -23,13 +23,13 @@ struct PathStep {
 };
 using Path = std::vector<PathStep>;
 
-// Follows `steps` from `from` on. The result borrows from `value` where it can.
+// Follows `path` starting at step `from`. The result borrows from `value` if possible.
 Result<Operand> follow(Frame& frame, Operand value, const Path& path, size_t from = 0);
 
-// Whether a computed key or argument of it looks at the body.
+// True if a computed key or an argument in the path reads the body.
 bool reads_body(const Path& path);
 
-// The JSON document that a value is or, as text or bytes, holds. A body is parsed once per frame.
+// The value as a JSON document, parsing text or bytes. A body is parsed once per frame.
 Result<Operand> document_of(Frame& frame, Operand value);
 
 NodePtr make_path(NodePtr base, Path path);

@@ -25,7 +25,7 @@ class Named final : public Node {
   std::string name_;
 };
 
-// A header by Camel's name of a connector's metadata: as it is written, else by our name.
+// Reads connector metadata by its Camel name: tries the name as written, then our name.
 class Metadata final : public Node {
  public:
   Metadata(std::string name, std::string ours) : name_(std::move(name)), ours_(std::move(ours)) {}
@@ -97,7 +97,7 @@ class AllNamed final : public Node {
     Object out;
     out.reserve(exchange.message.headers.size());
     for (const Headers::Entry& entry : exchange.message.headers)
-      if (exchange.message.headers.find(entry.first) == &entry.second)  // else it is hidden
+      if (exchange.message.headers.find(entry.first) == &entry.second)  // else shadowed
         out.append(entry.first, entry.second);
     return Operand(Value(std::move(out)));
   }
@@ -125,7 +125,7 @@ Value whole_error(const Error& e) {
   return e.type.empty() ? Value(e.what) : Value(e.type + ": " + e.what);
 }
 Value error_message(const Error& e) { return e.what; }
-// Errors without a name of their own are named after their kind.
+// An error without a type uses the name of its kind.
 Value error_type(const Error& e) {
   return e.type.empty() ? Value(to_string(e.kind)) : Value(e.type);
 }

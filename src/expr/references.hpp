@@ -16,7 +16,7 @@ NodePtr make_named(NamedPlace place, std::string name);
 NodePtr make_computed_name(NamedPlace place, NodePtr name);
 // `a.b.c`: the longest name of "a.b.c", "a.b", "a" that exists, the rest is a path.
 NodePtr make_dotted_name(NamedPlace place, Path path);
-// All of them as an object.
+// All headers, properties or variables as an object.
 NodePtr make_all_named(NamedPlace place);
 // `exception` and its parts; null when the part is unknown.
 NodePtr make_exception(std::string_view part);

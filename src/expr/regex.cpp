@@ -21,8 +21,8 @@ struct Regex::Impl {
 
 namespace {
 
-// One search may do so much work, less than a tenth of a second, before it is given up: a message
-// must not hold up its shard. Reading a character counts one, an item of the pattern as many.
+// The work limit of one search (under 0.1 s), so that a message cannot block the event loop.
+// Reading a character costs 1 and a pattern item costs kWorkOfItem.
 constexpr size_t kWorkMax = 8'000'000;
 constexpr size_t kWorkOfItem = 4;
 constexpr uint32_t kMemoryMaxKilobytes = 64 * 1024;
@@ -37,13 +37,13 @@ Error too_large(std::string_view what, size_t limit) {
                                     std::to_string(limit) + " bytes");
 }
 
-// What one search has done so far. PCRE2 calls back before each item of the pattern: how far the
-// place in the text has moved since then is what the item before has read. PCRE2's own limit counts
-// from zero at each place where a match may begin, so that x*y over a million x would run on.
+// Work done by one search. PCRE2 calls back before each pattern item; the distance moved since the
+// last callback is what the previous item read. PCRE2's own limit restarts at each start position,
+// so it would not stop x*y over a million x.
 struct Work {
   size_t done = 0;
   size_t last = 0;
-  size_t allowed = kWorkMax;  // grows with the matches: many small ones are no explosion
+  size_t allowed = kWorkMax;  // grows with each match, to allow many small ones
   static int count(pcre2_callout_block* at, void* data) {
     auto* const work = static_cast<Work*>(data);
     const size_t now = at->current_position;
@@ -53,7 +53,7 @@ struct Work {
   }
 };
 
-// One text under one expression. Finds match after match, as Java's Matcher does.
+// Iterates over the matches in a text, like Java's Matcher.
 class Search {
  public:
   Search(pcre2_code* code, std::string_view text)
@@ -71,7 +71,7 @@ class Search {
     pcre2_match_data_free(match_);
   }
 
-  // The next match; after an empty one the search goes on one character later.
+  // The next match; after an empty one the search continues one character later.
   Result<bool> next(uint32_t options = 0) {
     if (from_ > text_.size()) return false;
     const int found = pcre2_match(code_, units(text_), text_.size(), from_,
@@ -86,7 +86,7 @@ class Search {
     return true;
   }
   size_t begin() const { return pcre2_get_ovector_pointer(match_)[0]; }
-  // \K may put the beginning behind the end.
+  // \K can move the start past the end.
   size_t end() const { return std::max(begin(), pcre2_get_ovector_pointer(match_)[1]); }
   uint32_t groups() const { return pcre2_get_ovector_count(match_); }
   std::string_view group(uint32_t number) const {
@@ -96,7 +96,7 @@ class Search {
   }
 
  private:
-  // A line end of two characters is one place for `$`.
+  // CR LF is a single position for `$`.
   void skip_character() {
     const bool line_end = text_.substr(from_).starts_with("\r\n");
     from_ += line_end ? 2 : 1;
@@ -111,7 +111,7 @@ class Search {
   size_t from_ = 0;
 };
 
-// The text as characters; `buffer` holds it when bytes had to be replaced.
+// The text as valid UTF-8; `buffer` holds it when bytes had to be replaced.
 Result<std::string_view> characters(std::string_view text, std::string& buffer) {
   if (text.size() > kRegexTextMax) return too_large("the text", kRegexTextMax);
   size_t bad = find_invalid_utf8(text);
@@ -131,8 +131,8 @@ Error no_group(std::string_view name) {
                "write \\$ for the sign itself");
 }
 
-// What `with` stands for at one match. Java's rules: $1 takes as many digits as there are groups
-// for, and a backslash makes the next sign a plain one.
+// Expands `with` for one match by Java's rules: $1 takes as many digits as form a valid group
+// number, and a backslash escapes the next character.
 Result<std::string> filled(std::string_view with, const Search& match, pcre2_code* code) {
   std::string out;
   for (size_t at = 0; at < with.size(); ++at) {

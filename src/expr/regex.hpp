@@ -1,7 +1,6 @@
-// Java's regular expressions over characters (PCRE2 behind it), compiled once and safe against
-// hostile input: the sizes of pattern and text are bounded, and a match that explodes ends in a
-// data error instead of a hanging shard. Bytes that are no UTF-8 count as U+FFFD, as in Java.
-// Immutable after compiling; any thread.
+// Java regular expressions, implemented with PCRE2 and safe against hostile input. Pattern and text
+// sizes are bounded, and excessive backtracking returns a data error instead of blocking the event
+// loop. Invalid UTF-8 counts as U+FFFD, as in Java. Immutable once compiled; any thread.
 #pragma once
 
 #include <memory>
@@ -26,7 +25,7 @@ class Regex {
   // `with` may use $1 and ${name} as in Java. Bounded by kRegexTextMax.
   Result<std::string> replace(std::string_view text, std::string_view with, bool only_first) const;
   // Java's String.split: 0 drops empty parts at the end, a negative limit keeps them, a positive
-  // one is the most parts that there may be.
+  // one is the maximum number of parts.
   Result<std::vector<std::string>> split(std::string_view text, int64_t limit = 0) const;
 
  private:

@@ -109,7 +109,7 @@ class Translator {
     out_ += '?' + letters;
     at_ = end;
     if (text_[end] != ')') return;
-    // These stay on until the end of the group that they stand in.
+    // These flags apply until the end of the enclosing group.
     const Flags kept = flags;
     groups_.pop_back();
     groups_.back() = kept;
@@ -147,7 +147,7 @@ class Translator {
     return "\\x{" + std::string(digits, end) + "}";
   }
 
-  // Four digits; two halves of a character beyond 16 bits are one.
+  // Reads four hex digits and combines surrogate pairs.
   std::optional<uint32_t> unicode_escape() {
     const auto half = [&](size_t at) -> std::optional<uint32_t> {
       uint32_t out = 0;
@@ -167,7 +167,7 @@ class Translator {
     return 0x10000 + ((*first - 0xD800) << 10U) + (*second - 0xDC00);
   }
 
-  // \pL, \p{Lu}, \p{Alpha}, \p{IsLatin}, \p{script=Latin}; at_ stands behind the `p`.
+  // \pL, \p{Lu}, \p{Alpha}, \p{IsLatin}, \p{script=Latin}; at_ is after the `p`.
   std::string property(bool negated, bool in_set) {
     std::string_view name = text_.substr(at_, 1);
     if (name == "{") {
@@ -198,7 +198,7 @@ class Translator {
     return start + std::string(name) + "}";
   }
 
-  // What a set holds: items in PCRE2's brackets, and sets within it.
+  // The members of a set: items for PCRE2's brackets, and nested sets.
   struct Members {
     std::string items;
     std::vector<std::string> sets;
@@ -211,7 +211,7 @@ class Translator {
     }
   };
 
-  // A set, behind its `[`.
+  // Parses a set, starting after its `[`.
   std::string set(size_t depth) {
     constexpr size_t kDepthMax = 16;
     if (depth > kDepthMax) failed_ = true;
@@ -239,7 +239,7 @@ class Translator {
         member(members);
       }
     }
-    if (!closed) return "[";  // PCRE2 says what is missing
+    if (!closed) return "[";  // PCRE2 reports the error
     if (parts.size() > 1 && parts.back().empty()) parts.pop_back();
     if (parts.size() == 1 && parts[0].sets.empty())
       return (negated ? "[^" : "[") + parts[0].items + "]";
@@ -275,7 +275,7 @@ class Translator {
   size_t at_ = 0;
   std::string out_;
   std::vector<Flags> groups_{1};
-  bool unicode_classes_ = false;  // (?U): \w, \d, \s, \b and \p{Alpha} know all scripts
+  bool unicode_classes_ = false;  // (?U): \w, \d, \s, \b and \p{Alpha} cover all scripts
   bool failed_ = false;
 };
 

@@ -1,6 +1,6 @@
-// Java's regular expressions in the syntax of PCRE2. Most of it is the same; this knows what is
-// not: sets within sets and their intersection ([a-z&&[^aeiou]]), the names of Java's classes
-// (\p{Alpha}, \p{IsLatin}), \uXXXX, and that (?i) means A to Z alone unless (?u) is said.
+// Translates Java regular expressions to PCRE2. The differences are nested sets and intersections
+// ([a-z&&[^aeiou]]), Java's class names (\p{Alpha}, \p{IsLatin}), \uXXXX, and (?i), which folds
+// only ASCII unless (?u) is set.
 #pragma once
 
 #include <string>
@@ -10,7 +10,7 @@
 
 namespace drom::expr {
 
-// Errors are ErrorKind::data. What is wrong otherwise is left for PCRE2 to find.
+// Errors are ErrorKind::data. Other syntax errors are left to PCRE2.
 Result<std::string> to_pcre_syntax(std::string_view pattern);
 
 }  // namespace drom::expr

@@ -9,8 +9,8 @@ constexpr size_t kNone = std::string_view::npos;
 
 bool is_quote(char c) { return c == '\'' || c == '"'; }
 
-// Walks from an opening (a function or a quote) at `at` to the place behind its end. Quotes hold
-// functions, functions hold quotes; `stack` remembers what is open.
+// Returns the offset after the function or quote that opens at `at`. Quotes and functions nest in
+// each other; `stack` tracks the open ones.
 size_t balanced_end(std::string_view text, size_t at, bool quotes) {
   std::vector<char> stack;
   while (at < text.size()) {
@@ -64,7 +64,7 @@ size_t function_start(std::string_view text, size_t at) {
 }
 
 size_t function_end(std::string_view text, size_t at) {
-  // An apostrophe that is no quote ("it's") would hide the end: try once more without quotes.
+  // An apostrophe ("it's") can hide the end, so retry ignoring quotes.
   const size_t end = balanced_end(text, at, true);
   return end != kNone ? end : balanced_end(text, at, false);
 }
@@ -80,7 +80,7 @@ bool TopLevel::next() {
     const char c = text_[at_];
     if (function_start(text_, at_)) {
       at_ = function_end(text_, at_);
-      // Everything behind a function without an end belongs to it.
+      // An unclosed function extends to the end of the text.
       if (at_ == kNone) at_ = text_.size();
       continue;
     }

@@ -1,4 +1,4 @@
-// Finds the ends of `${...}` and the top level of a piece of `simple` text: what stands outside of
+// Finds the ends of `${...}` and the top level of a piece of `simple` text: the text outside
 // functions, quotes and parentheses. Linear in the size of the text, without recursion.
 #pragma once
 
@@ -10,7 +10,7 @@ namespace drom::expr {
 inline constexpr size_t kExpressionSizeMax = 64 * 1024;
 inline constexpr size_t kExpressionDepthMax = 32;
 
-// A part of the expression text that knows where it stands in the whole, for error messages.
+// A substring of the expression with its offset, for error messages.
 struct Piece {
   std::string_view text;
   size_t offset = 0;
@@ -28,7 +28,7 @@ bool is_name_char(char c);
 
 // The size of a function's opening ("${", "$simple{") at `at`, or 0.
 size_t function_start(std::string_view text, size_t at);
-// The offset behind the `}` of the function that opens at `at`; npos when it has none.
+// The offset after the `}` of the function that opens at `at`; npos when it has none.
 size_t function_end(std::string_view text, size_t at);
 
 // Walks over the top level of a text.

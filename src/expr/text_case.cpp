@@ -32,7 +32,7 @@ constexpr uint32_t kSharpS = 0xDF;  // its capital is SS
 
 bool between(uint32_t code, uint32_t first, uint32_t last) { return code >= first && code <= last; }
 
-// Latin letters with two signs, in pairs.
+// Latin letters with two diacritics, in pairs.
 bool is_vietnamese(uint32_t c) { return between(c, 0x1E00, 0x1E95) || between(c, 0x1EA0, 0x1EFF); }
 
 uint32_t lower_of(uint32_t c) {

@@ -1,5 +1,5 @@
-// Text work that the methods and the functions of `simple` share. Results are bounded: a message
-// cannot make a small expression fill the memory.
+// String helpers for the methods and functions of `simple`. Result sizes are bounded, so a message
+// cannot make a small expression exhaust memory.
 #pragma once
 
 #include <string>

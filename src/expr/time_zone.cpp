@@ -182,7 +182,7 @@ Result<std::shared_ptr<const TimeZone>> TimeZone::from_tzif(std::string_view con
 }
 
 // POSIX TZ text, for example "CET-1CEST,M3.5.0,M10.5.0/3". Zones without summer time need no rule:
-// their last listed change holds for ever. Other rule forms are not in use by any zone today.
+// their last listed change stays in effect. No current zone uses another rule form.
 void TimeZone::read_rule(std::string_view rule) {
   standard_.name = read_name(rule);
   if (!read_clock(rule, standard_.seconds)) return;

@@ -44,7 +44,7 @@ class TimeZone {
   static int64_t rule_time(const RuleDay& day, int year);
   size_t first_standard() const;
 
-  std::vector<int64_t> changes_;  // seconds since 1970, rising
+  std::vector<int64_t> changes_;  // seconds since 1970, ascending
   std::vector<uint8_t> kinds_;    // the type from that change on
   std::vector<Type> types_;       // never empty
   bool has_rule_ = false;

@@ -91,11 +91,11 @@ constexpr std::string_view kSecretWords[] = {
     "authkey",       "customerkey",    "encryptionkey",   "masterkey",      "privatekey",
     "saskey",        "functionskey",   "subscriptionkey", "applicationkey", "appkey",
     "consumerkey",   "servicekey",     "signingkey",      "passphrase"};
-// Places in a list, not keys to it.
+// Cursors and ids, not credentials.
 constexpr std::string_view kHarmlessTokens[] = {"nexttoken", "pagetoken", "continuationtoken",
                                                 "idempotencytoken"};
 
-// "x-ratelimit-remaining-tokens" counts them.
+// The plural is a count, as in "x-ratelimit-remaining-tokens".
 bool holds_token(std::string_view name) {
   const size_t at = name.find("token");
   if (at == std::string_view::npos || name.substr(at).starts_with("tokens")) return false;

@@ -1,5 +1,5 @@
-// What the names of HTTP fields say about where a header may go: one list for all connectors. Pure
-// functions; any thread.
+// Classifies HTTP fields by name, to decide where a header can be forwarded. All connectors share
+// this list. Pure functions; any thread.
 #pragma once
 
 #include <cstdint>
@@ -10,25 +10,24 @@
 namespace drom {
 
 enum class HeaderNature : uint8_t {
-  plain,       // of the message: goes wherever it goes
-  credential,  // of one caller for one server: Authorization, Set-Cookie, keys and tokens
-  hop,         // of one connection and what is sent on it: Host, Content-Length
-  client,      // who asks, and what it can read: User-Agent, Accept
-  question,    // of one request: Range, If-None-Match, Origin, Cache-Control
-  caching,     // of one answer: Vary, Age, Expires
-  document,    // of one body: ETag, Content-Disposition, Digest
+  plain,       // always forwarded with the message
+  credential,  // for one server only: Authorization, Set-Cookie, keys and tokens
+  hop,         // per connection: Host, Content-Length
+  client,      // describes the client: User-Agent, Accept
+  question,    // per request: Range, If-None-Match, Origin, Cache-Control
+  caching,     // per response: Vary, Age, Expires
+  document,    // per body: ETag, Content-Disposition, Digest
 };
 
 HeaderNature nature_of(std::string_view name);
 
-// True for a field that came by HTTP, of a request or an answer, and that no step has set.
+// True for a field received in an HTTP request or response and not set by a step.
 inline bool came_by_http(const Headers::Entry& entry) {
   return entry.origin == HeaderOrigin::request || entry.origin == HeaderOrigin::answer;
 }
 
-// A request has been made of these headers: the credentials that steps have set were meant for that
-// server, and are no part of an answer to whoever has called the route. Set-Cookie is for nobody
-// else.
+// Call after sending a request with these headers. Credentials set by steps were meant for that
+// server and must not reach the route's caller. Set-Cookie is exempt: it is meant for the caller.
 void keep_from_callers(Headers& headers);
 
 }  // namespace drom

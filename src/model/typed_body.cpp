@@ -24,7 +24,7 @@ struct Parameter {
   std::string value;
 };
 
-// Reads past what it does not understand: a broken parameter says nothing of the others.
+// Skips malformed parameters; the others can still be valid.
 std::optional<Parameter> find_parameter(std::string_view type, std::string_view name) {
   for (size_t at = type.find(';'); at != std::string_view::npos;) {
     Parameter out{at, at + 1, {}};
@@ -37,7 +37,7 @@ std::optional<Parameter> find_parameter(std::string_view type, std::string_view 
         if (type[i] == '\\' && i + 1 < type.size()) ++i;
         out.value += type[i];
       }
-      if (i >= type.size()) out.value.clear();  // never closed: nobody knows what it was to be
+      if (i >= type.size()) out.value.clear();  // unclosed quote: discard the value
     } else if (i < type.size() && type[i] != ';') {
       out.value = trim(type.substr(i, type.find(';', i) - i));
     }
@@ -57,7 +57,7 @@ bool is_json(std::string_view type) {
 
 bool is_multipart(std::string_view type) { return iequals(type.substr(0, 10), "multipart/"); }
 
-// Whoever takes such a type without a charset takes UTF-8.
+// Receivers assume UTF-8 for these types when no charset is given.
 bool is_textual(std::string_view type) {
   const std::string_view name = name_of(type);
   return name.empty() || iequals(name.substr(0, 5), "text/") || is_json(name) ||
@@ -73,12 +73,12 @@ std::string charset_of(std::string_view bytes, std::string_view type) {
   std::string out = type_parameter(type, "charset");
   if (out.empty() && begins_like_utf16(bytes) && is_textual(type)) out = "UTF-16";
   if (out.empty() || is_multipart(type) || is_utf8_charset(out)) return {};
-  // UTF-16 has a zero in it, which no text has.
+  // UTF-16 contains zero bytes, so it does not pass as plain text.
   return is_json(type) && is_plain_text(bytes) ? std::string() : out;
 }
 
-// .NET writes the lower byte first without saying so. Texts have letters of ASCII, whose other byte
-// is zero.
+// .NET writes little-endian without a mark. Detect it by the position of the zero bytes in ASCII
+// characters.
 bool is_little_endian(std::string_view bytes) {
   std::ptrdiff_t balance = 0;
   for (size_t i = 0; i < bytes.size(); ++i)
@@ -86,7 +86,7 @@ bool is_little_endian(std::string_view bytes) {
   return balance > 0;
 }
 
-// Windows calls its own set by the name of the smaller one, which has control characters there.
+// Windows labels windows-1252 as ISO-8859-1, which has control characters where the two differ.
 Result<std::string> decode(std::string_view bytes, const std::string& charset) {
   if (iequals(charset, "UTF-16") && !begins_like_utf16(bytes) && is_little_endian(bytes))
     return decode_text(bytes, "UTF-16LE");

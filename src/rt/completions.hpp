@@ -1,6 +1,6 @@
-// What steps have left to do when their exchange has ended, whichever way: an idempotentConsumer
-// keeps its key or gives it back. Shared by the copies that redelivery makes of an exchange; parts
-// of a split or multicast end by themselves and have their own. Shard thread only.
+// Actions that run when an exchange ends, whatever the outcome: e.g. idempotentConsumer confirms or
+// releases its key. Redelivery copies share the list; each part of a split or multicast has a
+// separate one. Event loop thread only.
 #pragma once
 
 #include <functional>
@@ -16,13 +16,13 @@ class Completions {
  public:
   using Work = std::function<async<>(Exchange&)>;
 
-  // `work` sees how the exchange has ended, and may still fail it.
+  // `work` sees the outcome of the exchange and can still fail it.
   static void add(Exchange& exchange, Work work) {
     if (!exchange.completions) exchange.completions = std::make_shared<Completions>();
     exchange.completions->works_.push_back(std::move(work));
   }
 
-  // Called by whoever has started the exchange, before its end is told to the source.
+  // Called by the code that started the exchange, before it is settled with the source.
   static async<> run(Exchange& exchange);
   static async<> run(Batch& batch);
 

@@ -1,4 +1,4 @@
-// The process environment: the one place that reads it. Any thread, as long as nobody changes it.
+// The only reader of the process environment. Any thread, provided the environment is not modified.
 #pragma once
 
 #include <optional>

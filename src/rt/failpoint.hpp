@@ -10,7 +10,7 @@
 
 namespace drom {
 
-// True: behave as if the next action had failed. May not return.
+// True: behave as if the next action had failed. Might not return.
 using FailpointHook = bool (*)(const char* name);
 
 // The process's one hook; null means that failpoints do nothing. Set it before threads start.
@@ -24,7 +24,7 @@ inline bool failpoint(const char* name) {
   return hook && hook(name);
 }
 
-// What a point that fails reports where nothing more telling fits.
+// The default error of a failing failpoint.
 inline Error failpoint_error(const char* name) {
   return Error(ErrorKind::transient, std::string("failed on purpose at ") + name);
 }

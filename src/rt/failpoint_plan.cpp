@@ -73,7 +73,7 @@ void write_line(int file, std::string_view name, const FailpointPlan::Decision& 
       R"({"failpoint":")" + std::string(name) + R"(","action":")" +
       std::string(to_string(decision.action)) + R"(","hit":)" + std::to_string(decision.hit) +
       R"(,"pid":)" + std::to_string(::getpid()) + R"(,"at":)" + std::to_string(at.count()) + "}\n";
-  // One write of a short line is not torn apart; nothing can be done when the disk is full.
+  // A short write is atomic. Errors, such as a full disk, cannot be handled here.
   [[maybe_unused]] const auto written = ::write(file, line.data(), line.size());
 }
 

@@ -1,6 +1,6 @@
-// What happens at which failpoint, from a text such as
+// Configures failpoint actions from a text such as
 //   mark.before_commit=kill:1/20;publish.before=delay:50;lease.renew=fail:#3
-// The actions are kill (SIGKILL to ourselves), hang (for ever), fail, and delay:MS; a chance
+// The actions are kill (SIGKILL to this process), hang (indefinitely), fail, and delay:MS; a chance
 // (1/20) or the number of the one hit that counts (#3) may follow. Chances come from a seed. Used
 // by test programs only; any thread.
 #pragma once
@@ -16,7 +16,7 @@
 
 namespace drom {
 
-// Every failpoint there is. A plan that names another one is refused.
+// All failpoint names. A plan that uses another name is rejected.
 std::span<const std::string_view> failpoint_names();
 
 class FailpointPlan {
@@ -44,7 +44,7 @@ class FailpointPlan {
   uint64_t dice_ = 0;
 };
 
-// Makes this process follow the environment: DROM_FAILPOINTS (the plan), DROM_FAILPOINTS_SEED,
+// Installs failpoints from the environment: DROM_FAILPOINTS (the plan), DROM_FAILPOINTS_SEED,
 // DROM_FAILPOINTS_LOG (a file that gets a JSON line for the first hit of a point and for each
 // action, written before acting). Without DROM_FAILPOINTS and a log nothing is installed. Once, at
 // the start.

@@ -17,7 +17,7 @@ struct FdWatcher::State : std::enable_shared_from_this<FdWatcher::State> {
   Outside& outside;
   Descriptor descriptor;
   asio::steady_timer timer;  // the deadline; cancelled early by the first event
-  uint64_t generation = 0;   // of the assigned fd: late answers for an earlier one are ignored
+  uint64_t generation = 0;   // of the assigned fd: late events for an earlier one are ignored
   bool read_armed = false;
   bool write_armed = false;
   bool ready = false;
@@ -46,7 +46,7 @@ struct FdWatcher::State : std::enable_shared_from_this<FdWatcher::State> {
   void forget() {
     ++generation;
     read_armed = write_armed = ready = broken = false;
-    // Gives the descriptor back unclosed; pending waits end as cancelled.
+    // Releases the descriptor without closing it; pending waits end as cancelled.
     if (descriptor.is_open()) descriptor.release();
   }
 };
@@ -85,7 +85,7 @@ async<FdWatcher::Event> FdWatcher::wait(Interest interest, milliseconds timeout)
     } else {
       state->timer.expires_after(timeout);
     }
-    boost::system::error_code ignored;  // `ready` and `broken` tell why the wait ended
+    boost::system::error_code ignored;  // `ready` and `broken` record why the wait ended
     co_await state->timer.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
   }
   state->interrupted = false;

@@ -1,5 +1,5 @@
-// Tells when a file descriptor that a C library owns (libpq, librdkafka, hiredis) can be read or
-// written, without taking it over. One waiter at a time. Owned by the connection object; shard
+// Waits for readiness of a file descriptor that a C library owns (libpq, librdkafka, hiredis),
+// without taking ownership. One waiter at a time. Owned by the connection object; event loop
 // thread.
 #pragma once
 
@@ -20,9 +20,9 @@ class FdWatcher {
  public:
   enum class Interest : uint8_t { read, write, read_or_write };
   enum class Event : uint8_t {
-    ready,    // look what the library can do now; may be spurious
-    timeout,  // nothing within the time
-    broken,   // the descriptor cannot be watched
+    ready,  // call the library; can be spurious
+    timeout,
+    broken,  // the descriptor cannot be watched
   };
 
   explicit FdWatcher(boost::asio::io_context& io);
@@ -34,12 +34,12 @@ class FdWatcher {
   void assign(int fd);
   void forget();
 
-  // Waits until one of the events of interest, at most `timeout` of real time: sockets do not know
-  // virtual clocks. When the awaiting coroutine is cancelled, returns early as `timeout`.
+  // Waits for one of the events of interest, at most `timeout` of real time: sockets ignore virtual
+  // clocks. When the awaiting coroutine is cancelled, returns early as `timeout`.
   async<Event> wait(Interest interest, milliseconds timeout);
-  // Ends the wait that is under way, or the next one, as `timeout`.
+  // Makes the current or next wait return `timeout`.
   void interrupt();
-  // To count waits for answers; others are for news.
+  // Lets the caller count a wait as a pending reply rather than a wait for notifications.
   Outside& outside();
 
  private:

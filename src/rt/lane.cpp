@@ -17,8 +17,7 @@ namespace {
 
 namespace asio = boost::asio;
 
-// The caller that waits. (any_completion_handler of Boost 1.81 recurses for ever when it is
-// assigned.)
+// The waiting caller. (Boost 1.81's any_completion_handler recurses infinitely on assignment.)
 class Waiter {
  public:
   virtual ~Waiter() = default;
@@ -35,10 +34,10 @@ class HandlerWaiter final : public Waiter {
   Handler handler_;
 };
 
-// Keeps the io_context running while the lane still owes it an answer.
+// Keeps the io_context running while a lane call is pending.
 using Guard = asio::executor_work_guard<asio::io_context::executor_type>;
 
-// How many callers of one shard wait for lanes: kept with its io_context. Shard thread.
+// Counts the pending lane calls of one io_context. Event loop thread.
 class LaneActivity final : public asio::execution_context::service {
  public:
   static inline asio::execution_context::id id;
@@ -68,7 +67,7 @@ size_t lane_calls_in_flight(asio::io_context& shard) {
 }
 
 struct Lane::State {
-  // Either a job that somebody waits for, or work alone.
+  // An awaited job or fire-and-forget work.
   struct Entry {
     Job* job = nullptr;
     std::unique_ptr<Waiter> waiter;
@@ -113,7 +112,7 @@ struct Lane::State {
       return;
     }
     entry.job->run();
-    // From here on the frame, and the job in it, belong to the shard again.
+    // From here on the frame, and the job in it, belong to the event loop again.
     asio::post(shard, [waiter = std::move(entry.waiter), guard = std::move(entry.guard)] {
       waiter->resume();
     });

@@ -1,7 +1,6 @@
-// A thread of its own for a library that blocks (SQLite, files): work runs there in the order it
-// was given, and the caller goes on afterwards on the shard. One hop there and back costs about 10
-// us, so hand over batches. Owned by a shard's object; all members on the shard thread, the work on
-// the lane.
+// A worker thread for blocking libraries (SQLite, files). Work runs in submission order, and the
+// caller resumes on the event loop thread (shard). A round trip costs about 10 us, so submit
+// batches. Own the lane and call all its members on the event loop thread.
 #pragma once
 
 #include <exception>
@@ -20,22 +19,21 @@ class io_context;
 
 namespace drom {
 
-// Calls of this shard that lanes have not answered yet: virtual time must not move while real work
-// is under way. Shard thread.
+// The number of pending lane calls. Virtual time must wait for them. Event loop thread.
 size_t lane_calls_in_flight(boost::asio::io_context& shard);
 
 class Lane {
  public:
   // `shard` outlives the lane. `name` shows up in debuggers and `top -H` (15 characters).
   Lane(boost::asio::io_context& shard, std::string name);
-  // Finishes what was handed over, then joins. Waits as long as that takes.
+  // Finishes all submitted work, then joins the thread. No timeout.
   ~Lane();
   Lane(const Lane&) = delete;
   Lane& operator=(const Lane&) = delete;
 
-  // Runs `function` on the lane and returns its result on the shard. Cancelling the caller does not
-  // interrupt the work: the caller unwinds after it, at its next co_await. What `function` throws
-  // is rethrown here. `function` must own what it uses or refer to what the awaiting frame owns.
+  // Runs `function` on the lane and returns its result on the event loop. Cancelling the caller
+  // does not interrupt the work: the caller unwinds after it, at its next co_await. Exceptions are
+  // rethrown here. `function` must own what it uses or refer to what the awaiting frame owns.
   template <class F>
   async<std::invoke_result_t<F&>> call(F function) {
     Call<F> job(std::move(function));
@@ -43,7 +41,7 @@ class Lane {
     co_return job.take();
   }
 
-  // Hands over work that nobody waits for: cleaning up from a destructor. Must not throw.
+  // Submits work without waiting for it, e.g. cleanup from a destructor. `work` must not throw.
   void push(std::function<void()> work);
 
  private:

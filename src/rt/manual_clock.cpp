@@ -17,7 +17,7 @@ struct ManualClock::State {
     std::optional<SteadyTime> due;  // nullopt: waits for a ring only
     asio::steady_timer timer;
   };
-  // Enters the list for the length of a wait; leaves it also when the coroutine is destroyed.
+  // Registers the sleeper during a wait, and removes it even if the coroutine is destroyed.
   struct Listed {
     State& state;
     std::list<Sleeper*>::iterator at;

@@ -36,10 +36,10 @@ struct Names::Question {
   std::optional<Result<Endpoints>> answer;
 };
 
-// The way back from a thread, which may outlive the shard.
+// Passes results back from a lookup thread, which can outlive the event loop.
 struct Names::Link {
   std::mutex mutex;
-  Names* names;  // null: gone
+  Names* names;  // null after destruction
 };
 
 Names::Names(asio::execution_context& io) : service(io), ask(ask_system), link_(new Link) {

@@ -1,6 +1,6 @@
-// Asks the system for the addresses of names. That may take long and cannot be interrupted, so each
-// name has a thread of its own: one whose name server is silent holds up neither the others nor the
-// end of the process. Kept with the io_context of its shard. Shard thread only.
+// Resolves host names. A lookup can be slow and cannot be interrupted, so each name gets a separate
+// thread: an unresponsive name server blocks neither other lookups nor process exit. One instance
+// per io_context. Event loop thread only.
 #pragma once
 
 #include <boost/asio/execution_context.hpp>
@@ -26,11 +26,11 @@ class Names final : public boost::asio::execution_context::service {
   explicit Names(boost::asio::execution_context& io);
   ~Names() override;
 
-  // The addresses have no port. Who asks for a name that is being asked for waits for that answer.
-  // Errors: not_connected.
+  // The addresses have no port. Concurrent calls for one name share a lookup. Errors:
+  // not_connected.
   async<Result<Endpoints>> find(Clock& clock, std::string host, milliseconds timeout);
 
-  // Runs in the threads. Another one is for tests.
+  // Runs on the lookup threads. Tests replace it.
   std::function<Result<Endpoints>(const std::string& host)> ask;
 
  private:
@@ -41,7 +41,7 @@ class Names final : public boost::asio::execution_context::service {
   void start(const std::string& host);
   void answered(const std::string& host, Result<Endpoints> addresses);
 
-  std::shared_ptr<Link> link_;  // also the threads'
+  std::shared_ptr<Link> link_;  // shared with the lookup threads
   std::map<std::string, std::shared_ptr<Question>> open_;
 };
 

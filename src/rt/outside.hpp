@@ -1,6 +1,5 @@
-// What goes on outside of a process whose time is virtual: answers that are waited for over
-// sockets, news that may come from a broker. Virtual time must not run ahead of them. Counted per
-// shard, with its io_context. Shard thread only.
+// Counts pending external events: replies over sockets and notifications from brokers. Virtual time
+// must not run ahead of them. One instance per io_context. Event loop thread only.
 #pragma once
 
 #include <boost/asio/execution_context.hpp>
@@ -14,19 +13,19 @@ class Outside final : public boost::asio::execution_context::service {
   static Outside& of(boost::asio::execution_context& shard);
   explicit Outside(boost::asio::execution_context& owner) : service(owner) {}
 
-  // True while something must come: an answer, or the end of the wait for it. Not while this
-  // process answers itself: then all depends on what happens here.
+  // True while an external reply is pending. Requests that this process serves itself do not count,
+  // because their progress depends on local time.
   bool is_awaited() const { return answers > guests; }
 
-  size_t answers = 0;  // waited for
-  size_t guests = 0;   // requests that are worked on here
-  size_t news = 0;     // listened for; they may never come
+  size_t answers = 0;  // pending replies
+  size_t guests = 0;   // requests that this process is serving
+  size_t news = 0;     // waits for notifications, which might never arrive
 
  private:
   void shutdown() override {}
 };
 
-// One more of them while it lives.
+// Increments a counter for its lifetime.
 class Counted {
  public:
   explicit Counted(size_t& count) : count_(count) { ++count_; }

@@ -21,7 +21,7 @@ class RealAlarm final : public Alarm {
       } else {
         timer_.expires_after(timeout);
       }
-      boost::system::error_code ignored;  // rung or cancelled: rung_ tells
+      boost::system::error_code ignored;  // rung_ distinguishes a ring from cancellation
       co_await timer_.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
     }
     co_return std::exchange(rung_, false);
@@ -46,7 +46,7 @@ class RealClock final : public Clock {
   SteadyTime steady() const override { return std::chrono::steady_clock::now(); }
   async<> sleep(milliseconds duration) override {
     asio::steady_timer timer(io_, duration);
-    boost::system::error_code ignored;  // cancelled: the sleeper is told by its own stop flag
+    boost::system::error_code ignored;  // on cancellation the caller checks its stop flag
     co_await timer.async_wait(asio::redirect_error(asio::use_awaitable, ignored));
   }
   std::unique_ptr<Alarm> make_alarm() override { return std::make_unique<RealAlarm>(io_); }

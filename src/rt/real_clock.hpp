@@ -1,4 +1,4 @@
-// The clock of production: the system's time, and one Asio timer per sleeper on the shard.
+// The production clock: system time, and one Asio timer per sleeper.
 #pragma once
 
 #include <memory>
@@ -11,7 +11,7 @@ class io_context;
 
 namespace drom {
 
-// `io` is the shard's and outlives the clock.
+// `io` must outlive the clock.
 std::unique_ptr<Clock> make_real_clock(boost::asio::io_context& io);
 
 }  // namespace drom

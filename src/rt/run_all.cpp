@@ -13,7 +13,7 @@ namespace drom {
 namespace asio = boost::asio;
 
 async<> run_all(std::vector<async<>> work) {
-  if (work.empty()) co_return;  // a group of none never ends
+  if (work.empty()) co_return;  // an empty group never completes
   const asio::any_io_executor executor = co_await asio::this_coro::executor;
   using Operation = decltype(asio::co_spawn(executor, std::declval<async<>>(), asio::deferred));
   std::vector<Operation> operations;

@@ -1,7 +1,7 @@
-// Runs several coroutines at once on the shard of the caller and waits for all of them: the
+// Runs several coroutines concurrently on the caller's thread and waits for all of them: the
 // branches of a parallel multicast, the workers of a parallel split. Cancelling the caller cancels
-// them all, and the caller still waits until each has unwound, so they may refer to its frame.
-// Shard thread only.
+// them all, and the caller still waits until each has unwound, so they can refer to its frame.
+// Event loop thread only.
 #pragma once
 
 #include <vector>

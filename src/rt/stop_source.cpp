@@ -16,7 +16,7 @@ void StopSource::abandon() {
 async<bool> StopSource::sleep(Clock& clock, milliseconds duration, bool through_stop) {
   if (abandoned_ || (stopping_ && !through_stop)) co_return false;
   const std::unique_ptr<Alarm> alarm = clock.make_alarm();
-  // Leaves the list also when the coroutine is destroyed while it sleeps.
+  // Leaves the list even if the coroutine is destroyed while it sleeps.
   struct Listed {
     std::list<Sleeper>& list;
     std::list<Sleeper>::iterator at;

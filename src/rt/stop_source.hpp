@@ -1,5 +1,5 @@
-// Tells sleepers that the engine stops. Two stages: `stopping` (finish what is in flight) and
-// `abandoned` (the deadline has passed: give back what is left). Shard thread only.
+// Wakes sleepers at shutdown. Two stages: `stopping` (finish in-flight work) and `abandoned` (the
+// deadline has passed: release the rest). Event loop thread only.
 #pragma once
 
 #include <list>
@@ -15,8 +15,8 @@ class StopSource {
   void stop();
   void abandon();
 
-  // Sleeps; false when the sleep ended early because of the stop. `through_stop` sleeps on while
-  // the engine merely stops, and ends early only when it abandons.
+  // Returns false if shutdown ended the sleep early. With `through_stop`, only the `abandoned`
+  // stage ends it.
   async<bool> sleep(Clock& clock, milliseconds duration, bool through_stop);
 
  private:

@@ -1,6 +1,6 @@
-// Long-lived coroutines of one shard, spawned together and waited for together. A task that ends by
-// an exception is our own mistake and is logged; cancel() unwinds what will not end by itself.
-// Shard thread only; destroy it only when empty() or after the io_context has stopped for good.
+// Long-lived coroutines that are awaited together. An exception from a task is a bug and is logged.
+// cancel() unwinds tasks that do not finish. Event loop thread only. Destroy the group only when it
+// is empty() or the io_context has stopped permanently.
 #pragma once
 
 #include <list>

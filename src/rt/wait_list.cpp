@@ -3,7 +3,7 @@
 namespace drom {
 namespace {
 
-// Leaves the list also when the coroutine is destroyed while it waits.
+// Leaves the list even if the coroutine is destroyed while it waits.
 struct Listed {
   std::shared_ptr<std::list<Alarm*>> list;
   Alarm* alarm;

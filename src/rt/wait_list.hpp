@@ -1,6 +1,5 @@
-// Coroutines of one shard that wait for something to change ("an item is there", "there is room").
-// A ring is not kept: look at the state first, wait only when there is nothing to do, look again
-// afterwards. Shard thread only.
+// A condition variable for coroutines. A ring without a waiter is lost, so check the condition
+// before waiting and again afterwards. Event loop thread only.
 #pragma once
 
 #include <list>
@@ -13,7 +12,7 @@ namespace drom {
 class WaitList {
  public:
   WaitList();
-  // Waits for a ring or until `timeout` has passed; true = rung. The list may go away meanwhile.
+  // True if rung, false on timeout. The list can be destroyed during the wait.
   async<bool> wait(Clock& clock, milliseconds timeout);
   // Wakes the one that has waited longest. It leaves the list at once, so that the next ring wakes
   // another one even before the first has run.

@@ -24,13 +24,13 @@ constexpr Kinds kBug = bit(ErrorKind::bug);
 constexpr Kinds kRetryable = kTransient | kTimeout | kNotConnected;
 constexpr Kinds kAll = kRetryable | kData | kRejected | kDenied | kConfig | kBug;
 
-// What the type of an error must look like besides its kind.
+// A condition on the error's type, in addition to its kind.
 enum class TypeRule : uint8_t { any, sql, sql_constraint, sql_duplicate, sql_grammar, http };
 
 struct JavaClass {
   std::string_view name;                   // simple name
   std::string_view parent;                 // simple name; Exception has none
-  Kinds kinds = kNone;                     // kinds of our own errors that this class stands for
+  Kinds kinds = kNone;                     // the error kinds that this class catches
   ErrorKind thrown = ErrorKind::rejected;  // kind when a route throws it
   TypeRule rule = TypeRule::any;
 };
@@ -136,7 +136,7 @@ bool is_sqlstate(std::string_view type) {
          std::any_of(type.begin(), type.end(), digit);
 }
 
-// MySQL has one SQLSTATE for all constraints; its text tells this one apart.
+// MySQL has one SQLSTATE for all constraints; only the message identifies a duplicate.
 bool is_duplicate(const Error& error) {
   const std::string& type = error.type;
   return type == "23505" || type == "SQLITE_CONSTRAINT_UNIQUE" ||
@@ -193,7 +193,7 @@ std::optional<int> exception_distance(std::string_view written, const Error& err
 
   const JavaClass* const wanted = find_class(written);
   if (!wanted) return std::nullopt;
-  // A thrown class of the table is judged by its ancestors alone.
+  // A thrown class of the table matches by its ancestors alone.
   if (const JavaClass* type = error.type.empty() ? nullptr : find_class(error.type))
     return climb(type, wanted);
   if (!(wanted->kinds & bit(error.kind)) || !fits(wanted->rule, error)) return std::nullopt;

@@ -1,17 +1,14 @@
 // Camel routes name Java classes where errors are caught (doCatch, onException); our errors carry a
-// kind and perhaps a type. This is the one table between the two worlds. Pure; any thread.
+// kind and perhaps a type. This table maps between them. Pure; any thread.
 //
-// What may be written, and what it catches:
-//   - a kind of ours: data, transient, timeout, not_connected, rejected, denied, config, bug; or
-//   `retryable`
-//     (transient, timeout, not_connected);
-//   - a Java class, full or simple name, of the table in the .cpp: IOException catches connection
-//   and
-//     timeout errors, SQLException catches what a database answered, and so on;
-//   - any other name: errors that carry exactly this type (throwException's exceptionType, an
-//   SQLSTATE,
-//     a code of a connector); classes that the table does not know are RuntimeExceptions.
-// Errors of kind `cancelled` match nothing: the engine is stopping and the message will come again.
+// Accepted names and the errors they catch:
+//   - an error kind: data, transient, timeout, not_connected, rejected, denied, config, bug; or
+//     `retryable` (transient, timeout, not_connected);
+//   - the full or simple name of a Java class in the table of the .cpp: IOException catches
+//     connection and timeout errors, SQLException catches database errors, and so on;
+//   - any other name: errors with exactly this type (throwException's exceptionType, an SQLSTATE,
+//     a connector's code). Classes that are not in the table count as RuntimeExceptions.
+// Errors of kind `cancelled` never match: the engine is stopping and the message is redelivered.
 #pragma once
 
 #include <optional>

@@ -1,6 +1,6 @@
-// Transactions that end when the exchange does, and not with a step, as those of brokers do.
-// The connector that has them puts itself into the table of the engine; the route loop says which
-// exchanges walk together and when they have ended. Shard thread.
+// Transactions that end with the exchange rather than with a step, such as broker transactions. The
+// connector registers itself in the engine's TransactionTable. The route loop reports which
+// exchanges run together and when they end. Event loop thread.
 #pragma once
 
 #include <set>
@@ -14,18 +14,18 @@ namespace drom {
 class ExchangeTransactions {
  public:
   virtual ~ExchangeTransactions() = default;
-  // The exchanges are about to walk through their route. `together`: they share a transaction, and
-  // their source gives them again when it could not be committed.
+  // Called before the exchanges enter their route. With `together` they share one transaction, and
+  // their source redelivers them if the commit fails.
   virtual void begin(Batch& batch, bool together) = 0;
-  // Commits or undoes, before the source is told. The outcome of what could not be committed
-  // changes. Transactions that a source has begun are left to that source.
+  // Commits or aborts before the source settles, and updates the outcome of receipts that could not
+  // be committed. A transaction begun by a source is left to that source.
   virtual async<> end(std::vector<Receipt>& receipts) = 0;
 };
 
 // Shared by the parts of an engine.
 struct TransactionTable {
-  ExchangeTransactions* keeper = nullptr;     // while there are targets that want transactions
-  std::set<std::string, std::less<>> routes;  // that have such targets, as far as is known
+  ExchangeTransactions* keeper = nullptr;     // set while transactional targets exist
+  std::set<std::string, std::less<>> routes;  // routes known to have such targets
 };
 
 }  // namespace drom

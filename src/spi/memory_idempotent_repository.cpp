@@ -16,8 +16,8 @@ async<Result<std::vector<bool>>> IdempotentRepository::add_all(std::string,
 
 namespace {
 
-// Claimed keys belong to exchanges that are on their way and are never evicted: forgetting one
-// would let a second delivery of the same message run beside the first.
+// Claimed keys belong to in-flight exchanges and are never evicted: forgetting one would let a
+// second delivery of the same message run beside the first.
 class KeyTable {
  public:
   explicit KeyTable(size_t size_max) : size_max_(size_max) {}
@@ -43,8 +43,8 @@ class KeyTable {
     it->second->confirmed = true;
     confirmed_.splice(confirmed_.end(), claimed_, it->second);
   }
-  // Only the exchange that has claimed a key may free it: a duplicate that failed must not open the
-  // door for a third delivery.
+  // Only the exchange that claimed a key can release it. Otherwise a failed duplicate would let a
+  // third delivery through.
   void remove(std::string_view key, uint64_t owner) {
     const auto it = index_.find(key);
     if (it == index_.end() || it->second->owner != owner) return;
@@ -71,7 +71,7 @@ class KeyTable {
 
   size_t size_max_;
   std::list<Entry> claimed_;
-  std::list<Entry> confirmed_;                            // seen longest ago first
+  std::list<Entry> confirmed_;                            // least recently seen first
   std::unordered_map<std::string_view, Position> index_;  // views into the entries
 };
 

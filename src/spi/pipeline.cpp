@@ -31,8 +31,8 @@ void place_errors(Batch& batch, const Step& step, std::string_view route) {
   }
 }
 
-// The running exchanges of a mixed batch, with the way back to their places. A step may not change
-// the number of exchanges (split and filter work on children of their own).
+// The running exchanges of a mixed batch and their original positions. A step must not change the
+// number of exchanges (split and filter use child batches).
 struct Extracted {
   Batch running;
   std::vector<size_t> places;
@@ -50,7 +50,7 @@ struct Extracted {
   }
 };
 
-// User code may throw; that is its way to fail an exchange. Call it in a catch clause.
+// Fails the exchange with an exception thrown by user code. Call it in a catch clause.
 void fail_by_exception(Exchange& exchange) {
   try {
     throw;
@@ -87,8 +87,7 @@ class CoroutineProcessor final : public AsyncProcessor {
       try {
         co_await function_(exchange);
       } catch (...) {
-        // The engine gives up the exchange; that is no failure, or its source would not deliver
-        // again.
+        // Cancellation must not count as a failure, or the source would not redeliver.
         if (state.cancelled() != asio::cancellation_type::none) throw;
         fail_by_exception(exchange);
       }
@@ -162,8 +161,8 @@ async<> run_step(Step& step, Batch& batch, Scope& scope) {
   }
 }
 
-// Streams become bodies for a step that wants those. What cannot be read has failed at this step;
-// it is not worth another try.
+// Buffers streams for a step that needs bodies. A read error fails the exchange at this step and is
+// not retried.
 async<> read_in_for(Step& step, Batch& batch, Scope& scope) {
   scope.step = step.id;
   co_await read_in(batch);
@@ -174,7 +173,7 @@ async<> read_in_for(Step& step, Batch& batch, Scope& scope) {
       co_await scope.errors->handle(exchange, nullptr, step, scope);
 }
 
-// The same over a batch in which some may run no more.
+// run_step() for a batch in which some exchanges have stopped or failed.
 async<> run_step_for_running(Step& step, Batch& batch, Scope& scope) {
   if (has_streams(batch) && !step.takes_streams()) co_await read_in_for(step, batch, scope);
   if (all_running(batch)) {

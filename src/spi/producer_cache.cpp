@@ -66,7 +66,7 @@ async<> ProducerCache::shrink() {
     entries_.erase(at);
     if (old->target.producer && old->state == Entry::State::open)
       co_await old->target.producer->close();
-    at = entries_.end();  // others were here meanwhile
+    at = entries_.end();  // the list can change during the wait
   }
 }
 
@@ -74,7 +74,7 @@ async<> ProducerCache::close() {
   by_uri_.clear();
   const Entries all = std::move(entries_);
   entries_.clear();
-  std::vector<async<>> closing;  // together: each may wait for its server
+  std::vector<async<>> closing;  // in parallel: each may wait for its server
   for (const std::shared_ptr<Entry>& entry : all)
     if (entry->target.producer && entry->state == Entry::State::open)
       closing.push_back(entry->target.producer->close());

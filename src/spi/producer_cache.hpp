@@ -1,5 +1,5 @@
 // The producers of endpoints that are chosen while routes run (toD): made at first use, the least
-// recently used ones closed when there are too many (as Camel's ProducerCache). Shard thread.
+// recently used ones closed when there are too many (as Camel's ProducerCache). Event loop thread.
 #pragma once
 
 #include <list>
@@ -24,12 +24,12 @@ class ProducerCache {
       : context_(context), author_(author), size_(size) {}
 
   async<Result<ProducerLease>> get(const std::string& uri);
-  // Nobody must have a lease any more.
+  // All leases must have been released.
   async<> close();
 
  private:
   struct Entry;
-  using Entries = std::list<std::shared_ptr<Entry>>;  // the last used one first
+  using Entries = std::list<std::shared_ptr<Entry>>;  // most recently used first
 
   async<Result<void>> open(Entry& entry);
   async<> shrink();

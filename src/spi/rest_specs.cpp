@@ -54,7 +54,7 @@ ConfigSpec values_of(std::string name) {
   return out;
 }
 
-// What may stand at the whole service and at one of its operations, where it wins.
+// Options allowed on both a service and its operations. The operation's value wins.
 std::vector<OptionSpec> shared_options(std::vector<OptionSpec> own) {
   for (OptionSpec& spec : std::vector<OptionSpec>{
            text("path", "The path; {names} become headers. Added to that of the service."),

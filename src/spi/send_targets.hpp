@@ -1,7 +1,7 @@
-// The endpoints that sends inside transactions may go to, by name. A data source that keeps such
-// sends in an outbox stores the name with the message; the step sendCaptured finds the producer
-// again. Only what a route file says is in here: a row can choose among these, and nothing else.
-// Load time, then shard thread.
+// The named targets of sends inside transactions. A data source that stores such sends in an outbox
+// stores the name with the message, and the sendCaptured step looks up the producer. Only endpoints
+// declared in routes are listed, so a row cannot select any other target. Load time, then event
+// loop thread.
 #pragma once
 
 #include <map>
@@ -17,11 +17,10 @@ class SendTargets {
  public:
   static SendTargets& of(BuildContext& context);
 
-  // Sends are kept in this outbox from here on, so that every name must mean one producer. False:
-  // another data source has taken the name of the outbox.
+  // Registers an outbox for sends; target names must then be unique. False if another data source
+  // already uses this outbox name.
   bool keep(const std::string& outbox) { return kept_.insert(outbox).second; }
-  // The producer of the endpoint, under its name. Two with one name are reported when sends are
-  // kept.
+  // Registers a producer under `name`. Duplicates are reported if any outbox stores sends.
   void add(const std::string& name, Producer& producer, const Location& where,
            Diagnostics& diagnostics);
   Producer* find(std::string_view name) const;

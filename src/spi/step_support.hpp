@@ -1,5 +1,5 @@
-// Small tools for everybody who writes a step: option declarations in one line each, clauses with
-// their own options, and name resolution with did-you-mean. Load time, one thread.
+// Helpers for implementing steps: option declarations in one line each, clauses with their own
+// options, and name resolution with did-you-mean. Load time, one thread.
 #pragma once
 
 #include <string>
@@ -16,11 +16,11 @@ OptionSpec required_option(std::string name, OptionType type, std::string doc);
 OptionSpec enum_option(std::string name, std::vector<std::string> values, std::string doc,
                        std::string fallback = {});
 
-// Of numbers, sizes and durations (ms); both ends are allowed.
+// Sets inclusive bounds for a number, size or duration (ms).
 OptionSpec bounded(OptionSpec spec, int64_t minimum, int64_t maximum);
 
 // The validated options of a clause (when, doCatch, json ...). `id`, `description`, `note` and
-// `disabled` may stand at every node and are left out here.
+// `disabled` are allowed on every node and are left out here.
 Config clause_config(const ConfigSpec& spec, const StepSpec& clause, BuildContext& context);
 Config node_config(const ConfigSpec& spec, const std::vector<OptionText>& options,
                    const Location& where, BuildContext& context);
@@ -29,7 +29,7 @@ bool is_disabled(const StepSpec& clause, BuildContext& context);
 
 // "#name" and "#bean:name" mean the bean `name`.
 std::string_view bean_name(std::string_view reference);
-// Which of `names` is meant; "" when there is none to choose from and none was asked for.
+// Selects one of `names`. Returns "" if both `names` and `reference` are empty.
 Result<std::string> choose_bean(const std::vector<std::string>& names, std::string_view reference,
                                 std::string_view what, std::string_view option);
 

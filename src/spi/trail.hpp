@@ -1,6 +1,5 @@
-// Where an exchange has been, and where it failed, by the names of Camel: the properties
-// CamelToEndpoint, CamelFailureEndpoint, CamelFailureRouteId and CamelExceptionCaught. Shard
-// thread.
+// Records where an exchange was sent and where it failed, in the properties CamelToEndpoint,
+// CamelFailureEndpoint, CamelFailureRouteId and CamelExceptionCaught. Event loop thread.
 #pragma once
 
 #include <string>
@@ -16,9 +15,9 @@ std::string camel_uri(std::string_view uri);
 // For a send whose URI was made while the route runs. `to` sets Exchange::sent_to.
 void note_target(Exchange& exchange, std::string_view uri);
 
-// The error of the exchange has been caught in `route`; its handlers may ask what failed and where.
+// Records the failure for the handlers of `route`, which caught the error.
 void note_failure(Exchange& exchange, std::string_view route);
-// Behind a doTry only the caught exception stays.
+// Clears the failure properties after a doTry, except the caught exception.
 void forget_failure(Exchange& exchange);
 
 }  // namespace drom

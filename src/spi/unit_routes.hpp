@@ -1,5 +1,5 @@
-// Which routes work in transactions, for sources that commit with them. Filled while a plan is
-// built, before the sources are made. Shard thread.
+// The routes that use transactions, for sources that commit with them. Filled while a plan is
+// built, before the sources are made. Event loop thread.
 #pragma once
 
 #include <set>
@@ -8,7 +8,7 @@
 namespace drom {
 
 struct UnitRoutes {
-  // They have a `transacted` block, or call a route that has one.
+  // Routes that have a `transacted` block, or call a route that has one.
   std::set<std::string, std::less<>> ids;
 };
 

@@ -57,7 +57,7 @@ Result<void> rename_in_place(const Place& from, const Place& to, Existing existi
     return {};
   code = errno;
   if (flags != 0 && (code == EINVAL || code == ENOSYS)) {
-    // A file system without RENAME_NOREPLACE: a second name, then the first one away.
+    // A file system without RENAME_NOREPLACE: link the new name, then unlink the old.
     code = 0;
     if (::linkat(from.folder.get(), from.base.c_str(), to.folder.get(), to.base.c_str(), 0) == 0) {
       ::unlinkat(from.folder.get(), from.base.c_str(), 0);
@@ -155,7 +155,7 @@ Result<std::optional<FileInfo>> look(const Place& place) {
 }
 
 Result<std::string> read_file(const Place& place, size_t max) {
-  // O_NONBLOCK: a pipe that has taken the file's place must not hold up the lane.
+  // O_NONBLOCK: a pipe that has taken the file's place must not block the lane.
   const Fd fd(::openat(place.folder.get(), place.base.c_str(),
                        O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   if (!fd) return io_error(errno, "read", place.shown);

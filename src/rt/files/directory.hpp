@@ -1,6 +1,6 @@
 // A directory that an endpoint works in, held open, so that all names are resolved below it: no
 // "..", and no symbolic link below the directory is ever followed. All calls block: use them on a
-// lane.
+// worker thread (Lane).
 #pragma once
 
 #include <sys/stat.h>
@@ -35,15 +35,15 @@ struct FolderRules {
 
 class Directory {
  public:
-  // Missing: created when the rules say so, else not_connected.
+  // A missing directory is created if `rules` allow it; otherwise the error is not_connected.
   static Result<std::shared_ptr<const Directory>> open(const std::string& path, FolderRules rules);
 
   const std::string& path() const { return path_; }  // absolute
   int fd() const { return fd_.get(); }
-  // True when somebody has removed the directory under us.
+  // True if the directory was removed after it was opened.
   bool gone() const;
 
-  // `name` is a safe_name. Folders on the way are created when the rules say so.
+  // `name` must be a safe_name. Creates intermediate folders if `rules` allow it.
   Result<Place> place(std::string_view name, FolderRules rules) const;
   Result<Place> existing(std::string_view name) const { return place(name, FolderRules{false}); }
 
@@ -56,7 +56,7 @@ class Directory {
 using DirectoryPtr = std::shared_ptr<const Directory>;
 
 FileInfo info_of(std::string name, const struct stat& status);
-// The file at `place`; nullopt when there is none or it is no regular file.
+// The file at `place`; nullopt when there is none or it is not a regular file.
 Result<std::optional<FileInfo>> look(const Place& place);
 // The content, if it is at most `max` bytes; else an error of kind data.
 Result<std::string> read_file(const Place& place, size_t max);

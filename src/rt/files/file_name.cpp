@@ -138,7 +138,7 @@ bool is_utf8(std::string_view text) {
     for (size_t k = 1; k <= more; ++k)
       if ((byte(i + k) & 0xC0) != 0x80) return false;
     const unsigned char second = byte(i + 1);
-    // Over-long forms, surrogates, and what lies beyond U+10FFFF.
+    // Over-long forms, surrogates, and code points beyond U+10FFFF.
     if ((c == 0xE0 && second < 0xA0) || (c == 0xED && second > 0x9F) ||
         (c == 0xF0 && second < 0x90) || (c == 0xF4 && second > 0x8F))
       return false;

@@ -11,7 +11,7 @@ namespace drom::file {
 
 // "a//./b" becomes "a/b". Refused: empty, absolute, "..", NUL, over-long names.
 Result<std::string> safe_name(std::string_view name);
-// The same for a name that an expression has made: it may begin with '/', and is relative, too.
+// safe_name() for the result of an expression: a leading '/' is allowed and treated as relative.
 Result<std::string> name_below(std::string_view name);
 
 std::string_view folder_of(std::string_view name);          // "a/b" of "a/b/c.txt", "" of "c.txt"
@@ -25,11 +25,11 @@ bool ant_matches(std::string_view pattern, std::string_view name, bool case_sens
 
 bool is_utf8(std::string_view text);
 
-// The name of the file that says "X is complete": a fixed name, or one made from the name of X by
+// The name of the file that marks X as complete: a fixed name, or one made from the name of X by
 // ${file:name}, ${file:onlyname} or ${file:name.noext}.
 class DoneName {
  public:
-  // "" is no done file. Other placeholders are an error.
+  // "" means no done file. Other placeholders are an error.
   static Result<DoneName> parse(std::string_view pattern);
   bool used() const { return kind_ != Kind::none; }
   bool fixed() const { return kind_ == Kind::fixed; }

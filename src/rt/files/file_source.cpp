@@ -12,7 +12,7 @@ namespace drom::file {
 namespace {
 
 constexpr uint64_t kReadBytes = 256 * 1024;
-// Reproducible builds give all files one date, the first day of 1970 or of 1980: it tells nothing.
+// Reproducible builds date all files to the first day of 1970 or 1980; such dates are ignored.
 constexpr std::chrono::sys_days kFirstDate = std::chrono::year(1980) / 1 / 3;
 
 }  // namespace
@@ -22,7 +22,7 @@ Result<OpenFile> open_file(const Directory& directory, const std::string& name) 
   if (!place) return std::move(place.error());
   OpenFile out;
   out.shown = place->shown;
-  // O_NONBLOCK: a pipe must not hold up the lane.
+  // O_NONBLOCK: a pipe must not block the lane.
   out.fd = Fd(::openat(place->folder.get(), place->base.c_str(),
                        O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC));
   if (!out.fd) return io_error(errno, "read", out.shown);
@@ -82,7 +82,7 @@ async<Result<std::string>> FileSource::next() {
     return out;
   };
   Result<std::string> piece = co_await lane_->call(std::move(job));
-  // An attempt that was given up may still have been reading when the next one began.
+  // Ignore a late read by an abandoned attempt.
   if (piece && round == rounds_) offset_ += piece->size();
   co_return piece;
 }

@@ -1,4 +1,4 @@
-// File descriptors that close themselves, and what errno means to a route. Any thread.
+// RAII file descriptors and the mapping from errno to Error. Any thread.
 #pragma once
 
 #include <string>
@@ -28,12 +28,12 @@ class Fd {
 };
 
 // "cannot write 'out/a.txt': No space left on device". The kind decides about retries: a full disk
-// is transient, a lost mount not_connected, a missing right denied. The type is errno's name.
+// is transient, a lost mount not_connected, a missing permission denied. The type is errno's name.
 Error io_error(int code, std::string_view action, std::string_view path);
 
 // All of `data`, or an error.
 Result<void> write_all(int fd, std::string_view data, std::string_view path);
-// Waits until the disk has it.
+// Blocks until the data is on disk.
 Result<void> sync_file(int fd, std::string_view path);
 
 }  // namespace drom::file

@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view kPrefix = ".drom-";
 constexpr std::string_view kSuffix = ".tmp";
-// Between making a file and locking it, and where locks do not reach other machines.
+// Protects files that are not yet locked, and files whose lock is invisible to other machines.
 constexpr std::chrono::minutes kLeftoverAge{1};
 
 struct CloseDir {
@@ -45,7 +45,7 @@ Result<Fd> create_temporary(const Place& place) {
     Fd fd(::openat(place.folder.get(), place.base.c_str(),
                    O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0666));
     if (fd) {
-      (void)lock(fd);  // a file system without locks has the age of the file
+      (void)lock(fd);  // without lock support, the file's age protects it
       return fd;
     }
     if (errno != EEXIST) return io_error(errno, "write", place.shown);
@@ -61,7 +61,7 @@ Result<size_t> drop_leftovers(const Directory& directory, WallTime now) {
   const int64_t before_ms =
       std::chrono::floor<std::chrono::milliseconds>((now - kLeftoverAge).time_since_epoch())
           .count();
-  // A descriptor of its own: reading moves the position that duplicates share.
+  // Open a new descriptor: a duplicate would share the read position.
   const int fd = ::openat(directory.fd(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return io_error(errno, "list", directory.path());
   const std::unique_ptr<DIR, CloseDir> dir(::fdopendir(fd));

@@ -1,6 +1,6 @@
-// Files that are written under a name of ours until they are whole. Whoever writes one holds its
-// lock, so that what a killed process has left can be told from what is still being written. All
-// calls block: use them on a lane.
+// Files are written under a temporary name until complete. The writer holds a lock, which
+// distinguishes a file in progress from the leftover of a killed process. All calls block: use them
+// on a worker thread (Lane).
 #pragma once
 
 #include <string>
@@ -11,14 +11,14 @@
 
 namespace drom::file {
 
-// `unique` must differ between all that write to the directory.
+// `unique` must differ between all writers to the directory.
 std::string temporary_name(std::string_view unique);
 
-// The file at `place`, new and locked. One that exists is replaced when nobody holds its lock.
+// Creates and locks the file. Replaces an existing file unless it is locked.
 Result<Fd> create_temporary(const Place& place);
 
-// Deletes what killed processes have left in the directory itself: files with a temporary name that
-// nobody holds and that have not changed for a minute. How many.
+// Deletes leftovers of killed processes: unlocked temporary files that have not changed for a
+// minute. Not recursive. Returns the number deleted.
 Result<size_t> drop_leftovers(const Directory& directory, WallTime now);
 
 }  // namespace drom::file
