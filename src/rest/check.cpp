@@ -28,14 +28,14 @@ bool is_empty(const Value& body) {
   return body.is_null() || ((body.is_text() || body.is_bytes()) && body.raw().empty());
 }
 
-// Of the parameter itself: a field of the form, or a header of the request, its path or its query.
+// The parameter's value: a field of the form, or a header of the request, its path or its query.
 const Value* value_of(const ParamRule& rule, const Message& message) {
   if (!rule.is_field()) return message.headers.find(rule.name);
   const Object* const form = message.body.as_object();
   return form ? form->find(rule.name) : nullptr;
 }
 
-// What is checked is what ${header.name} says, whoever else has used that name.
+// Makes ${header.name} the validated field, even if another header has that name.
 void name_field(const ParamRule& rule, Message& message) {
   const Value* field = value_of(rule, message);
   if (field && field->is_list()) field = &field->as_list()->front();
@@ -65,8 +65,8 @@ std::string complaint(const ParamRule& rule, const Message& message) {
   return "the " + rule.kind + " parameter '" + rule.name + "' has a value that is not allowed";
 }
 
-// By its type; where that says little (a browser's sendBeacon calls everything text/plain), by its
-// first letter.
+// Decides by the media type, or by the first character if the type is generic (a browser's
+// sendBeacon labels everything text/plain).
 bool is_json(std::string_view type, std::string_view body) {
   if (type.empty() || type.find("json") != std::string_view::npos) return true;
   if (!type.starts_with("text/plain") && !type.starts_with("application/octet-stream"))
@@ -75,7 +75,7 @@ bool is_json(std::string_view type, std::string_view body) {
   return first != std::string_view::npos && (body[first] == '{' || body[first] == '[');
 }
 
-// False: answered.
+// False if the request was refused.
 bool bind_json(Exchange& exchange) {
   Message& message = exchange.message;
   if (is_empty(message.body) || !(message.body.is_text() || message.body.is_bytes())) return true;

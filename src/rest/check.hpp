@@ -1,5 +1,5 @@
-// What an operation of `rest` does with a request before its target sees it: defaults of missing
-// parameters, clientRequestValidation, and bindingMode.
+// Preprocesses a request for a `rest` operation: defaults of missing parameters,
+// clientRequestValidation, and bindingMode.
 #pragma once
 
 #include "drom/spi/processor.hpp"
@@ -10,8 +10,8 @@ namespace drom {
 // Empty: there is nothing to do.
 ProcessFunction make_rest_check(const RestOperation& operation);
 
-// Answers the request with a JSON error and ends the route: bad requests are no business of error
-// handlers and dead letter channels.
+// Answers the request with a JSON error and ends the route: bad requests bypass error handlers and
+// dead letter channels.
 void refuse_request(Exchange& exchange, int status, std::string_view message);
 
 }  // namespace drom

@@ -57,7 +57,7 @@ class ContractReader {
     return url.find('{') == std::string::npos ? url : "";
   }
 
-  // Of what must be there; null: reported.
+  // Resolves a required reference. Returns null after reporting an error.
   const Value* resolve(const Value* value) {
     std::string broken;
     const Value* const out = document_->resolve(value, &broken);
@@ -67,7 +67,7 @@ class ContractReader {
     return out;
   }
 
-  // What stands beside a reference counts before what it leads to.
+  // Members beside a $ref override those of its target.
   void read_path(const std::string& path, const Value& item) {
     const Value* const shared = resolve(&item);
     const Value* const params = member(&item, "parameters");
@@ -117,7 +117,7 @@ class ContractReader {
     return member_text(of, "required") == "true" ? "true" : "false";
   }
 
-  // Those of `stronger` replace those of the same name and kind.
+  // Parameters in `stronger` override those with the same name and kind.
   void add_params(StepSpec& out, const Value* params, const Value* stronger) {
     const List* const list = params ? params->as_list() : nullptr;
     if (!list) return;
@@ -139,7 +139,7 @@ class ContractReader {
     }
   }
 
-  // By media types and security; the specification leaves such parameters out (4.8.12).
+  // Media types and security define these headers; OpenAPI ignores such parameters (4.8.12).
   static bool is_said_elsewhere(std::string_view name) {
     return iequals(name, "Accept") || iequals(name, "Content-Type") ||
            iequals(name, "Authorization");
@@ -148,11 +148,11 @@ class ContractReader {
   const Value* schema_of(const Value* param) const {
     const Value* const schema = member(param, "schema");
     const Value* const found = document_->resolve(schema);
-    // A default may stand beside the reference.
+    // A default can appear beside the reference.
     return member(schema, "default") ? schema : found;
   }
 
-  // Generators wrap a type that has a name of its own: {allOf: [{$ref: ...}], default: ...}.
+  // Generators wrap a named type: {allOf: [{$ref: ...}], default: ...}.
   const Value* enum_of(const Value* schema) const {
     const Value* const named = document_->resolve(schema);
     if (const Value* const values = member(named, "enum")) return values;
@@ -179,7 +179,7 @@ class ContractReader {
     }
   }
 
-  // JSON first: the first one counts where a client takes all, and ASP.NET names text/plain before.
+  // JSON goes first, as the default for a client that accepts all. ASP.NET lists text/plain first.
   static std::string media_types(const Value* content) {
     std::string json;
     std::string others;
@@ -192,7 +192,7 @@ class ContractReader {
     return json + (json.empty() || others.empty() ? "" : ",") + others;
   }
 
-  // Of the answers that are no failures.
+  // The media types of successful responses.
   std::string produced(const Value* responses) {
     const Object* const all = responses ? responses->as_object() : nullptr;
     if (!all) return {};

@@ -1,5 +1,5 @@
-// The contract first: an OpenAPI 3 document becomes the `rest` that it describes, each operation
-// with `direct:` and its operationId as target. Load time.
+// Contract first: an OpenAPI 3 document becomes the `rest` that it describes, each operation with
+// `direct:` and its operationId as target. Load time.
 #pragma once
 
 #include <memory>
@@ -13,7 +13,7 @@
 namespace drom {
 
 struct RestContract {
-  std::unique_ptr<StepSpec> rest;  // in one place, for who refers to it
+  std::unique_ptr<StepSpec> rest;  // on the heap, so references stay valid
   std::string base_path;           // of the first server: "" or "/v1"
   Value document;
 };

@@ -42,7 +42,7 @@ class ModelReader {
     return Config::validate(spec, own, node.where, properties_, diagnostics_);
   }
 
-  // What the reader leaves as written: id and description.
+  // Resolves the options that the reader leaves as written: id and description.
   std::string common(const StepSpec& node, std::string_view name) {
     return resolve_placeholders(node.text(name), properties_, node.where, diagnostics_)
         .value_or("");
@@ -114,7 +114,7 @@ class ModelReader {
          });
   }
 
-  // contextPath stands for the path of the document's server.
+  // contextPath overrides the path of the document's server.
   void read_contract_of(const Config& service, const StepSpec& node, const Config& options) {
     std::optional<RestContract> contract = read_contract(options, diagnostics_);
     if (!contract) return;

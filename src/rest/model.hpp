@@ -1,5 +1,5 @@
-// `rest` and `restConfiguration`, validated and with paths joined: what the routes and the OpenAPI
-// document are made from. Load time.
+// `rest` and `restConfiguration`, validated and with paths joined: the input for the routes and the
+// OpenAPI document. Load time.
 #pragma once
 
 #include <memory>
@@ -63,7 +63,7 @@ struct RestModel {
     Pairs scopes;
   };
   std::vector<Scheme> schemes;
-  // What comes from OpenAPI documents.
+  // A service defined by an OpenAPI document.
   struct Contract {
     std::unique_ptr<StepSpec> rest;
     Value document;

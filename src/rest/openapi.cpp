@@ -127,7 +127,7 @@ class Writer {
     return out;
   }
 
-  // Those of the path are always there, described or not.
+  // Path parameters are always listed, even if undeclared.
   List parameters_of(const RestOperation& operation) {
     List out;
     for (const std::string& name : path_names(operation.path)) {
@@ -246,7 +246,7 @@ class Writer {
 };
 
 bool is_plain_key(const std::string& key) {
-  if (key.empty() || key.size() < 4) return false;  // no, yes, on, y ... mean something
+  if (key.empty() || key.size() < 4) return false;  // no, yes, on, y ... are YAML booleans
   if (key == "true" || key == "null" || key == "false") return false;
   return std::ranges::all_of(
       key, [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); });

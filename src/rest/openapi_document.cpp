@@ -17,15 +17,15 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr uintmax_t kBytesMax = 10 * 1024 * 1024;
-constexpr int kReferencesMax = 10;  // from one to the next
+constexpr int kReferencesMax = 10;  // length of a reference chain
 
-// Beside the route file, else where the program was started.
+// Beside the route file, else in the working directory.
 std::string file_name(std::string name, const Location& where) {
   for (const std::string_view prefix : {"classpath:", "file:"})
     if (name.starts_with(prefix)) name.erase(0, prefix.size());
   if (!where.file || fs::path(name).is_absolute()) return name;
   const fs::path beside = fs::path(*where.file).parent_path() / name;
-  std::error_code ignored;  // not there: the name as it stands is tried
+  std::error_code ignored;  // if missing, the name is tried as written
   return fs::exists(beside, ignored) ? beside.string() : name;
 }
 
@@ -34,7 +34,7 @@ bool is_one_of(std::string_view text, Names... names) {
   return ((text == names) || ...);
 }
 
-// Generators in Python write True, and people yes and on, which are texts elsewhere: `enum: [yes]`.
+// Only these fields read True (Python), yes and on as booleans; `enum: [yes]` holds a string.
 bool is_flag(std::string_view name) {
   return is_one_of(name, "required", "deprecated", "nullable", "explode", "allowReserved",
                    "allowEmptyValue", "readOnly", "writeOnly", "uniqueItems");
@@ -67,7 +67,7 @@ Value tree(const YamlNode& node, std::string_view name) {
   return Value(std::move(out));
 }
 
-// Of a JSON pointer in a URI: %7B, then ~1 and ~0 (RFC 6901).
+// Unescapes a JSON pointer in a URI: %7B, then ~1 and ~0 (RFC 6901).
 std::string unescape(std::string_view text) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
@@ -120,7 +120,7 @@ std::optional<OpenapiDocument> OpenapiDocument::load(std::string name, const Loc
   if (error || !text)
     return fail("cannot be read", "the path is taken from the folder of the route file");
   if (size > kBytesMax) return fail("is too large", "it may have 10 MB");
-  // PowerShell writes what it is told to save so.
+  // PowerShell saves files as UTF-16.
   const bool wide = text->starts_with("\xFF\xFE") || text->starts_with("\xFE\xFF");
   Result<std::string> decoded = decode_text(*text, wide ? "UTF-16" : "UTF-8");
   if (!decoded) return fail("is no text: " + decoded.error().what, "save it as UTF-8");

@@ -13,12 +13,12 @@ namespace drom {
 
 class OpenapiDocument {
  public:
-  // `name` is taken from the folder of the route file. nullopt: reported as E0319.
+  // `name` is relative to the folder of the route file. nullopt: reported as E0319.
   static std::optional<OpenapiDocument> load(std::string name, const Location& where,
                                              Diagnostics& diagnostics);
 
-  // What stands at the end of the references ("$ref": "#/components/parameters/x"), `value` itself
-  // when it is none. Null: they lead nowhere, and `broken` is the one that does.
+  // Follows references ("$ref": "#/components/parameters/x"); other values are returned unchanged.
+  // Returns null for a dangling reference and stores it in `broken`.
   const Value* resolve(const Value* value, std::string* broken = nullptr) const;
 
   const Value& root() const { return root_; }
@@ -32,9 +32,9 @@ class OpenapiDocument {
   std::string file_;  // without its folder
 };
 
-// Null when `of` is no object, or has no such member.
+// Null when `of` is not an object, or has no such member.
 const Value* member(const Value* of, std::string_view name);
-// Empty when there is none, or no scalar.
+// Empty if the member is missing or not a scalar.
 std::string member_text(const Value* of, std::string_view name);
 
 }  // namespace drom

@@ -24,7 +24,7 @@ Object array_of(Value items) {
   return out;
 }
 
-// A value as its type writes it: 7, not "7".
+// Converts the text to its declared type: 7, not "7".
 Value typed(const std::string& text, std::string_view type) {
   const Value value(text);
   if (type == "integer")
@@ -72,7 +72,7 @@ Value OpenapiTypes::of_param(const RestParam& param) {
   for (const std::string& text : param.allowed) allowed.push_back(typed(text, type));
   if (!allowed.empty()) of.set("enum", std::move(allowed));
   Value out = array ? Value(array_of(std::move(element))) : std::move(element);
-  // Headers of an answer have no default.
+  // Response headers have no default.
   if (param.has_default)
     out.object().set("default", typed(options.text("defaultValue"), array ? "" : type));
   return out;

@@ -8,8 +8,8 @@
 
 namespace drom {
 
-// Names of types become schemas; those that OpenAPI does not know are collected, as references to
-// them stand where they are used.
+// Converts type names to schemas. Names unknown to OpenAPI become references and are collected in
+// named().
 class OpenapiTypes {
  public:
   // "integer", "long", "string", "com.acme.Pet", "Pet[]".

@@ -37,7 +37,7 @@ void set_cors(StepSpec& from, const Pairs& headers) {
     if (name == "Access-Control-Expose-Headers") set_parameter(from, "corsExposeHeaders", value);
     if (name == "Access-Control-Allow-Credentials")
       set_parameter(from, "corsAllowCredentials", value);
-    // In seconds, as it stands in the header.
+    // The header value is in seconds.
     if (name == "Access-Control-Max-Age") set_parameter(from, "corsMaxAge", value + "s");
   }
 }
@@ -106,8 +106,8 @@ RouteSpec document_route(const RestModel& model, const std::string& path, const 
   return out;
 }
 
-// The contract says more of its operations than we know, and stands for them where there are no
-// others.
+// If all operations come from one contract, that document is served: it has more detail than a
+// generated one.
 bool is_contract_alone(const RestModel& model) {
   if (model.contracts.size() != 1) return false;
   const std::vector<StepSpec>& own = model.contracts.front().rest->clauses;

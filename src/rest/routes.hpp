@@ -1,5 +1,5 @@
-// Makes routes of `rest`: each operation becomes one from platform-http to its target, and the
-// OpenAPI document one of its own. Load time, before the routes are built.
+// Expands `rest` into routes: one per operation, from platform-http to its target, and one for the
+// OpenAPI document. Load time, before the routes are built.
 #pragma once
 
 #include "drom/config/config.hpp"

@@ -12,7 +12,7 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using ErrorCode = boost::system::error_code;
 
-// Of a host that is an address already; else empty.
+// The endpoint of an IP literal; empty for a host name.
 Endpoints written_addresses(const Target& target) {
   ErrorCode ec;
   const asio::ip::address address = asio::ip::make_address(target.host, ec);
@@ -32,8 +32,8 @@ async<Result<Endpoints>> resolve(asio::io_context& io, Clock& clock, Target targ
   co_return found;
 }
 
-// Each address is judged after the name was resolved, and only judged ones are connected to: a name
-// that points elsewhere at the next look gains nothing.
+// Checks addresses after resolution. Only checked addresses are used to connect, which defeats DNS
+// rebinding.
 Result<void> keep_public(Endpoints& endpoints, const Target& target) {
   std::erase_if(endpoints, [](const tcp::endpoint& e) { return !is_public_address(e.address()); });
   if (!endpoints.empty()) return {};

@@ -1,4 +1,4 @@
-// Finds the addresses of a host. Shard thread only.
+// Finds the addresses of a host. Event loop thread only.
 #pragma once
 
 #include "drom/base/error.hpp"
@@ -14,7 +14,7 @@ struct Target;
 async<Result<Endpoints>> find_addresses(boost::asio::io_context& io, Clock& clock, Target target,
                                         milliseconds timeout);
 
-// The same refusal for an address that is written out, before anything is sent.
+// Applies the public address check to an IP literal before anything is sent.
 Result<void> check_written_address(const Target& target);
 
 }  // namespace drom::http

@@ -10,7 +10,7 @@
 namespace drom::http {
 namespace {
 
-constexpr size_t kWorthBytes = 64 * 1024;  // of a body: worth another timeout
+constexpr size_t kWorthBytes = 64 * 1024;  // body bytes that restart the timeout
 
 }  // namespace
 
@@ -20,7 +20,7 @@ struct Sweep::State {
   milliseconds period;
   std::unique_ptr<Alarm> alarm;  // rung when the last deadline has gone
   std::vector<Deadline*> deadlines;
-  SteadyTime now{};  // of the last look; at most one period old while running
+  SteadyTime now{};  // time of the last sweep; at most one period old while running
   bool running = false;
 
   static async<> run(std::shared_ptr<State> state);
@@ -36,8 +36,8 @@ async<> Sweep::State::run(std::shared_ptr<State> state) {
   state->running = false;
 }
 
-// An expired deadline may remove itself and others, and the last one then takes the free place: one
-// that is missed so is found by the next look.
+// A callback can remove deadlines, which moves the last entry into the free slot. The next sweep
+// finds any entry that is skipped as a result.
 void Sweep::State::look() {
   for (size_t i = 0; i < deadlines.size();) {
     Deadline* deadline = deadlines[i];

@@ -1,6 +1,6 @@
 // Deadlines of connections. One coarse sweep serves all deadlines of a server or a client, so that
 // arming one costs neither a timer nor a clock reading; it fires up to two periods late, never
-// early. Shard thread only.
+// early. Event loop thread only.
 #pragma once
 
 #include <functional>
@@ -47,9 +47,9 @@ class Deadline {
 
   void in(milliseconds duration);
   void off();
-  // Until off() it fires after `total` at the latest, whatever in() and pause() say.
+  // Until off() it fires after `total` at the latest, regardless of in() and pause().
   void within(milliseconds total);
-  // Switches it off; what was left, for an in() that goes on where this stopped. Coarse.
+  // Disarms the deadline. Returns the approximate remaining time, to resume with in().
   milliseconds pause();
 
  private:
@@ -61,25 +61,25 @@ class Deadline {
   size_t place_ = 0;  // in State::deadlines
 };
 
-// How long a connection waits for the other side. What else takes its time, a source or a disk,
-// does not count; and when as much has moved as is worth another timeout, it begins anew.
+// A connection's timeout for its peer. Time spent waiting for a source or a disk does not count.
+// The timeout restarts when enough data has been transferred.
 class Patience {
  public:
   explicit Patience(Deadline& deadline) : deadline_(deadline) {}
   // `total`: for everything until end(); max: no limit.
   void begin(milliseconds timeout, milliseconds total);
-  // Without a total from here on.
+  // Restarts the timeout and removes the total limit.
   void renew();
   void end() { deadline_.off(); }
   void moved(size_t bytes);
-  // While somebody holds it, it does not run. Each hold() has its go_on(), or is ended by begin().
+  // Pauses the timeout until each hold() is matched by go_on(), or until begin().
   void hold();
   void go_on();
 
  private:
   Deadline& deadline_;
   milliseconds timeout_{};
-  milliseconds left_{};  // while it is held
+  milliseconds left_{};  // remaining time while paused
   size_t moved_ = 0;
   int holds_ = 0;
 };

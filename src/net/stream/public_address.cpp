@@ -56,7 +56,7 @@ bool is_public(const Bytes16& b) {
   if (starts_with(b, {0x20, 0x01, 0, 0})) return is_public(~four(b, 12));
   if (starts_with(b, {0x20, 0x01, 0x0d, 0xb8})) return false;            // documentation
   if (starts_with(b, {0x20, 0x01}) && (b[2] & 0xfe) == 0) return false;  // 2001::/23 protocols
-  return (b[0] & 0xe0) == 0x20;  // 2000::/3 is all that is global
+  return (b[0] & 0xe0) == 0x20;                                          // only 2000::/3 is global
 }
 
 }  // namespace

@@ -1,5 +1,5 @@
-// Whether an address belongs to the public internet: the guard against requests that a URL of
-// somebody else's making sends into the own network (SSRF). Pure; any thread.
+// Checks whether an address is on the public internet. Stops untrusted URLs from reaching the
+// internal network (SSRF). Pure; any thread.
 #pragma once
 
 #include <boost/asio/ip/address.hpp>

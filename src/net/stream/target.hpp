@@ -10,7 +10,7 @@ struct Target {
   bool tls = false;
   std::string host;  // without the brackets of IPv6
   uint16_t port = 80;
-  bool public_only = false;       // connect to no address of a private network
+  bool public_only = false;       // refuse private network addresses
   std::string authority() const;  // "host:port", the port only when it is not the default
   std::string place() const;      // "host:port", always
   friend bool operator==(const Target&, const Target&) = default;

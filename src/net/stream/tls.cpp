@@ -82,7 +82,7 @@ Result<TlsContext> make_client_tls(const ClientTls& files) {
 void expect_host(SSL* ssl, const std::string& host) {
   boost::system::error_code no_address;
   boost::asio::ip::make_address(host, no_address);
-  // Server names are names: an address must not be sent as one (RFC 6066, 3).
+  // SNI must not contain an IP address (RFC 6066, 3).
   if (no_address) {
     SSL_set_tlsext_host_name(ssl, host.c_str());
     SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
@@ -94,7 +94,7 @@ void expect_host(SSL* ssl, const std::string& host) {
 
 std::optional<Error> refused_by_alert(const std::string& peer,
                                       const boost::system::error_code& ec) {
-  constexpr int kAlert = 1000;  // OpenSSL counts alerts from here on
+  constexpr int kAlert = 1000;  // OpenSSL's offset for alert codes
   if (ec.category() != boost::asio::error::get_ssl_category()) return std::nullopt;
   const int alert = ERR_GET_REASON(static_cast<unsigned long>(ec.value())) - kAlert;
   switch (alert) {

@@ -1,5 +1,5 @@
-// TLS contexts: TLS 1.2 and later, safe defaults of OpenSSL; and what its errors mean. Errors of
-// the makers are ErrorKind::config and name the file. Load time; the errors on the shard.
+// TLS contexts (TLS 1.2 and later, OpenSSL's safe defaults) and error mapping. Factories run at
+// load time and return config errors that name the file. Error mapping runs on the event loop.
 #pragma once
 
 #include <boost/asio/ssl/context.hpp>
@@ -17,29 +17,29 @@ using TlsContext = std::shared_ptr<boost::asio::ssl::context>;
 Result<TlsContext> make_server_tls(const std::string& certificate_file,
                                    const std::string& key_file);
 
-// Whom a client trusts, and who it says it is.
+// A client's trust settings and identity.
 struct ClientTls {
   std::string ca_file;           // empty: the system's authorities
-  bool trust_all = false;        // nothing is checked at all
-  std::string certificate_file;  // empty: the client shows none
+  bool trust_all = false;        // disables all verification
+  std::string certificate_file;  // empty: no client certificate
   std::string key_file;
   std::string key_password;  // secret; empty: the key is not encrypted
 
-  // Contexts of equal ids are the same. No secret is in it.
+  // Equal ids mean equivalent contexts. Contains no secrets.
   std::string id() const;
 };
 
 Result<TlsContext> make_client_tls(const ClientTls& files);
 
-// The name or address that the other side's certificate must be for; asks for it by name (SNI).
+// Sets the name or address that the peer's certificate must match, and SNI for a name.
 void expect_host(SSL* ssl, const std::string& host);
 
 // Why a handshake with `peer` ("host:port") has failed: `denied` when trying again cannot help (a
 // wrong, expired or unknown certificate, no TLS there at all), else `not_connected`.
 Error handshake_error(SSL* ssl, const std::string& peer, const boost::system::error_code& ec);
 
-// An alert by which the other side has refused us, also after the handshake, where TLS 1.3 tells a
-// client that its certificate will not do. nullopt: something else.
+// The error for a TLS alert by which the peer refused us; otherwise nullopt. In TLS 1.3 a client
+// certificate is rejected only after the handshake.
 std::optional<Error> refused_by_alert(const std::string& peer, const boost::system::error_code& ec);
 
 }  // namespace drom::http

@@ -1,4 +1,4 @@
-// Bodies of answers that are read while they arrive. Shard thread only.
+// Streamed response bodies. Event loop thread only.
 #pragma once
 
 #include <memory>
@@ -11,7 +11,7 @@ namespace drom::http {
 
 class HttpClient;
 
-// The rest of an answer on its connection, which goes back to the pool at the end.
+// The unread part of a response. Returns the connection to the pool at the end of the body.
 class AnswerStream final : public BodyStream {
  public:
   struct Way {

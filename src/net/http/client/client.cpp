@@ -15,7 +15,7 @@ constexpr milliseconds kRefusalHold(1000);
 
 async<> stop_client(std::shared_ptr<HttpClient> client) { co_await client->stop(); }
 
-// What is left of the time for a request. Looks at the clock only when there is a limit.
+// The remaining time for a request. Reads the clock only if there is a limit.
 class Budget {
  public:
   Budget(Clock& clock, milliseconds total) : clock_(clock), limited_(total != milliseconds::max()) {
@@ -35,7 +35,7 @@ class Budget {
 
 Error out_of_time() { return Error(ErrorKind::timeout, "no answer within the total time"); }
 
-// Ends before the server's time does, so that no request meets its end.
+// Expire before the server's idle timeout, so that no request races with its close.
 milliseconds idle_time(const ClientOptions& options, const Response& response) {
   if (!response.idle) return options.idle_timeout;
   return std::clamp<milliseconds>(*response.idle - std::chrono::seconds(1), milliseconds(0),
@@ -48,7 +48,7 @@ std::string key_of(const ClientOptions& options, bool proxied) {
   key.append(target.host).append(":").append(std::to_string(target.port));
   if (target.tls) key.append(" ").append(options.tls.id());
   if (target.public_only) key += " public";
-  // Not two users in one tunnel.
+  // Different proxy users must not share a tunnel.
   if (proxied) key.append(" ").append(options.proxy->name()).append(options.proxy->authorization);
   return key;
 }
@@ -137,8 +137,8 @@ async<Result<Response>> HttpClient::send(const ClientOptions& options, const Wir
     if (left.count() <= 0) co_return out_of_time();
     Result<Response> response = co_await connection->exchange(request, options.response_timeout,
                                                               left, options.body_bytes_max);
-    // A reused connection may have ended just when the request was sent. Only what may be done
-    // twice is sent twice, and only once.
+    // The server might have closed a reused connection just as the request was sent. Resend once,
+    // and only an idempotent request.
     const bool ended = !response && response.error().kind == ErrorKind::transient;
     if (ended && reused && connection->unanswered() && request.idempotent &&
         (!request.source || request.source->rewind())) {

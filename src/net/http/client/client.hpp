@@ -1,6 +1,5 @@
-// The HTTP client of an engine: pools of connections per host, shared by all producers. Reuses what
-// is alive, and sends a request a second time only when the first cannot have had an effect. Shard
-// thread only.
+// The HTTP client of an engine: pools of connections per host, shared by all producers. Reuses live
+// connections, and resends a request only if repeating it is safe. Event loop thread only.
 #pragma once
 
 #include <memory>
@@ -27,7 +26,7 @@ struct ClientOptions {
   milliseconds response_timeout = std::chrono::seconds(30);
   milliseconds idle_timeout = std::chrono::seconds(60);
   uint64_t body_bytes_max = 10 * 1024 * 1024;
-  std::string key;  // of the pool; from prepare(), empty: worked out for each request
+  std::string key;  // pool key from prepare(); if empty, computed per request
 
   // Plain requests go to the proxy itself, with the whole URL as their target.
   bool asks_proxy() const { return proxy && !target.tls && proxy->serves(target.host); }
@@ -41,20 +40,19 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   HttpClient(boost::asio::io_context& io, Clock& clock);
   ~HttpClient();
 
-  // Reads the certificates: errors of kind config, at load time. The target stays as it is from
-  // here on.
+  // Loads the certificates at load time; errors are config. The target must not change afterwards.
   Result<void> prepare(ClientOptions& options);
-  // Both references stay alive until the end. Everything together takes at most `budget`. Errors:
-  // not_connected, timeout, transient, rejected, denied. The answer may have a stream, if the
-  // request wants those: the budget does not count while that is read.
+  // Both references must outlive the call, which takes at most `budget`. Errors: not_connected,
+  // timeout, transient, rejected, denied. The response can be streamed if the request allows it;
+  // reading that stream does not count against the budget.
   async<Result<Response>> send(const ClientOptions& options, const WireRequest& request,
                                milliseconds budget = milliseconds::max());
   // Waits. False: the engine is stopping, and there is no time for another attempt.
   async<bool> pause(milliseconds duration);
-  // A connection that nobody uses any more.
+  // Returns an unused connection to the pool.
   void keep(const std::shared_ptr<ConnectionPool::Host>& host,
             std::unique_ptr<Connection> connection, milliseconds idle_timeout);
-  // Closes idle connections and keeps none any more.
+  // Closes idle connections and stops pooling.
   async<> stop();
   Clock& clock() { return clock_; }
 

@@ -20,11 +20,11 @@ using ErrorCode = boost::system::error_code;
 
 constexpr size_t kReadBytes = 16 * 1024;
 constexpr size_t kPieceBytes = 256 * 1024;   // to a sink
-constexpr size_t kOddBodyMax = 1024 * 1024;  // of an answer that a sink does not take
+constexpr size_t kOddBodyMax = 1024 * 1024;  // of a response that a sink does not take
 constexpr size_t kHeadBytesMax = 64 * 1024;
-// Up to here a body is written before the answer is looked for: sockets take that much at once.
+// Bodies up to this size fit the socket buffer and are written before the response is read.
 constexpr size_t kSmallBytes = 64 * 1024;
-constexpr milliseconds kAddressTime = std::chrono::seconds(2);  // for one of several, at least
+constexpr milliseconds kAddressTime = std::chrono::seconds(2);  // minimum per address
 
 milliseconds time_left(const Clock& clock, SteadyTime end) {
   return std::max(std::chrono::ceil<milliseconds>(end - clock.steady()), milliseconds(0));
@@ -91,7 +91,7 @@ async<Result<void>> Connection::connect(const Way& way, Clock& clock, millisecon
   co_return done;
 }
 
-// Each address has its share of the time, so that a dead one leaves some to the others.
+// Splits the timeout among the addresses, so that a dead one does not use all of it.
 async<Result<void>> Connection::reach(const Target& target, Clock& clock, SteadyTime end) {
   Result<Endpoints> endpoints = co_await find_addresses(io_, clock, target, time_left(clock, end));
   if (!endpoints) co_return std::move(endpoints.error());
@@ -160,15 +160,14 @@ Error Connection::failure(const std::string& doing, const ErrorCode& ec) const {
   return Error(ErrorKind::transient, "the connection broke while " + doing + ": " + ec.message());
 }
 
-// What is left of a request to be written.
 struct Connection::Unsent {
-  bool whole = false;  // nothing has been tried; else the socket takes no more at the moment
+  bool whole = false;  // no write was attempted; if false, the socket buffer is full
   std::string_view head;
   std::string_view body;
   size_t size() const { return head.size() + body.size(); }
 };
 
-// Most requests fit into the socket's buffer, and cost no completion then.
+// Most requests fit into the socket's buffer and need no asynchronous write.
 Connection::Unsent Connection::write_at_once(const WireRequest& request, ErrorCode& ec) {
   Unsent left{wire_->tls || request.source || request.chunked, request.head, request.body.raw()};
   if (left.whole) return left;
@@ -200,19 +199,19 @@ async<Result<Response>> Connection::exchange(const WireRequest& request, millise
     close();
     co_return Error(ErrorKind::timeout, "no answer in time");
   }
-  // Also after a failure: a server that refuses a body answers and closes without reading it.
+  // Read even after a write error: a server can refuse a body and close without reading it.
   Result<Response> response = co_await read(request, body_bytes_max);
   if (unfinished()) {
     if (upload_) upload_->keep_body();
     patience_.renew();
-    patience_.hold();  // until somebody asks for more
+    patience_.hold();  // until the caller reads more
     co_return response;
   }
   patience_.end();
   if (upload_ && upload_->source_error()) co_return *upload_->source_error();
   if (upload_) written = upload_->error();
   const bool whole = end_upload() && !written;
-  const bool refused = !response && response.error().refused();  // it knows why
+  const bool refused = !response && response.error().refused();  // keep this error
   if (!response && written && unanswered_ && !refused) co_return failure("sending", written);
   if (response && !whole) response->keep_alive = false;
   co_return response;
@@ -225,7 +224,7 @@ async<ErrorCode> Connection::write_small(const Unsent& unsent, bool chunked) {
   co_return ec;
 }
 
-// Whether all of the request has gone. The connection is closed if not.
+// True if the whole request was sent. Otherwise closes the connection.
 bool Connection::end_upload() {
   if (!upload_) return true;
   const std::shared_ptr<Upload> upload = std::move(upload_);
@@ -233,14 +232,14 @@ bool Connection::end_upload() {
   return upload->whole();
 }
 
-// Where the body of an answer goes.
+// The destination of a response body.
 struct Connection::Passing {
   BodySink* sink;
-  bool begun = false;   // the head has been judged
+  bool begun = false;   // the head has been checked
   bool active = false;  // the sink takes this body
 };
 
-// Hands to the sink what has come of the body, in pieces that are worth it.
+// Passes received body bytes to the sink once enough have accumulated.
 async<Result<void>> Connection::pass_on(ResponseReader& reader, Passing& passing) {
   const ReadState state = reader.state();
   const bool here = state == ReadState::body || state == ReadState::complete;
@@ -282,10 +281,10 @@ async<Result<Response>> Connection::read(const WireRequest& request, uint64_t bo
     }
     if (reader.state() == ReadState::complete) {
       Response response = std::move(reader.response());
-      // Nobody has asked to switch protocols.
+      // This client never requests an upgrade.
       if (response.status == 101)
         co_return Error(ErrorKind::rejected, "the server wants to switch protocols");
-      // Bytes that nobody asked for belong to no answer.
+      // Unexpected trailing bytes make the connection unusable.
       if (end > 0 || ended) response.keep_alive = false;
       co_return response;
     }
@@ -327,9 +326,9 @@ async<Result<std::string>> Connection::rest() {
   }
 }
 
-// Not a coroutine: it costs no frame of its own.
+// Not a coroutine, to avoid allocating a frame.
 async<size_t> Connection::read_some(size_t end, ErrorCode& ec) {
-  if (end == input_.size()) input_.resize(input_.size() * 2);  // a long head, which has its limit
+  if (end == input_.size()) input_.resize(input_.size() * 2);  // bounded by the head limit
   const asio::mutable_buffer room = asio::buffer(input_.data() + end, input_.size() - end);
   Wire& wire = *wire_;
   if (wire.tls)
@@ -343,8 +342,8 @@ Error Connection::refusal(const ResponseReader& reader, bool ended) const {
   return Error(ErrorKind::rejected, "the answer cannot be taken: " + reason);
 }
 
-// Gives the reader the first `end` bytes of the input; what it leaves stays at the front. How much
-// that is.
+// Feeds the first `end` input bytes to the reader. Moves the unconsumed bytes to the front and
+// returns their count.
 size_t Connection::feed(ResponseReader& reader, size_t end) {
   size_t begin = 0;
   while (begin < end) {
@@ -352,7 +351,7 @@ size_t Connection::feed(ResponseReader& reader, size_t end) {
     begin += used;
     const bool complete = reader.state() == ReadState::complete;
     if (complete && reader.response().status < 200 && reader.response().status != 101) {
-      reader.restart();  // 100 and 103 come before the answer
+      reader.restart();  // 100 and 103 come before the final response
       continue;
     }
     if (used == 0 || complete) break;

@@ -1,5 +1,5 @@
-// One connection to a server, plain or TLS: connects, sends a request, reads its answer. Each step
-// has a deadline, which closes the connection. Used by one coroutine at a time. Shard thread only.
+// One client connection, plain or TLS: connects, sends a request, reads the response. Each step has
+// a deadline that closes the connection. One coroutine at a time; event loop thread only.
 #pragma once
 
 #include <functional>
@@ -28,20 +28,20 @@ namespace drom::http {
 struct Way {
   Target target;
   TlsContext tls;                      // null: plain
-  std::shared_ptr<const Proxy> proxy;  // null: straight
+  std::shared_ptr<const Proxy> proxy;  // null: direct
 };
 
-// A request as it goes over the wire: `head` ends with the empty line.
+// A serialised request: `head` ends with the empty line.
 struct WireRequest {
   std::string head;
   Value body;                          // null, text or bytes
   std::shared_ptr<BodyStream> source;  // in place of `body`
-  BodySink* sink = nullptr;            // for the body of the answer
-  // Answers whose body is left on the connection unless it has come with the head: see rest().
+  BodySink* sink = nullptr;            // receives the response body
+  // Selects responses to stream: a body that did not arrive with the head is read by rest().
   std::function<bool(int status)> streams;
-  bool chunked = false;     // the body goes in chunks, as the head says
-  bool head_only = false;   // HEAD: the answer has no body
-  bool idempotent = false;  // may be sent again when nobody knows whether it arrived
+  bool chunked = false;     // chunked encoding; must match the head
+  bool head_only = false;   // HEAD: the response has no body
+  bool idempotent = false;  // can be resent if delivery is uncertain
 };
 
 class Connection {
@@ -49,28 +49,28 @@ class Connection {
   Connection(boost::asio::io_context& io, Sweep& sweep);
   ~Connection();
 
-  // All of it within `timeout`. Errors: not_connected, denied (a certificate, a proxy that
-  // refuses), and those of find_addresses(). `way` stays alive as long as the connection.
+  // Connects within `timeout`. Errors: not_connected, denied (a certificate, a proxy that refuses),
+  // and those of find_addresses(). `way` must outlive the connection.
   async<Result<void>> connect(const Way& way, Clock& clock, milliseconds timeout);
-  // Errors: timeout, transient (ended on the way), rejected (not to be understood, too large).
-  // `request` stays alive until the end. `timeout` is for the whole, or for each part of a body
-  // that is not in memory; `total` for everything. A complete answer ends the exchange, also when
-  // not all of the request has gone.
+  // Errors: timeout, transient (connection lost), rejected (malformed or too large). `request` must
+  // outlive the call. `timeout` covers the whole exchange, or each chunk of a streamed body;
+  // `total` is the overall limit. A complete response ends the exchange even if the request was not
+  // fully sent.
   async<Result<Response>> exchange(const WireRequest& request, milliseconds timeout,
                                    milliseconds total, uint64_t body_bytes_max);
-  // The answer of the last exchange() has more of a body than came with it.
+  // True if part of the last response's body is still unread.
   bool unfinished() const { return rest_.has_value(); }
   std::optional<uint64_t> rest_size() const { return rest_->reader.length(); }
-  // The next bytes of it; none at the end, when it is no more unfinished. Errors as of exchange(),
-  // and final. The rest of the request is sent meanwhile.
+  // The next chunk of the body; empty at the end, which clears unfinished(). Errors are those of
+  // exchange() and are final. The rest of the request is sent meanwhile.
   async<Result<std::string>> rest();
-  // After the last of it: whether the connection may be used again.
+  // True if the connection can be reused. Valid after the body is fully read.
   bool keep_alive() const { return keep_alive_; }
-  // The last exchange() failed before a single byte of an answer.
+  // True if the last exchange() failed before any response byte arrived.
   bool unanswered() const { return unanswered_; }
-  // An idle connection that the other side has ended, or on which it has said something unasked.
+  // True if the server has closed the idle connection or sent unexpected data.
   bool stale();
-  // Closes by itself when it has been idle for so long; `closed` may destroy it.
+  // Closes the connection after `timeout` of idleness. `closed` can destroy this object.
   void idle(milliseconds timeout, std::function<void()> closed);
   void close();
 
@@ -96,14 +96,14 @@ class Connection {
   std::string peer_;  // "host:port", for errors
   std::function<void()> on_idle_;
   Deadline deadline_;
-  Patience patience_;  // of an exchange
+  Patience patience_;  // the timeout of an exchange
   bool expired_ = false;
   bool unanswered_ = false;
-  std::shared_ptr<Upload> upload_;  // null: nothing is on its way
+  std::shared_ptr<Upload> upload_;  // null: no upload in progress
   std::vector<char> input_;
   struct Rest {
     ResponseReader reader;
-    size_t end;  // of what waits in input_
+    size_t end;  // end of the unread data in input_
   };
   std::optional<Rest> rest_;
   bool keep_alive_ = false;

@@ -10,12 +10,12 @@ namespace drom::http {
 namespace {
 
 constexpr milliseconds kFailureHold(1000);
-// A server that refuses a fresh token too is not asked for one again and again.
+// Rate-limits token replacement when the server refuses fresh tokens too.
 constexpr milliseconds kReplaceEvery(10'000);
 constexpr size_t kCodeMax = 64;
 constexpr size_t kTokenMax = 16 * 1024;
 
-// application/x-www-form-urlencoded: only letters, digits, and what is always safe.
+// application/x-www-form-urlencoded: escapes all but letters, digits and safe characters.
 std::string form_encode(std::string_view text) {
   constexpr std::string_view kHex = "0123456789ABCDEF";
   std::string out;
@@ -32,7 +32,7 @@ std::string form_encode(std::string_view text) {
   return out;
 }
 
-// The error code of RFC 6749, 5.2, when it looks like one: the answer of a stranger is not quoted.
+// The RFC 6749, 5.2 error code, if well-formed. Other response text is untrusted and not quoted.
 std::string error_code(const Response& response) {
   const Result<Value> answer = parse_json(response.body);
   const Object* object = answer ? answer.value().as_object() : nullptr;
@@ -114,7 +114,7 @@ async<Result<std::string>> TokenSource::fetch(milliseconds budget) {
         .append("&client_secret=")
         .append(form_encode(options_.client_secret));
   WireRequest request;
-  request.idempotent = true;  // a token too many does no harm
+  request.idempotent = true;  // an extra token is harmless
   std::string& head = request.head;
   head = "POST ";
   if (options_.client.asks_proxy())
@@ -170,7 +170,7 @@ Result<std::string> TokenSource::read(const Response& response) {
   if (expires)
     if (const auto seconds = expires->to_int())
       lifetime = milliseconds(std::clamp<int64_t>(*seconds, 0, 365 * 86'400) * 1000);
-  // A token that lives shorter than the margin is used for half of its life.
+  // Renew `margin` before expiry, but not before half of the lifetime has passed.
   lifetime = std::max(lifetime - options_.margin, lifetime / 2);
   token_ = token->raw();
   expires_ = client_->clock().steady() + lifetime;

@@ -1,6 +1,6 @@
 // OAuth 2.0 client credentials (RFC 6749, 4.4): gets a token, keeps it until shortly before it
 // expires, and fetches one at a time however many exchanges wait for it. Endpoints with the same
-// client and scope share a token. Shard thread only.
+// client and scope share a token. Event loop thread only.
 #pragma once
 
 #include <map>
@@ -20,19 +20,19 @@ struct OAuthOptions {
   std::string scope;
   std::string resource;
   bool secret_in_body = false;                    // else Basic authentication
-  milliseconds lifetime = std::chrono::hours(1);  // when the answer does not tell
+  milliseconds lifetime = std::chrono::hours(1);  // used if the response specifies none
   milliseconds margin = std::chrono::seconds(5);  // before the expiry
-  std::string uri;                                // without secrets, for people
+  std::string uri;                                // without secrets, for messages
 };
 
 class TokenSource {
  public:
   TokenSource(std::shared_ptr<HttpClient> client, OAuthOptions options);
 
-  // Errors: denied (wrong credentials), transient, timeout, not_connected. An error is kept for a
-  // second, so that a flood of exchanges is no flood of requests.
+  // Errors: denied (wrong credentials), transient, timeout, not_connected. An error is cached for a
+  // second, so that many exchanges do not flood the token endpoint.
   async<Result<std::string>> token(milliseconds budget);
-  // The server has answered 401 to this token. True: the next token() is another one.
+  // Reports a 401 for this token. True if the next token() returns a different one.
   bool refused(std::string_view token);
 
  private:
@@ -52,10 +52,10 @@ class TokenSource {
   SteadyTime failed_until_{};
 };
 
-// The token sources of an engine by what they ask for; those that nobody has are forgotten.
+// An engine's token sources, keyed by token request. Unused sources are dropped.
 class TokenSources {
  public:
-  // `options.client` is prepared.
+  // `options.client` must be prepared.
   std::shared_ptr<TokenSource> get(HttpClient& client, const OAuthOptions& options);
 
  private:

@@ -32,7 +32,7 @@ void ConnectionPool::occupy(Host& host) {
   ++busy_;
 }
 
-// The place goes to the first waiter whom it helps.
+// Passes the slot to the first waiter that can use it.
 void ConnectionPool::release(Host& host) {
   --host.busy_;
   --busy_;
@@ -54,7 +54,7 @@ std::optional<ConnectionPool::Lease> ConnectionPool::try_lease(const std::shared
 
 async<Result<ConnectionPool::Lease>> ConnectionPool::wait(std::shared_ptr<Host> host, Limits limits,
                                                           milliseconds timeout) {
-  // In line also when the coroutine is destroyed on its way.
+  // Leaves the queue even if the coroutine is destroyed while waiting.
   struct InLine {
     ConnectionPool& pool;
     Waiter& waiter;
@@ -80,7 +80,7 @@ async<Result<ConnectionPool::Lease>> ConnectionPool::wait(std::shared_ptr<Host> 
                     "no free connection to " + host->way.target.host + " in time",
                     "raise connectionsPerRoute or maxTotalConnections, or let fewer exchanges run "
                     "at once");
-  waiter.granted = false;  // it is the lease's now
+  waiter.granted = false;  // the lease owns the slot
   co_return Lease(self, host);
 }
 

@@ -1,5 +1,5 @@
-// Connections by host, with a limit per host and one for all hosts together. Whoever finds no place
-// waits in turn, for a bounded time. Shard thread only.
+// Connections by host, with a limit per host and one for all hosts together. At the limit, callers
+// queue in order, with a timeout. Event loop thread only.
 #pragma once
 
 #include <list>
@@ -24,8 +24,8 @@ class ConnectionPool : public std::enable_shared_from_this<ConnectionPool> {
   struct Host {
     explicit Host(Way w) : way(std::move(w)) {}
     Way way;
-    // Why it cannot work, and until when nobody tries again: a wrong certificate is not asked for
-    // once per message.
+    // A cached refusal and its expiry, so that a bad certificate does not cause one handshake per
+    // message.
     std::optional<Error> refusal;
     SteadyTime refused_until{};
 
@@ -33,14 +33,14 @@ class ConnectionPool : public std::enable_shared_from_this<ConnectionPool> {
     friend class ConnectionPool;
     struct Idle {
       std::unique_ptr<Connection> connection;
-      uint64_t since = 0;  // counts, so that the oldest of all hosts can be found
+      uint64_t since = 0;  // sequence number, to find the oldest across hosts
     };
     std::vector<Idle> idle_;  // the most recently used at the end
     size_t busy_ = 0;
     size_t waiting_ = 0;
   };
 
-  // A place among the connections, given back by the destructor.
+  // A connection slot, released by the destructor.
   class Lease {
    public:
     Lease(std::shared_ptr<ConnectionPool> pool, std::shared_ptr<Host> host)
@@ -63,17 +63,17 @@ class ConnectionPool : public std::enable_shared_from_this<ConnectionPool> {
   // Error: too many hosts at once.
   Result<std::shared_ptr<Host>> add(const std::string& key, Way way);
 
-  // A place at once, if there is one and nobody waits for it.
+  // Returns a slot if one is free and no caller is queued for it.
   std::optional<Lease> try_lease(const std::shared_ptr<Host>& host, Limits limits);
   // Errors: timeout.
   async<Result<Lease>> wait(std::shared_ptr<Host> host, Limits limits, milliseconds timeout);
 
-  // A live idle connection, or null: then the caller may open one, for which room is made here.
+  // A live idle connection. If null, capacity has been freed and the caller can open a new one.
   std::unique_ptr<Connection> take(Host& host, Limits limits);
   void give_back(const std::shared_ptr<Host>& host, std::unique_ptr<Connection> connection,
                  milliseconds idle_timeout);
 
-  // Closes what is idle.
+  // Closes idle connections.
   void clear();
   size_t busy() const { return busy_; }
 

@@ -1,4 +1,4 @@
-// An HTTP proxy: who it is, and for which hosts it is used. Plain data; load time and shard.
+// An HTTP proxy: its address and the hosts it serves. Plain data; load time and event loop.
 #pragma once
 
 #include <cstdint>

@@ -5,8 +5,8 @@
 namespace drom::http {
 namespace {
 
-// Doubles from attempt to attempt; half of it is left to chance, so that clients which failed
-// together do not come back together.
+// Exponential backoff. Half of the delay is random, so that clients that failed together do not
+// retry together.
 milliseconds backoff(const RetryRules& rules, int done, Rng& rng) {
   int64_t wait = rules.delay.count();
   for (int i = 1; i < done && wait < rules.delay_max.count(); ++i) wait *= 2;

@@ -26,7 +26,7 @@ async<ErrorCode> Wire::write(std::string_view head, std::string_view piece, bool
 }
 
 void Wire::close() {
-  ErrorCode ignored;  // there is nothing left to save
+  ErrorCode ignored;  // close errors cannot be handled
   socket.close(ignored);
 }
 

@@ -1,5 +1,5 @@
-// What a connection to a server writes on: its socket, plain or under TLS. It outlives the
-// connection for as long as somebody has an operation under way on it. Shard thread only.
+// The socket of a client connection, plain or TLS. It outlives the connection while an operation is
+// pending on it. Event loop thread only.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>

@@ -19,12 +19,12 @@ ErrorKind kind_of(int status) {
   }
 }
 
-// A gateway, or the server itself, says that nobody is served now.
+// Statuses by which a gateway or server reports that it is unavailable.
 bool is_outage(int status) { return status == 502 || status == 503 || status == 504; }
 
 constexpr size_t kSaidMax = 200;
 
-// What the server wrote beside its status, on one line. Not a page, and not what is no text.
+// A one-line excerpt of the response body. Omits HTML pages and binary data.
 std::string said(std::string_view body) {
   std::string out;
   for (const char c : body.substr(0, 4 * kSaidMax)) {

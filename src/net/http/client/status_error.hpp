@@ -1,5 +1,4 @@
-// The error that the answer of a server means: whether another try may help, and whose fault it is.
-// Pure.
+// Maps an HTTP status to an Error with its kind and blame. Pure.
 #pragma once
 
 #include <string>
@@ -9,8 +8,8 @@
 
 namespace drom::http {
 
-// For an answer that the caller takes for a failure. Of the answers 4xx those about the time, the
-// load, the credentials and the rights are the same for every request; the others are `rejected`.
+// For a response that the caller treats as a failure. 4xx statuses about timeouts, load,
+// credentials and permissions apply to every request; other 4xx statuses are `rejected`.
 Error status_error(const std::string& uri, const Response& response, WallTime now);
 
 }  // namespace drom::http

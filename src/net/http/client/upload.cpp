@@ -47,7 +47,7 @@ ErrorCode Upload::fail(Error error) {
   return asio::error::operation_aborted;
 }
 
-// As many bytes as the head has promised, whatever happens to the source meanwhile.
+// Sends the number of bytes declared in the head, even if the source changes meanwhile.
 async<ErrorCode> Upload::send() {
   std::string_view head = cargo_.head;
   const std::optional<uint64_t> size = cargo_.source ? cargo_.source->size() : cargo_.body.size();
@@ -68,7 +68,7 @@ async<ErrorCode> Upload::send() {
     ec = co_await write(head, *piece);
     head = {};
   }
-  // The last chunk; or a head that has not gone yet, because there is no body.
+  // The last chunk; or a head that is still unsent, because there is no body.
   const std::string_view nothing;
   if (!ec && (cargo_.chunked || !head.empty())) ec = co_await write(head, nothing);
   co_return ec;

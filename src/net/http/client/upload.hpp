@@ -1,6 +1,6 @@
-// The body of a request on its way while the answer is read: a server may answer before it has read
-// all of it, to refuse it, or because it works on what has come. Ends by itself, at the latest soon
-// after its wire was closed. Shard thread only.
+// Sends a request body while the response is read. A server can respond before it has read the
+// whole body, to refuse it or to stream results. The upload ends by itself, at the latest soon
+// after its socket is closed. Event loop thread only.
 #pragma once
 
 #include <memory>
@@ -18,25 +18,25 @@ namespace drom::http {
 class Upload {
  public:
   struct Cargo {
-    std::string head;                    // what is left of it
-    std::string_view body;               // stays until abandon() or keep_body()
+    std::string head;                    // the unsent part
+    std::string_view body;               // must stay valid until abandon() or keep_body()
     std::shared_ptr<BodyStream> source;  // in place of `body`
     bool chunked = false;
   };
-  // `patience` stays until abandon(). It is renewed by what a source has brought on its way, and
-  // does not run while a source is waited for.
+  // `patience` must stay valid until abandon(). This timeout restarts as data from a source is
+  // sent, and pauses while the upload waits for the source.
   static std::shared_ptr<Upload> start(boost::asio::io_context& io, std::shared_ptr<Wire> wire,
                                        Cargo cargo, Patience& patience);
 
-  // All of the request has gone.
+  // True if the whole request was sent.
   bool whole() const { return ended_ && !error_; }
-  // Why no more could be written.
+  // The write error, if any.
   const boost::system::error_code& error() const { return error_; }
-  // Why the source had no more; then the wire is closed, for half a request is none.
+  // The source's read error. The socket is then closed, because a partial request is invalid.
   const std::optional<Error>& source_error() const { return source_error_; }
-  // Goes on without the owner of the body.
+  // Lets the upload continue after the body's owner is gone.
   void keep_body();
-  // Nobody waits for it any more: when not all has gone, no more will, and the wire is closed.
+  // Detaches the caller. An incomplete upload stops and the socket is closed.
   void abandon();
 
  private:

@@ -1,5 +1,5 @@
-// What can be said of a request before a route sees it: who serves it, in which methods and media
-// types, and whether its content coding is understood. Pure; shard thread.
+// Checks a request before a route sees it: path, method, media types and content coding. Pure;
+// event loop thread.
 #pragma once
 
 #include <memory>
@@ -15,7 +15,7 @@ namespace drom::http {
 
 inline constexpr std::string_view kRetrySoon = "Retry-After: 1\r\n";
 
-// An answer without a route.
+// A response that the server sends without running a route.
 struct Verdict {
   int status;
   std::string_view reason;  // a constant; empty: no body
@@ -27,12 +27,12 @@ std::string refusal_body(std::string_view reason);  // JSON
 struct Admission {
   std::shared_ptr<Route> route;
   Router::Parameters parameters;
-  std::optional<Verdict> verdict;  // none: the route may have it
+  std::optional<Verdict> verdict;  // nullopt: pass the request to the route
 };
 
 Admission admit(const Request& request, const Router& router);
 
-// The route sees the body without its content coding, `bytes_max` long at most. A verdict: refused.
+// Decodes the body's content coding, up to `bytes_max` bytes. Returns a verdict to refuse it.
 std::optional<Verdict> unpack_body(Request& request, uint64_t bytes_max);
 std::optional<Verdict> unpack_stream(Request& request, uint64_t bytes_max);
 

@@ -1,5 +1,4 @@
-// What browsers are told about other origins, and the numbers of an answer's head. Pure; any
-// thread.
+// CORS response headers, and number formatting for response heads. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -15,14 +14,14 @@ struct CorsRules {
   std::vector<std::string> origins;  // "*" allows any
   std::string methods;
   std::string headers;
-  std::string exposed;  // headers of an answer that scripts may read; "": the harmless ones
+  std::string exposed;  // response headers that scripts can read; "": the safelisted ones
   milliseconds max_age{0};
-  bool credentials = false;  // cookies and passwords may come along; never with "*"
+  bool credentials = false;  // allows cookies and passwords; never with "*"
 };
 
-// The answer to a preflight request, without the origin.
+// The response to a preflight request, without the origin.
 std::string preflight_lines(const CorsRules& rules);
-// Allows `origin` ("": none was said), or says nothing but that the answer depends on it.
+// Appends the headers that allow `origin` ("" if none was sent), or else only Vary.
 void append_cors(std::string& out, const CorsRules& rules, std::string_view origin);
 
 }  // namespace drom::http

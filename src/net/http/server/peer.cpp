@@ -13,7 +13,7 @@ std::string address_of(const boost::asio::ip::tcp::socket& socket) {
   boost::system::error_code ec;
   const address found = socket.remote_endpoint(ec).address();
   if (ec) return {};
-  // A server on `::` sees clients of IPv4 so.
+  // A server on `::` sees IPv4 clients as mapped addresses.
   if (found.is_v6() && found.to_v6().is_v4_mapped())
     return make_address_v4(boost::asio::ip::v4_mapped, found.to_v6()).to_string();
   return found.to_string();
@@ -24,7 +24,7 @@ std::string certificate_subject(const SSL* connection) {
       SSL_get1_peer_certificate(connection), X509_free);
   if (!certificate) return {};
   const std::unique_ptr<BIO, decltype(&BIO_free)> text(BIO_new(BIO_s_mem()), BIO_free);
-  // As in RFC 2253, with letters beyond ASCII as they are.
+  // RFC 2253 format, without escaping non-ASCII characters.
   constexpr unsigned long kFlags =
       XN_FLAG_RFC2253 & ~static_cast<unsigned long>(ASN1_STRFLGS_ESC_MSB);
   if (!text ||

@@ -1,4 +1,4 @@
-// Who is at the other end of a connection of the server. Shard thread only.
+// The identity of a connected client. Event loop thread only.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -9,12 +9,12 @@
 namespace drom::http {
 
 struct Peer {
-  std::string address;      // without the port; "": gone already
-  std::string certificate;  // the subject of the one that it has shown: "CN=till-7,O=Shop"
+  std::string address;      // without the port; "": already disconnected
+  std::string certificate;  // the subject of its certificate: "CN=till-7,O=Shop"
 };
 
 std::string address_of(const boost::asio::ip::tcp::socket& socket);
-// "": it has shown none. Ours have been checked by the handshake.
+// "" if the client sent no certificate. The handshake has already verified it.
 std::string certificate_subject(const SSL* connection);
 
 }  // namespace drom::http

@@ -1,4 +1,4 @@
-// The body of a request that the route reads itself, while it arrives. Shard thread only.
+// A streamed request body. Event loop thread only.
 #pragma once
 
 #include <memory>
@@ -8,11 +8,11 @@
 
 namespace drom::http {
 
-// The connection that it comes over.
+// The connection that delivers the body.
 class RequestSource {
  public:
   virtual ~RequestSource() = default;
-  // The next bytes of request number `request`; none at the end. Errors: data (malformed or too
+  // The next bytes of request number `request`; empty at the end. Errors: data (malformed or too
   // large), transient (the client is gone, the request is answered).
   virtual async<Result<std::string>> next(uint64_t request) = 0;
 };
@@ -36,7 +36,7 @@ class RequestStream final : public BodyStream {
   }
 
  private:
-  std::weak_ptr<RequestSource> source_;  // it keeps the request, and the request keeps this
+  std::weak_ptr<RequestSource> source_;  // weak: the source owns the request, which owns this
   uint64_t request_;
   std::optional<uint64_t> size_;
   bool begun_ = false;

@@ -5,7 +5,7 @@ namespace {
 
 constexpr size_t kSegmentsMax = 64;
 
-// "/a//b/" -> "a", "", "b": one trailing slash means nothing, an empty segment elsewhere does.
+// "/a//b/" -> "a", "", "b": ignores one trailing slash, but keeps other empty segments.
 std::vector<std::string_view> split(std::string_view path) {
   std::vector<std::string_view> out;
   if (path.starts_with('/')) path.remove_prefix(1);
@@ -21,10 +21,10 @@ std::vector<std::string_view> split(std::string_view path) {
 
 }  // namespace
 
-// One lookup: the segments of the path, the parameter values on the way down, and the best answer.
+// One lookup: the segments of the path, the parameter values on the way down, and the best match.
 struct Router::Walk {
   std::vector<std::string> segments;
-  std::vector<size_t> taken;  // segments that stand for parameters
+  std::vector<size_t> taken;  // segments that match parameters
   Method method = Method::unknown;
   Match match;
 };
@@ -76,7 +76,7 @@ Router::Match Router::find(std::string_view path, Method method) const {
   if (raw.size() > kSegmentsMax) return std::move(walk.match);
   walk.segments.reserve(raw.size());
   for (const std::string_view segment : raw) {
-    // Split first, decode then: an escaped slash is part of its segment.
+    // Decode after splitting: an escaped slash is part of its segment.
     std::optional<std::string> text = percent_decode(segment, false);
     if (!text || *text == "." || *text == "..") {
       walk.match.answer = Answer::bad_path;
@@ -101,8 +101,8 @@ bool Router::look(const Node& node, size_t depth, Walk& walk) {
   return take(node, true, walk);
 }
 
-// True when an entry of this node serves the method; else notes what the path would allow. GET
-// brings HEAD along, unless an entry has it as its own.
+// True when an entry of this node serves the method; else notes what the path would allow. GET also
+// serves HEAD, unless HEAD has a separate entry.
 bool Router::take(const Node& node, bool below, Walk& walk) {
   Match& match = walk.match;
   const Entry* found = nullptr;

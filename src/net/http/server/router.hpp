@@ -1,6 +1,6 @@
 // Finds the route of a request path. Templates are segments, literal or {name}; a literal wins over
-// a parameter, a longer template over a prefix. A tree of segments: the cost is that of the path,
-// not of the number of routes. Pure; the server's shard.
+// a parameter, a longer template over a prefix. Lookup in the segment tree costs the same for any
+// number of routes. Pure; event loop thread.
 #pragma once
 
 #include <map>
@@ -15,7 +15,7 @@
 
 namespace drom::http {
 
-struct Route;  // what the server serves; the router only keeps it
+struct Route;  // opaque to the router
 
 class Router {
  public:
@@ -34,7 +34,7 @@ class Router {
                    std::shared_ptr<Route> route);
   void remove(const Route* route);
 
-  // `path` as it stands in the request, still escaped. GET serves HEAD too.
+  // `path` is as in the request, still escaped. GET serves HEAD too.
   Match find(std::string_view path, Method method) const;
 
  private:

@@ -23,7 +23,7 @@ using ErrorCode = boost::system::error_code;
 constexpr milliseconds kSweepPeriod(250);
 constexpr milliseconds kAcceptPause(100);
 constexpr milliseconds kFlushPause(2);
-constexpr milliseconds kComplaintPeriod(10'000);  // of the log, while there is too much to do
+constexpr milliseconds kComplaintPeriod(10'000);  // between overload log lines
 
 // std::function holds these, so they are free functions with parameters by value.
 async<Result<void>> start_server(std::shared_ptr<HttpServer> server, Listening& listening) {
@@ -38,7 +38,7 @@ async<> stop_server(std::shared_ptr<HttpServer> server) { co_await server->stop(
 Result<HttpServer*> HttpServer::of(BuildContext& context) {
   Result<ServerSettings> settings = read_server_settings(context.properties());
   if (!settings) return std::move(settings.error());
-  // Before the server, so that it goes after it.
+  // Created before the server, so that it is destroyed after it.
   HttpTally& tally = context.shared<HttpTally>([] { return std::make_shared<HttpTally>(); });
   Listening& listening = context.shared<Listening>([] { return std::make_shared<Listening>(); });
   HttpServer& server = context.shared<HttpServer>([&] {
@@ -131,8 +131,8 @@ async<> HttpServer::accept_loop(std::shared_ptr<HttpServer> self) {
   }
 }
 
-// Clients that keep a connection for later must not lock others out: the one that has been idle
-// longest goes. While all are busy the next one waits here, the rest in the backlog of the system.
+// Closes the longest-idle connection, so that keep-alive clients cannot lock others out. If all are
+// busy, the next client waits here and the rest wait in the listen backlog.
 async<> HttpServer::make_room() {
   while (open_ >= settings_.connections_max && !draining_) {
     Session* idlest = nullptr;
@@ -154,7 +154,7 @@ async<> HttpServer::make_room() {
 async<> HttpServer::stop() {
   if (draining_) co_return;
   draining_ = true;
-  ErrorCode ignored;  // never opened, or gone: both are what we want
+  ErrorCode ignored;  // never opened or already closed; both are fine
   acceptor_.close(ignored);
   room_->ring();
   // A session that ends is destroyed later, when its pending read has ended: the list stays valid.
@@ -163,7 +163,7 @@ async<> HttpServer::stop() {
   co_await flush();
 }
 
-// What is closed goes with its last operation: this ends.
+// The loop terminates: a closed session is destroyed with its last operation.
 async<> HttpServer::flush(const Route* route) {
   const SteadyTime until = clock_.steady() + settings_.drain_timeout;
   while (true) {

@@ -1,6 +1,6 @@
-// The one HTTP server of an engine, shared by all platform-http consumers. It listens when all
-// routes are there, answers what no route has to see (404, 405, 413, 415, OPTIONS ...), and hands
-// complete requests to the sink of their route. Shard thread only.
+// An engine's HTTP server, shared by all platform-http consumers. It listens once all routes are
+// ready, handles requests that need no route (404, 405, 413, 415, OPTIONS ...), and passes the
+// others to their route's sink. Event loop thread only.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -29,29 +29,29 @@ namespace drom::http {
 // From application.properties; the names are in server_settings.cpp and in the guide.
 struct ServerSettings {
   std::string name = "http";             // in the log
-  std::string properties = "drom.http";  // their prefix, for hints
+  std::string properties = "drom.http";  // property prefix, for hints
   std::string host = "0.0.0.0";
   uint16_t port = 8080;  // 0: any free one
   ServerTlsFiles tls;    // with certificate and key: TLS
   size_t connections_max = 1000;
-  size_t requests_max = 10'000;  // that routes work on at once
+  size_t requests_max = 10'000;  // in flight in routes
   size_t head_bytes_max = 16 * 1024;
-  size_t body_memory_max = 256 * 1024 * 1024;     // of all requests without an answer
-  size_t answer_memory_max = 1024 * 1024 * 1024;  // of all answers that clients have yet to take
+  size_t body_memory_max = 256 * 1024 * 1024;     // total for pending requests
+  size_t answer_memory_max = 1024 * 1024 * 1024;  // total for unsent responses
   milliseconds head_timeout = std::chrono::seconds(10);
   milliseconds body_timeout = std::chrono::seconds(30);
   milliseconds idle_timeout = std::chrono::seconds(60);
   milliseconds write_timeout = std::chrono::seconds(30);
   milliseconds drain_timeout = std::chrono::seconds(10);
-  uint64_t rate_min = 4096;  // bytes per second of a body or an answer longer than its timeout
+  uint64_t rate_min = 4096;  // bytes per second for a transfer that outlasts its timeout
 };
 Result<ServerSettings> read_server_settings(const PropertySource& properties);
-// Of the server for operators; null: there shall be none. On loopback unless told otherwise.
+// Settings of the management server; nullopt if it is disabled. Binds to loopback by default.
 Result<std::optional<ServerSettings>> read_management_settings(const PropertySource& properties);
-// All that the two ask for, by every name: for whoever looks for typos.
+// All property names of both servers, including aliases, for typo detection.
 std::vector<std::string> server_property_names();
 
-// The answer to a request. Views need to live only during the call of reply().
+// A response. Views need to live only during the call of reply().
 struct Reply {
   int status = 200;
   std::string_view lines;              // further headers, each ended by CR LF
@@ -59,18 +59,18 @@ struct Reply {
   std::shared_ptr<BodyStream> stream;  // in place of `body`
 };
 
-// Where the answer of one request goes. The client may be gone, which is nobody's failure.
+// Receives the response to one request. A disconnected client is not an error.
 class Responder {
  public:
   virtual ~Responder() = default;
   virtual void reply(Reply reply) = 0;
 };
 
-// Where the requests of one route go.
+// Receives the requests of one route.
 class RequestSink {
  public:
   virtual ~RequestSink() = default;
-  // May take headers and body out of `request`; its views are good only during the call. Exactly
+  // Can move headers and body out of `request`; its views are valid only during the call. Exactly
   // one reply must follow, at once or later.
   virtual void accept(std::shared_ptr<Responder> responder, Request& request,
                       Router::Parameters& parameters) = 0;
@@ -84,8 +84,8 @@ struct Route {
   std::string consumes;  // media types; empty: all
   std::string produces;
   uint64_t body_bytes_max = 1024 * 1024;
-  bool streams = false;   // a body that has not come with its head is handed over as a stream
-  bool stopping = false;  // each answer ends its connection: what follows belongs to others
+  bool streams = false;   // streams a body that did not arrive with its head
+  bool stopping = false;  // each response closes its connection, so clients go elsewhere
   CorsRules cors;
 };
 
@@ -96,7 +96,7 @@ class HttpServer : public std::enable_shared_from_this<HttpServer> {
   // The server of this engine; made, and its start and stop registered, on first use.
   static Result<HttpServer*> of(BuildContext& context);
 
-  // `tally` may be null; it is kept while the server works.
+  // `tally` can be null; the server updates it while running.
   HttpServer(boost::asio::io_context& io, Clock& clock, Log& log, ServerSettings settings,
              HttpTally* tally = nullptr);
   ~HttpServer();
@@ -106,17 +106,17 @@ class HttpServer : public std::enable_shared_from_this<HttpServer> {
 
   // Listens. Errors are ErrorKind::config.
   async<Result<void>> start();
-  // Accepts no more, closes idle connections, closes the others after their answer. Idempotent.
+  // Stops accepting, closes idle connections, and the others after their response. Idempotent.
   async<> stop();
-  // Waits until the answers of `route` (null: all) are written, for the drain timeout at most: what
-  // is left then is cut off. After stop() also until closed connections are gone.
+  // Waits until the responses of `route` (null: all) are written, and aborts those left after the
+  // drain timeout. After stop(), also waits for closed connections to be destroyed.
   async<> flush(const Route* route = nullptr);
 
   uint16_t port() const { return port_; }  // 0 until started
   // "http listening on http://127.0.0.1:8080 (all interfaces)"
   std::string listening() const;
   bool tls() const { return tls_ != nullptr; }
-  size_t connections() const { return sessions_.size(); }  // until the last trace is gone
+  size_t connections() const { return sessions_.size(); }  // includes closed sessions
 
   // For sessions.
   const ServerSettings& settings() const { return settings_; }
@@ -129,12 +129,12 @@ class HttpServer : public std::enable_shared_from_this<HttpServer> {
   void left(Session& session);
   void closed();
   void became_idle(Session& session);
-  // `bytes` of an answer are in memory until its client has taken them. The one that has been under
-  // way longest is cut off when all together are too large; one alone may be of any size.
+  // Counts response bytes buffered for slow clients. Over the limit, the oldest response is
+  // aborted. A single response can have any size.
   void holds_answer(Session& session, size_t bytes);
   void answer_ended(Session& session);
   void answers(int status);
-  // False: too many at once.
+  // False if `requests_max` is reached.
   bool request_begins() {
     if (requests_ >= settings_.requests_max) return false;
     ++requests_;
@@ -145,7 +145,7 @@ class HttpServer : public std::enable_shared_from_this<HttpServer> {
     --requests_;
     --outside_.guests;
   }
-  // Says so in the log, but not once per request.
+  // Logs the rejection, rate limited.
   void turned_away(std::string_view reason);
   size_t requests() const { return requests_; }
   void hold_body(size_t bytes) { held_bodies_ += bytes; }
@@ -168,9 +168,9 @@ class HttpServer : public std::enable_shared_from_this<HttpServer> {
   TlsContext tls_;
   boost::asio::ip::tcp::acceptor acceptor_;
   Sweep sweep_;
-  std::unique_ptr<Alarm> room_;  // a connection has ended, or might for another one
+  std::unique_ptr<Alarm> room_;  // rung when a connection has ended or can be evicted
   std::vector<Session*> sessions_;
-  size_t open_ = 0;  // of them not yet closed
+  size_t open_ = 0;  // sessions not yet closed
   uint64_t answers_ = 0;
   size_t requests_ = 0;
   size_t held_bodies_ = 0;

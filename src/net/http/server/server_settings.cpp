@@ -49,7 +49,7 @@ Result<void> read_flag(const PropertySource& properties, std::string_view key,
   return {};
 }
 
-// Has nothing, and remembers what was asked for.
+// An empty source that records the requested keys.
 class AskedProperties final : public PropertySource {
  public:
   std::optional<std::string> property(std::string_view key) const override {
@@ -132,7 +132,7 @@ Result<ServerSettings> read_server_settings(const PropertySource& properties) {
 }
 
 // drom.management.enabled, .host, .port, or by Camel's prefix. A port alone is enough. Unlike
-// Camel's, the server is on loopback until somebody names another address: it asks for no password.
+// Camel's, the server binds to loopback by default, because it has no authentication.
 Result<std::optional<ServerSettings>> read_management_settings(const PropertySource& properties) {
   ServerSettings out;
   out.name = "management";

@@ -12,7 +12,7 @@ Error about(const std::string& file, const std::string& what, std::string hint) 
   return Error(ErrorKind::config, "cannot use the file '" + file + "': " + what, std::move(hint));
 }
 
-// Clients would refuse it; we say so where the operator looks.
+// Logs a certificate outside its validity period, because clients would refuse it.
 void check_dates(SSL_CTX* context, const std::string& file, Log& log) {
   const X509* const certificate = SSL_CTX_get0_certificate(context);
   if (!certificate) return;
@@ -33,7 +33,7 @@ Result<void> trust_clients(SSL_CTX* context, const ServerTlsFiles& files) {
   SSL_CTX_set_client_CA_list(context, names);
   const int need = files.client_auth == ClientAuth::need ? SSL_VERIFY_FAIL_IF_NO_PEER_CERT : 0;
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER | need, nullptr);
-  // Without a name for its sessions OpenSSL refuses to resume those with a client certificate.
+  // Without a session id context, OpenSSL does not resume sessions with a client certificate.
   static constexpr unsigned char kName[] = "drom";
   SSL_CTX_set_session_id_context(context, kName, sizeof kName - 1);
   return {};

@@ -14,14 +14,14 @@ namespace drom::http {
 
 enum class ClientAuth : uint8_t {
   none,
-  want,  // a client may show a certificate; a bad one ends the handshake
+  want,  // a client certificate is optional; an invalid one fails the handshake
   need,
 };
 
 struct ServerTlsFiles {
   std::string certificate;  // PEM, with its chain
   std::string key;
-  std::string client_ca;  // who signs the certificates of clients
+  std::string client_ca;  // the CA for client certificates
   ClientAuth client_auth = ClientAuth::none;
 };
 

@@ -21,11 +21,11 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using ErrorCode = boost::system::error_code;
 
-// What is read and thrown away before a connection with unread input is closed: closing at once
-// would reset it and could destroy the answer on its way.
+// Limits for discarding unread input before closing. An immediate close would reset the connection
+// and could destroy the response in transit.
 constexpr size_t kLingerBytesMax = 64 * 1024 * 1024;
 constexpr milliseconds kLinger = std::chrono::seconds(5);
-constexpr size_t kWriteBytesMax = 64 * 1024;  // at once
+constexpr size_t kWriteBytesMax = 64 * 1024;  // per write
 
 template <class Stream>
 class SessionOf final : public Session, public std::enable_shared_from_this<SessionOf<Stream>> {
@@ -86,7 +86,7 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
     deadline_.off();
     pull_deadline_.off();
     server_->closed();
-    ErrorCode ignored;  // there is nothing left to save
+    ErrorCode ignored;  // close errors cannot be handled
     socket().close(ignored);
   }
 
@@ -116,7 +116,7 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
           co_await stream_.async_read_some(room, asio::redirect_error(asio::use_awaitable, ec));
       pulling_ = false;
       pull_left_ = pull_deadline_.pause();
-      if (ec || state_ == State::lingering) {  // answered before its end: the rest is thrown away
+      if (ec || state_ == State::lingering) {  // if already answered, discard the rest
         ec ? close() : this->read();
         co_return request_is_over();
       }
@@ -132,7 +132,7 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
     body,
     working,  // a route has the request
     writing,
-    lingering,  // throws input away until the client has read the answer
+    lingering,  // discards input until the client has read the response
     closed,
   };
   enum class Then : uint8_t { next_request, body, stream, close };
@@ -146,7 +146,7 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
         deadline_(server_->sweep(), [this] { expired(); }),
         pull_deadline_(server_->sweep(), [this] { pull_expired(); }) {
     peer_.address = address_of(this->socket());
-    ErrorCode ignored;  // a connection that is gone already shows it at the first read
+    ErrorCode ignored;  // a closed connection fails at the first read
     socket().set_option(tcp::no_delay(true), ignored);
     socket().non_blocking(true, ignored);
   }
@@ -158,13 +158,13 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
       return stream_;
   }
 
-  // A server that stops waits no longer than its drain time for the rest of a request.
+  // A stopping server waits no longer than its drain time for the rest of a request.
   void read_within(milliseconds limit) {
     if (server_->draining()) limit = std::min(limit, server_->settings().drain_timeout);
     deadline_.in(limit);
   }
 
-  // Works off what has been read, until it needs more input, a reply, or an end.
+  // Processes buffered input until it needs more input or a reply, or the session ends.
   void advance() {
     if (advancing_) return;  // a sink that replies at once is called from the loop below
     advancing_ = true;
@@ -224,7 +224,7 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
 
   void read_more() {
     if (state_ == State::head && !started_ && !input_.empty()) {
-      started_ = true;  // once per request: single bytes do not buy time
+      started_ = true;  // once per request: trickled bytes do not extend the timeout
       read_within(server_->settings().head_timeout);
     }
     read();
@@ -245,7 +245,7 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
       if (ec || discarded_ > kLingerBytesMax) return close();
       return read();
     }
-    if (ec && state_ == State::writing) {  // an answer (408), whose end closes the connection
+    if (ec && state_ == State::writing) {  // the response (408) closes the connection
       peer_ended_ = true;
       return;
     }
@@ -256,7 +256,7 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
     advance();
   }
 
-  // Everything that can be said before a body is read is said here.
+  // Runs all checks that are possible before the body is read.
   void head_complete() {
     Request& request = reader_.request();
     Admission admission = admit(request, server_->router());
@@ -276,7 +276,7 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
     }
   }
 
-  // Without its body the next request cannot be found.
+  // The start of the next request is known only if this body was fully read.
   bool may_keep() {
     return reader_.state() == ReadState::complete && reader_.request().keep_alive &&
            !server_->draining() && !(route_ && route_->stopping);
@@ -325,7 +325,7 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
     write(frame.keep ? Then::next_request : Then::close);
   }
 
-  // Tries at once: most answers fit into the socket's buffer and cost no completion.
+  // Tries a direct write first: most responses fit into the socket buffer.
   void write(Then then) {
     state_ = State::writing;
     then_ = then;
@@ -389,7 +389,7 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
     server_->became_idle(*this);
   }
 
-  // What breaks off ends the connection, so that nobody takes it for the whole.
+  // A failed stream closes the connection, so that the client detects the truncation.
   static async<> pump(std::shared_ptr<SessionOf> self, std::unique_ptr<Pumped> body) {
     const bool whole = co_await self->send_stream(*body);
     if (self->state_ == State::closed) co_return;
@@ -419,13 +419,13 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
       };
       const size_t all = co_await asio::async_write(stream_, framed.buffers(), count,
                                                     asio::redirect_error(asio::use_awaitable, ec));
-      count(ec, all);  // nobody asks it after the last byte
+      count(ec, all);  // not called after the last byte
       if (ec || state_ == State::closed) co_return false;
       if (body.complete(*piece)) co_return true;
     }
   }
 
-  // Ends the connection after an answer. Who still sends is heard out, in TLS without a farewell.
+  // Closes after a response. Drains a client that is still sending, and skips TLS shutdown then.
   void finish() {
     if (peer_ended_) return close();
     const bool heard_out = reader_.state() == ReadState::complete && input_.empty();
@@ -473,9 +473,9 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
   bool reading_ = false;
   bool started_ = false;  // a byte of the head has arrived
   bool peer_ended_ = false;
-  bool pulling_ = false;      // a read for next() is under way
+  bool pulling_ = false;      // a read for next() is pending
   uint64_t request_ = 0;      // counts the requests of the connection
-  milliseconds pull_left_{};  // of the time for the next bytes of a streamed body
+  milliseconds pull_left_{};  // remaining read timeout of a streamed body
   std::unique_ptr<Pumped> pumped_;
   std::shared_ptr<Route> route_;
   Router::Parameters parameters_;

@@ -1,6 +1,6 @@
 // One connection of a client: reads requests one after another, finds their route, writes their
-// answers in order. Kept alive by its pending operation or by the request that a route works on.
-// Shard thread only.
+// responses in order. Kept alive by its pending operation or by the request that a route is
+// processing. Event loop thread only.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -13,19 +13,19 @@ namespace drom::http {
 
 class Session : public Responder, public RequestSource {
  public:
-  // The server is stopping: ends now when idle, else after the answer.
+  // Closes now if idle, else after the response. Called when the server stops.
   virtual void drain() = 0;
   virtual void close() = 0;
-  // Has had an answer, and says nothing.
+  // True if a response was sent and no new request has begun.
   virtual bool idle() const = 0;
-  // An answer of `route` is under way; null: of any, or of none.
+  // True while a response of `route` is being written. Null matches any response.
   virtual bool writes(const Route* route) const = 0;
 
  private:
   friend class HttpServer;
   size_t place_ = 0;         // in the server's list
-  uint64_t idle_since_ = 0;  // counts the answers of the server
-  size_t answer_bytes_ = 0;  // in memory, on their way
+  uint64_t idle_since_ = 0;  // the server's response count when it became idle
+  size_t answer_bytes_ = 0;  // buffered, not yet sent
   uint64_t answer_since_ = 0;
 };
 

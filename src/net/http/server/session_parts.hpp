@@ -1,5 +1,5 @@
-// Parts of a session that know nothing of it: its buffers, its share of the memory for bodies, and
-// its eye on a client that reads slowly. Shard thread only.
+// Independent parts of a session: buffers, body memory accounting and slow client detection. Event
+// loop thread only.
 #pragma once
 
 #include <linux/sockios.h>
@@ -18,7 +18,7 @@
 
 namespace drom::http {
 
-// What has been read and is not yet understood.
+// Bytes read but not yet parsed.
 class InputBuffer {
  public:
   explicit InputBuffer(size_t capacity)
@@ -48,7 +48,7 @@ class InputBuffer {
   size_t end_ = 0;
 };
 
-// What is on its way to the client: a head, and a body that is too large to be copied behind it.
+// Pending output: a head, and a body that is too large to append to it.
 class OutputBuffer {
  public:
   std::string& start() {
@@ -58,11 +58,11 @@ class OutputBuffer {
     return head_;
   }
   std::string& head() { return head_; }
-  // True: it is large, and stays in memory until it is sent.
+  // True if the body is large and is held separately until sent.
   bool add(Value body) {
     const bool large = body.raw().size() > kInlineBytesMax;
     if (large)
-      body_ = std::move(body);  // long text does not move with its owner
+      body_ = std::move(body);  // moving a long string keeps its address
     else
       head_ += body.raw();
     return large;
@@ -81,22 +81,22 @@ class OutputBuffer {
   }
 
  private:
-  // Up to here a body is copied behind its head, which makes one write out of two buffers.
+  // Bodies up to this size are appended to the head, so that one buffer is written.
   static constexpr size_t kInlineBytesMax = 16 * 1024;
 
-  std::string head_;  // its memory is used again
+  std::string head_;  // capacity is reused
   Value body_;
   size_t sent_ = 0;
 };
 
-// What is long may take longer than one timeout as long as it keeps moving: as much as the least
-// rate lets through in one timeout buys another one.
+// A long transfer can outlast its timeout while it makes progress: transferring `rate_min` times
+// the timeout earns another timeout.
 inline bool is_enough(uint64_t bytes, const ServerSettings& settings, milliseconds timeout) {
   return settings.rate_min > 0 &&
          bytes * 1000 >= settings.rate_min * static_cast<uint64_t>(timeout.count());
 }
 
-// What has come of a body since it has bought time.
+// Counts body bytes received since the timeout was last extended.
 class BodyPace {
  public:
   void begin() { received_ = 0; }
@@ -111,9 +111,9 @@ class BodyPace {
   uint64_t received_ = 0;
 };
 
-// Whether a client takes its answer fast enough, by what it has acknowledged: what is written only
-// sits in the system's buffer, megabytes of it, and no write ends before a good part has gone. Who
-// takes much at once may rest for long: an answer is under way no longer than at the least rate.
+// Checks a client's read rate by the bytes it has acknowledged. Completed writes are no measure:
+// the kernel buffers megabytes, and a write completes only after much of that drains. A client can
+// pause after a burst, as long as its average stays above the minimum rate.
 class ReaderWatch {
  public:
   void wrote(size_t bytes) { written_ += static_cast<int64_t>(bytes); }
@@ -121,7 +121,7 @@ class ReaderWatch {
     begin_ = taken(socket);
     waited_ = milliseconds(0);
   }
-  // Asked whenever a write has waited for the write timeout. False: says so in the log.
+  // Called each time a write exceeds the write timeout. Logs before returning false.
   bool is_fast_enough(int socket, HttpServer& server) {
     const ServerSettings& settings = server.settings();
     waited_ += settings.write_timeout;
@@ -134,11 +134,11 @@ class ReaderWatch {
   }
 
  private:
-  // Of all that was written to the connection. TLS adds to what waits: never exact, rarely less
-  // than nothing.
+  // Bytes acknowledged on this connection. Approximate, and occasionally negative, because the send
+  // queue includes TLS overhead.
   int64_t taken(int socket) const {
     int waiting = 0;
-    if (::ioctl(socket, SIOCOUTQ, &waiting) != 0) waiting = 0;  // gone: the next write fails
+    if (::ioctl(socket, SIOCOUTQ, &waiting) != 0) waiting = 0;  // closed: the next write fails
     return written_ - waiting;
   }
 
@@ -147,7 +147,7 @@ class ReaderWatch {
   milliseconds waited_{0};
 };
 
-// What no route hears of, for whoever looks why a client gets no farther.
+// Logs a request that never reaches a route, to help debug clients.
 inline void tell(HttpServer& server, const Peer& peer, RequestReader& reader,
                  std::string_view what) {
   if (!server.log().enabled(LogLevel::debug)) return;
@@ -158,15 +158,14 @@ inline void tell(HttpServer& server, const Peer& peer, RequestReader& reader,
   server.log().debug(server.settings().name, text.append(what));
 }
 
-// The bytes of one body among those of all requests without an answer.
+// One body's share of the memory limit for pending requests.
 class HeldBody {
  public:
   explicit HeldBody(HttpServer& server) : server_(server) {}
   HeldBody(const HeldBody&) = delete;
   HeldBody& operator=(const HeldBody&) = delete;
   ~HeldBody() { release(); }
-  // False: together they fill the memory that they may have. One alone may be as large as its route
-  // allows.
+  // False if the total exceeds the limit. A single body is limited only by its route.
   bool hold(size_t bytes) {
     release();
     server_.hold_body(bytes);

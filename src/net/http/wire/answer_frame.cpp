@@ -26,7 +26,7 @@ void settle_framing(AnswerFrame& frame) {
   frame.bodiless = frame.status == 204 || frame.status == 304;
   frame.head_only = frame.head_only || frame.bodiless;
   frame.chunked = !frame.head_only && !frame.size && !frame.old;
-  // HTTP/1.0 knows no chunks: the body ends with the connection.
+  // HTTP/1.0 has no chunked encoding: the body ends with the connection.
   if (frame.old && !frame.size && !frame.head_only) frame.keep = false;
 }
 

@@ -1,5 +1,5 @@
-// How an answer begins and where it ends: status line, framing headers, and the pieces of a body
-// that is streamed. RFC 9112, 6 and 7. Pure; shard thread.
+// Response framing: status line, framing headers, and the pieces of a body that is streamed. RFC
+// 9112, 6 and 7. Pure; event loop thread.
 #pragma once
 
 #include <array>
@@ -17,22 +17,22 @@ namespace drom::http {
 
 struct AnswerFrame {
   int status = 200;
-  std::optional<uint64_t> size;  // of the body; nullopt: nobody knows
+  std::optional<uint64_t> size;  // of the body; nullopt: unknown
   bool head_only = false;        // the body is not sent
-  bool old = false;              // to HTTP/1.0
-  bool keep = false;             // the connection is used again
-  bool bodiless = false;         // by its status
+  bool old = false;              // the client uses HTTP/1.0
+  bool keep = false;             // keep-alive
+  bool bodiless = false;         // the status allows no body
   bool chunked = false;
 };
-// Of the stream, else of the body. A route that leaves no body for HEAD may well have one for GET.
+// The size of the stream, else of the body. A missing body for HEAD does not imply size 0.
 std::optional<uint64_t> size_of(const BodyStream* stream, const Value& body, bool head_only);
-// Fills in what follows from the rest.
+// Computes the derived fields of `frame`.
 void settle_framing(AnswerFrame& frame);
 void append_status(std::string& out, int status);
 // The framing headers and the empty line.
 void append_framing(std::string& out, const AnswerFrame& frame);
 
-// Bytes of a body as they go over the wire: as a chunk, or as they are. An empty chunk is the last.
+// Body bytes in wire format, chunked or plain. An empty chunk ends the body.
 class BodyPiece {
  public:
   BodyPiece(std::string_view bytes, bool chunked);
@@ -44,15 +44,15 @@ class BodyPiece {
   size_t size_length_ = 0;
 };
 
-// A body on its way to the client.
+// A body being streamed to the client.
 struct Pumped {
   std::shared_ptr<BodyStream> stream;
   AnswerFrame frame;
   uint64_t sent = 0;
 
-  // Why `piece` is not what must come next.
+  // The reason why `piece` cannot continue the body, if any.
   std::optional<std::string> broken(const Result<std::string>& piece) const;
-  // Never more than the head has promised.
+  // Never exceeds the size declared in the head.
   BodyPiece piece(std::string_view bytes);
   bool complete(std::string_view last) const;
 };

@@ -1,5 +1,5 @@
-// Where the bytes of an answer go when they never are in memory as a whole. Implemented over files
-// by file_body.*. Shard thread only.
+// Receives a response body without buffering all of it. connectors/http/file_body.hpp implements it
+// for files. Event loop thread only.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ struct Response;
 class BodySink {
  public:
   virtual ~BodySink() = default;
-  // An answer begins; what came before is void. False: its body goes into the Response as usual.
+  // Starts a response and discards earlier data. False: the body goes into the Response as usual.
   virtual bool begin(const Response& head) = 0;
   virtual async<Result<void>> take(std::string bytes) = 0;
 };

@@ -78,8 +78,8 @@ Check ChunkReader::take_size(char c) {
   return {};
 }
 
-// What an extension says is of no interest, but where it ends is: a quoted text may hold anything
-// except control characters.
+// Extensions are ignored but parsed to find their end. A quoted string can contain anything except
+// control characters.
 Check ChunkReader::take_extension(char c) {
   if (c == '\r') {
     if (quoted_) return bad();

@@ -1,6 +1,6 @@
-// Takes a chunked body apart, byte by byte where it matters and in whole pieces where it does not.
-// Strict: hexadecimal sizes without blanks, CR LF and nothing else, extensions and trailers within
-// limits; both are read and dropped. Pure; one thread. RFC 9112, 7.1.
+// Decodes a chunked body: framing byte by byte, data in bulk. Strict: hexadecimal sizes without
+// blanks, CR LF and nothing else, extensions and trailers within limits; both are read and dropped.
+// Pure; one thread. RFC 9112, 7.1.
 #pragma once
 
 #include <cstdint>
@@ -39,7 +39,7 @@ class ChunkReader {
   std::optional<Refusal> end_of_size(uint64_t room);
 
   State state_ = State::size;
-  uint64_t size_ = 0;  // of the chunk; what is left of it while in `data`
+  uint64_t size_ = 0;  // chunk size; the remainder while in `data`
   size_t digits_ = 0;
   size_t extension_bytes_ = 0;  // of the whole body
   size_t trailers_ = 0;

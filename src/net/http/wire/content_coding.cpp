@@ -27,15 +27,14 @@ std::string_view trim(std::string_view text) {
 
 }  // namespace
 
-// One coding. step() takes from the front of `input`, gives at most one piece, and says where it
-// stands.
+// Decodes one coding. step() consumes from `input`, outputs at most one piece and updates `state`.
 class ContentDecoder::Layer {
  public:
   enum class State : uint8_t { more, ended, damaged };
 
   virtual ~Layer() = default;
   virtual State step(std::string_view& input, std::string_view& piece) = 0;
-  // Counts what went in and came out, against the limits.
+  // Checks input and output sizes against the limits.
   bool within(const DecodeLimits& limits, size_t taken, size_t given) {
     taken_ += taken;
     given_ += given;
@@ -57,8 +56,8 @@ namespace {
 
 using Layer = ContentDecoder::Layer;
 
-// gzip with its members one after another, and deflate, which is zlib by the book and bare in the
-// field.
+// Decodes multi-member gzip and deflate. The standard wraps deflate in zlib, but some peers send it
+// raw.
 class ZlibLayer final : public Layer {
  public:
   explicit ZlibLayer(bool gzip) : gzip_(gzip) {}
@@ -93,7 +92,7 @@ class ZlibLayer final : public Layer {
  private:
   bool begin(unsigned char first) {
     constexpr int kWindow = 15;
-    // A zlib stream says so in its first byte; bare deflate cannot begin with it.
+    // The first byte identifies a zlib stream; raw deflate cannot begin with it.
     const bool zlib = (first & 0x0f) == Z_DEFLATED && (first >> 4) <= 7;
     const int bits = gzip_ ? kWindow + 16 : zlib ? kWindow : -kWindow;
     open_ = inflateInit2(&stream_, bits) == Z_OK;
@@ -201,7 +200,7 @@ Decoded ContentDecoder::run(size_t index, std::string_view input, std::string& o
     return Decoded::ok;
   }
   Layer& layer = *layers_[index];
-  bool full = false;  // a piece that fills the room may have more behind it
+  bool full = false;  // a full buffer can mean that more output is pending
   while (!input.empty() || full) {
     const size_t before = input.size();
     std::string_view piece;
@@ -213,7 +212,7 @@ Decoded ContentDecoder::run(size_t index, std::string_view input, std::string& o
       const Decoded next = run(index + 1, piece, out);
       if (next != Decoded::ok) return next;
     } else if (before == input.size() && layer.state == Layer::State::more && !full) {
-      break;  // nothing moves: it waits for more input than there is
+      break;  // no progress: needs more input
     }
   }
   return Decoded::ok;

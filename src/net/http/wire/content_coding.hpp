@@ -1,6 +1,6 @@
-// Content codings of HTTP bodies: gzip, deflate, and br where libbrotlidec was there at build time
-// (DROM_BROTLI). Decoding stops at limits, so that a small body which unfolds into a huge one (a
-// decompression bomb) is an error and never memory. For answers and for requests. Any thread.
+// Content codings of HTTP bodies: gzip, deflate, and br where libbrotlidec was found at build time
+// (DROM_BROTLI). Decoding stops at limits, so that a decompression bomb causes an error instead of
+// exhausting memory. Used for requests and responses. Any thread.
 #pragma once
 
 #include <cstdint>
@@ -19,29 +19,29 @@ struct DecodeLimits {
 
 enum class Decoded : uint8_t {
   ok,
-  unknown,    // a coding that we do not have, or too many of them
-  damaged,    // not what its coding says, cut off, or followed by something else
+  unknown,    // an unsupported coding, or too many codings
+  damaged,    // corrupt, truncated, or followed by extra data
   too_large,  // over one of the limits
 };
 
 std::string_view to_string(Decoded outcome);  // a sentence without a subject: "is over its limit"
 
-// What we can decode, as in Accept-Encoding: "gzip, deflate, br".
+// The supported codings, as in Accept-Encoding: "gzip, deflate, br".
 std::string_view accepted_codings();
 
-// Piece by piece. One object per body.
+// Incremental decoder. One object per body.
 class ContentDecoder {
  public:
-  // `codings` is a Content-Encoding, in the order in which they were applied. state() tells whether
-  // they are known.
+  // `codings` is a Content-Encoding, in the order in which they were applied. state() reports
+  // whether they are known.
   ContentDecoder(std::string_view codings, const DecodeLimits& limits);
   ~ContentDecoder();
   ContentDecoder(ContentDecoder&&) noexcept;
   ContentDecoder& operator=(ContentDecoder&&) noexcept;
 
-  // Appends what `input` gives to `out`, which never takes more than the limits in all.
+  // Appends the decoded `input` to `out`. The total output never exceeds the limits.
   Decoded feed(std::string_view input, std::string& out);
-  // The input has ended. A body of no bytes at all is fine in every coding.
+  // Ends the input. An empty body is valid in every coding.
   Decoded finish();
   Decoded state() const { return state_; }
 
@@ -57,7 +57,7 @@ class ContentDecoder {
   bool fed_ = false;
 };
 
-// A whole body. `out` is what it holds; unchanged in case of an error.
+// Decodes a whole body into `out`, which is unchanged on error.
 Decoded decode_content(std::string_view codings, std::string_view body, const DecodeLimits& limits,
                        std::string& out);
 

@@ -1,4 +1,4 @@
-// Decompresses a streamed body while it is read. Shard thread only.
+// Decompresses a streamed body while it is read. Event loop thread only.
 #pragma once
 
 #include <memory>
@@ -14,10 +14,10 @@ class DecodedStream final : public BodyStream {
   DecodedStream(std::shared_ptr<BodyStream> packed, std::string_view codings,
                 const DecodeLimits& limits)
       : packed_(std::move(packed)), decoder_(codings, limits) {}
-  bool known() const { return decoder_.state() != Decoded::unknown; }  // its codings
+  bool known() const { return decoder_.state() != Decoded::unknown; }
   std::optional<uint64_t> size() const override { return std::nullopt; }
   bool rewind() override { return packed_->rewind(); }
-  // Errors besides those of the packed one: data.
+  // Errors: data, and those of the underlying stream.
   async<Result<std::string>> next() override;
 
  private:

@@ -105,7 +105,7 @@ class MultipartForm {
  private:
   struct Part {
     PartHead head;
-    Bytes content;  // of body_, which is not copied
+    Bytes content;  // a view into body_
   };
 
   // `outer`: the name of all parts, which are the files of one field.
@@ -156,7 +156,7 @@ class MultipartForm {
       if (!undone) return std::move(undone.error());
       plain = Bytes(std::move(*undone));
     }
-    if (head.file_name && head.file_name->empty() && plain.empty()) return {};  // none was chosen
+    if (head.file_name && head.file_name->empty() && plain.empty()) return {};  // no file chosen
     if (head.name == kCharsetField) texts_.emplace_back(head.name, plain.view());
     parts_.push_back({std::move(head), std::move(plain)});
     return {};
@@ -179,7 +179,7 @@ std::string_view type_of_mislabelled(std::string_view content_type, std::string_
   body.remove_prefix(std::min(body.find_first_not_of(" \t\r\n\xEF\xBB\xBF"), body.size()));
   if (body.empty()) return {};
   if (body.starts_with('<')) return "application/xml";
-  if (body.starts_with('\'')) body.remove_prefix(1);  // the shell of Windows leaves it there
+  if (body.starts_with('\'')) body.remove_prefix(1);  // the Windows shell keeps the quote
   if (begins_like_json(body) || body.starts_with('"')) return "application/json";
   return body.find_first_of("=&%") == std::string_view::npos ? "text/plain" : std::string_view();
 }

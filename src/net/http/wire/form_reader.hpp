@@ -1,5 +1,5 @@
 // Reads the forms that browsers send: application/x-www-form-urlencoded, and multipart/form-data
-// (RFC 7578). Strict: what is no clean form is refused as a whole. Pure; any thread.
+// (RFC 7578). Strict: a malformed form is refused as a whole. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -12,12 +12,12 @@ namespace drom::http {
 
 bool is_form(std::string_view content_type);
 
-// curl -d, PowerShell, PHP and Java say that it is a form whatever they send. No form begins like
-// JSON or XML, as it would have escapes there, and none is a bare word. The type that is right;
-// empty: it is a form.
+// The actual type of a body mislabelled as a form; empty for a real form. curl -d, PowerShell, PHP
+// and Java label any body as a form. A real form is never a bare word and never starts like JSON or
+// XML, because those characters would be escaped.
 std::string_view type_of_mislabelled(std::string_view content_type, std::string_view body);
-// The same with escapes (curl --data-urlencode, URLSearchParams): a name like JSON, and nothing
-// else. Null: it is a form.
+// Detects URL-encoded JSON (curl --data-urlencode, URLSearchParams): the form is only a JSON-like
+// name. Null for a real form.
 const std::string* escaped_json(const Object& form);
 
 // An entry per name: a text; a file as an object with fileName, contentType and content (bytes); a

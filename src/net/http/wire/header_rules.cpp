@@ -5,7 +5,7 @@
 namespace drom::http {
 namespace {
 
-// Without it, a write would destroy what somebody else has written meanwhile.
+// Preconditions that keep a write from overwriting a concurrent change.
 bool guards_a_write(const Headers::Entry& entry) {
   const std::string_view name = entry.first;
   return iequals(name, "If-Match") || iequals(name, "If-Unmodified-Since") ||

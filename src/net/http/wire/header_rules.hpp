@@ -1,6 +1,6 @@
-// Which headers of a message go into a request, and which into an answer. Secrets stay with the
-// server or the caller that they are for, and what describes one body goes with no other, unless a
-// step of the route has set them. Pure functions; any thread.
+// Selects the message headers for a request or response. Unless a step set them, credentials go
+// only to their intended server or caller, and headers that describe a body go only with that body.
+// Pure functions; any thread.
 #pragma once
 
 #include "drom/model/exchange.hpp"
@@ -10,20 +10,20 @@ namespace drom::http {
 struct RequestPassage {
   bool own_body = false;    // the body is the one that came with the headers
   bool writes = false;      // neither GET nor HEAD
-  bool bridged = false;     // the request goes on as it came
-  bool forwarded = false;   // the caller's credentials go along
-  bool credentials = true;  // of the route; not to a host that a redirect has named
+  bool bridged = false;     // the incoming request is proxied
+  bool forwarded = false;   // the caller's credentials are forwarded
+  bool credentials = true;  // send the route's; false after a redirect to another host
 };
 bool goes_into_request(const Headers::Entry& entry, const RequestPassage& passage);
 
-// `own_body` as above. Fields of the request that is answered are not for here.
+// `own_body` as above. Not for fields of the incoming request.
 bool goes_into_answer(const Headers::Entry& entry, bool own_body);
 
-// Another answer follows: what described the body that goes is gone with it, and the credentials of
-// its server are only there to be read.
+// Prepares for a new response: drops headers that describe the old body, and keeps the previous
+// server's credentials from being forwarded.
 void forget_answered(Headers& headers);
 
-// Of a body that has been unpacked: what was true of its packed form.
+// Drops the headers that described a body before it was decompressed.
 void forget_coding(Headers& headers);
 
 }  // namespace drom::http

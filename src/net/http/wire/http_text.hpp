@@ -1,5 +1,5 @@
-// The small texts of HTTP: methods, reason phrases, percent escapes, media types, dates, and the
-// rules which headers may cross. Pure functions; any thread. RFC 9110, RFC 3986.
+// HTTP text helpers: methods, reason phrases, percent escapes, media types, dates, and header
+// filters. Pure functions; any thread. RFC 9110, RFC 3986.
 #pragma once
 
 #include <cstdint>
@@ -37,21 +37,21 @@ class MethodSet {
 
 std::string_view reason_phrase(int status);  // "Unknown" when not registered
 
-// Percent-decoding. nullopt: a bad escape; for unescape also no UTF-8 in the result.
+// Percent-decoding. nullopt: a bad escape; for unescape also invalid UTF-8 in the result.
 std::optional<std::string> unescape_bytes(std::string_view text, bool plus_is_space);
 std::optional<std::string> unescape(std::string_view text, bool plus_is_space);
-// For what becomes a header: neither CR, LF nor NUL.
+// For header values: also rejects CR, LF and NUL.
 std::optional<std::string> percent_decode(std::string_view text, bool plus_is_space);
 // Encodes everything that could be taken for the syntax of a query.
 std::string encode_query(std::string_view text);
-// Encodes what may not stand in a path; keeps escapes that are there already, as Camel does.
+// Encodes characters not allowed in a path. Keeps existing escapes, as Camel does.
 std::string encode_path(std::string_view text);
 
 // `types` is a comma separated list ("application/json, text/*"), `content_type` may carry
 // parameters, which do not count.
 bool media_type_matches(std::string_view types, std::string_view content_type);
 
-// What is no UTF-8 is no text: nobody could write it into JSON or a database.
+// Invalid UTF-8 becomes bytes, because it cannot be written as text to JSON or a database.
 Value header_value(std::string value);
 
 // Headers of one connection, never of the message (RFC 9110, 7.6.1), and those that the transport
@@ -59,8 +59,8 @@ Value header_value(std::string value);
 bool is_transport_header(std::string_view name);
 bool is_token(std::string_view text);
 
-// Appends "name: value\r\n", or nothing when name or value may not stand on the wire (the answer is
-// then false). A list becomes one line per element (Set-Cookie).
+// Appends "name: value\r\n". Returns false and appends nothing if the name or value is invalid. A
+// list becomes one line per element (Set-Cookie).
 bool append_header(std::string& out, std::string_view name, const Value& value);
 
 // "Sun, 06 Nov 1994 08:49:37 GMT".
@@ -71,8 +71,8 @@ std::optional<milliseconds> parse_retry_after(std::string_view text, WallTime no
 
 inline constexpr std::string_view kTextType = "text/plain; charset=utf-8";
 
-// The text form of a body on the wire and the media type that goes with it when nobody set one.
-// Text and bytes come back as they are, lists and objects as JSON, null as null.
+// The wire form of a body and its default media type. Text, bytes and null are unchanged; lists and
+// objects become JSON.
 struct WireBody {
   Value body;                     // null, text or bytes
   std::string_view content_type;  // "" for null

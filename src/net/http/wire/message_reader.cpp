@@ -16,7 +16,7 @@ using Text = boost::beast::string_view;
 
 constexpr size_t kHeadersMax = 100;
 constexpr size_t kHeadersUsual = 8;
-constexpr size_t kReserveBytesMax = 64 * 1024;  // a claimed Content-Length is not yet a body
+constexpr size_t kReserveBytesMax = 64 * 1024;  // Content-Length is untrusted
 
 std::string_view view(Text text) { return {text.data(), text.size()}; }
 
@@ -48,7 +48,7 @@ bool has_folded_line(std::string_view head) {
   return false;
 }
 
-// Lines that end without a carriage return: the head would never be over.
+// Detects LF without CR, with which the end of the head would never be found.
 bool has_bare_line_feed(std::string_view head) {
   for (size_t at = head.find('\n'); at != std::string_view::npos; at = head.find('\n', at + 1))
     if (at == 0 || head[at - 1] != '\r') return true;
@@ -66,17 +66,17 @@ std::optional<std::chrono::seconds> idle_time(std::string_view value) {
   return std::chrono::seconds(seconds);
 }
 
-// What requests and responses share: limits, framing checks, headers, the body.
+// Parser state: limits, framing checks, headers and body.
 struct Inbox {
   Headers headers;
   std::string body;
   uint64_t body_max = UINT64_MAX;
-  uint64_t taken = 0;  // of the body, by somebody who does not keep it
+  uint64_t taken = 0;  // body bytes removed by take_body()
   size_t header_count = 0;
   int lengths = 0;                           // Content-Length lines
   std::optional<std::chrono::seconds> idle;  // Keep-Alive: timeout=
   bool transfer_coded = false;
-  bool head_done = false;  // fields that follow are trailers, which nobody gets to see
+  bool head_done = false;  // fields that follow are trailers, which are dropped
   bool too_many = false;
   std::optional<Refusal> refusal;
 
@@ -94,7 +94,7 @@ struct Inbox {
       }
       transfer_coded = true;
     }
-    // Two framings are how requests are smuggled past a proxy (RFC 9112, 6.1).
+    // Conflicting framing enables smuggling (RFC 9112, 6.1).
     if (lengths > 1 || (lengths > 0 && transfer_coded)) {
       refuse(400, "the length of the body is given twice");
       ec = refused();
@@ -140,7 +140,7 @@ struct Inbox {
     return bytes.size();
   }
 
-  // Cuts the head off `input`: nullopt when it is not complete; refuses what is too long or folded.
+  // The size of the head in `input`; nullopt if incomplete. Refuses an oversized or folded head.
   std::optional<size_t> head_size(std::string_view input, size_t head_bytes_max) {
     const size_t end = input.find("\r\n\r\n");
     if (end == std::string_view::npos && has_bare_line_feed(input)) {
@@ -241,7 +241,7 @@ struct ResponseReader::Impl {
   void finish() {
     response.body = std::move(inbox.body);
     response.keep_alive = parser->keep_alive() && !parser->need_eof();
-    // The size of a document is what HEAD is mostly asked for.
+    // Keep Content-Length for HEAD, which is mostly used to get the size.
     if (const auto length = parser->content_length(); head_only && length)
       response.headers.append("Content-Length", Value(static_cast<int64_t>(*length)));
   }

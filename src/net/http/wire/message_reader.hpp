@@ -1,7 +1,7 @@
-// Reads one HTTP/1 message after another from bytes, without any I/O. Requests by our own grammar
-// (request_head, chunk_reader); responses by Beast's, without what it lets pass and we refuse: both
-// lengths at once, unknown transfer encodings, folded lines, too many headers, and a body over the
-// limit. RFC 9112. Shard thread.
+// Parses consecutive HTTP/1 messages without I/O. Requests use our grammar (request_head,
+// chunk_reader). Responses use Beast's, and additionally reject both length headers together,
+// unknown transfer encodings, folded lines, too many headers and an oversized body. RFC 9112. Event
+// loop thread.
 #pragma once
 
 #include <chrono>
@@ -18,10 +18,10 @@
 namespace drom::http {
 
 enum class ReadState : uint8_t {
-  head,  // wants bytes of the start line and the headers
-  body,  // the head is there, wants bytes of the body
+  head,  // reading the start line and the headers
+  body,  // the head is complete; reading the body
   complete,
-  refused,  // refusal() says why; nothing more can be read from this connection
+  refused,  // see refusal(); nothing more can be read from this connection
 };
 
 struct Refusal {
@@ -40,7 +40,7 @@ struct Request {
   const Peer* peer = nullptr;  // of the connection
   Headers headers;             // without engine names and transport headers
   std::string body;
-  std::shared_ptr<BodyStream> stream;  // what comes of a body that the route reads itself
+  std::shared_ptr<BodyStream> stream;  // set if the body is streamed to the route
   bool has_body = false;
   bool keep_alive = true;
   bool old = false;  // HTTP/1.0
@@ -49,21 +49,21 @@ struct Request {
 
 class RequestReader {
  public:
-  // A body is unlimited until body_max() says otherwise: its limit depends on the route.
+  // A body is unlimited until body_max() is called: its limit depends on the route.
   explicit RequestReader(size_t head_bytes_max);
   ~RequestReader();
 
-  // Takes what it can of `input` and returns how many bytes that was. At `body` it stops once after
-  // the head, so that the caller can look at it. 0 bytes taken: wants a longer input.
+  // Returns the number of bytes consumed; 0 means that more input is needed. Stops once after the
+  // head, in state `body`, so that the caller can inspect it.
   size_t consume(std::string_view input);
   ReadState state() const;
   const Refusal& refusal() const;
   Request& request();
   // True when a Content-Length is known to be over `bytes`: refused with 413 before reading.
   bool body_max(uint64_t bytes);
-  // As for answers: what has come of the body since the last call.
+  // The body bytes received since the last call.
   std::string take_body();
-  std::optional<uint64_t> length() const;  // of the body; nullopt: it comes in chunks
+  std::optional<uint64_t> length() const;  // of the body; nullopt: chunked
   // For the next message of the connection.
   void reset();
 
@@ -85,24 +85,24 @@ struct Response {
 
 class ResponseReader {
  public:
-  // `head_only`: the answer to HEAD, which has no body whatever its headers say.
+  // `head_only`: a response to HEAD, which has no body regardless of its headers.
   ResponseReader(size_t head_bytes_max, uint64_t body_bytes_max, bool head_only);
   ResponseReader(ResponseReader&&) noexcept;
   ResponseReader& operator=(ResponseReader&&) noexcept;
   ~ResponseReader();
 
   size_t consume(std::string_view input);
-  // The connection ended: completes a body that lasts until the end, refuses everything else.
+  // Signals EOF. Completes a close-delimited body; any other incomplete response is refused.
   void end();
-  // The answer was only information (1xx): another one follows.
+  // Prepares for the next response after an informational (1xx) one.
   void restart();
-  bool started() const;  // a byte of the answer has arrived
-  // For bodies that are not kept: what has come of the body since the last call, and how much of it
-  // waits to be taken. The limit goes on counting what was taken.
+  bool started() const;  // a byte of the response has arrived
+  // For streaming: the body bytes received since the last call, and their count. Bytes already
+  // taken still count against the limit.
   std::string take_body();
   size_t body_waiting() const;
   void body_max(uint64_t bytes);
-  std::optional<uint64_t> length() const;  // of the body, when the head says it
+  std::optional<uint64_t> length() const;  // of the body, if the head declares it
   ReadState state() const;
   const Refusal& refusal() const;
   Response& response();  // from `body` on: status and headers; complete: all

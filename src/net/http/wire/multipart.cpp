@@ -64,7 +64,7 @@ void append_part(std::string& out, const Part& part) {
   out.append("\r\n").append(part.content.raw()).append("\r\n");
 }
 
-// No part may hold it, or the receiver would see parts that nobody has sent.
+// The boundary must not occur in any part, or the receiver would see extra parts.
 std::string make_boundary(const std::vector<Part>& parts, Rng& rng) {
   while (true) {
     std::string boundary = "drom-" + rng.uuid();

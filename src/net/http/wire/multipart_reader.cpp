@@ -13,7 +13,7 @@ Error bad(std::string_view what, std::string hint = {}) {
   return Error(ErrorKind::data, "the form " + std::string(what), std::move(hint));
 }
 
-// A line of two hyphens and the boundary. Its line end in front of it belongs to it.
+// A line of two hyphens and the boundary. Includes the preceding line end.
 struct Delimiter {
   size_t begin;
   size_t end;

@@ -1,4 +1,4 @@
-// Cuts a multipart body into its parts (RFC 2046, 5.1), without a copy. Pure; any thread.
+// Splits a multipart body into its parts (RFC 2046, 5.1), without a copy. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -14,7 +14,7 @@ struct BodyPart {
   std::string_view content;
 };
 
-// What stands before the first delimiter and behind the last one is no part. Errors: data.
+// Ignores the preamble and the epilogue. Errors: data.
 Result<std::vector<BodyPart>> read_parts(std::string_view body, const std::string& boundary);
 
 }  // namespace drom::http

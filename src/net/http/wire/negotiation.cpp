@@ -20,7 +20,7 @@ std::string_view cut(std::string_view& list, char mark) {
   return trim(part);
 }
 
-// In thousandths. What is no quality does not spoil the range.
+// In thousandths. An invalid q value does not invalidate the range.
 int quality(std::string_view parameters) {
   while (!parameters.empty()) {
     std::string_view value = cut(parameters, ';');
@@ -54,7 +54,7 @@ int quality_of(std::string_view accept, std::string_view type) {
   while (!accept.empty()) {
     std::string_view parameters = cut(accept, ',');
     const std::string_view range = cut(parameters, ';');
-    // A route may produce a family ("text/*"), which each of its members names.
+    // A route can produce a range ("text/*"), so match in both directions.
     const int close = std::max(closeness(range, type), closeness(type, range));
     if (close <= best) continue;
     best = close;

@@ -69,7 +69,7 @@ std::optional<Parameters> read_parameters(std::string_view text) {
     } else {
       const size_t end = std::min(text.find(';'), text.size());
       const std::string_view plain = without_blanks(text.substr(0, end));
-      // Names of files are written without quotes in spite of their blanks.
+      // Some clients leave file names with blanks unquoted.
       if (is_token(plain) || (!plain.empty() && iequals(name, "filename"))) value = plain;
       text.remove_prefix(end);
     }
@@ -90,7 +90,7 @@ std::optional<std::string> read_extended(std::string_view value) {
   return text ? std::optional(std::move(*text)) : std::nullopt;
 }
 
-// The extended form says more than the other one, which is for those who cannot read it.
+// Prefers the extended form (name*); the plain form is a fallback for older readers.
 std::optional<std::string> parameter(const Parameters& parameters, const std::string& name) {
   const std::string* const extended = find(parameters, name + "*");
   if (extended)
@@ -99,7 +99,7 @@ std::optional<std::string> parameter(const Parameters& parameters, const std::st
   return plain ? std::optional(*plain) : std::nullopt;
 }
 
-// Without folders: the sender does not choose where a file goes.
+// Strips folders, so that the sender cannot choose where a file is stored.
 std::string last_segment(const std::string& path) {
   const std::string name = path.substr(path.find_last_of("/\\") + 1);
   return name == "." || name == ".." ? std::string() : name;
@@ -134,7 +134,7 @@ std::string decode_quoted_printable(std::string_view text) {
   std::string out;
   for (size_t i = 0; i < text.size(); ++i) {
     if (text.substr(i).starts_with("=\r\n")) {
-      i += 2;  // the line goes on
+      i += 2;  // soft line break
       continue;
     }
     const std::optional<std::string> byte =
@@ -155,7 +155,7 @@ Result<PartHead> read_part_head(std::string_view lines, std::string_view outer) 
     size_t end = std::min(lines.find("\r\n"), lines.size());
     std::string line(lines.substr(0, end));
     lines.remove_prefix(std::min(end + 2, lines.size()));
-    while (lines.starts_with(' ') || lines.starts_with('\t')) {  // the line goes on
+    while (lines.starts_with(' ') || lines.starts_with('\t')) {  // folded line
       end = std::min(lines.find("\r\n"), lines.size());
       line += lines.substr(0, end);
       lines.remove_prefix(std::min(end + 2, lines.size()));

@@ -1,5 +1,5 @@
-// The head of a part of a form: Content-Disposition and what else says how to read the part. RFC
-// 7578, with file names as RFC 8187 writes them. Pure; any thread.
+// Parses the headers of a form part, such as Content-Disposition. RFC 7578, with file names as RFC
+// 8187 writes them. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -16,7 +16,7 @@ enum class PartCoding : uint8_t { none, base64, quoted_printable };
 struct PartHead {
   std::string name;
   std::string content_type;
-  std::optional<std::string> file_name;  // a file has one, perhaps an empty one; without folders
+  std::optional<std::string> file_name;  // set for files; can be empty; without folders
   PartCoding coding = PartCoding::none;
 };
 

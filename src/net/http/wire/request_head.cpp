@@ -36,7 +36,7 @@ enum class Known : uint8_t {
   connection,
   expect,
   cookie,
-  transport,  // of the connection, for nobody else
+  transport,  // per connection; never forwarded
 };
 
 struct KnownName {
@@ -71,7 +71,7 @@ Known known_field(std::string_view name) {
   return Known::other;
 }
 
-// "HTTP/1.1" and "HTTP/1.0"; others of its form are a version that we do not speak.
+// "HTTP/1.1" and "HTTP/1.0"; others of its form are unsupported versions.
 Check read_version(std::string_view text, Request& request) {
   if (text.size() != 8 || !text.starts_with("HTTP/") || !is_digit(text[5]) || text[6] != '.' ||
       !is_digit(text[7]))
@@ -116,8 +116,8 @@ bool is_authority(std::string_view text) {
          std::all_of(text.begin() + 1, text.end(), is_digit);
 }
 
-// Brings "http://host/path" down to its path. The authority must be the one that Host names: who
-// routes by one and checks the other is what an attacker is after.
+// Reduces "http://host/path" to its path. The authority must match Host; otherwise an attacker
+// could have one of them checked and the other used for routing.
 Check read_absolute(Request& request, bool has_host) {
   const size_t scheme = request.target.find("://");
   if (scheme == std::string::npos) return bad("the target is no path");
@@ -137,7 +137,7 @@ Check read_absolute(Request& request, bool has_host) {
   return {};
 }
 
-// One digit after another: no sign, no blank, no list, no overflow.
+// Digits only: no sign, no blank, no list, no overflow.
 bool read_length(std::string_view text, uint64_t& out) {
   return std::all_of(text.begin(), text.end(), is_digit) && to_number(text, out);
 }
@@ -219,7 +219,7 @@ struct HeadReader {
     return {};
   }
 
-  // What can be said only when all fields are known.
+  // Checks that need all fields.
   Check finish() {
     if (!has_host && !request.old) return bad("the Host header is missing");
     if (request.old && framing.chunked) return bad("HTTP/1.0 knows no chunks");

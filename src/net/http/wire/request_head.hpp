@@ -1,6 +1,5 @@
-// The start line and the fields of a request, by our own grammar: narrower than what parsers
-// accept, because a request that two of them read in two ways is how requests are smuggled. Pure;
-// any thread. RFC 9112.
+// Parses the start line and fields of a request. The grammar is stricter than usual, because input
+// that two parsers read differently enables request smuggling. Pure; any thread. RFC 9112.
 #pragma once
 
 #include <optional>
@@ -12,22 +11,21 @@ namespace drom::http {
 
 inline constexpr size_t kRequestFieldsMax = 100;
 
-// Finds the end of a head in input that grows, and looks at each byte once: no control characters,
-// no bare CR or LF, no line that continues the one before. Bad bytes are refused where they stand,
-// not when the head is complete.
+// Finds the end of a head incrementally, scanning each byte once. Rejects control characters, bare
+// CR or LF and folded lines immediately, without waiting for the complete head.
 class HeadScanner {
  public:
-  // The size of the head with its empty line; nullopt: not there yet, or refused.
+  // The size of the head with its empty line; nullopt: incomplete, or refused.
   std::optional<size_t> scan(std::string_view input, std::optional<Refusal>& refusal);
-  // The first line has ended; a head over its limit has too many fields then, else a long target.
+  // True after the first line. Distinguishes oversized fields from an oversized target.
   bool has_line() const { return line_ > 0; }
 
  private:
-  size_t at_ = 0;    // looked at so far
+  size_t at_ = 0;    // scanned so far
   size_t line_ = 0;  // where the line begins
 };
 
-// Of a head whose first line is there: no need to wait for the rest of what is no request.
+// Checks a complete first line, so that an invalid request is refused before the rest arrives.
 std::optional<Refusal> check_request_line(std::string_view input);
 
 // How the body ends.
@@ -47,7 +45,7 @@ struct Field {
 };
 std::optional<Field> read_field(std::string_view line);
 
-// Fields that say where a message ends or to whom it goes. As trailers they are refused.
+// Fields that control framing or routing. As trailers they are refused.
 bool is_framing_field(std::string_view name);
 
 }  // namespace drom::http

@@ -8,7 +8,7 @@
 namespace drom::http {
 namespace {
 
-constexpr size_t kReserveBytesMax = 64 * 1024;  // a claimed Content-Length is not yet a body
+constexpr size_t kReserveBytesMax = 64 * 1024;  // Content-Length is untrusted
 
 }  // namespace
 
@@ -69,8 +69,8 @@ struct RequestReader::Impl {
   ChunkReader chunks;
   std::optional<Refusal> refusal;
   uint64_t body_max = UINT64_MAX;
-  uint64_t left = 0;   // of a body with a length
-  uint64_t taken = 0;  // of the body, by take_body()
+  uint64_t left = 0;   // remaining bytes of a fixed-length body
+  uint64_t taken = 0;  // body bytes removed by take_body()
   bool fresh = true;   // nothing of the request has arrived
   bool line_checked = false;
   bool head_done = false;

@@ -43,7 +43,7 @@ Result<void> parse_authority(std::string_view text, Target& target) {
   return {};
 }
 
-// A query that has been written as such is on the wire as it is, but for what may not be there.
+// Keeps a literal query as written, escaping only characters that are not allowed.
 std::string encode_written_query(std::string_view query) {
   std::string out;
   while (true) {
@@ -126,7 +126,7 @@ Result<Url> resolve_url(const Url& base, std::string_view reference) {
 
 namespace {
 
-// Servers that take a backslash for a slash are not rare.
+// Many servers treat a backslash as a slash.
 bool has_dot_segment(std::string_view path) {
   const std::optional<std::string> plain = percent_decode(path, false);
   if (!plain) return true;

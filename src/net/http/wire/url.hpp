@@ -22,8 +22,8 @@ Result<Url> parse_url(std::string_view text);
 // A reference as in Location, relative to `base` (RFC 3986, 5).
 Result<Url> resolve_url(const Url& base, std::string_view reference);
 
-// `base` (path and query) with the path and the query of a request behind its own. Errors:
-// rejected, when "." or ".." would lead out of `base`, escaped too.
+// Appends a request's path and query to those of `base`. Errors: rejected, if "." or ".." (even
+// escaped) would leave `base`.
 Result<std::string> extend_path(const std::string& base, std::string_view path,
                                 std::string_view query);
 
