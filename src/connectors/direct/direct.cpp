@@ -21,8 +21,7 @@ namespace {
 
 using Channel = DirectChannels::Channel;
 
-// Deeper than any sane chain of routes; a route that calls itself ends here instead of eating
-// memory.
+// Limits nested calls, so that a recursive route fails instead of exhausting memory.
 constexpr uint16_t kDepthMax = 100;
 
 struct DirectOptions {
@@ -79,7 +78,7 @@ class DirectProducer final : public Producer {
         options_(std::move(options)),
         uri_("direct:" + options_.name) {}
 
-  bool takes_streams() const override { return true; }  // as the steps of the route want
+  bool takes_streams() const override { return true; }  // the route's steps decide
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) co_await call(exchange, scope);
   }
@@ -104,7 +103,7 @@ class DirectProducer final : public Producer {
     exchange.depth = depth;
   }
 
-  // A route that exists may be starting or suspended; one that does not exist is not worth a wait.
+  // Waits only for a declared route, which might be starting or suspended.
   async<> wait_for_route(Clock& clock) {
     if (!options_.block) co_return;
     const SteadyTime deadline = clock.steady() + options_.timeout;

@@ -16,7 +16,8 @@ class Registry;
 
 void register_direct_connector(Registry& registry);
 
-// The names that routes of one engine start with. Shared by all direct endpoints; shard thread.
+// The names that routes of one engine start with. Shared by all direct endpoints; event loop
+// thread.
 class DirectChannels {
  public:
   struct Channel {
@@ -25,7 +26,7 @@ class DirectChannels {
     WaitList attached;
   };
 
-  // The channel stays where it is as long as the table lives.
+  // The reference is valid for the lifetime of the table.
   Channel& channel(const std::string& name) { return channels_[name]; }
   bool has_consumer(std::string_view name) const;
   // The URIs ("direct:x") that routes start with, for did-you-mean.

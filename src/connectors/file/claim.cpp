@@ -37,7 +37,7 @@ bool has_our_text(int fd) {
          std::string_view(text, sizeof text) == kMarkerText;
 }
 
-// An existing marker: ours for the taking when a Dromedary process left it and nobody holds it.
+// Takes over an existing marker if a Dromedary process created it and it is not locked.
 Fd take_over(const Place& marker) {
   Fd fd(::openat(marker.folder.get(), marker.base.c_str(), O_RDWR | O_NOFOLLOW | O_CLOEXEC));
   if (!fd || !try_lock(fd.get()) || !has_our_text(fd.get()) || !still_named(marker, fd.get()))
@@ -68,7 +68,7 @@ Claimed busy() { return Claimed(); }
 
 Claimed failure(Error error, const std::shared_ptr<Marker>& marker) {
   Claimed out;
-  // A file that vanished in between was taken by somebody else: no fault of ours.
+  // Not an error if another process has taken the file meanwhile.
   if (error.type != "ENOENT") {
     out.state = Claimed::State::failed;
     out.error = std::move(error);
@@ -101,7 +101,7 @@ Result<std::shared_ptr<Marker>> Marker::acquire(const Place& file) {
     fd = take_over(marker);
     if (!fd) return std::shared_ptr<Marker>();
   } else if (!try_lock(fd.get())) {
-    // Somebody looks at our new marker at this very moment; the next poll will do.
+    // Another consumer is inspecting the new marker; retry at the next poll.
     ::unlinkat(marker.folder.get(), marker.base.c_str(), 0);
     return std::shared_ptr<Marker>();
   } else {
@@ -174,7 +174,7 @@ Result<void> finish(const FinishJob& job) {
     Result<Place> place = place_of(job.at);
     done = place ? remove_file(*place) : Result<void>(place.error());
   }
-  if (!done) return done;  // the marker stays: nobody may take the file meanwhile
+  if (!done) return done;  // keep the marker, so that no consumer takes the file
   if (!job.done_file.empty()) {
     const std::string name = joined(folder_of(job.origin.name), job.done_file);
     Result<Place> place = job.origin.directory->existing(name);
@@ -228,11 +228,11 @@ class Recoverer {
         directory_.existing(std::string_view(name).substr(0, name.size() - kProbeSuffix.size()));
     if (aside && file && move_file(*aside, *file, Existing::refuse)) ++returned_;
   }
-  // The marker stands where the file was: while a live process holds it, the file stays aside.
+  // The marker is at the original path: while a live process holds it, the file stays aside.
   void bring_back(const std::string& folder) {
     const std::string aside = joined(folder, rules_.pre_move);
     Result<Listing> listing = list_folder(directory_, aside);
-    if (!listing) return;  // nobody has moved anything yet
+    if (!listing) return;  // nothing has been moved yet
     for (const FileInfo& file : listing->files) {
       Result<Place> from = directory_.existing(joined(aside, file.name));
       Result<Place> to = directory_.existing(joined(folder, file.name));

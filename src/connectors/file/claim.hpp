@@ -1,5 +1,5 @@
-// What happens to one file on the disk: it is claimed (locked, moved aside, read) before the route
-// runs and finished (moved, deleted, given back) afterwards. Everything blocks: on a lane.
+// A file is claimed (locked, moved aside, read) before the route runs and finished (moved, deleted,
+// released) afterwards. All calls block: use a worker thread (Lane).
 #pragma once
 
 #include <memory>
@@ -14,9 +14,9 @@ namespace drom::file {
 
 enum class ReadLock : uint8_t { none, changed, marker_file, rename };
 
-// The lock of one file against other consumers: `NAME.camelLock`, with an advisory lock on it, so
-// that the marker of a killed process is seen for what it is. Destroyed without release(), it stays
-// behind like after a crash.
+// Locks a file against other consumers with `NAME.camelLock`. An advisory lock on the marker
+// distinguishes it from the stale marker of a killed process. Without release(), the destructor
+// leaves the marker behind, as a crash would.
 class Marker {
  public:
   // Null: another consumer has the file.
@@ -29,7 +29,7 @@ class Marker {
   Fd lock_;
 };
 
-// A file somewhere: a directory and a name in it.
+// A file location: a directory and a name in it.
 struct Spot {
   DirectoryPtr directory;
   std::string name;
@@ -74,14 +74,14 @@ struct FinishJob {
 
 Result<void> finish(const FinishJob& job);
 
-// At the start: markers of killed processes are deleted, files that a killed process had renamed or
-// moved aside (to the folder `pre_move` beside them) come back.
+// Startup recovery: deletes stale markers, and restores files that a killed process had renamed or
+// moved to the adjacent `pre_move` folder.
 struct Recovery {
   bool recursive = false;
   bool orphan_markers = true;
   std::string pre_move;  // a plain folder name, or ""
 };
-// How many files came back.
+// Returns the number of restored files.
 Result<size_t> recover(const Directory& directory, const Recovery& recovery);
 
 }  // namespace drom::file

@@ -8,13 +8,13 @@
 namespace drom::file {
 namespace {
 
-// Files claimed and read in one trip to the lane. Their contents are in memory together.
+// Files claimed and read in one worker thread call. Their contents are in memory together.
 constexpr size_t kPollMax = 16;
 // Failed files whose pause is remembered; forgetting one only means an earlier retry.
 constexpr size_t kRetriesMax = 10'000;
 
-// A file on its way through the route, as it was when it was taken: what the route does to the
-// headers changes neither where the file goes nor its idempotent key.
+// A snapshot of an in-flight file from when it was claimed. Header changes by the route affect
+// neither its destination nor its idempotent key.
 struct InFlight {
   Spot origin;
   Spot at;
@@ -35,7 +35,7 @@ struct Unfinished {
   Retry retry;
 };
 
-// readLock=changed: since when the file looks like this.
+// readLock=changed: the file's size and time, and when they last changed.
 struct Seen {
   int64_t size = 0;
   int64_t modified_ms = 0;
@@ -105,7 +105,7 @@ class FileConsumer final : public Consumer {
   bool first_look_ = true;
   bool last_look_found_ = false;
   bool told_charset_ = false;
-  int64_t found_ = 0;  // in the last look
+  int64_t found_ = 0;  // in the last scan
   int64_t taken_ = 0;  // of these
   bool stopped_ = false;
 };
@@ -177,7 +177,7 @@ async<Result<Batch>> FileConsumer::poll(size_t max) {
     waiting_.pop_front();
     Result<bool> claimed = co_await claim_key(file);
     if (!claimed && files.empty()) co_return claimed.error();
-    if (!claimed) break;  // first those that are claimed already; this one is found again
+    if (!claimed) break;  // process the claimed files; a later scan finds this one
     if (*claimed) files.push_back(std::move(file));
   }
   if (files.empty()) co_return Batch();
@@ -324,7 +324,7 @@ async<Result<Batch>> FileConsumer::take(std::vector<InFlight> files) {
   }
   if (!batch.empty() && waiting_.empty())
     batch.back().properties.set("CamelBatchComplete", Value(true));
-  // What was taken counts more than what could not be: the rest is tried again later.
+  // Claimed files take priority over an error; the rest are retried later.
   if (batch.empty() && problem && problem->kind == ErrorKind::not_connected) co_return *problem;
   co_return batch;
 }
@@ -370,7 +370,7 @@ FinishJob FileConsumer::plan(const InFlight& file, Receipt& receipt) const {
   // ${file:name} is the file that was read, even when the route has changed the header.
   for (const auto& [name, value] : file.headers) receipt.exchange.message.headers.set(name, value);
   if (receipt.outcome == Outcome::done) {
-    // A fixed done file belongs to all files of its folder: it goes with the last one.
+    // A fixed done file belongs to all files of its folder: delete it with the last one.
     const DoneName& done = o_.scan.done;
     if (done.used() && !o_.noop && (!done.fixed() || last_of_look()))
       job.done_file = done.of(base_of(file.origin.name));
@@ -378,7 +378,7 @@ FinishJob FileConsumer::plan(const InFlight& file, Receipt& receipt) const {
       job.action = FinishJob::Action::remove;
     } else if (!o_.noop) {
       Result<Spot> spot = o_.move.spot(file.origin, move_outside_, receipt.exchange, scope());
-      // A name that cannot be is no reason to handle the file twice.
+      // An invalid target name must not cause the file to be processed twice.
       if (!spot) warn("move: " + spot.error().message() + "; moving to .camel");
       const Spot fallback{
           file.origin.directory,
@@ -452,7 +452,7 @@ async<> FileConsumer::finish_leftovers() {
     }
     auto work = [job = unfinished_[i].job] { return finish(job); };
     Result<void> finished = co_await s_.lane.call(std::move(work));
-    // Somebody has taken the file away: nothing is left to do.
+    // If the file has been removed, nothing is left to do.
     if (finished || finished.error().type == "ENOENT") {
       busy_.erase(unfinished_[i].job.origin.name);
       unfinished_.erase(unfinished_.begin() + static_cast<std::ptrdiff_t>(i));

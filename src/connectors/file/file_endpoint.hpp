@@ -1,4 +1,4 @@
-// The ends of a file: endpoint; made in file.cpp.
+// The consumer and producers of a file: endpoint; created in file.cpp.
 #pragma once
 
 #include <memory>
@@ -10,14 +10,14 @@
 
 namespace drom::file {
 
-// What the consumer takes from the engine; all of it outlives the consumer.
+// Engine services; all outlive the consumer.
 struct Services : Shard {
   Lane& lane;
 };
 
 std::unique_ptr<Consumer> make_consumer(const ConsumerOptions& options, const Services& services);
 std::unique_ptr<Producer> make_producer(const ProducerOptions& options, Lane& lane);
-// With operation=read. What it reads keeps the lane.
+// The producer for operation=read. Its streams keep the lane alive.
 std::unique_ptr<Producer> make_reader(const ProducerOptions& options, std::shared_ptr<Lane> lane);
 
 }  // namespace drom::file

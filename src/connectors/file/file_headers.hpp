@@ -1,4 +1,4 @@
-// The headers by which a route knows a file: ${file:name} and its like read them. Any thread.
+// The headers that describe a file: ${file:name} and similar functions read them. Any thread.
 #pragma once
 
 #include <string>

@@ -8,13 +8,13 @@
 namespace drom::file {
 namespace {
 
-constexpr size_t kBlockBytes = 256 * 1024;  // of a stream, per visit to the lane
+constexpr size_t kBlockBytes = 256 * 1024;  // stream bytes per worker thread call
 
 constexpr const char* kName = "CamelFileName";
 constexpr const char* kOverruling = "CamelOverruleFileName";  // for one write
 
-// The name that a step has set, or that a file has come with. What others have sent does not name
-// files: connectors drop such headers, and parameters of a request have their own origin.
+// The name set by a step or by a file consumer. Remote input cannot name files: connectors drop
+// such headers, and request parameters have a different origin.
 const Value* own_header(const Exchange& exchange, const char* name) {
   for (const Headers::Entry& entry : exchange.message.headers)
     if (iequals(entry.first, name) && entry.origin == HeaderOrigin::route &&
@@ -236,7 +236,7 @@ class FileProducer final : public Producer {
                                             Target::From::folder_of_file);
   }
 
-  // Once, at the first write: opening knows no time.
+  // Runs once, at the first write, because open() has no clock.
   async<> clean(Clock& clock) {
     if (!directory_) co_return;
     cleaned_ = true;

@@ -1,5 +1,5 @@
-// operation=read: a file becomes the body, as a stream, and stays where it is. Its Content-Type is
-// that of an answer, so that it goes with no other body.
+// operation=read: a file becomes the body, as a stream, and stays where it is. Its Content-Type has
+// origin `answer`, so that it is not sent with another body.
 #include <unistd.h>
 
 #include <algorithm>
@@ -33,7 +33,7 @@ bool is_missing(const Error& error) {
   return std::ranges::find(kCodes, error.type) != std::end(kCodes);
 }
 
-// Browsers take a text whose type names no character set for one in an old western set.
+// Browsers assume a legacy Western charset if the type names none.
 bool begins_in_utf8(const OpenFile& file) {
   std::string head(kTextHeadBytes, '\0');
   const ssize_t got = ::pread(file.fd.get(), head.data(), head.size(), 0);

@@ -8,8 +8,8 @@ namespace {
 
 constexpr const char* kEightBit = "windows-1252";  // as browsers read ISO-8859-1
 
-// Western texts have letters beyond ASCII here and there. A short key or hash may by chance be free
-// of control characters, too, and must not be converted on its way to others.
+// Western text has only occasional non-ASCII letters. A short binary key or hash can also be free
+// of control characters, and must not be transcoded.
 bool looks_western(std::string_view bytes) {
   size_t letters = 0;
   size_t signs = 0;

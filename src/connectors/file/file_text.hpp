@@ -1,5 +1,5 @@
-// What the bytes of a file are to a route, and what a body is in a file. Texts are UTF-8 in the
-// engine; a file that is passed on unchanged keeps the bytes it has. Pure functions; any thread.
+// Converts between file contents and bodies. Texts are UTF-8 in the engine; a file that is passed
+// on unchanged keeps its bytes. Pure functions; any thread.
 #pragma once
 
 #include <optional>
@@ -12,16 +12,16 @@ namespace drom::file {
 
 struct ReadText {
   Value body;
-  std::string guessed;         // the character set, where nothing has named it
-  std::optional<Error> error;  // the file is not in the set that was named: the body has its bytes
+  std::string guessed;         // the detected charset, if none was specified
+  std::optional<Error> error;  // invalid in the specified charset; the body has the raw bytes
 };
 
-// In this character set. "" is none: UTF-8, texts with a byte order mark and those in an 8-bit set
-// become texts, everything else stays binary.
+// Decodes from `charset`. If it is "", detects UTF-8, a byte order mark or 8-bit text; anything
+// else stays binary.
 ReadText read_body(std::string bytes, const std::string& charset);
 
-// Texts in this character set, "" is UTF-8. Binary bodies stay what they are. A letter that the set
-// lacks is an error of kind data.
+// Encodes text in `charset` ("" is UTF-8). Binary bodies are unchanged. A character that the
+// charset lacks is a data error.
 Result<Bytes> bytes_of(const Value& body, const std::string& charset);
 
 }  // namespace drom::file

@@ -1,5 +1,5 @@
-// The lanes that file: endpoints of an engine work on: few threads however many endpoints there
-// are, always the same one for a directory. Shard thread.
+// A small pool of worker threads shared by an engine's file: endpoints. A directory always uses the
+// same thread. Event loop thread.
 #pragma once
 
 #include <array>

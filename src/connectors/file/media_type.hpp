@@ -1,11 +1,11 @@
-// The media type that a file has by its ending. Pure functions; any thread.
+// Maps file extensions to media types. Pure functions; any thread.
 #pragma once
 
 #include <string_view>
 
 namespace drom::file {
 
-// "text/csv" of "a/Prices.CSV"; application/octet-stream when the ending says nothing.
+// "text/csv" of "a/Prices.CSV"; application/octet-stream for an unknown extension.
 std::string_view media_type(std::string_view name);
 
 }  // namespace drom::file

@@ -12,7 +12,7 @@
 namespace drom::file {
 namespace {
 
-constexpr int64_t kDepthMax = 64;  // folders in folders; deeper trees are somebody's mistake
+constexpr int64_t kDepthMax = 64;  // deeper folder trees are assumed to be a mistake
 
 struct CloseDir {
   void operator()(DIR* dir) const { ::closedir(dir); }
@@ -45,7 +45,7 @@ class Walk {
       const std::string full = joined(name, sub);
       if (is_skipped(full, sub)) continue;
       Result<void> walked = folder(full, depth + 1);
-      // A folder that vanished or may not be read does not hide the others.
+      // Skip a folder that has vanished or is unreadable.
       if (!walked && walked.error().retryable()) return walked;
     }
     return {};
@@ -135,11 +135,11 @@ bool Filter::accepts(std::string_view name) const {
 }
 
 Result<Listing> list_folder(const Directory& directory, std::string_view folder) {
-  // A name below the folder leads to the folder without following links.
+  // Resolving a dummy name inside the folder opens it without following links.
   Result<Place> place = directory.existing(joined(folder, "x"));
   if (!place) return place.error();
   const std::string shown = joined(directory.path(), folder);
-  // A descriptor of its own: reading moves the position that duplicates share.
+  // Open a new descriptor: a duplicate would share the read position.
   const int fd = ::openat(place->folder.get(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0) return io_error(errno, "list", shown);
   const std::unique_ptr<DIR, CloseDir> dir(::fdopendir(fd));

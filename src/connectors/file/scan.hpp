@@ -1,4 +1,5 @@
-// Finds the files that a consumer may take: walks the directory, filters, sorts. Blocks: on a lane.
+// Finds the files that a consumer may take: walks the directory, filters, sorts. Blocks: use a
+// Lane.
 #pragma once
 
 #include <regex>
@@ -14,7 +15,7 @@ inline constexpr std::string_view kMarkerSuffix = ".camelLock";
 inline constexpr std::string_view kProbeSuffix = ".camelExclusiveReadLock";
 // Locks of consumers, and files that a producer is still writing.
 bool is_our_own(std::string_view base);
-// Files of one scan that are kept in memory; the rest comes with the next scans.
+// The maximum number of files per scan; later scans find the rest.
 inline constexpr size_t kScanMax = 100'000;
 
 struct Filter {
@@ -44,7 +45,7 @@ struct ScanRules {
   Filter filter;
   DoneName done;
   std::vector<std::string> skipped_folders;  // where handled files go: "done", "a/b"
-  std::vector<SortRule> sort;  // the next one decides where the ones before see no difference
+  std::vector<SortRule> sort;                // later rules break ties
 };
 
 struct Scan {

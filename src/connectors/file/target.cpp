@@ -53,7 +53,7 @@ Result<Spot> Target::spot(const Spot& file, const DirectoryPtr& outside, const E
                           const EvalScope& scope, From from) const {
   const std::string folder(folder_of(file.name));
   if (!rest_) {
-    // Elsewhere the folders of the file are kept, beside the file they are there already.
+    // An outside target reproduces the file's subfolders; an adjacent one is already inside them.
     if (!elsewhere_.empty()) return Spot{outside, file.name};
     return Spot{file.directory, joined(joined(folder, beside_), base_of(file.name))};
   }

@@ -1,5 +1,5 @@
-// Where a handled file goes (move, moveFailed, preMove, moveExisting). What the author of the route
-// writes literally may lead anywhere; what an expression yields stays below that.
+// Where a handled file goes (move, moveFailed, preMove, moveExisting). The literal part can point
+// anywhere; the result of an expression is confined below it.
 #pragma once
 
 #include <string>
@@ -11,8 +11,8 @@ namespace drom::file {
 
 class Target {
  public:
-  // "done", "../done", "/archive", "done/${date:now:yyyyMMdd}/${file:name}".
-  // `data`: a message has written it, so it stays below the folder and is no expression.
+  // "done", "../done", "/archive", "done/${date:now:yyyyMMdd}/${file:name}". With `data`, the text
+  // comes from a message: it is confined to the folder and not evaluated.
   static Result<Target> parse(std::string_view option, std::string_view text, bool data = false);
 
   // The literal folder when it is beside the file ("done"), else "".
@@ -22,7 +22,7 @@ class Target {
   // The literal folder when it is elsewhere ("../done", "/archive"), as a path to open; else "".
   const std::string& elsewhere() const { return elsewhere_; }
 
-  // What the name that an expression yields is relative to.
+  // The base for a name that an expression yields.
   enum class From : uint8_t { directory, folder_of_file };
   // The spot for `file`. `outside` is the opened elsewhere(). Evaluates the expression with
   // `exchange`, which has the headers of the file.

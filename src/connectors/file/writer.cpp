@@ -20,7 +20,7 @@ Result<void> sync(int fd, const ProducerOptions& options, const std::string& sho
   return options.sync ? sync_file(fd, shown) : Result<void>();
 }
 
-// At the end of what is there; a write that breaks off is taken back.
+// A partial append is rolled back.
 Result<void> append(const WriteJob& job, const Place& target) {
   const ProducerOptions& options = *job.options;
   const Fd fd(::openat(target.folder.get(), target.base.c_str(),

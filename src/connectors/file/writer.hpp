@@ -1,4 +1,4 @@
-// Writes files so that they appear complete or not at all. Blocks: on a lane.
+// Writes files atomically. Blocks: use a worker thread (Lane).
 #pragma once
 
 #include <memory>
@@ -19,13 +19,13 @@ struct WriteJob {
   std::optional<Spot> old_goes_to;  // fileExist=Move
 };
 
-// A file that is written piece by piece (every fileExist but Append). Nobody sees it before
-// finish(), and never when it is dropped before.
+// A file written in chunks (every fileExist mode except Append). It becomes visible only in
+// finish(), and is discarded if destroyed earlier.
 class NewFile {
  public:
   static Result<std::unique_ptr<NewFile>> begin(WriteJob job);
   ~NewFile();
-  // False: there is a file that is to be kept (fileExist=Ignore).
+  // False if an existing file is kept instead (fileExist=Ignore).
   bool wanted() const { return fd_.get() >= 0; }
   Result<void> write(std::string_view bytes);
   // The absolute path.
@@ -37,7 +37,7 @@ class NewFile {
 
   WriteJob job_;
   Place target_;
-  Place temporary_;  // none once it has its name
+  Place temporary_;  // empty after the rename
   Fd fd_;
 };
 

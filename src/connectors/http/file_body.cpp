@@ -31,7 +31,7 @@ std::shared_ptr<Lane> file_lane(BuildContext& context) {
       .lane;
 }
 
-// On the lane, but for `shown`.
+// Worker thread only, except `shown`.
 struct FileSink::Files {
   file::Place target;
   file::Place temporary;
@@ -96,7 +96,7 @@ async<> drop_half_files(std::shared_ptr<Lane> lane, std::string directory, WallT
 FileSink::~FileSink() {
   if (kept_) return;
   lane_->push([files = files_] {
-    // Half a file helps nobody; when it cannot be removed, its name says what it is.
+    // Remove the partial file. If that fails, its name still marks it as temporary.
     static_cast<void>(file::remove_file(files->temporary));
   });
 }
@@ -117,7 +117,7 @@ async<Result<void>> FileSink::take(std::string bytes) {
     Result<void> written = co_await write(std::move(bytes));
     co_return written;
   }
-  // In small slices: what one of them unfolds into is all that is in memory.
+  // Decode in small slices to bound memory use.
   std::string plain;
   for (size_t at = 0; at < bytes.size(); at += kSliceBytes) {
     const Decoded outcome = decoder_->feed(std::string_view(bytes).substr(at, kSliceBytes), plain);

@@ -1,5 +1,5 @@
-// An answer that becomes a file while it arrives. All work on files happens on a lane; names are
-// resolved below a directory that is held open, so that none leads out of it. Shard thread only.
+// Streams a response into a file. File I/O runs on a worker thread (Lane). Names are resolved below
+// an open directory and cannot escape it. Event loop thread only.
 #pragma once
 
 #include <functional>
@@ -22,7 +22,7 @@ namespace drom::http {
 std::shared_ptr<Lane> file_lane(BuildContext& context);
 
 struct FileSinkRules {
-  std::function<bool(int status)> wanted;  // answers whose bodies are kept
+  std::function<bool(int status)> wanted;  // selects the responses to save
   bool decode = true;
   DecodeLimits limits;
 };
@@ -59,7 +59,7 @@ class FileSink final : public BodySink {
   bool fresh_ = true;  // the next bytes are the first ones
 };
 
-// What the sinks of killed processes have left in the directory.
+// Deletes partial downloads left by killed processes.
 async<> drop_half_files(std::shared_ptr<Lane> lane, std::string directory, WallTime now);
 
 }  // namespace drom::http

@@ -1,4 +1,4 @@
-// `http` and `https`: sends each exchange as a request and makes the answer its message. Load time.
+// `http` and `https`: sends each exchange as a request; the response is its message. Load time.
 #include "connectors/http/file_body.hpp"
 #include "connectors/http/outgoing.hpp"
 #include "connectors/http/producer_config.hpp"
@@ -15,7 +15,7 @@ namespace {
 
 constexpr size_t kErrorBodyMax = 64 * 1024;
 
-// What the attempts of one request share.
+// State shared by the attempts of one request.
 struct Course {
   SteadyTime begin{};
   int attempts = 0;
@@ -118,7 +118,7 @@ class HttpProducer final : public Producer {
     co_return Result<void>();
   }
 
-  // Until there is an answer that counts, or no attempt is left.
+  // Repeats until a final response arrives or no attempt is left.
   async<Result<Response>> send(Outgoing& out, const Message& message, Scope& scope) {
     Course course;
     if (is_limited()) course.begin = scope.clock.steady();
@@ -142,7 +142,7 @@ class HttpProducer final : public Producer {
       Result<Response> response =
           co_await client_->send(*out.client, request, left(course, scope.clock));
       if (response && options_.decode) decode(response);
-      // Asked only when it must be sent again: it may still be on its way.
+      // Rewind only for a resend: the upload might still be reading the source.
       BodyStream* const source = out.takes_body ? out.source.get() : nullptr;
       if (response && response->status == 401 && !token.empty() && !course.renewed &&
           (!source || source->rewind()) && tokens_->refused(token)) {
@@ -191,7 +191,7 @@ class HttpProducer final : public Producer {
     return std::max(options_.total_timeout - used, milliseconds(0));
   }
 
-  // The body as it was before it was packed.
+  // Decompresses the body.
   void decode(Result<Response>& response) const {
     const std::string codings(response->headers.text("Content-Encoding"));
     if (codings.empty() || response->status == 206) return;
@@ -205,7 +205,7 @@ class HttpProducer final : public Producer {
     std::string body;
     const Decoded outcome = decode_content(codings, response->body, options_.decode_limits, body);
     if (outcome != Decoded::ok && !options_.is_ok(response->status))
-      return;  // the status says more
+      return;  // the status is the more useful error
     if (outcome != Decoded::ok) {
       Error error(ErrorKind::rejected, "the body of the answer " + std::string(to_string(outcome)));
       if (outcome == Decoded::too_large) error.hint = "options maxResponseSize, maxDecodingRatio";
@@ -260,8 +260,8 @@ class HttpProducer final : public Producer {
   std::shared_ptr<Lane> lane_;           // null: no body is a file
   ProducerOptions options_;
   bool takes_streams_;
-  bool swept_ = false;  // the download directory, of what a killed process has left
-  bool told_ = false;   // that bodies are not sent
+  bool swept_ = false;  // leftovers in the download directory were removed
+  bool told_ = false;   // already logged that bodies are not sent
 };
 
 class HttpEndpoint final : public Endpoint {

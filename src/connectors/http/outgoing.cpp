@@ -12,7 +12,7 @@ namespace {
 
 constexpr size_t kKeyMax = 256;
 
-// Without a copy; good as long as `body` is unchanged.
+// Without a copy; valid as long as `body` is unchanged.
 Value view_of(const Value& body) { return Value(Bytes(nullptr, body.raw())); }
 
 bool has_body(const ProducerOptions& options, std::string_view method, bool empty) {
@@ -33,7 +33,7 @@ Result<std::string> evaluate(const ExpressionPtr& expression, const Exchange& ex
   return value->to_text();
 }
 
-// What the path of the request has below that of its route.
+// The part of the request path below the route's path.
 std::string_view path_below(const Headers& headers) {
   const Value* own = headers.find("CamelServletContextPath");
   std::string_view path = headers.text("CamelHttpPath");
@@ -59,8 +59,8 @@ Result<void> take_request(const ProducerOptions& options, const Headers& headers
   return {};
 }
 
-// In Camel these headers steer the request. Who has set one expects that: to send another request
-// than the one that was meant would be worse than to send none.
+// In Camel these headers control the request. Ignoring them would send a different request than the
+// author intended, so fail instead.
 Result<void> refuse_steering(const ProducerOptions& options, const Headers& headers,
                              const Outgoing& out) {
   if (options.bridge) return {};
@@ -81,7 +81,7 @@ Result<void> refuse_steering(const ProducerOptions& options, const Headers& head
   return {};
 }
 
-// The body in the charset of the Content-Type that the message has, or that one corrected.
+// Encodes the body in the charset of the message's Content-Type, or corrects that type.
 void fit_to_type(const ProducerOptions& options, const Message& message, Outgoing& out) {
   if (options.skip_request_headers) return;
   const auto type = std::ranges::find_if(message.headers, [](const Headers::Entry& entry) {
@@ -225,7 +225,7 @@ WireRequest write_request(const ProducerOptions& options, const Outgoing& out,
   else if (!agent)
     head += "User-Agent: drom/" DROM_VERSION "\r\n";
   if (keyed) head.append("Idempotency-Key: ").append(out.idempotency_key).append("\r\n");
-  // A part of a packed body could not be unpacked, and HEAD asks for the size without packing.
+  // A range of a compressed body cannot be decoded, and HEAD should report the uncompressed size.
   if (options.decode)
     head.append("Accept-Encoding: ")
         .append(partial || wire.head_only ? "identity" : accepted_codings())

@@ -1,5 +1,5 @@
-// One request of the http producer on its way through its redirects: from an exchange to bytes, and
-// on to the place that an answer names. Pure; shard thread.
+// Builds the http producer's request from an exchange and updates it for redirects. Pure; event
+// loop thread.
 #pragma once
 
 #include <memory>
@@ -20,17 +20,17 @@ struct Outgoing {
   std::string host;                    // the header; empty: the target's
   Value body;                          // null, text or bytes; may be a view of the message's
   std::shared_ptr<BodyStream> source;  // in place of `body`
-  BodySink* sink = nullptr;            // for the answer; not owned
+  BodySink* sink = nullptr;            // for the response; not owned
   bool takes_body = false;
   bool leaves_body = false;     // the message has one, but the URL's query makes it a GET
-  std::string content_type;     // of `body`, when the message does not say
-  bool own_type = false;        // content_type is right whatever the message says (multipart)
+  std::string content_type;     // of `body`, when the message has none
+  bool own_type = false;        // content_type overrides the message's (multipart)
   std::string idempotency_key;  // empty: none
-  bool credentials = true;      // not to a host that a redirect has named
+  bool credentials = true;      // false after a redirect to another host
 };
 
-// `exchange` keeps its message while the request is under way. Errors: data, from the expressions
-// of the options.
+// `exchange` must keep its message while the request is in flight. Errors: data, from the
+// expressions of the options.
 Result<Outgoing> begin_request(const ProducerOptions& options, const Exchange& exchange,
                                Scope& scope);
 // `out` outlives the request. `authorization` is the value of the header; empty: none. Headers that
@@ -39,11 +39,11 @@ WireRequest write_request(const ProducerOptions& options, const Outgoing& out,
                           const Message& message, std::string_view authorization, Scope& scope);
 
 enum class Redirected : uint8_t {
-  no,       // the answer is no redirect
-  yes,      // `out` points to the new place
-  refused,  // it must not go there: from https to http, or to no URL at all
+  no,       // not a redirect
+  yes,      // `out` points to the new location
+  refused,  // from https to http, or to an invalid URL
 };
-// Methods as RFC 9110, 15.4 says: 303 becomes GET, 301 and 302 turn POST into GET, 307 and 308 keep
+// Methods follow RFC 9110, 15.4: 303 becomes GET, 301 and 302 turn POST into GET, 307 and 308 keep
 // method and body. Credentials, the client's certificate among them, stay with the first origin.
 Redirected redirect(const Response& response, Outgoing& out);
 

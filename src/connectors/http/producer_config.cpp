@@ -57,8 +57,8 @@ Result<std::vector<std::pair<int, int>>> read_statuses(std::string_view text) {
   return out;
 }
 
-// Free parameters are the query of the request. Their values may be secrets under any name: `shown`
-// has none.
+// Free parameters are the query of the request. Any value can be a secret, so `shown` omits all
+// values.
 void add_query(const Config& config, std::string& path, std::string& shown) {
   for (const auto& [name, value] : config.extra()) {
     path += path.find('?') == std::string::npos ? '?' : '&';
@@ -122,7 +122,7 @@ Result<std::shared_ptr<const OAuthOptions>> read_oauth(const Config& config,
   }
   auto out = std::make_shared<OAuthOptions>();
   out->client = client;
-  // The certificate is for the one server, and the secret for the other.
+  // Do not present the target's client certificate to a different token server.
   if (url->target != client.target) {
     out->client.tls.certificate_file.clear();
     out->client.tls.key_file.clear();

@@ -1,4 +1,4 @@
-// The options of `http`: their declaration, and what the producer needs of them. Load time.
+// Declares and reads the options of `http`. Load time.
 #pragma once
 
 #include <memory>
@@ -17,28 +17,28 @@ namespace drom::http {
 struct ProducerOptions {
   Url url;
   ClientOptions client;
-  std::string uri;  // without secrets, for people
+  std::string uri;  // without secrets, for messages
 
   std::string method;                         // empty: by query and body, see begin_request()
   std::string authorization;                  // value of the header; secret; may be empty
   std::shared_ptr<const OAuthOptions> oauth;  // null: none
   std::string user_agent;
-  bool bridge = false;         // path, query and method are those of the request that came in
+  bool bridge = false;         // use the incoming request's path, query and method
   std::string host_header;     // empty: the target's
-  bool preserve_host = false;  // Host as the request that came in had it
+  bool preserve_host = false;  // use the incoming request's Host
   bool forward_credentials = false;
   bool skip_request_headers = false;
   bool connection_close = false;
   bool get_with_body = false;
   bool delete_with_body = false;
   bool chunked = false;
-  bool in_only = false;  // nobody wants the answer
+  bool in_only = false;  // the response is not needed
   bool multipart = false;
   std::string multipart_name;
   ExpressionPtr multipart_file_name;  // null: none
 
   std::string upload_directory;    // the body is a file from there; empty: the message's
-  std::string download_directory;  // the body of a good answer goes there; empty: to the message
+  std::string download_directory;  // for successful response bodies; empty: to the message
   ExpressionPtr file_name;         // null: none
 
   RetryRules retry;

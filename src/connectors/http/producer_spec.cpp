@@ -268,7 +268,7 @@ Options bridge_options() {
   };
 }
 
-// Camel's, which would else be sent to the server as query parameters.
+// Camel options that would otherwise be sent to the server as query parameters.
 std::vector<ForeignOption> foreign_options() {
   const char* const tls = "say caFile, certificateFile and keyFile, which are PEM files";
   const char* const cookies = "cookies are not kept: set the header Cookie";

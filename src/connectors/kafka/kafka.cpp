@@ -10,7 +10,7 @@ namespace drom {
 namespace kafka {
 namespace {
 
-// What the endpoints of an engine share.
+// State shared by the endpoints of an engine.
 struct Shared {
   Senders& senders;
   std::shared_ptr<Transactions> transactions;
@@ -39,7 +39,7 @@ class KafkaEndpoint final : public Endpoint {
     if (context_.will_start()) fit = settings->check(RD_KAFKA_CONSUMER, uri_);
     if (!fit) return fit.error();
     warn_source(config_, context_.diagnostics());
-    // The offset goes with the unit of work.
+    // A route with a unit of work always commits offsets.
     const auto make = [] { return std::make_shared<UnitRoutes>(); };
     if (context_.shared<UnitRoutes>(make).ids.contains(context_.route_id()))
       options->commits = true;
@@ -83,8 +83,8 @@ struct SharedTransactions {
 };
 
 Result<std::unique_ptr<Endpoint>> make_kafka(const Config& config, BuildContext& context) {
-  // The only bean is meant where none is named, but not for brokers that the endpoint names itself:
-  // they shall not be sent its password.
+  // The only bean is the default, unless the endpoint names its own brokers: they must not receive
+  // the bean's password.
   const ConnectionFactory* factory = nullptr;
   if (config.has("connectionFactory") || !config.given("brokers")) {
     Result<ConnectionFactory*> found =

@@ -14,7 +14,7 @@ namespace drom::kafka {
 namespace {
 
 constexpr uint64_t kWake = 1;
-// Kafka's numbers of requests.
+// Kafka API keys.
 constexpr int16_t kJoinGroup = 11;
 constexpr int16_t kSyncGroup = 14;
 
@@ -31,7 +31,7 @@ Result<void> set(rd_kafka_conf_t* conf, const std::string& uri, const std::strin
                "those of librdkafka, not of Kafka's Java client");
 }
 
-// librdkafka says of a file that cannot be opened only that opening it has failed.
+// librdkafka does not report why a file cannot be opened.
 Result<void> check_files(const rd_kafka_conf_t* conf, const std::string& uri) {
   for (const char* const name : {"ssl.ca.location", "ssl.certificate.location", "ssl.key.location",
                                  "ssl.keystore.location", "ssl.crl.location"}) {
@@ -61,8 +61,8 @@ bool is_set_to(const rd_kafka_conf_t* conf, const char* name, std::string_view w
   return rd_kafka_conf_get(conf, name, text, &size) == RD_KAFKA_CONF_OK && text == wanted;
 }
 
-// With TLS 1.3 the broker judges our certificate when the handshake is over for us: what comes
-// looks like a lost connection.
+// In TLS 1.3 the broker checks the client certificate after the client's handshake has finished, so
+// a rejection looks like a lost connection.
 bool wants_our_certificate(std::string_view text) {
   for (const char* const alert : {"alert bad certificate", "alert certificate required",
                                   "alert certificate unknown", "alert unknown ca"})
@@ -118,8 +118,8 @@ Result<std::unique_ptr<Client>> Client::make(rd_kafka_type_t type, const std::st
   char text[512] = {};
   out->handle_ = rd_kafka_new(type, conf, text, sizeof text);
   if (!out->handle_) {
-    // Once it has called on_new(), librdkafka destroys the interceptors when it fails, and would do
-    // so again with the settings: a crash. So these few kilobytes stay.
+    // If creation fails after on_new(), librdkafka destroys the interceptors, and destroying the
+    // conf would free them again and crash. Leak these few kilobytes instead.
     if (!out->intercepted_) rd_kafka_conf_destroy(conf);
     return cannot_be_made(uri, text);
   }
@@ -190,14 +190,14 @@ void Client::connected() {
   refused_.clear();
 }
 
-// Called by librdkafka's threads. What is fatal comes as an event, too, and is told there.
+// Called by librdkafka's threads. Fatal errors also arrive as events and are reported there.
 void Client::on_log(const rd_kafka_t* handle, int level, const char* facility, const char* text) {
   auto& client = *static_cast<Client*>(rd_kafka_opaque(handle));
   if (!client.reads_log_) {
     if (std::string_view(facility) != "FATAL") rd_kafka_log_print(handle, level, facility, text);
     return;
   }
-  // The first format of messages that knew times went with Kafka 4.
+  // Kafka 4 removed message format v1.
   if (std::string_view(text).ends_with("Disabling feature MsgVer1")) client.refuses_scram_ = true;
 }
 

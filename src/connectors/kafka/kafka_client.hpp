@@ -1,7 +1,6 @@
-// One librdkafka handle with its event queue, which wakes our shard through a descriptor: no thread
-// of ours, no polling. librdkafka's own threads call us only for the check of certificates, and to
-// tell of requests.
-// Shard thread.
+// One librdkafka handle and its event queue, which wakes the event loop through a descriptor,
+// without an extra thread or polling. librdkafka's threads call back only to verify certificates
+// and to report requests. Event loop thread.
 #pragma once
 
 #include <librdkafka/rdkafka.h>
@@ -31,15 +30,15 @@ using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t, ListClose
 // Checked settings, from which clients are made.
 class ClientSettings {
  public:
-  // Fails for what librdkafka does not know or take.
+  // Fails if librdkafka rejects a name or value.
   static Result<ClientSettings> make(const std::string& uri, const Settings& settings);
-  // Whether a client can be made of them: certificates that can be read, mechanisms that are there.
-  // Makes one that knows no broker, which takes some milliseconds.
+  // Verifies that certificates are readable and mechanisms are available. Creates a client without
+  // brokers, which takes a few milliseconds.
   Result<void> check(rd_kafka_type_t type, const std::string& uri) const;
   rd_kafka_conf_t* copy() const { return rd_kafka_conf_dup(conf_.get()); }
 
  private:
-  std::shared_ptr<rd_kafka_conf_t> conf_;  // not changed any more
+  std::shared_ptr<rd_kafka_conf_t> conf_;  // immutable
 };
 
 class Client {
@@ -55,21 +54,21 @@ class Client {
 
   rd_kafka_t* get() const { return handle_; }
   rd_kafka_queue_t* queue() const { return queue_; }
-  // The next event that is there; null: none. The whole queue must be read before wait().
+  // The next queued event, or null. Drain the queue before calling wait().
   EventPtr next();
-  // Until events may be there, or interrupt(), or `timeout` of real time. One waiter.
+  // Waits for possible events, interrupt(), or `timeout` of real time. One waiter.
   async<> wait(milliseconds timeout);
   void interrupt() { watcher_.interrupt(); }
-  // An error event in our words; why a certificate was refused is part of it.
+  // Converts an error event, adding the reason if a certificate was refused.
   Error trouble(rd_kafka_event_t* event) const;
   Error trouble(rd_kafka_resp_err_t code, std::string_view text) const;
-  // The group is being joined, again or for the first time. A commit would wait behind that on the
-  // connection, come with an old generation, and cost us all partitions.
+  // True while joining or rejoining the group. A commit would queue behind the join, arrive with a
+  // stale generation, and lose all partitions.
   bool is_joining() const { return joining_; }
-  // A broker answers: what was wrong with certificates is over.
+  // Clears the certificate error once a broker responds.
   void connected();
-  // Destroys the handle on a thread of its own, for it joins librdkafka's. Every message must be
-  // gone, a consumer closed.
+  // Destroys the handle on a separate thread, because that joins librdkafka's threads. Release all
+  // messages and close a consumer first.
   async<> destroy();
 
  private:
@@ -90,10 +89,10 @@ class Client {
   rd_kafka_t* handle_ = nullptr;
   rd_kafka_queue_t* queue_ = nullptr;
   bool intercepted_ = false;  // on_new() was called
-  bool reads_log_ = false;    // for features only: nothing of it is for people
+  bool reads_log_ = false;    // only to detect broker features; never shown
   std::atomic<bool> joining_ = false;
   std::atomic<bool> refuses_scram_ = false;  // whatever the password
-  mutable std::mutex mutex_;                 // of refused_, which librdkafka's threads write
+  mutable std::mutex mutex_;                 // guards refused_, which librdkafka's threads write
   std::string refused_;                      // why a certificate was not accepted
 };
 

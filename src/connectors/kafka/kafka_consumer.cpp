@@ -1,5 +1,5 @@
-// The source: records out of the subscription's window become exchanges, one each or a batch of
-// them, and what the route makes of them goes back into the window.
+// The Kafka source. Turns records from the subscription's window into exchanges, singly or in
+// batches, and reports their outcomes to the window.
 #include <algorithm>
 #include <unordered_map>
 
@@ -13,7 +13,7 @@ using Fate = PartitionWindow::Fate;
 
 constexpr size_t kPollMax = 256;
 constexpr size_t kTransactionMax = 2000;           // records
-constexpr uint64_t kBatchBit = uint64_t{1} << 63;  // a delivery that stands for several records
+constexpr uint64_t kBatchBit = uint64_t{1} << 63;  // marks a delivery of several records
 
 const rd_kafka_message_t& record_of(const PartitionWindow::Taken& taken) {
   return *static_cast<const rd_kafka_message_t*>(taken.record);
@@ -86,7 +86,7 @@ class KafkaConsumer final : public Consumer {
     co_return Batch();
   }
 
-  // What was polled may have to wait for a failed record by now, or belong to another member.
+  // Since the poll, an earlier record might have failed or the partition been revoked.
   bool wants(const Exchange& exchange) const override {
     const PartitionWindow& window = subscription_.window();
     const auto batch = batches_.find(exchange.delivery);
@@ -120,7 +120,7 @@ class KafkaConsumer final : public Consumer {
   }
 
  private:
-  // Records share transactions, which have their price: unless somebody has chosen, more at once.
+  // Uses larger default sizes when records share transactions, to amortise the commit.
   Options sized() const {
     Options out = options_;
     const bool shared = transactions_->wanted() && !out.batching && !out.sizes_given;
@@ -154,8 +154,8 @@ class KafkaConsumer final : public Consumer {
       Exchange& exchange = batch.emplace_back();
       fill(exchange, record_of(one), reader);
       exchange.delivery = one.handle;
-      // Without a key there is no order to keep but that of a partition, and that only where
-      // records would be worked on at once. A transaction goes from one offset to the next.
+      // Records without a key are ordered by partition if processing is concurrent. Transactions
+      // always are, because they commit consecutive offsets.
       const bool transactional = transactions_->wanted();
       if (transactional || (exchange.key.empty() && options_.consumers > 1))
         exchange.sequence = std::string(1, '\0') + std::to_string(one.partition);
@@ -208,7 +208,7 @@ class KafkaConsumer final : public Consumer {
     Exchange exchange(std::move(message));
     exchange.delivery = kBatchBit | ++last_batch_;
     const bool transactional = transactions_->wanted();
-    // Keys may come again in the next batch, which waits then.
+    // The next batch can repeat a key, so batches run in sequence.
     if (keyed || transactional) exchange.sequence = "batch";
     if (transactional) give_ticket(exchange, handles);
     batches_.emplace(exchange.delivery, std::move(handles));
@@ -230,7 +230,7 @@ class KafkaConsumer final : public Consumer {
         batches_.erase(receipt->exchange.delivery);
         continue;
       }
-      // When none is to blame the first one waits for the pause, and the others behind it.
+      // If no record is at fault, the first takes the backoff and the others wait behind it.
       if (verdict == Verdict::undone && fate == Fate::done)
         fate = done && receipt == group.front() ? Fate::failed : Fate::released;
       settle_records(receipt->exchange, fate);
@@ -246,7 +246,7 @@ class KafkaConsumer final : public Consumer {
     const auto batch = batches_.extract(exchange.delivery);
     if (batch.empty()) return;
     for (const uint64_t handle : batch.mapped())
-      subscription_.settle(handle, fate, std::exchange(error, nullptr));  // told once
+      subscription_.settle(handle, fate, std::exchange(error, nullptr));  // reported once
   }
 
   Shard s_;

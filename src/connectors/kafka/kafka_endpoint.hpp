@@ -1,4 +1,4 @@
-// The two ends of a kafka: endpoint; made in kafka.cpp.
+// The consumer and producer of a kafka: endpoint; made in kafka.cpp.
 #pragma once
 
 #include <memory>

@@ -23,7 +23,7 @@ constexpr const char* kLarge =
 constexpr const char* kRules =
     "the rules of the topic refuse the record; a compacted topic wants a key";
 
-// Errors that are not listed are worth another try.
+// Errors that are not listed are retryable.
 constexpr std::array kRows = {
     Row{RD_KAFKA_RESP_ERR__AUTHENTICATION, ErrorKind::denied, kSecurity},
     Row{RD_KAFKA_RESP_ERR_SASL_AUTHENTICATION_FAILED, ErrorKind::denied, kSecurity},
@@ -49,7 +49,7 @@ constexpr std::array kRows = {
     Row{RD_KAFKA_RESP_ERR_INVALID_MSG, ErrorKind::data, kRules},
     Row{RD_KAFKA_RESP_ERR_INVALID_RECORD, ErrorKind::data, kRules},
     Row{RD_KAFKA_RESP_ERR__INVALID_ARG, ErrorKind::data, ""},
-    // Records get the time of this machine, so it is not theirs that is wrong.
+    // Timestamps come from this machine's clock, so the record is not at fault.
     Row{RD_KAFKA_RESP_ERR_INVALID_TIMESTAMP, ErrorKind::denied,
         "look at the clock of this machine, and at message.timestamp.before.max.ms and "
         "message.timestamp.after.max.ms of the topic"},
@@ -96,7 +96,7 @@ Error kafka_error(const std::string& uri, rd_kafka_resp_err_t code, std::string_
   const Row* row = find(code);
   Error out(row ? row->kind : ErrorKind::transient, uri + ": " + rd_kafka_err2str(code),
             row ? row->hint : "");
-  // Often the text says the same once more.
+  // The text often repeats the error's description.
   if (text.find(rd_kafka_err2str(code)) == std::string_view::npos && !text.empty())
     out.what += ": " + std::string(text);
   out.type = rd_kafka_err2name(code);

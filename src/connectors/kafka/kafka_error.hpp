@@ -15,9 +15,9 @@ namespace drom::kafka {
 Error kafka_error(const std::string& uri, rd_kafka_resp_err_t code, std::string_view text = {});
 // Takes and destroys `error`, which is not null.
 Error take_error(const std::string& uri, rd_kafka_error_t* error);
-// One record of a request may be to blame, and the broker has refused them all.
+// True if the broker refused a whole request, possibly because of one record.
 bool is_refused_together(rd_kafka_resp_err_t code);
-// The broker cannot be reached at the moment; librdkafka goes on trying by itself.
+// The broker cannot be reached at the moment; librdkafka retries by itself.
 bool is_connection_loss(rd_kafka_resp_err_t code);
 
 }  // namespace drom::kafka

@@ -11,7 +11,7 @@ namespace {
 constexpr const char* kContentType = "Content-Type";
 constexpr size_t kBlock = 4096;  // bytes that one small body can keep alive
 
-// Keys and header values: text where they are text.
+// Keys and header values become text if they are valid text.
 Value text_or_bytes(const void* data, size_t size) {
   if (!data) return Value();
   const std::string_view view(static_cast<const char*>(data), size);
@@ -29,7 +29,7 @@ void each_header(const rd_kafka_message_t& record, Add add) {
   for (size_t i = 0;
        rd_kafka_header_get_all(headers, i, &name, &value, &size) == RD_KAFKA_RESP_ERR_NO_ERROR;
        ++i) {
-    // Nobody outside writes metadata of the engine.
+    // Remote senders must not set engine metadata.
     if (is_engine_header(name) || has_header_injection(name)) continue;
     add(name, text_or_bytes(value, size));
   }

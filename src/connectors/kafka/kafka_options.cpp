@@ -24,7 +24,7 @@ class Reader {
     return endpoint_.given(name) || (factory_ && factory_->given(name));
   }
   const std::string& text(std::string_view name) const { return of(name).text(name); }
-  // Of the endpoint under Camel's name, else as above.
+  // Prefers the endpoint's option under its Camel name.
   const std::string& text(std::string_view name, std::string_view camels) const {
     return endpoint_.given(camels) ? endpoint_.text(camels) : text(name);
   }
@@ -51,7 +51,7 @@ bool idempotent(const Reader& r) {
   return r.flag("enableIdempotence") && (acks(r) == "all" || r.given("enableIdempotence"));
 }
 
-// These are ours: what the connector promises hangs on them.
+// Settings that users cannot override, because the connector's guarantees depend on them.
 struct Reserved {
   std::string_view name;
   const char* instead;
@@ -74,7 +74,7 @@ Settings common_settings(const Reader& r) {
       {"topic.metadata.refresh.interval.ms", r.ms("metadataMaxAgeMs")},
       {"reconnect.backoff.ms", r.ms("reconnectBackoffMs")},
       {"socket.nagle.disable", "true"},
-      {"log_level", "0"},  // what matters comes as an error event
+      {"log_level", "0"},  // problems arrive as error events
   };
   out.emplace_back(
       "reconnect.backoff.max.ms",
@@ -117,7 +117,7 @@ void consumer_settings(const Reader& r, const Config& config, Settings& out) {
           {"partition.assignment.strategy", strategy == "roundRobin"          ? "roundrobin"
                                             : strategy == "cooperativeSticky" ? "cooperative-sticky"
                                                                               : "range"},
-          // What librdkafka reads ahead, over all partitions together.
+          // librdkafka's prefetch limits, across all partitions.
           {"queued.min.messages", "50000"},
           {"queued.max.messages.kbytes", "32768"},
           {"fetch.message.max.bytes", std::to_string(config.integer("maxPartitionFetchBytes"))},
@@ -125,14 +125,14 @@ void consumer_settings(const Reader& r, const Config& config, Settings& out) {
           {"fetch.wait.max.ms", std::to_string(config.duration("fetchWaitMaxMs").count())},
           {"fetch.error.backoff.ms", "200"},
       });
-  // Older ones sleep for a second when their queue is full: see
+  // Older versions sleep for a second when their queue is full: see
   // Subscription::look_after_fetching().
   if (rd_kafka_version() >= kQueueBackoffSince) out.emplace_back("fetch.queue.backoff.ms", "10");
   if (r.has("groupInstanceId")) out.emplace_back("group.instance.id", r.text("groupInstanceId"));
 }
 
 void producer_settings(const Reader& r, const Options& options, Settings& out) {
-  // A record that is larger than the buffer would wait for ever.
+  // A record that is larger than the buffer would wait indefinitely.
   const int64_t buffer = std::max(r.integer("bufferMemorySize"), r.integer("maxRequestSize"));
   out.insert(out.end(), {
                             {"acks", acks(r)},
@@ -150,7 +150,7 @@ void producer_settings(const Reader& r, const Options& options, Settings& out) {
                              std::to_string(r.integer("maxInFlight"))},
                             {"queue.buffering.max.kbytes", std::to_string((buffer + 1023) / 1024)},
                             {"queue.buffering.max.messages", "100000"},
-                            // The partition of a key is that of Java programs.
+                            // Maps keys to the same partitions as the Java client.
                             {"partitioner", "murmur2_random"},
                         });
   if (options.transaction_prefix.empty()) return;
@@ -218,7 +218,7 @@ Result<std::vector<int32_t>> read_partitions(const std::vector<std::string>& tex
 std::vector<std::string> split_topics(const std::string& text, bool pattern) {
   std::vector<std::string> out;
   if (pattern) {
-    // librdkafka takes what begins with ^ for a regular expression.
+    // librdkafka treats a name that starts with ^ as a regular expression.
     out.push_back(text.starts_with('^') ? text : "^" + text);
     return out;
   }
@@ -233,7 +233,7 @@ std::vector<std::string> split_topics(const std::string& text, bool pattern) {
   return out;
 }
 
-// The broker's rule. librdkafka itself cannot stand every text.
+// Applies the broker's naming rule, because librdkafka cannot handle arbitrary names.
 Result<void> check_topic(const std::string& name) {
   constexpr std::string_view kLegal =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-";
@@ -305,7 +305,7 @@ Result<void> read_producer(const Reader& r, const Config& config, std::string_vi
     return Error(ErrorKind::config, "acks=" + acks(r) + " and enableIdempotence exclude each other",
                  "use acks=all, or enableIdempotence=false");
   // A broker that does not know the producer would write the second request without the first one,
-  // and librdkafka would take both for written (decision 11).
+  // and librdkafka would report both as written (decision 11).
   if (r.integer("maxInFlight") > 1 || r.integer("retries") < 1)
     return Error(ErrorKind::config,
                  "enableIdempotence needs maxInFlight=1, and retries of at least 1",
@@ -323,14 +323,14 @@ Result<void> check_shorter(const Reader& r, const char* shorter, const char* lon
                "change one of them; both have defaults");
 }
 
-// What no group could live with.
+// Rejects timeouts with which a group cannot work.
 Result<void> check_consumer_times(const Reader& r) {
   Result<void> fine = check_shorter(r, "heartbeatIntervalMs", "sessionTimeoutMs");
   if (fine) fine = check_shorter(r, "sessionTimeoutMs", "maxPollIntervalMs", true);
   return fine;
 }
 
-// What librdkafka would refuse when the first message comes.
+// Rejects at load time the timeouts that librdkafka would refuse at the first message.
 Result<void> check_producer_times(const Reader& r, bool transactional) {
   Result<void> fine = check_shorter(r, "lingerMs", "messageTimeoutMs");
   if (fine && transactional) fine = check_shorter(r, "lingerMs", "transactionTimeoutMs");

@@ -1,5 +1,5 @@
-// What the endpoint kafka: and the bean drom.kafka may be given: one declaration for both, read
-// into librdkafka's settings and into what we decide ourselves. Load time.
+// The options of kafka: endpoints and the drom.kafka bean, declared once and read into librdkafka
+// settings and connector options. Load time.
 #pragma once
 
 #include <optional>
@@ -12,12 +12,12 @@
 
 namespace drom::kafka {
 
-// The librdkafka that can be told how soon to look again at a full queue (2.2).
+// The first librdkafka version with a configurable backoff for a full fetch queue (2.2).
 inline constexpr int kQueueBackoffSince = 0x02020000;
 
-// The first that Kafka 4 lets in by SCRAM; older ones repeat their nonce.
+// The first version whose SCRAM login Kafka 4 accepts; older ones repeat their nonce.
 inline constexpr int kScramSince = 0x02060100;
-// What older ones are told to log with SCRAM: it gives the brokers away as Kafka 4.
+// The debug log that older versions enable with SCRAM, to detect Kafka 4 brokers.
 inline constexpr const char* kFeatureLog = "feature";
 
 // librdkafka's names and values, in the order in which they are set.
@@ -39,12 +39,12 @@ struct Options {
   // Consumer.
   std::string group;
   bool commits = true;
-  // Without commits: the first position of the group is committed, for nobody has asked to pass
-  // over what comes while we are stopped.
+  // Even without commits, the group's initial position is committed, so that records produced while
+  // the consumer is stopped are not skipped.
   bool keeps_start = true;
   milliseconds commit_interval{100};
   size_t poll_max = 500;
-  bool batching = false;  // what one look takes is one exchange
+  bool batching = false;  // each poll yields one exchange
   milliseconds batch_wait{0};
   milliseconds poll_timeout{1000};
   WindowPolicy policy;
@@ -52,7 +52,7 @@ struct Options {
   std::vector<int32_t> assigned;  // empty: the group decides
   size_t consumers = 1;
   size_t window = 1000;
-  bool sizes_given = false;  // somebody has chosen the window, or how many are polled
+  bool sizes_given = false;  // the user set the window or the poll size
   size_t window_bytes = 64'000'000;
   milliseconds max_poll_interval{300'000};
 
@@ -72,21 +72,21 @@ struct ConnectionFactory {
   Config config;
 };
 
-// Endpoints take each setting of librdkafka as a parameter of its own, too.
+// Prefix for passing individual librdkafka settings as endpoint parameters.
 inline constexpr std::string_view kEachSetting = "additionalProperties.";
 
 ConfigSpec endpoint_spec();
 ConfigSpec bean_spec();
-// What an endpoint is asked to be. Routes of Camel share the options of both on one endpoint, so
-// those of the other role are not judged.
+// How an endpoint is used. Camel routes put consumer and producer options on one endpoint, so the
+// options of the other role are not checked.
 enum class Role : uint8_t { none, source, target, both };
-// `factory` may be null. `instance` names this process, for transactional ids of our own.
+// `factory` may be null. `instance` names this process, for generated transactional ids.
 Result<Options> read_options(const Config& config, const ConnectionFactory* factory,
                              Role role = Role::both, std::string_view instance = "drom");
-// Says of a source what its options do not do, although they look like it.
+// Warns about options that do not have the effect they suggest.
 void warn_source(const Config& config, Diagnostics& problems);
 void warn_target(const Config& config, const Options& options, Diagnostics& problems);
-// What is wrong with using the endpoint as a source.
+// Validates the options for use as a source.
 Result<void> check_consumer(const Options& options);
 Result<void> check_producer(const Options& options);
 

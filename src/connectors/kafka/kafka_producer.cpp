@@ -5,7 +5,7 @@
 namespace drom::kafka {
 namespace {
 
-// The routes have waited for their sends; what is left belongs to exchanges that were given up.
+// Routes have already awaited their sends; remaining records belong to abandoned exchanges.
 constexpr milliseconds kFlush{3000};
 
 class KafkaProducer final : public Producer {
@@ -48,8 +48,8 @@ class TransactionalProducer final : public Producer {
       : target_(std::move(target)), transactions_(std::move(transactions)), table_(table) {}
 
   bool defers_in_transaction() const override { return target_->options.defers; }
-  // All effects are in the transaction of the exchanges, unless a block of the database's is open
-  // and would not undo them.
+  // All effects are in the transaction of the exchanges, unless a database transaction is open and
+  // would not undo them.
   bool takes_batches() const override { return target_->options.defers; }
   bool pipelines() const override { return target_->options.defers; }
   async<> run(Batch& batch, Scope& scope) override {

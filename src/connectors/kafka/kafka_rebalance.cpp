@@ -1,4 +1,4 @@
-// What a subscription does when partitions come, go, or must rest.
+// Subscription: assigning, revoking and pausing partitions.
 #include <algorithm>
 
 #include "connectors/kafka/kafka_error.hpp"
@@ -8,10 +8,10 @@
 namespace drom::kafka {
 namespace {
 
-constexpr milliseconds kRevokeLimit{3000};  // for what is on its way, and for the commit
+constexpr milliseconds kRevokeLimit{3000};  // for in-flight records and the commit
 constexpr int kBlockingMs = 5000;
-constexpr milliseconds kLookAgain{500};  // for the time in seekTo
-// A partition whose first undone record stays so long behind rests until it is through.
+constexpr milliseconds kLookAgain{500};  // retry interval of the seekTo time lookup
+// A partition pauses while its first unfinished record is this far behind.
 constexpr size_t kSpanMax = 100'000;
 constexpr size_t kUnreadMany = 1000;
 
@@ -69,8 +69,8 @@ void Subscription::on_rebalance(EventPtr event) {
   advance_revocation();
 }
 
-// The first look at a partition may begin elsewhere than the group's offset says. It is the first
-// one until something was committed: before, the group would begin where its policy says.
+// Sets start positions that override the group's offset. They apply until the first commit, because
+// until then the group would start according to its reset policy.
 void Subscription::place(rd_kafka_topic_partition_list_t* list) {
   for (int i = 0; i < list->cnt; ++i) {
     rd_kafka_topic_partition_t& one = list->elems[i];
@@ -117,8 +117,8 @@ bool Subscription::is_added(const rd_kafka_topic_partition_t& one) const {
   return count != counts_.end() && one.partition >= count->second && one.offset < 0;
 }
 
-// All that is in a partition that was added since we began is new to the group, also what came
-// before anybody knew of the partition: autoOffsetReset=latest would pass over it.
+// Reads a partition added since startup from its beginning. autoOffsetReset=latest would skip the
+// records written before the partition was discovered.
 async<Result<void>> Subscription::place_added(rd_kafka_topic_partition_list_t* list) {
   PartitionList added(rd_kafka_topic_partition_list_new(list->cnt));
   for (int i = 0; i < list->cnt; ++i)
@@ -145,7 +145,7 @@ async<Result<void>> Subscription::place_added(rd_kafka_topic_partition_list_t* l
   co_return Result<void>();
 }
 
-// Nothing is read before it is known where to begin.
+// Resolves the start offsets before reading begins.
 async<> Subscription::look_up_and_take_over(PartitionList list) {
   while (true) {
     Result<void> placed = co_await place_by_time(list.get());
@@ -181,26 +181,26 @@ void Subscription::take_over(rd_kafka_topic_partition_list_t* list) {
     told_ = kafka_error(options_.uri, code);
   }
   if (error) told_ = take_error(options_.uri, error);
-  set_paused(resting, false);  // librdkafka remembers it from the last time
+  set_paused(resting, false);  // librdkafka keeps the pause across assignments
   s_.log.info(options_.uri, "reads " + names(list));
   if (!fresh.empty()) tasks_.spawn(options_.uri, describe(std::move(fresh)));
 }
 
-// The partition is not ours any more, or its client ends.
+// Called when the partition is revoked or the client closes.
 void Subscription::leave(Partition partition) {
   Known& known = known_[partition];
   if (!known.placed) known.position = window_.done_prefix(partition).value_or(known.position);
   window_.revoke(partition);
 }
 
-// What is on its way may end, what is done is committed; then, or when the time is over, the
-// partitions are given up. Whatever ends later is ignored.
+// Waits for in-flight records and commits, then releases the partitions; at the timeout it releases
+// them regardless. Later outcomes are ignored.
 void Subscription::advance_revocation() {
   if (!revoking_) return;
   const rd_kafka_topic_partition_list_t* list =
       rd_kafka_event_topic_partition_list(revoking_.get());
   if (!lost_ && s_.clock.steady() < revoke_at_) {
-    // Who closes us has waited for what was on its way, or has given it up.
+    // When closing, the caller has already awaited or abandoned the in-flight records.
     for (int i = 0; i < list->cnt && !closing_; ++i)
       if (window_.out(id_of(list->elems[i].topic, list->elems[i].partition)) > 0) return;
     if (options_.commits && committing_.empty() && window_.has_commits()) {
@@ -232,9 +232,9 @@ PartitionList Subscription::list_of(const std::vector<Partition>& partitions) co
   return out;
 }
 
-// A full window first just reads nothing, which costs nothing; when it stays full the partitions
-// are paused, so that the queue can be read for the group's sake. A partition with a failed record
-// rests alone.
+// A full window first only stops reading, which is free. If it stays full, the partitions are
+// paused so that group events can still be read from the queue. A failed record pauses only its own
+// partition.
 void Subscription::look_after_pauses() {
   const SteadyTime now = s_.clock.steady();
   if (full_since_ != SteadyTime::max()) make_room();
@@ -257,8 +257,8 @@ void Subscription::look_after_pauses() {
   set_paused(go_on, false);
 }
 
-// What waits behind a failed record is in the way of other partitions. It is dropped, and read
-// again when the record is done: until then its partition rests.
+// Records behind a failed record take window space from other partitions. Drop them, pause the
+// partition, and fetch them again once the failed record is done.
 void Subscription::make_room() {
   const std::vector<PartitionWindow::Commit> dropped = window_.drop_held_up();
   if (dropped.empty()) return;
@@ -270,13 +270,13 @@ void Subscription::make_room() {
   rd_kafka_error_t* const error = rd_kafka_seek_partitions(client_->get(), list.get(), 0);
   if (!error) return;
   told_ = take_error(options_.uri, error);
-  told_->kind = ErrorKind::not_connected;  // opening anew begins at what is committed
+  told_->kind = ErrorKind::not_connected;  // reopening restarts at the committed offsets
   news_();
 }
 
-// While we leave its queue unread, librdkafka fills it and then looks only once a second whether
-// there is room again. Its threads that fetch wake up when there is something to send: a question
-// whose answer nobody awaits, before we have emptied the queue.
+// Once its queue is full, librdkafka before 2.2 checks for space only once a second. Its fetch
+// threads wake when there is a request to send, so send a dummy request before the queue runs
+// empty.
 void Subscription::look_after_fetching() {
   if (rd_kafka_version() >= kQueueBackoffSince) return;
   const size_t left = unread_ ? rd_kafka_queue_length(client_->queue()) : 0;

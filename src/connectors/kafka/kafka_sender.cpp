@@ -10,11 +10,11 @@ namespace {
 
 constexpr milliseconds kRoomWait{1000};
 constexpr milliseconds kEndWait{10'000};
-// Messages may choose topics: more are not kept than this, and what is under way.
+// Limits cached topics, because messages can choose them. Topics in use are always kept.
 constexpr size_t kTopicsKept = 1000;
 constexpr int kAll = RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_INFLIGHT;
 
-// For records that were refused together: never full, for nobody could wait.
+// Settings for resending records singly. The queue must never fill, because no caller can wait.
 Settings one_by_one() {
   return {{"batch.num.messages", "1"},
           {"queue.buffering.max.messages", "10000000"},
@@ -23,7 +23,7 @@ Settings one_by_one() {
 
 }  // namespace
 
-// One exchange on its way.
+// One in-flight exchange.
 struct Sender::Part {
   Flight* flight = nullptr;
   std::unique_ptr<Error> error;
@@ -34,12 +34,12 @@ struct Sender::Part {
   bool wants_metadata = false;
 };
 
-// One call of send(). Lives until the call has gone and every report has come.
+// One call of send(). Lives until the call has returned and every report has arrived.
 struct Sender::Flight {
   std::vector<Part> parts;
   size_t outstanding = 0;
   Alarm* waiting = nullptr;
-  const Options* target = nullptr;  // null: the call has gone
+  const Options* target = nullptr;  // null: the call has returned
 };
 
 Sender::Sender(const Shard& services, std::string uri, ClientSettings settings, Settings extra)
@@ -87,7 +87,7 @@ async<> Sender::leave(milliseconds limit) {
 
 async<> Sender::send(Batch& batch, const Options& target, const Scope& scope) {
   auto* flight = new Flight;
-  // Gives the flight back to whoever is last: this call or the last report.
+  // The flight is freed by this call or by the last report, whichever ends later.
   struct Leave {
     Sender& sender;
     Flight* flight;
@@ -136,7 +136,7 @@ async<> Sender::send(Batch& batch, const Options& target, const Scope& scope) {
   }
 }
 
-// Records without headers are given to librdkafka together, which costs it less than one by one.
+// Records without headers are submitted as a batch, which is cheaper than one by one.
 async<> Sender::issue(Flight& flight, const Batch& batch, const Options& target,
                       const Scope& scope) {
   std::vector<Place> places;  // the records point into them
@@ -156,7 +156,7 @@ async<> Sender::issue(Flight& flight, const Batch& batch, const Options& target,
     const List* const list = body.as_list();
     const List* const keys = key.as_list();
     HeadersPtr headers = to_headers(batch[i].message);
-    if (headers) co_await put(records, target);  // they come first
+    if (headers) co_await put(records, target);  // preserves the order
     const size_t count = list ? list->size() : 1;
     for (size_t at = 0; at < count && !part.error; ++at) {
       const std::string_view record_key = label_form(keys ? (*keys)[at] : key, texts);
@@ -196,7 +196,7 @@ Result<Sender::Place> Sender::place_of(const Exchange& exchange, const Options& 
     Result<Value> value = target.partition->evaluate(exchange, scope.eval());
     if (!value) return std::move(value.error());
     const auto number = value->to_int();
-    const bool none = value->is_null() || value->to_text().empty();  // a header that is not there
+    const bool none = value->is_null() || value->to_text().empty();  // a missing header
     if (!none && (!number || *number < 0 || *number > INT32_MAX))
       return Error(ErrorKind::data, target.uri + ": partitionKey gives '" + value->to_text() + "'",
                    "it must give a number from 0 on, or nothing");
@@ -219,8 +219,8 @@ async<> Sender::put(Records& records, const Options& target) {
       ++next;
       continue;
     }
-    // One call for each run of records to one partition: librdkafka 2.0 keeps the room of a record
-    // whose own partition it refuses.
+    // One call for each run of records to one partition: librdkafka 2.0 leaks the queue space of a
+    // record whose per-record partition it refuses.
     const int32_t partition = records[next].partition;
     size_t end = next;
     while (end < records.size() && records[end].partition == partition) ++end;
@@ -246,7 +246,7 @@ async<> Sender::put(const rd_kafka_message_t& record, HeadersPtr headers, const 
   }
 }
 
-// The headers are librdkafka's when it has taken the record.
+// librdkafka owns the headers once it accepts the record.
 rd_kafka_resp_err_t Sender::produce(Topic& to, const rd_kafka_message_t& record,
                                     HeadersPtr& headers) {
   rd_kafka_vu_t fields[7] = {};
@@ -279,7 +279,7 @@ bool Sender::refuse_when_closed(Part& part, const Options& target) const {
   return true;
 }
 
-// What librdkafka answers to a record. False: there is no room for it now.
+// Handles librdkafka's result for a record. False if the queue is full.
 bool Sender::took(Topic& to, const rd_kafka_message_t& record, rd_kafka_resp_err_t answer) {
   Part& part = *static_cast<Part*>(record._private);
   if (!answer) {
@@ -303,7 +303,7 @@ bool Sender::took(Topic& to, const rd_kafka_message_t& record, rd_kafka_resp_err
 Error Sender::refusal(rd_kafka_resp_err_t code, const Options* target, const Topic& to) const {
   Error out = kafka_error(target ? target->uri : uri_, code);
   if (code == RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION && target && target->fixed_partition) {
-    out.kind = ErrorKind::denied;  // no record has asked for it
+    out.kind = ErrorKind::denied;  // the endpoint chose the partition, not the record
     out.hint = "the topic has fewer partitions than partitionNumber says";
   }
   const bool unknown = code == RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART ||
@@ -374,7 +374,7 @@ void Sender::delivered(const rd_kafka_message_t& record) {
     if (unexplained && trouble_) {
       error.what += "; before that: " + trouble_->what;
       error.hint = trouble_->hint;
-      // Nobody was there, so no record is to blame.
+      // No broker was available, so the record is not at fault.
       if (trouble_->refused() || trouble_->kind == ErrorKind::not_connected)
         error.kind = trouble_->kind;
     }
@@ -395,11 +395,11 @@ void Sender::delivered(const rd_kafka_message_t& record) {
 
 // A broker refuses a request as a whole, whichever of its records is to blame.
 void Sender::send_alone(const rd_kafka_message_t& record, Part& part) {
-  if (!part.flight->target || part.error) return;  // nobody waits for it, or it has failed already
+  if (!part.flight->target || part.error) return;  // abandoned or already failed
   if (!alone_) alone_ = std::make_unique<Sender>(s_, uri_, settings_, one_by_one());
   const Result<void> opened = alone_->open();
   if (!opened || !alone_->usable()) {
-    broken_ = true;  // both are made anew
+    broken_ = true;  // both clients are recreated
     part.error = std::make_unique<Error>(ErrorKind::transient,
                                          part.flight->target->uri +
                                              ": a request was refused, and its records "
@@ -439,12 +439,12 @@ void Sender::on_trouble(rd_kafka_event_t* event) {
     return;
   }
   Error error = client_->trouble(event);
-  // That all brokers are away says less than why the last one went.
+  // "All brokers down" is less informative than the preceding error.
   if (trouble_ && code == RD_KAFKA_RESP_ERR__ALL_BROKERS_DOWN) return;
   if (!trouble_) s_.log.warn(uri_, error.message());
   const bool refused = error.refused();
   trouble_ = std::make_unique<Error>(std::move(error));
-  // Waiting does not help against a wrong password; who sends shall know at once.
+  // Waiting cannot fix a wrong password, so fail queued sends immediately.
   if (refused && !worked_)
     rd_kafka_purge(client_->get(), RD_KAFKA_PURGE_F_QUEUE | RD_KAFKA_PURGE_F_NON_BLOCKING);
 }

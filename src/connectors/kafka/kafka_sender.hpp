@@ -1,6 +1,6 @@
-// Sends exchanges through one librdkafka producer and waits for the delivery reports. Calls issue
-// their records in call order, also when one has to wait for room. Shared by all endpoints with the
-// same settings: each client has threads, connections and a buffer of its own. Shard thread.
+// Sends exchanges through one librdkafka producer and waits for delivery reports. Records keep call
+// order, even when a call waits for queue space. Endpoints with equal settings share a sender,
+// because each client costs threads, connections and a buffer. Event loop thread.
 #pragma once
 
 #include <list>
@@ -28,16 +28,16 @@ class Sender {
   Result<void> open();
   bool is_open() const { return client_ != nullptr; }
   bool usable() const { return client_ && !broken_ && !closing_; }
-  // Opens the client where there is none, or none that can go on; one call at a time does it.
+  // Opens a client if there is none or the last one failed. Concurrent calls share one attempt.
   async<Result<void>> ready();
-  // Whoever joins must leave; the last one closes.
+  // Each join() needs a leave(); the last leave() closes the client.
   void join() { ++users_; }
   async<> leave(milliseconds limit);
-  // Each exchange of the batch fails or succeeds by its own reports. A list is a record each.
+  // Each exchange gets the outcome of its delivery reports. A list sends one record per element.
   async<> send(Batch& batch, const Options& target, const Scope& scope);
-  // Waits for what is under way, at most `limit`; then gives it up.
+  // Waits up to `limit` for in-flight records, then abandons them.
   async<> close(milliseconds limit);
-  // The client can do no more (fatal error, fenced): close it and open another one.
+  // The client is unusable (fatal error, fenced): close it and open another one.
   bool broken() const { return broken_; }
   void mark_broken() { broken_ = true; }
   rd_kafka_t* handle() const { return client_->get(); }
@@ -49,8 +49,8 @@ class Sender {
   struct Topic {
     rd_kafka_topic_t* handle = nullptr;
     size_t outstanding = 0;  // records without a report
-    // A record has arrived. A broker that has just started may deny the topic for a moment;
-    // librdkafka then drops what is queued for it, and refuses more until the next look.
+    // A record was delivered. A broker that has just started can briefly report the topic as
+    // unknown; librdkafka then drops queued records and refuses more until the next refresh.
     bool exists = false;
   };
   // The key and the partition of an exchange's records.
@@ -58,7 +58,7 @@ class Sender {
     Value key;
     int32_t partition = RD_KAFKA_PARTITION_UA;
   };
-  // As librdkafka takes them, with the Part in `_private`.
+  // In librdkafka's format, with the Part in `_private`.
   using Records = std::vector<rd_kafka_message_t>;
 
   async<> issue(Flight& flight, const Batch& batch, const Options& target, const Scope& scope);
@@ -85,29 +85,29 @@ class Sender {
   Settings extra_;
   std::unique_ptr<Client> client_;
   std::map<std::string, Topic, std::less<>> topics_;
-  // Puts each record into a request of its own, for those that were refused together with others:
-  // one of them may be to blame. Made when it is needed.
+  // Resends the records of a refused request one per request, to isolate the bad record. Created on
+  // demand.
   std::unique_ptr<Sender> alone_;
-  std::list<const Flight*> line_;  // calls that issue, in order; the first one has its turn
-  // The topic of the last report, which is mostly that of the next one.
+  std::list<const Flight*> line_;  // queued send() calls; only the first can produce
+  // Caches the topic of the last report.
   const rd_kafka_topic_t* last_handle_ = nullptr;
   Topic* last_topic_ = nullptr;
-  WaitList turn_;     // the first of the line has gone
-  WaitList space_;    // reports came: there may be room
-  WaitList changed_;  // the client was made or has gone
+  WaitList turn_;     // the head of line_ has changed
+  WaitList space_;    // reports arrived: the queue might have space
+  WaitList changed_;  // the client was created or destroyed
   bool reopening_ = false;
   size_t users_ = 0;
-  std::vector<std::unique_ptr<Alarm>> alarms_;  // to be used again
+  std::vector<std::unique_ptr<Alarm>> alarms_;  // pooled for reuse
   size_t outstanding_ = 0;                      // records without a report
   bool worked_ = false;                         // a broker has acknowledged something
   bool broken_ = false;
   bool closing_ = false;
-  std::unique_ptr<Error> trouble_;  // the last one, to explain time-outs
+  std::unique_ptr<Error> trouble_;  // the last error, to explain time-outs
   WaitList idle_;                   // nothing is outstanding
   TaskGroup tasks_;                 // last: its coroutine uses the members above
 };
 
-// The senders of an engine by their settings; those that nobody has are forgotten.
+// An engine's senders, keyed by settings. Unused senders are dropped.
 class Senders {
  public:
   explicit Senders(const Shard& services) : s_(services) {}

@@ -257,7 +257,7 @@ std::vector<OptionSpec> producer_options() {
   };
 }
 
-// Other names and needless settings that routes written for Camel bring along.
+// Aliases and no-op settings, accepted for compatibility with Camel routes.
 std::vector<OptionSpec> camels_options() {
   const char* const plain =
       "Accepted for Camel's sake: keys and values are texts and bytes here. For other formats, use "

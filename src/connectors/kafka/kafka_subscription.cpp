@@ -11,9 +11,9 @@ namespace drom::kafka {
 namespace {
 
 constexpr milliseconds kUnwind{10'000};
-constexpr milliseconds kJoinLimit{8'000};  // how long close() waits for it
+constexpr milliseconds kJoinLimit{8'000};  // how long close() waits for a join
 constexpr milliseconds kLook{1000};
-constexpr int kRefusalsMax = 20;  // of commits in a row, until it is a trouble
+constexpr int kRefusalsMax = 20;  // consecutive refused commits before an error is reported
 constexpr int kBlockingMs = 5000;
 
 void destroy_event(void* event) { rd_kafka_event_destroy(static_cast<rd_kafka_event_t*>(event)); }
@@ -80,7 +80,7 @@ async<Result<void>> Subscription::start_assigned() {
   co_return placed;
 }
 
-// Says once what there is to read, and whether it is there.
+// Logs once which topics are read and whether they exist.
 async<> Subscription::describe(std::vector<std::string> topics) {
   struct Found {
     const struct rd_kafka_metadata* data = nullptr;
@@ -98,7 +98,7 @@ async<> Subscription::describe(std::vector<std::string> topics) {
       return out;
     };
     const Found found = co_await lane.call(look);
-    if (found.error || !found.data) continue;  // told by an error event
+    if (found.error || !found.data) continue;  // reported by an error event
     for (int t = 0; t < found.data->topic_cnt; ++t) {
       const rd_kafka_metadata_topic& one = found.data->topics[t];
       if (one.err) {
@@ -135,7 +135,7 @@ async<> Subscription::pump() {
         rd_kafka_error_t* error = rd_kafka_consumer_close_queue(client_->get(), client_->queue());
         if (!error) continue;
         rd_kafka_error_destroy(error);
-        break;  // shut out: there is no group to leave
+        break;  // fenced: there is no group to leave
       }
       if (rd_kafka_consumer_closed(client_->get())) break;
     }
@@ -144,7 +144,7 @@ async<> Subscription::pump() {
   }
 }
 
-// What is done is committed before. librdkafka before 2.3 ends the process when a member of a
+// Commit finished records first. librdkafka before 2.3 aborts the process when a member of a
 // cooperative group is destroyed between joining and its first assignment (its issue 4312).
 bool Subscription::may_leave() const {
   const bool must_commit = options_.commits && client_->is_joining() && window_.has_commits();
@@ -280,7 +280,7 @@ void Subscription::on_error(rd_kafka_event_t* event) {
   }
   const bool lasting = is_connection_loss(code) || code == RD_KAFKA_RESP_ERR__AUTHENTICATION ||
                        code == RD_KAFKA_RESP_ERR__SSL;
-  // librdkafka goes on trying by itself, so opening anew would change nothing.
+  // librdkafka retries by itself, so reopening would not help.
   if (error.kind == ErrorKind::not_connected) error.kind = ErrorKind::transient;
   std::optional<Error>& standing = lasting ? down_ : refused_;
   const bool says_more = !standing || (standing->kind != error.kind && error.refused());
@@ -298,10 +298,10 @@ std::optional<Error> Subscription::trouble() const {
 void Subscription::settle(uint64_t handle, PartitionWindow::Fate fate, const Error* error) {
   const bool failed = fate == PartitionWindow::Fate::failed;
   if (failed || window_.failing() > 0) look_at_pauses_ = true;
-  // Time and chance decide only when a failed one is tried again.
+  // The time and random number are needed only for the backoff of a failed record.
   window_.settle(handle, fate, failed ? s_.clock.steady() : SteadyTime(),
                  failed ? s_.rng.next() : 0);
-  if (fate != PartitionWindow::Fate::done) news_();  // it comes again
+  if (fate != PartitionWindow::Fate::done) news_();  // it is redelivered
   if (failed && error)
     s_.log.warn(options_.uri, "a record failed and is tried again in place: " + error->message());
 }
@@ -333,7 +333,7 @@ void Subscription::commit_due() {
   commit_refused(error);
 }
 
-// A group that never commits would begin at the end each time, and miss what came meanwhile.
+// A group that never commits would begin at the end each time, and miss records in between.
 void Subscription::keep_start(Known& known, int64_t offset) {
   if (!options_.keeps_start || std::exchange(known.begun, true)) return;
   const PartitionList list(rd_kafka_topic_partition_list_new(1));
@@ -430,7 +430,7 @@ void Subscription::committed_by_transaction(const std::vector<uint64_t>& handles
   }
 }
 
-// A commit of ours that came to the broker after that of a transaction would set the group back.
+// A plain commit that reached the broker after a transaction's commit would rewind the group.
 async<> Subscription::hold_commits() {
   hold_commits_ = true;
   while (!committing_.empty()) co_await commit_ended_.wait(s_.clock, kLook);
@@ -439,7 +439,7 @@ async<> Subscription::hold_commits() {
 void Subscription::release_commits() {
   hold_commits_ = false;
   settled();
-  if (client_) client_->interrupt();  // one may be due
+  if (client_) client_->interrupt();  // a commit might be due
 }
 
 void Subscription::read_again() {

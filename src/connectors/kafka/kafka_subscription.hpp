@@ -1,7 +1,7 @@
 // The membership of one consumer in its group: reads events off librdkafka's queue into the
-// acknowledgement window, takes part in rebalances, commits, and pauses what cannot go on. One
-// long-lived coroutine (pump) does all of it, so that the group hears from us however slow the
-// route is. Owned by the consumer; shard thread.
+// acknowledgement window, takes part in rebalances, commits, and pauses blocked partitions. One
+// long-lived coroutine (pump) does all of it, so that membership stays alive however slow the route
+// is. Owned by the consumer; event loop thread.
 #pragma once
 
 #include <algorithm>
@@ -25,40 +25,39 @@ class Subscription {
  public:
   using Partition = PartitionWindow::Partition;
 
-  // `news` is called when poll() has reason to look again.
+  // `news` is called when poll() should check again.
   Subscription(const Shard& services, const Options& options, ClientSettings settings,
                std::function<void()> news);
 
   async<Result<void>> open();
-  // Commits what is done, leaves the group, ends the client; gives that up after `limit`.
+  // Commits finished records, leaves the group and destroys the client. Gives up after `limit`.
   async<> close(milliseconds limit = std::chrono::seconds(10));
   bool is_open() const { return client_ != nullptr; }
 
-  // Reads what has arrived, without waiting.
+  // Reads queued events without waiting.
   void drain();
   PartitionWindow& window() { return window_; }  // of rd_kafka_message_t
   const PartitionWindow& window() const { return window_; }
   bool is_full() const;
   void settle(uint64_t handle, PartitionWindow::Fate fate, const Error* error);
-  // Tells pump() that records were settled.
+  // Notifies pump() that records were settled.
   void settled();
-  // What went wrong since the last call; and what is wrong as long as it lasts.
+  // told() returns each new error once; trouble() returns an error while it persists.
   std::optional<Error> told();
   std::optional<Error> trouble() const;
 
-  // For a transaction: the offsets as librdkafka takes them, and what to do when they are
-  // committed.
+  // For transactions: converts offsets to librdkafka's format, and records their commit.
   PartitionList offsets_of(const std::vector<PartitionWindow::Commit>& commits) const;
   void committed_by_transaction(const std::vector<uint64_t>& handles,
                                 const std::vector<PartitionWindow::Commit>& commits);
   rd_kafka_t* handle() const { return client_->get(); }
-  // No commit of ours is under way until release_commits().
+  // Waits for pending commits and blocks new ones until release_commits().
   async<> hold_commits();
   void release_commits();
-  // Nobody knows what is committed: forget everything and look (by opening anew).
+  // Discards all state and reopens, for when the committed offsets are unknown.
   void read_again();
 
-  // Of the assigned partitions: records of the topic that are not done.
+  // The number of unfinished records per assigned partition.
   std::vector<SourceLag> lags() const;
   const std::string& uri() const { return options_.uri; }
 
@@ -68,15 +67,15 @@ class Subscription {
     int32_t number = 0;
     bool paused = false;
     bool begun = false;     // a record came since it was assigned
-    bool placed = false;    // the group has an offset of ours
-    int64_t position = -1;  // without it: where we were
+    bool placed = false;    // this consumer has committed an offset
+    int64_t position = -1;  // the last position, if not placed
   };
 
   async<> pump();
   async<> describe(std::vector<std::string> topics);
   milliseconds next_look() const;
   bool is_half_full() const;
-  // A full window reads nothing for so long, then the partitions are paused.
+  // How long reading stops on a full window before the partitions are paused.
   milliseconds full_grace() const {
     return std::min(milliseconds(1000), options_.max_poll_interval / 4);
   }
@@ -118,33 +117,33 @@ class Subscription {
   std::vector<Known> known_;
   std::map<std::pair<std::string, int32_t>, Partition, std::less<>> ids_;
   std::set<std::string> described_;
-  std::map<std::string, int32_t, std::less<>> counts_;  // of partitions, when we began
-  // The partition of the last record, which is mostly that of the next one.
+  std::map<std::string, int32_t, std::less<>> counts_;  // partition counts at startup
+  // Caches the partition of the last record.
   const rd_kafka_topic_t* last_topic_ = nullptr;
   int32_t last_number_ = -1;
   Partition last_id_ = 0;
 
-  EventPtr revoking_;  // a revocation that waits for its end
+  EventPtr revoking_;  // a revocation in progress
   SteadyTime revoke_at_{};
   bool lost_ = false;  // the partitions are gone already
   std::vector<PartitionWindow::Commit> committing_;
-  int commits_refused_ = 0;  // in a row
+  int commits_refused_ = 0;  // consecutive
   SteadyTime commit_at_ = SteadyTime::max();
   SteadyTime full_since_ = SteadyTime::max();
   bool all_paused_ = false;
   bool look_at_pauses_ = false;
   bool unread_ = false;    // the queue was left with events in it
-  size_t unread_max_ = 0;  // the most of them since fetching was looked after
+  size_t unread_max_ = 0;  // peak queue length since fetching was last adjusted
   bool closing_ = false;
   bool seen_assignment_ = false;  // since open()
   SteadyTime close_at_{};
   bool leaving_ = false;  // librdkafka closes the consumer
   bool hold_commits_ = false;
   WaitList commit_ended_;
-  std::optional<Error> down_;         // no broker can be reached, or none lets us in
-  std::optional<Error> refused_;      // we may not read, or there is no topic
-  std::optional<Error> uncommitted_;  // commits are refused again and again
-  std::optional<Error> told_;         // to be told once
+  std::optional<Error> down_;         // no broker is reachable or accepts the login
+  std::optional<Error> refused_;      // not authorised, or the topic is missing
+  std::optional<Error> uncommitted_;  // commits are refused repeatedly
+  std::optional<Error> told_;         // reported once
   TaskGroup tasks_;                   // last: its coroutines use the members above
 };
 

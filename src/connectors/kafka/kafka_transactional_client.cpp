@@ -7,7 +7,7 @@ namespace drom::kafka {
 namespace {
 
 constexpr int kCallMs = 1000;
-constexpr int kOffsetsCallMs = 5000;  // a repeated one begins anew
+constexpr int kOffsetsCallMs = 5000;  // a repeated call starts over
 constexpr milliseconds kPatience{60'000};
 constexpr milliseconds kPause{100};
 
@@ -130,7 +130,7 @@ async<TransactionalClient::End> TransactionalClient::commit(Subscription* source
     co_await abort();
     co_return End::aborted;
   }
-  // The broker may have got the commit. The client that follows ends what this one has begun.
+  // The broker might have received the commit. The next client resolves the transaction.
   sender_.mark_broken();
   co_return End::unknown;
 }
@@ -152,8 +152,8 @@ bool TransactionalClient::has_cluster_of(const Subscription& source) const {
 async<> TransactionalClient::close() {
   closing_ = true;
   auto nothing = [] { return true; };
-  co_await lane_.call(nothing);  // librdkafka must not lose its client in a call
-  // What was not committed by now will not be.
+  co_await lane_.call(nothing);  // the client must outlive any running call
+  // Do not flush: pending records can no longer be committed.
   co_await sender_.close(milliseconds(0));
 }
 

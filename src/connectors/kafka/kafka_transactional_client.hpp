@@ -1,6 +1,6 @@
 // One producer with a transactional id, which has one transaction at a time. librdkafka's blocking
-// calls run on a lane; they are short and repeated, so that the engine can stop between them.
-// Shard thread.
+// calls run on a worker thread; they are short and repeated, so that the engine can stop between
+// them. Event loop thread.
 #pragma once
 
 #include <functional>
@@ -23,14 +23,14 @@ class TransactionalClient {
   // Opens the client (again, when it was fenced) and begins a transaction.
   async<Result<void>> begin();
   Sender& sender() { return sender_; }
-  // What became of the commit. `unknown`: the group's offsets will tell.
+  // The outcome of a commit. After `unknown`, the group's offsets show the result.
   enum class End : uint8_t { committed, aborted, unknown };
   // `source` may be null: a transaction without offsets.
   async<End> commit(Subscription* source, PartitionList offsets);
   async<> abort();
-  // Offsets can only be committed where the group is. True when that is not known.
+  // Offsets can be committed only in the group's cluster. Also true if the cluster is unknown.
   bool has_cluster_of(const Subscription& source) const;
-  // Ends the call that is under way, then the client, for good.
+  // Ends the pending call, then closes the client permanently.
   async<> close();
 
  private:
@@ -39,10 +39,10 @@ class TransactionalClient {
   using Call = std::function<rd_kafka_error_t*(rd_kafka_t*)>;
 
   static Outcome failure(const std::string& uri, rd_kafka_error_t* error);
-  // Repeats the call while librdkafka says that this makes sense.
+  // Repeats the call while librdkafka reports a retriable error.
   async<Outcome> insist(Call call);
   async<Result<void>> initialise();
-  // Says so when the last transaction was open for too long; else "".
+  // An explanation if the last transaction was open too long; else "".
   std::string overdue() const;
 
   Shard s_;
@@ -51,7 +51,7 @@ class TransactionalClient {
   std::string id_;
   milliseconds timeout_;
   SteadyTime begun_at_{};
-  milliseconds took_{0};  // the last transaction, until we wanted to end it
+  milliseconds took_{0};  // age of the last transaction when its end was requested
   bool initialised_ = false;
   bool closing_ = false;
 };

@@ -10,11 +10,11 @@ namespace {
 constexpr size_t kClientsMax = 64;
 constexpr milliseconds kFarewell{3000};     // to leave a group that would wait for us otherwise
 constexpr size_t kKeptBytesMax = 64 << 20;  // of one transaction
-constexpr size_t kExchangeBytes = 1000;     // without its body, about
+constexpr size_t kExchangeBytes = 1000;     // approximate size without the body
 
-// The transaction has failed for another reason than this send. Behind a refused record the broker
-// misses a sequence number, which librdkafka 2.0 notices only in the next transaction; aborting
-// that one mends it.
+// True if the transaction failed for a reason other than this send. A refused record leaves a gap
+// in the sequence numbers, which librdkafka 2.0 notices only in the next transaction; aborting that
+// transaction repairs it.
 bool is_swept_along(const Error& error) { return error.type.starts_with("_PURGE_"); }
 
 async<> send_by(Sender& sender, Exchange& exchange, const Options& target, const Scope& scope) {
@@ -56,7 +56,7 @@ void Transactions::end_left_open(size_t count) {
 }
 
 async<> Transactions::start(TransactionalClient* client, std::string prefix) {
-  const Result<void> begun = co_await client->begin();  // an error comes again with the first send
+  const Result<void> begun = co_await client->begin();  // an error recurs at the first send
   if (begun) co_await client->abort();
   --pools_[prefix].starting;
   give_back(prefix, client);
@@ -139,7 +139,7 @@ void Transactions::give_back(const std::string& prefix, TransactionalClient* cli
 }
 
 async<> Transactions::send(Batch& batch, const TargetPtr& target, const Scope& scope) {
-  // Each would hold a client until all have ended, and there may be more of them than clients.
+  // Each ticket would hold a client until the batch ends, and tickets can outnumber clients.
   const auto has_own = [this](const Exchange& one) {
     const TicketPtr ticket = ticket_of(one);
     return ticket && ticket->idle() && ticket->exchanges == 1;
@@ -154,7 +154,7 @@ async<> Transactions::send(Batch& batch, const TargetPtr& target, const Scope& s
   for (Exchange& exchange : batch) co_await send_one(exchange, target, scope);
 }
 
-// Error: there is no transaction. What becomes of the sends is on the exchanges.
+// Returns an error if there is no transaction. Send failures are set on the exchanges.
 async<Result<void>> Transactions::send_joined(Batch& batch, Ticket& ticket,
                                               const TransactionalTarget& target,
                                               const Scope& scope) {
@@ -174,8 +174,8 @@ async<Result<void>> Transactions::send_joined(Batch& batch, Ticket& ticket,
   }
 }
 
-// One that fails undoes all, and leaves it open which of them was to blame: they come again, each
-// with a transaction of its own. There a failure means what it means everywhere.
+// One failure aborts the shared transaction without identifying the cause. The exchanges are
+// redelivered with separate transactions, where normal error handling applies.
 async<> Transactions::send_shared(Batch& batch, Ticket& ticket, const TransactionalTarget& target,
                                   const Scope& scope) {
   const Result<void> joined = co_await send_joined(batch, ticket, target, scope);
@@ -218,7 +218,7 @@ async<> Transactions::send_one(Exchange& exchange, const TargetPtr& target, cons
   }
   if (!exchange.failed()) ticket->keep(std::move(sent));
   if (!ticket->spoilt || !ticket->has_sent()) co_return;
-  // Whatever becomes of the failure, what was sent before must not be lost with it.
+  // Earlier sends must survive this failure, however it is handled.
   joined = co_await join(*ticket, *target, scope);
   if (joined) co_return;
   s_.log.warn(
@@ -229,7 +229,7 @@ async<> Transactions::send_one(Exchange& exchange, const TargetPtr& target, cons
             target->options.uri + ": the transaction was aborted: " + joined.error().what));
 }
 
-// When it has gone well, the ticket has a transaction with all that was sent before.
+// On success, the ticket has an open transaction that contains all its earlier sends.
 async<Result<void>> Transactions::join(Ticket& ticket, const TransactionalTarget& target,
                                        const Scope& scope) {
   while (ticket.busy || (ticket.spoilt && ticket.sending > 0))
@@ -279,7 +279,7 @@ async<> Transactions::abort(Ticket& ticket) {
   give_back(ticket.prefix, client);
 }
 
-// A message from elsewhere: its records are one transaction.
+// An exchange without a ticket: its records form one transaction.
 async<> Transactions::send_alone(Exchange& exchange, const TransactionalTarget& target,
                                  const Scope& scope) {
   Result<TransactionalClient*> begun = co_await take_client(target);
@@ -300,7 +300,7 @@ async<> Transactions::send_alone(Exchange& exchange, const TransactionalTarget& 
   give_back(target.options.transaction_prefix, client);
 }
 
-// The exchanges of other sources than ours, which only want to hear how it has ended.
+// Ends the transactions of exchanges from non-Kafka sources, which need only the outcome.
 async<> Transactions::end(std::vector<Receipt>& receipts) {
   std::vector<async<>> ending;
   for (Group& group : by_ticket(receipts)) {
@@ -322,7 +322,7 @@ async<> Transactions::end_group(Group group) {
   if (verdict != Verdict::undone) co_return;
   for (Receipt* const receipt : group) {
     if (receipt->outcome != Outcome::done) continue;
-    // Of several, each shall have a try of its own.
+    // Exchanges that shared the transaction are retried individually.
     const bool alone = group.size() == 1;
     receipt->outcome = alone ? Outcome::failed : Outcome::released;
     // No message is to blame for a commit that fails.
@@ -343,7 +343,7 @@ async<Transactions::Verdict> Transactions::settle(const Group& group, bool done)
     co_return verdict;
   }
   co_await abort(*ticket);
-  // What was sent has gone with the transaction.
+  // The sends were aborted with the transaction.
   co_return ticket->has_sent() || ticket->given_up ? Verdict::undone : Verdict::none;
 }
 
@@ -374,7 +374,7 @@ async<Transactions::Verdict> Transactions::commit(Ticket& ticket) {
 }
 
 async<> Transactions::close() {
-  std::vector<async<>> closing;  // together: each may wait for its broker
+  std::vector<async<>> closing;  // in parallel: each may wait for its broker
   for (auto& [prefix, pool] : pools_)
     for (const auto& client : pool.all) closing.push_back(client->close());
   co_await run_all(std::move(closing));

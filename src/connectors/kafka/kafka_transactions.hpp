@@ -1,9 +1,9 @@
-// Kafka transactions: what a route reads and what it sends become visible together. Every exchange
-// has a ticket, from its Kafka source or from the route loop; exchanges that walk together share
-// one. The first transactional send of a ticket begins the transaction on a client that is free,
-// and all further sends join it. When the exchanges have ended the offsets are sent to the
-// transaction and it is committed, or it is aborted. One client, and so one transactional id,
-// serves one ticket at a time. Shared by all endpoints of an engine; shard thread.
+// Kafka transactions: a route's consumed offsets and sent records commit together. Every exchange
+// has a ticket, from its Kafka source or from the route loop; exchanges that run together share
+// one. The first transactional send of a ticket begins the transaction on a free client, and all
+// further sends join it. When the exchanges have ended the offsets are sent to the transaction and
+// it is committed, or it is aborted. One client, and so one transactional id, serves one ticket at
+// a time. Shared by all endpoints of an engine; event loop thread.
 #pragma once
 
 #include <map>
@@ -20,7 +20,7 @@
 
 namespace drom::kafka {
 
-// Where a transactional endpoint sends to; kept with what it has sent.
+// The target of a transactional endpoint; stored with its sent messages.
 struct TransactionalTarget {
   Options options;
   ClientSettings settings;
@@ -31,16 +31,16 @@ class Transactions final : public ExchangeTransactions {
  public:
   explicit Transactions(const Shard& services) : s_(services), tasks_(s_.io, s_.clock, s_.log) {}
 
-  // An endpoint sends transactionally: sources give out tickets. Error: its prefix is taken by one
-  // with other settings, and one transactional id cannot serve two clients.
+  // Registers a transactional endpoint, so that sources issue tickets. Fails if an endpoint with
+  // other settings has the same prefix: two clients cannot share a transactional id.
   Result<void> want(TargetPtr target);
   bool wanted() const { return !wanted_.empty(); }
-  // A source opens, or has closed. One that is open when the engine ends leaves its group then.
+  // Tracks open sources. Those still open at engine shutdown leave their group then.
   void opened(Subscription& source) { sources_.insert(&source); }
   void closed(Subscription& source) { sources_.erase(&source); }
-  // A source opens that works on so many records at once. A killed process may have left as many
-  // transactions open, and until they end the broker does not say where the source's group is: our
-  // clients end them, since they have the same transactional ids. Does not wait for it.
+  // Called when a source with concurrency `count` opens. A killed process can leave that many
+  // transactions open, and the broker withholds the group's offsets until they end. Starting
+  // clients with the same transactional ids ends them. Does not wait.
   void end_left_open(size_t count);
 
   // The number that the exchange carries as its `transaction`. `source` may be null: one that does
@@ -49,20 +49,20 @@ class Transactions final : public ExchangeTransactions {
   void begin(Batch& batch, bool together) override;
   async<> end(std::vector<Receipt>& receipts) override;
 
-  // Receipts that share a ticket, and so their fate.
+  // Receipts that share a ticket, and so their outcome.
   using Group = std::vector<Receipt*>;
   std::vector<Group> by_ticket(std::vector<Receipt>& receipts) const;
-  // The exchanges of the group have ended, all of them well if `done`. `committed`: in their
-  // transaction, the window knows. `undone`: all of them must be worked on again. `none`: they had
-  // no transaction, and each has its own fate.
+  // Settles a group; `done` means that all its exchanges succeeded. `committed`: the transaction
+  // committed and the window is updated. `undone`: all must be reprocessed. `none`: there was no
+  // transaction, so each exchange keeps its outcome.
   enum class Verdict : uint8_t { none, committed, undone };
   async<Verdict> settle(const Group& group, bool done);
 
-  // Sends within the transaction of the exchanges' ticket, or in one of their own. What fails
-  // leaves nothing in the transaction, and what was sent before stays in it.
+  // Sends in the transaction of the exchanges' ticket, or in a separate one. A failed send leaves
+  // nothing in the transaction; earlier sends remain in it.
   async<> send(Batch& batch, const TargetPtr& target, const Scope& scope);
-  // At the end of the engine: exchanges have their transactions open until they are settled, and
-  // sources whose exchanges were given up are still members of their groups.
+  // Called at engine shutdown: unsettled exchanges still have open transactions, and sources with
+  // abandoned exchanges are still group members.
   async<> close();
 
  private:
@@ -70,19 +70,19 @@ class Transactions final : public ExchangeTransactions {
     Exchange exchange;
     TargetPtr target;
   };
-  // Held by each call that works with it. Branches of one exchange may send at the same time.
+  // Shared by all calls that use it. Branches of one exchange can send concurrently.
   struct Ticket {
     Subscription* source = nullptr;
     std::vector<uint64_t> handles;
     size_t exchanges = 1;  // that share it
     std::string prefix;
     TransactionalClient* client = nullptr;  // its transaction is open
-    std::vector<Sent> sent;                 // what belongs into it, to be sent again
+    std::vector<Sent> sent;                 // the transaction's messages, kept for replay
     size_t kept_bytes = 0;                  // by `sent`
-    bool forgotten = false;                 // it was too much to be kept
+    bool forgotten = false;                 // too large to keep for replay
     size_t sending = 0;
     bool spoilt = false;    // a send has failed: the transaction can only be aborted
-    bool given_up = false;  // for good: its exchanges come again, each with a ticket of its own
+    bool given_up = false;  // final: its exchanges are redelivered with separate tickets
     bool busy = false;      // one call begins or ends the transaction, the others wait
     WaitList changed;
     bool has_sent() const { return forgotten || !sent.empty(); }
@@ -117,9 +117,9 @@ class Transactions final : public ExchangeTransactions {
   Shard s_;
   std::map<std::string, TargetPtr> wanted_;  // by prefix
   uint64_t next_ = 0;
-  std::unordered_map<uint64_t, TicketPtr> tickets_;  // of exchanges on their way
+  std::unordered_map<uint64_t, TicketPtr> tickets_;  // of in-flight exchanges
   std::map<std::string, Pool> pools_;                // by prefix
-  std::set<Subscription*> sources_;                  // that are open
+  std::set<Subscription*> sources_;                  // open sources
   WaitList freed_;
   TaskGroup tasks_;  // last: its coroutines use the members above
 };

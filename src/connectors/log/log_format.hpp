@@ -1,4 +1,4 @@
-// An exchange as text for people, in the form of Camel's log component. Pure; any thread.
+// Formats an exchange like Camel's log component. Pure; any thread.
 #pragma once
 
 #include <string>

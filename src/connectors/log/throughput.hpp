@@ -1,5 +1,4 @@
-// Counts messages and says, once per group or per interval, how fast they went. Pure: the caller
-// brings the time.
+// Counts messages and reports throughput per group or interval. Pure: the caller supplies the time.
 #pragma once
 
 #include <optional>

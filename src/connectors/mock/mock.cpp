@@ -7,7 +7,7 @@
 namespace drom {
 namespace {
 
-// A forgotten mock in a long run must not eat the memory; counting goes on beyond.
+// Bounds the memory of a mock in a long run. Further messages are still counted.
 constexpr size_t kKeptMax = 100'000;
 
 std::string shown(const Value& value) {
@@ -36,7 +36,7 @@ bool matches_expected(const Value& expected, const Value& actual) {
   if (raw_expected && (actual.is_list() || actual.is_object()))
     return same_document(actual, expected.raw());
   if (expected.is_null() || actual.is_null()) return false;
-  // What follows is scalars: 7 and "7".
+  // Scalars compare as text: 7 equals "7".
   if (expected.is_list() || expected.is_object() || actual.is_list() || actual.is_object())
     return false;
   return expected.to_text() == actual.to_text();
@@ -275,7 +275,7 @@ void Mock::take(const Exchange& exchange) {
       received_.erase(received_.begin());
     if (received_.size() < std::min(kKeptMax, retain_last_.value_or(kKeptMax))) {
       Exchange copy = exchange.copy();
-      copy.unit = nullptr;  // it ends before the test looks
+      copy.unit = nullptr;  // the unit ends before the test reads the copy
       received_.push_back(std::move(copy));
     }
   }

@@ -1,5 +1,4 @@
-// mock: keeps what is sent to it, for tests. What a test does with it is in
-// drom/connectors/mock.hpp.
+// mock: records messages for tests. The test API is in drom/connectors/mock.hpp.
 #pragma once
 
 #include "drom/connectors/mock.hpp"

@@ -18,13 +18,13 @@ namespace {
 constexpr size_t kErrorTextMax = 500;
 constexpr size_t kQueryParametersMax = 100;
 
-// Names that a link may not choose: they say how the body is read.
+// Headers that control body parsing. A parameter must not set them.
 bool says_how_to_read(std::string_view name) {
   return iequals(name, "Content-Type") || iequals(name, "Content-Encoding");
 }
 
-// Fields that browsers, clients and proxies add to every request. A parameter of that name is what
-// the route is asked for; of all other fields a proxy may have set one to say who calls.
+// Fields that browsers, clients and proxies add to every request. A parameter can override these.
+// Any other field might have been set by a proxy to identify the caller.
 bool is_of_every_request(std::string_view name) {
   switch (nature_of(name)) {
     case HeaderNature::credential: return false;
@@ -41,8 +41,8 @@ bool is_of_every_request(std::string_view name) {
 
 enum class From : uint8_t { query, declared_query, form };
 
-// Leaves a name to who has it. Some fields of the request give way to a parameter, and all to a
-// declared one; what the query has more than once is a list.
+// An existing header keeps its name, except that a parameter overrides common request fields and a
+// declared parameter overrides all. A repeated query parameter becomes a list.
 void add_parameter(Headers& headers, std::string name, Value value, From from) {
   if (name.empty() || is_engine_header(name) || says_how_to_read(name)) return;
   const auto old = std::ranges::find_if(
@@ -84,8 +84,8 @@ void take_document(Message& message, Bytes body, std::string_view type) {
   message.body = received_body(std::move(body), message.headers.text("Content-Type"));
 }
 
-// The body becomes the fields, the first text of each name a header, too. A form without any is no
-// body.
+// The form's fields become the body, and the first text of each name also becomes a header. An
+// empty form gives no body.
 Result<void> add_form(Message& message, std::string body) {
   if (body.empty()) return {};
   Result<Object> form = read_form(message.headers.text("Content-Type"), std::move(body));
@@ -94,7 +94,7 @@ Result<void> add_form(Message& message, std::string body) {
     take_document(message, Bytes(*json), "application/json");
     return {};
   }
-  message.headers.erase("Content-Type");  // of the bytes that are no more
+  message.headers.erase("Content-Type");  // it described the raw form
   for (const auto& [name, value] : *form) {
     const Value& first = value.is_list() ? value.as_list()->front() : value;
     if (first.is_text() && !has_header_injection(name) && !has_header_injection(first.raw()))
@@ -111,7 +111,7 @@ std::optional<int> response_code(const Headers& headers) {
   return code && *code >= 200 && *code <= 599 ? static_cast<int>(*code) : 500;
 }
 
-// Two of them are one too many for a browser.
+// Browsers reject duplicate CORS headers.
 bool is_cors_header(std::string_view name) {
   constexpr std::string_view kPrefix = "Access-Control-";
   return name.size() > kPrefix.size() && iequals(name.substr(0, kPrefix.size()), kPrefix);
@@ -132,11 +132,11 @@ void append_answer_headers(std::string& out, const Headers& headers, bool own_bo
   }
 }
 
-// What the route has set, or another server for this very body, else what the route produces, else
-// the type that came last, unless the body is a list or an object now, else what the body is.
+// Precedence: the type set by the route, or by a server for this same body; `produces`; the last
+// type received, unless the body is a list or object; the default for the body.
 std::string content_type(const Headers& headers, bool structured, bool own_body,
                          std::string_view by_body, const AnswerRules& rules) {
-  // A pattern or a list is no media type of one answer.
+  // A pattern or a list is not a valid Content-Type.
   const bool one =
       !rules.produces.empty() && rules.produces.find_first_of(",*") == std::string_view::npos;
   for (const Headers::Entry& entry : headers) {
@@ -156,7 +156,7 @@ struct Failure {
   bool retry;
 };
 
-// What a client may know. Only errors of its own data are told in words.
+// The client sees the error text only if its own data caused the error.
 Failure failure_of(const Error& error, bool own_data) {
   if (is_not_found(error)) return {404, "", false};
   switch (error.kind) {
@@ -203,7 +203,7 @@ void write_error(Answer& out, const Error& error, const Failure& failure, std::s
   out.body = Value(to_json(Value(std::move(body))));
 }
 
-// Of a file the part that the client wants. False: the answer is an error.
+// Selects the requested range of a file. False if the response is an error.
 bool take_part(Answer& out, file::FileSource& file, Headers& headers) {
   const uint64_t size = *file.size();
   if (const std::optional<WallTime> modified = file.modified())
@@ -257,7 +257,7 @@ Result<void> fill_message(Message& message, Request& request, Router::Parameters
   for (auto& [name, value] : parameters)
     if (!is_engine_header(name))
       headers.set_before(name, Value(std::move(value)), HeaderOrigin::parameter);
-  // Not the route's own: `http:` tells by it what a step has set.
+  // Not HeaderOrigin::route: `http:` uses the origin to detect headers set by a step.
   const auto add = [&](const char* name, Value value) {
     headers.append(name, std::move(value), HeaderOrigin::request);
   };
@@ -282,7 +282,7 @@ void write_answer(Answer& out, Message message, const AnswerRules& rules, Log& l
   out.body = std::move(wire.body);
   out.stream = std::move(message.stream);
   if (out.stream && !out.stream->rewind())
-    out.stream = nullptr;  // read: a file has it, or a server
+    out.stream = nullptr;  // already consumed by a file or a server
   if (out.stream) wire.content_type = "application/octet-stream";
   out.lines.clear();
   const bool empty = !out.stream && out.body.raw().empty();

@@ -1,5 +1,5 @@
-// Between HTTP and exchanges, on the serving side: a request becomes headers and a body, and what
-// the route leaves behind becomes the answer. Names are Camel's. Pure; shard thread.
+// Server-side mapping: a request becomes headers and a body, and the route's final message becomes
+// the response. Header names are Camel's. Pure; event loop thread.
 #pragma once
 
 #include <cstdint>
@@ -19,17 +19,16 @@ struct RequestRules {
   bool form = true;                // a form becomes its fields
 };
 
-// Fields of the request, {parameters} of the path, those of the query and the texts of a form
-// become headers. Who may choose a name: the path before all others, then declared parameters of
-// the query, then the fields of the request, which a proxy may have set, then the rest of the
-// query, then a form. Takes headers and body out of `request`. Errors: data.
+// Request fields, path {parameters}, query parameters and form texts become headers. Precedence for
+// equal names: path, declared query parameters, request fields (a proxy might have set them), other
+// query parameters, form. Moves headers and body out of `request`. Errors: data.
 Result<void> fill_message(Message& message, Request& request, Router::Parameters& parameters,
                           std::string_view scheme, const RequestRules& rules);
 
 struct AnswerRules {
   bool return_request_headers = false;
-  bool mute_exception = false;  // no message of the error in the answer
-  bool cors = false;            // the server says what other origins may do
+  bool mute_exception = false;  // omit the error message from the response
+  bool cors = false;            // the server writes the CORS headers
   std::string_view produces;    // the media type when the route has set none
 };
 
@@ -40,16 +39,15 @@ struct Answer {
   std::shared_ptr<BodyStream> stream;  // in place of `body`
 };
 
-// The answer of a route that ended well: CamelHttpResponseCode or 200, 204 without a body. Headers
-// of the request do not go back. Dropped headers are logged.
+// The response of a successful route: CamelHttpResponseCode or 200, 204 without a body. Headers of
+// the request are not echoed. Dropped headers are logged.
 void write_answer(Answer& out, Message message, const AnswerRules& rules, Log& log);
-// The answer of a route that failed. `id` is the exchange's, for the operator who looks into the
-// log.
+// The response of a failed route. `id` is the exchange id, for finding the failure in the log.
 void write_failure(Answer& out, const Exchange& failed, std::string_view id,
                    const AnswerRules& rules);
-// The answer to a request that is no message for any route.
+// The response to a request that cannot be converted to a message.
 void write_refusal(Answer& out, const Error& error);
-// The answer to a request that was given back: try again.
+// The response to a released request; the client should retry.
 void write_unavailable(Answer& out);
 
 }  // namespace drom::http

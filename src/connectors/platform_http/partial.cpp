@@ -46,7 +46,7 @@ bool lists(std::string_view tags, std::string_view tag, Comparison comparison) {
   }
 }
 
-// nullopt: no number. What is too large for any file is the largest number.
+// nullopt if not a number. Saturates on overflow.
 std::optional<uint64_t> position(std::string_view digits) {
   if (digits.empty() || digits.find_first_not_of("0123456789") != std::string_view::npos)
     return std::nullopt;
@@ -54,7 +54,7 @@ std::optional<uint64_t> position(std::string_view digits) {
   return to_number(digits, out) ? out : std::numeric_limits<uint64_t>::max();
 }
 
-// "bytes=0-499", "bytes=500-", "bytes=-500". What is no single range is ignored.
+// "bytes=0-499", "bytes=500-", "bytes=-500". Anything but a single range is ignored.
 Partial in_range(std::string_view range, uint64_t size) {
   constexpr std::string_view kUnit = "bytes=";
   const size_t dash = range.find('-');

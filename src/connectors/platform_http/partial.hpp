@@ -1,5 +1,4 @@
-// What a request gets of a file: the whole, a part, or only the news that the client has it
-// already. RFC 9110, 13.2.2 and 14.2. Pure.
+// Conditional and range requests for files. RFC 9110, 13.2.2 and 14.2. Pure.
 #pragma once
 
 #include <cstdint>
@@ -12,7 +11,7 @@ namespace drom::http {
 struct Partial {
   int status = 200;  // 200, 206, 304, 412, 416
   uint64_t begin = 0;
-  uint64_t end = 0;  // the byte behind the last one
+  uint64_t end = 0;  // exclusive
 };
 
 // Sets ETag and Last-Modified of a file, unless the route has set others.

@@ -1,5 +1,5 @@
 // `platform-http`: serves a route over the shared HTTP server. One request is one InOut exchange;
-// the message that the route leaves behind is the answer. Load time.
+// the route's final message is the response. Load time.
 #include <algorithm>
 
 #include "connectors/platform_http/exchange_mapping.hpp"
@@ -58,7 +58,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
       if (pending_[exchange.delivery].responder)
         out.push_back(std::move(exchange));
       else
-        free_.push_back(exchange.delivery);  // given up before anything was done
+        free_.push_back(exchange.delivery);  // abandoned before processing
     }
     forget_taken();
     co_return out;
@@ -69,8 +69,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
     co_return Result<void>();
   }
 
-  // What is queued already has been accepted and is still polled; what comes now is told to come
-  // later.
+  // Queued requests were accepted and are still polled. New requests are refused as unavailable.
   void stop() override {
     open_ = false;
     route_->stopping = true;
@@ -88,10 +87,10 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
   }
 
  private:
-  // A request on its way through the route; Exchange::delivery is its place.
+  // An in-flight request; Exchange::delivery is its index.
   struct Pending {
-    std::shared_ptr<Responder> responder;  // null: has been told that it takes too long
-    std::string_view produces;             // what the client likes best of what the route produces
+    std::shared_ptr<Responder> responder;  // null after the timeout response
+    std::string_view produces;             // the negotiated media type
     std::unique_ptr<Deadline> limit;
   };
 
@@ -132,8 +131,8 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
     queue_.push_back(std::move(exchange));
   }
 
-  // What of the path is the route's, and nothing that a caller has chosen: what comes behind goes
-  // on with bridgeEndpoint, or DELETE /items/7 would become DELETE /items.
+  // The route's fixed part of the path, without segments chosen by the caller. bridgeEndpoint
+  // forwards the rest; otherwise DELETE /items/7 would become DELETE /items.
   std::string_view own_path(std::string_view path) const {
     std::string_view own = route_->path;
     if (!route_->prefix) own = own.substr(0, own.find("/{"));
@@ -143,14 +142,14 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
     return path.substr(0, end);
   }
 
-  // A queue that is never quite empty must not grow for ever.
+  // Compacts the queue, which would otherwise grow without limit if it never empties.
   void forget_taken() {
     if (taken_ * 2 < queue_.size()) return;
     queue_.erase(queue_.begin(), queue_.begin() + static_cast<std::ptrdiff_t>(taken_));
     taken_ = 0;
   }
 
-  // The client is told; the route goes on to its end.
+  // Sends the timeout response. The route continues to its end.
   void give_up(size_t place) {
     const std::shared_ptr<Responder> responder = std::move(pending_[place].responder);
     pending_[place].limit.reset();
@@ -216,7 +215,7 @@ class PlatformHttpEndpoint final : public Endpoint {
 
   std::string uri() const override { return "platform-http:" + route_.path; }
 
-  // The route is known to the server from here on, as the server starts before the consumers do.
+  // Registers the route here, because the server starts before the consumers.
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     Result<HttpServer*> server = HttpServer::of(context_);
     if (!server) return std::move(server.error());

@@ -1,5 +1,5 @@
-// Which deliveries of a channel are still open, so that acknowledgements can be sent as one where
-// they are without a gap. Pure; one thread.
+// Tracks a channel's unsettled deliveries, so that a contiguous range needs only one
+// acknowledgement. Pure; one thread.
 #pragma once
 
 #include <cstddef>
@@ -10,17 +10,17 @@
 namespace drom::rabbitmq {
 
 struct AckPlan {
-  uint64_t up_to = 0;  // one with multiple=true; 0: none
+  uint64_t up_to = 0;  // acknowledge with multiple=true; 0: none
   std::vector<uint64_t> single;
 };
 
 class AckWindow {
  public:
-  // The channel numbers them from 1 without a gap.
+  // Delivery tags are consecutive, starting at 1.
   void delivered() { open_.push_back(true); }
-  // Rejected, or acknowledged by itself. False: it is not open.
+  // Marks one delivery as rejected or acknowledged. False if it is not open.
   bool settle(uint64_t tag);
-  // How to acknowledge these, which then are settled.
+  // Plans the acknowledgements for `tags` and marks them settled.
   AckPlan plan(const std::vector<uint64_t>& tags);
   size_t size() const { return open_.size(); }
 

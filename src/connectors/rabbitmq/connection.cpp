@@ -16,7 +16,7 @@
 namespace drom::rabbitmq {
 namespace {
 
-// librabbitmq only tells that there is no TLS; OpenSSL knows whether one side refuses the other.
+// librabbitmq reports only a TLS failure; OpenSSL's error shows whether it was a refusal.
 bool tls_is_refused() {
   const unsigned long last = ERR_peek_last_error();
   return ERR_GET_LIB(last) == ERR_LIB_SSL &&
@@ -59,7 +59,7 @@ timeval to_timeval(milliseconds time) {
   return out;
 }
 
-// 406 speaks of a declaration that does not fit, or of one message.
+// 406 refers either to a conflicting declaration or to a single message.
 Error precondition_failed(std::string_view text, std::string what) {
   const auto says = [text](std::string_view part) {
     return text.find(part) != std::string_view::npos;
@@ -158,7 +158,7 @@ Result<void> Connection::connect(const Broker& broker, const Address& address) {
   const int opened = amqp_socket_open_noblock(socket, address.host.c_str(), port, &limit);
   if (opened != AMQP_STATUS_OK) return library_error(opened, doing);
   cut_.watch(this->socket());
-  // A write waits for a broker that does not read; not for ever.
+  // Limits how long a write blocks on a broker that does not read.
   const int heartbeat_ms = broker.heartbeat_s * 2000;
   const unsigned int patience = static_cast<unsigned int>(std::max(heartbeat_ms, 10'000));
   ::setsockopt(this->socket(), IPPROTO_TCP, TCP_USER_TIMEOUT, &patience, sizeof patience);
@@ -187,7 +187,7 @@ Result<void> Connection::connect(const Broker& broker, const Address& address) {
 
 Result<void> Connection::check(const amqp_rpc_reply_t& reply, const std::string& doing) {
   if (reply.reply_type == AMQP_RESPONSE_NORMAL) return {};
-  // After the end of the channel alone the connection can still be closed in order.
+  // If only the channel was closed, the connection can still be closed gracefully.
   lost_ = reply.reply_type != AMQP_RESPONSE_SERVER_EXCEPTION ||
           reply.reply.id != AMQP_CHANNEL_CLOSE_METHOD;
   if (lost_) cut_.watch(-1);
@@ -233,7 +233,7 @@ Result<void> Connection::bind(const std::string& queue, const std::string& excha
 
 Result<void> Connection::declare_dead_letters(const Topology& topology) {
   if (topology.dead_letter_exchange.empty()) return {};
-  Topology lasting;  // dead letters outlive what they came from
+  Topology lasting;  // dead letters outlive their source queue
   Result<void> done = declare_exchange(topology.dead_letter_exchange,
                                        topology.dead_letter_exchange_type, lasting, Headers());
   if (!done || topology.dead_letter_queue.empty()) return done;
@@ -313,8 +313,8 @@ Result<void> Connection::open_reply_channel() {
   return opened;
 }
 
-// AMQP has no such question. A declaration as another type is refused with the answer; by its
-// argument, which no exchange can have, it never makes one.
+// AMQP cannot query the type, but the refusal of a conflicting declaration names it. An invalid
+// argument ensures that the declaration never creates an exchange.
 Result<std::string> Connection::exchange_type(const std::string& name) {
   const std::string doing = uri_ + ": asking for the type of the exchange";
   amqp_channel_open(state_, kQuestionChannel);

@@ -1,5 +1,5 @@
-// One connection to the broker over librabbitmq, with one channel, and another one for replies
-// where it is opened. Blocks; belongs to the thread of its link, which a Cut can end from outside.
+// One librabbitmq connection with a main channel and an optional reply channel. Calls block and run
+// on the link's thread. A Cut can interrupt them from another thread.
 #pragma once
 
 #include <amqp.h>
@@ -17,7 +17,7 @@ constexpr amqp_channel_t kChannel = 1;
 constexpr amqp_channel_t kReplyChannel = 2;
 constexpr amqp_channel_t kQuestionChannel = 3;
 
-// What a broker's reply code means; `doing` opens the sentence.
+// Converts a broker reply code to an Error whose text starts with `doing`.
 Error reply_error(int code, std::string_view text, const std::string& doing);
 
 class Connection {
@@ -31,36 +31,36 @@ class Connection {
 
   Result<void> declare(const Topology& topology);
   Result<void> declare_lasting_queue(const std::string& name);
-  // Somebody may have deleted their queue. Without it the broker drops what is rejected. A failure
-  // ends the use of this connection.
+  // Redeclares the dead letter queue in case it was deleted; without it the broker drops rejected
+  // messages. A failure makes this connection unusable.
   void restore_dead_letters(const Topology& topology);
   Result<void> select_confirms();
   // Subscribes to `queue` without acknowledgements.
   Result<void> consume_replies(std::string_view queue);
   Result<void> consume(const Topology& topology, const ConsumerOptions& options);
   Result<void> open_reply_channel();
-  // What kind of exchange it is; "" when this user may not know.
+  // "" if the user lacks permission to find out.
   Result<std::string> exchange_type(const std::string& name);
-  // Whether the headers fit into one frame, which the broker may have made smaller than ours.
+  // True if the headers fit into one frame of the size negotiated with the broker.
   bool fits(const Outgoing& message) const;
-  // The handshake of an orderly end: the broker has taken what was sent before.
+  // Performs the close handshake, which confirms that the broker received everything sent.
   void close();
 
   // refused: the broker has closed the channel of the frame, because of something sent there.
   enum class Read : uint8_t { frame, nothing, refused, lost };
-  // Does not wait. On refused and lost, error() says why.
+  // Does not wait. On refused and lost, see error().
   Read read(amqp_frame_t& frame);
   const Error& error() const { return error_; }
   // Deliveries can still be settled.
   bool works() const { return !lost_ && !refused_; }
   // A library call has failed with `status`.
   void lose(int status);
-  // Waits until the socket has something, `wake_fd` has, or the time has passed.
+  // Waits until the socket or `wake_fd` is readable, or until a timeout.
   void wait(int wake_fd, bool at_once) const;
 
   amqp_connection_state_t get() const { return state_; }
   bool blocked() const { return !block_reason_.empty(); }
-  // Why the broker takes no messages now.
+  // The broker's reason for blocking publishers.
   const std::string& block_reason() const { return block_reason_; }
 
  private:

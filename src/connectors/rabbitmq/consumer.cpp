@@ -8,7 +8,7 @@ namespace drom::rabbitmq {
 namespace {
 
 constexpr size_t kPollMax = 64;
-// Above the tag: which connection it belongs to. Tags start at 1 on each.
+// The bits above the tag identify the connection, because tags restart at 1 on each.
 constexpr int kEpochShift = 48;
 constexpr uint64_t kTagMask = (uint64_t{1} << kEpochShift) - 1;
 
@@ -71,7 +71,7 @@ class RabbitConsumer final : public Consumer {
     std::vector<Settlement> now;
     for (const Receipt& receipt : receipts) {
       const uint64_t delivery = receipt.exchange.delivery;
-      // A tag of an earlier connection: its message is with the broker again.
+      // A tag of an earlier connection: the broker has already requeued its message.
       if (delivery >> kEpochShift != epoch_) continue;
       const uint64_t tag = delivery & kTagMask;
       const auto noted = notes_.extract(tag);
@@ -82,8 +82,8 @@ class RabbitConsumer final : public Consumer {
           now.push_back({tag, Verdict::ack, reply_to(note, receipt)});
           break;
         case Outcome::released:
-          // The end of the connection gives it back. Before that it would come to us once more,
-          // which counts where deliveries are counted.
+          // Closing the connection requeues it. An earlier requeue would deliver it here again and
+          // increase its delivery count.
           if (!stopped_ && !link_.over()) now.push_back({tag, Verdict::requeue, {}});
           break;
         case Outcome::failed: settle_failed(tag, note, receipt.exchange, now); break;
@@ -102,7 +102,7 @@ class RabbitConsumer final : public Consumer {
   async<> close() override { return link_.close(); }
 
  private:
-  // What a route may not change.
+  // Delivery data kept where the route cannot change it.
   struct Note {
     std::string reply_to;  // "": no reply is wanted
     std::string correlation_id;
@@ -134,7 +134,7 @@ class RabbitConsumer final : public Consumer {
     return batch;
   }
 
-  // The message that the route leaves behind, for who has asked.
+  // Builds the reply from the route's final message, if one was requested.
   std::optional<Outgoing> reply_to(const Note& note, const Receipt& receipt) {
     if (note.reply_to.empty()) return std::nullopt;
     ProducerOptions options;
@@ -195,7 +195,7 @@ class RabbitConsumer final : public Consumer {
   Log& log_;
   std::unique_ptr<Alarm> alarm_;
   uint64_t epoch_ = 0;
-  std::multimap<SteadyTime, uint64_t> held_;  // tags of failed messages before they are put back
+  std::multimap<SteadyTime, uint64_t> held_;  // tags of failed messages before they are requeued
   std::unordered_map<uint64_t, Note> notes_;  // by tag
   int64_t failed_in_row_ = 0;
   bool opening_ = false;

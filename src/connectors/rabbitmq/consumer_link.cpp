@@ -25,7 +25,7 @@ ConsumerLink::ConsumerLink(BuildContext& context, EndpointOptions options,
       lane_(io_, "rabbitmq-in") {}
 
 ConsumerLink::~ConsumerLink() {
-  cut_.stop();  // not closed: nobody waits for an orderly end
+  cut_.stop();  // without close(), skip the graceful shutdown
   const std::lock_guard lock(mutex_);
   stopping_ = true;
   wake_.ring();
@@ -98,7 +98,7 @@ async<> ConsumerLink::close() {
   wake_.ring();
   async<> closing = lane_.call([this] {
     if (!connection_) return;
-    // Also what was settled after the subscription had ended.
+    // Includes settlements made after the subscription ended.
     apply(settled());
     connection_->close();
     connection_.reset();
@@ -122,7 +122,7 @@ void ConsumerLink::loop() {
     if (!broken_) read_all();
     more = !fresh_.empty();
     post();
-    if (broken_) return;  // what is open then comes again with the next connection
+    if (broken_) return;  // unsettled messages are redelivered on the next connection
     connection_->wait(wake_.fd(), more);
     wake_.reset();
   }
@@ -161,8 +161,8 @@ void ConsumerLink::tell(LogLevel level, std::string text) {
       io_, [&log = log_, level, text = std::move(text)] { log.write(level, "rabbitmq", text); });
 }
 
-// Not confirmed: when the connection goes before the acknowledgement, the request comes again. On a
-// channel of its own: one that the broker refuses closes that, and not the subscriptions.
+// Replies are unconfirmed: if the connection drops before the ack, the request is redelivered. They
+// use a separate channel, so that a refused reply does not close the subscriptions.
 void ConsumerLink::send_reply(const Outgoing& reply) {
   if (!connection_->fits(reply)) {
     tell(LogLevel::warn, options_.uri + ": the headers of a reply do not fit into one frame");
@@ -202,7 +202,7 @@ void ConsumerLink::read_all() {
   note_block();
 }
 
-// Where an alarm meets a reply, the broker reads nothing more of this connection.
+// If a reply is published during a broker alarm, the broker stops reading this connection.
 void ConsumerLink::note_block() {
   const std::string& reason = connection_->block_reason();
   if (reason == blocked_) return;
@@ -216,7 +216,7 @@ void ConsumerLink::note_block() {
 }
 
 void ConsumerLink::take_frame(const amqp_frame_t& frame) {
-  if (frame.channel != kChannel) return;  // may stand between those of a delivery
+  if (frame.channel != kChannel) return;  // can be interleaved with a delivery's frames
   if (frame.frame_type == AMQP_FRAME_METHOD &&
       frame.payload.method.id == AMQP_BASIC_CANCEL_METHOD) {
     broken_ = Error(ErrorKind::not_connected,
@@ -251,7 +251,7 @@ void ConsumerLink::post() {
     std::move(fresh_.begin(), fresh_.end(), std::back_inserter(ready_));
     if (broken_) {
       failure_ = broken_;
-      // Which closes and reopens, whatever the broker's reason was.
+      // not_connected makes the engine close and reopen, whatever the broker's reason.
       if (broken_->kind != ErrorKind::config) failure_->kind = ErrorKind::not_connected;
       ready_.clear();  // the broker delivers them again
       over_ = true;

@@ -1,6 +1,5 @@
-// The connection of one consumer on a thread of its own: it takes deliveries, sends
-// acknowledgements and keeps the heartbeat, and meets the shard in batches. Members are called on
-// the shard.
+// Runs a consumer's connection on a worker thread: deliveries, acknowledgements and heartbeats.
+// Data crosses threads in batches. Call all members on the event loop thread (shard).
 #pragma once
 
 #include <functional>
@@ -33,24 +32,24 @@ enum class Verdict : uint8_t { ack, requeue, reject };
 struct Settlement {
   uint64_t tag = 0;
   Verdict verdict = Verdict::requeue;
-  std::optional<Outgoing> reply;  // to the queue that its routing key names, before the rest
+  std::optional<Outgoing> reply;  // published first, to the queue named by its routing key
 };
 
 class ConsumerLink {
  public:
-  // `arrived` is called on the shard when something is there to take.
+  // `arrived` is called on the event loop when take() has a result.
   ConsumerLink(BuildContext& context, EndpointOptions options, std::function<void()> arrived);
   ~ConsumerLink();
 
   async<Result<void>> open();
-  // An open() under way fails soon.
+  // Makes a pending open() fail soon.
   void give_up() { cut_.stop(); }
-  // What has come; an error once, after the last delivery before it.
+  // Returns received deliveries. An error is returned once, after all earlier deliveries.
   Result<std::vector<Delivery>> take(size_t max);
   void settle(std::vector<Settlement> settlements);
-  // What was delivered and is not done yet comes again by the next open().
+  // True if the link has ended. Unsettled messages are redelivered after the next open().
   bool over() const;
-  // Sends what was settled, gives back the rest. No more deliveries.
+  // Sends pending settlements, releases the other deliveries and stops consuming.
   async<> close();
 
  private:
@@ -81,16 +80,16 @@ class ConsumerLink {
   bool over_ = false;
   bool stopping_ = false;
 
-  // The lane's.
+  // Worker thread only.
   std::unique_ptr<Connection> connection_;
   std::vector<Delivery> fresh_;
   ContentReader content_;
   AckWindow open_;
   std::optional<Error> broken_;
-  bool replies_ = false;  // their channel is open
-  std::string blocked_;   // why the broker takes nothing; "" when it does
+  bool replies_ = false;  // the reply channel is open
+  std::string blocked_;   // the broker's reason for blocking; "" if not blocked
 
-  Lane lane_;  // last: its end waits for the loop, which uses the rest
+  Lane lane_;  // last: its destructor joins the loop, which uses the other members
 };
 
 }  // namespace drom::rabbitmq

@@ -7,7 +7,7 @@
 namespace drom::rabbitmq {
 namespace {
 
-// No broker lets a larger one pass by default, and a header frame may say anything.
+// Caps preallocation, because the size in a header frame is untrusted.
 constexpr uint64_t kReserveMax = 1024 * 1024;
 
 // Spring writes the charset of a text into the content encoding.

@@ -1,4 +1,4 @@
-// Puts the frames of deliveries and returned messages together. No I/O; one thread.
+// Assembles deliveries and returned messages from frames. No I/O; one thread.
 #pragma once
 
 #include <amqp.h>
@@ -23,7 +23,6 @@ struct Incoming {
   const amqp_basic_properties_t* properties = nullptr;
   std::string body;
 
-  // As a route sees it.
   Message to_message() &&;
 };
 

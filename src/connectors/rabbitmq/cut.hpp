@@ -1,5 +1,5 @@
-// Ends what the thread of a connection waits for in the library, which nothing else can: the socket
-// is shut down. Any thread.
+// Interrupts a blocking librabbitmq call by shutting down the socket; the library has no other way.
+// Any thread.
 #pragma once
 
 #include <fcntl.h>
@@ -19,20 +19,20 @@ class Cut {
   Cut(const Cut&) = delete;
   Cut& operator=(const Cut&) = delete;
 
-  // The connection's thread: its socket; -1 when it is over. Under a number of our own: the library
-  // closes its one when it likes, and the next socket of anybody may get that.
+  // Called by the connection's thread with its socket, or -1 when done. Duplicates the descriptor,
+  // because the library can close the original at any time and its number can be reused.
   void watch(int socket) {
     const std::lock_guard lock(mutex_);
     if (socket_ >= 0) ::close(socket_);
     socket_ = socket < 0 ? -1 : ::fcntl(socket, F_DUPFD_CLOEXEC, 0);
     if (stopped_) shut();
   }
-  // Ends the connection; the next one may be made.
+  // Ends the current connection; reconnecting is allowed.
   void once() {
     const std::lock_guard lock(mutex_);
     shut();
   }
-  // Ends it for good: no further address is tried.
+  // Ends the connection permanently: no further address is tried.
   void stop() {
     const std::lock_guard lock(mutex_);
     stopped_ = true;
@@ -57,10 +57,10 @@ class Cut {
   bool stopped_ = false;
 };
 
-// The time for an orderly end of a connection.
+// The time limit for a graceful close.
 constexpr milliseconds kGrace{3000};
 
-// Waits for `closing`, which is cut off when it takes longer than that. Shard thread.
+// Waits for `closing` and cuts the connection after kGrace. Event loop thread.
 async<> close_in_time(async<> closing, Cut& cut, Clock& clock);
 
 }  // namespace drom::rabbitmq

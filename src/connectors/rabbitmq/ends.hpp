@@ -1,4 +1,4 @@
-// The two ends of a rabbitmq endpoint; made in rabbitmq.cpp.
+// The consumer and producer of a rabbitmq endpoint; made in rabbitmq.cpp.
 #pragma once
 
 #include <memory>

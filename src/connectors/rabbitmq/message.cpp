@@ -10,7 +10,7 @@
 namespace drom::rabbitmq {
 namespace {
 
-// One short string of AMQP has its length in one byte.
+// An AMQP short string has a one-byte length.
 constexpr size_t kShortMax = 255;
 constexpr int kDepthMax = 16;
 constexpr int64_t kExpirationMax = 4'294'967'295;  // beyond, the broker closes the channel
@@ -31,7 +31,7 @@ Result<std::optional<std::string>> property(const ExpressionPtr& expression, std
   return std::optional<std::string>(std::move(text));
 }
 
-// The room that a value takes on the wire, at most; nullopt: nested too deeply.
+// An upper bound on the encoded size; nullopt if nested too deeply.
 std::optional<size_t> room(const Value& value, int depth) {
   if (depth > kDepthMax) return std::nullopt;
   size_t out = 16;
@@ -54,12 +54,12 @@ std::optional<size_t> room(const Value& value, int depth) {
   return out;
 }
 
-// By CC and BCC the broker would route copies to queues that a message names.
+// CC and BCC would let a message route copies of itself to other queues.
 bool stays_here(const Headers::Entry& entry) {
   return entry.first == "CC" || entry.first == "BCC" || stays_behind(entry);
 }
 
-// The broker's own notes about deliveries of the message that came in.
+// The broker's delivery history of the incoming message.
 bool is_broker_note(std::string_view name) {
   return name == "x-death" || name == "x-delivery-count" || name.starts_with("x-first-death-") ||
          name.starts_with("x-last-death-");
@@ -101,7 +101,7 @@ Value text_or_bytes(std::string_view text) {
 }
 
 WallTime at_second(uint64_t seconds) {
-  // Later than the year 9999 is a sender that counts milliseconds; kept in range all the same.
+  // Clamps to the year 9999; larger values come from senders that use milliseconds.
   const uint64_t bounded = std::min<uint64_t>(seconds, 253402300799ULL);
   return WallTime(std::chrono::seconds(static_cast<int64_t>(bounded)));
 }
@@ -150,7 +150,7 @@ Value from_field(const amqp_field_value_t& field) {
   }
 }
 
-// In milliseconds. 0 is for a message whose moment has passed: it is dead unless somebody takes it.
+// In milliseconds. 0 if the time has passed: the message expires unless delivered immediately.
 Result<std::string> expiration(const std::string& text, WallTime now) {
   Result<milliseconds> wait = time_until(Value(text), now);
   if (!wait) {
@@ -205,7 +205,7 @@ Result<Outgoing> to_wire(const Exchange& exchange, const ProducerOptions& option
   const Headers& headers = exchange.message.headers;
   if (!options.message_id) {
     for (const char* name : {"outbox.eventId", "eventId"}) {
-      // Who made a link must not choose what a receiver takes for a duplicate.
+      // A request parameter must not set the id that receivers use for deduplication.
       const auto id = std::ranges::find_if(headers, [&](const Headers::Entry& entry) {
         return iequals(entry.first, name) && entry.origin != HeaderOrigin::parameter;
       });

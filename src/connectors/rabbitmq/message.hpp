@@ -1,5 +1,5 @@
-// Between AMQP messages and ours: properties, typed header tables, metadata under rabbitmq.*. Pure;
-// any thread.
+// Converts to and from AMQP messages: properties, typed header tables, metadata under rabbitmq.*.
+// Pure; any thread.
 #pragma once
 
 #include <amqp.h>
@@ -16,7 +16,7 @@
 
 namespace drom::rabbitmq {
 
-// Of the headers of one message together. Properties travel in one frame, which is 128 KiB by the
+// The total header size of a message. Properties travel in one frame, which is 128 KiB by the
 // broker's default.
 constexpr size_t kHeadersMax = 100 * 1024;
 
@@ -30,7 +30,7 @@ inline amqp_bytes_t bytes(std::string_view text) {
   return out;
 }
 
-// A message as it goes out; owns everything, because the link reads it on its own thread.
+// An outgoing message. Owns its data, because the link reads it on its own thread.
 struct Outgoing {
   std::string routing_key;
   std::optional<std::string> message_id, type, content_type, correlation_id, reply_to, expiration;
@@ -41,7 +41,7 @@ struct Outgoing {
   Value body;  // text, bytes or null
 };
 
-// Errors are of kind data: something is too long or no number.
+// Errors are of kind data: a value is too long or not a number.
 Result<Outgoing> to_wire(const Exchange& exchange, const ProducerOptions& options,
                          const EvalScope& scope, WallTime now);
 
@@ -51,7 +51,7 @@ class Table {
   explicit Table(const Headers& headers);
   Table(const Table&) = delete;
   amqp_table_t* get() { return &table_; }
-  std::string encoded();  // as it stands on the wire
+  std::string encoded();  // wire format
 
  private:
   amqp_field_value_t field(const Value& value);
@@ -60,13 +60,13 @@ class Table {
   std::deque<std::vector<amqp_field_value_t>> lists_;
 };
 
-// `table` lives as long as the answer.
+// `table` must outlive the result.
 amqp_basic_properties_t to_properties(const Outgoing& message, Table& table);
 Headers from_table(const amqp_table_t& table);
-// Headers of the sender without engine names, then what the properties say, under rabbitmq.*.
+// Headers of the sender without engine names, then the properties under rabbitmq.*.
 Headers from_properties(const amqp_basic_properties_t& properties);
-// How many headers and properties a returned message has otherwise than this one; SIZE_MAX: it is
-// another one, with another key or body.
+// The number of headers and properties in which a returned message differs from `message`. SIZE_MAX
+// if the routing key or body differs.
 size_t count_differences(const Outgoing& message, std::string_view routing_key,
                          const Headers& properties, std::string_view body);
 

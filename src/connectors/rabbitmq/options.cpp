@@ -11,7 +11,7 @@ namespace {
 constexpr uint16_t kQuorumPrefetch = 64;
 // Unless requeueDelay is longer.
 constexpr milliseconds kHoldMax{120'000};
-// While nothing succeeds: 2^4 times as long.
+// While nothing succeeds, the delay doubles up to this many times.
 constexpr int64_t kRoundsMax = 4;
 
 // host, host:port, [address]:port, or an IPv6 address by itself.
@@ -80,14 +80,14 @@ Result<Broker> find_broker(const Registry& registry, std::string_view reference)
   return *found ? **found : Broker();
 }
 
-// A routing key that is made for each message binds nothing.
+// A per-message routing key cannot be used for a binding.
 bool is_template(const Config& config) {
   const std::string& key = config.text("routingKey");
   return !config.is_data("routingKey") &&
          (key.find("${") != std::string::npos || key.find("$simple{") != std::string::npos);
 }
 
-// As a source declares it, and as a target does.
+// Reads the consumer's and the producer's topology.
 Result<void> read_topologies(const Config& config, EndpointOptions& out) {
   Result<Topology> read = read_topology(config);
   if (!read) return read.error();
@@ -102,7 +102,7 @@ Result<void> read_topologies(const Config& config, EndpointOptions& out) {
                    "autoDeclareProducer cannot bind queues by a routingKey with expressions",
                    "declare the queues where messages are taken from them, or leave out queues");
     out.sender.topology = *read;
-    // It binds nothing, and each key would have a connection.
+    // Without queues the keys bind nothing, and each would get a separate connection.
     if (read->queues.empty()) out.sender.topology.routing_keys.clear();
   }
   nothing.consumer_arguments = read->consumer_arguments;
@@ -121,14 +121,14 @@ void read_consumer(const Config& config, const Topology& topology, ConsumerOptio
   in.concurrent = static_cast<size_t>(config.integer("concurrentConsumers"));
   in.prefetch = static_cast<uint16_t>(
       std::max<int64_t>(config.integer("prefetchCount"), config.integer("concurrentConsumers")));
-  // Where deliveries are counted, also those count that a restart gives back untried.
+  // Quorum queues also count prefetched messages that a restart requeues unprocessed.
   if (has_queue_type(topology, "quorum") && !config.given("prefetchCount"))
     in.prefetch = std::max<uint16_t>(kQuorumPrefetch, static_cast<uint16_t>(in.concurrent));
   in.exclusive = config.flag("exclusive");
   in.replies = !config.flag("disableReplyTo");
   in.requeue_delay = config.duration(config.given("retryDelay") ? "retryDelay" : "requeueDelay");
   in.must_connect = config.flag("testConnectionOnStartup");
-  // A queue that we do not declare may have none, whatever the options say.
+  // A queue declared elsewhere might have no dead letter exchange, regardless of the options.
   in.has_dead_letters =
       topology.declare_queues && topology.queue_arguments.find("x-dead-letter-exchange") != nullptr;
   const Value* const limit = topology.queue_arguments.find("x-delivery-limit");
@@ -184,8 +184,8 @@ Result<void> read_producer(const Config& config, ProducerOptions& to) {
 Result<EndpointOptions> read_endpoint(const Config& config, const Registry& registry) {
   EndpointOptions out;
   out.uri = "rabbitmq:" + config.text("exchangeName");
-  // The only bean is meant where none is named, but not for brokers that the endpoint names itself:
-  // they shall not be sent its password.
+  // The only bean is the default, unless the endpoint names its own brokers: they must not receive
+  // the bean's password.
   if (config.has("connectionFactory") || !config.given("addresses")) {
     Result<Broker> broker = find_broker(registry, config.text("connectionFactory"));
     if (!broker) return broker.error();

@@ -1,4 +1,4 @@
-// What the bean and the endpoints of RabbitMQ say, read and checked. Plain data; load time.
+// The validated options of the RabbitMQ bean and endpoints. Plain data; load time.
 #pragma once
 
 #include <algorithm>
@@ -18,7 +18,7 @@ inline bool operator==(const Headers& a, const Headers& b) { return std::ranges:
 
 struct Address {
   std::string host;
-  int port = 0;  // 0: the usual one
+  int port = 0;  // 0: default
   bool operator==(const Address&) const = default;
 };
 
@@ -78,22 +78,22 @@ struct ConsumerOptions {
   bool must_connect = false;  // at the start
 };
 
-// How long a failed message is held before it is put back. Queues that count deliveries drop it
-// after so many: each time is longer than the one before, so that an outage may last. So it is
-// when all that may be handed out has failed without one that succeeded: a target is away.
+// The delay before a failed message is requeued. It grows with each delivery, so that a queue's
+// delivery limit is not used up during an outage. It also grows once a whole window of messages has
+// failed in a row, which indicates an unreachable target.
 milliseconds hold_time(const ConsumerOptions& options, int64_t earlier_deliveries,
                        int64_t failed_in_row);
 
 enum class Unroutable : uint8_t { fail, park, drop };
 
-// Producers with equal ones share a connection.
+// Producers with equal options share a connection.
 struct SenderOptions {
   std::string uri;
   Broker broker;
   Topology topology;  // declared at every connect
   bool mandatory = true;
   Unroutable unroutable = Unroutable::fail;
-  std::string exchange_type;  // "": the broker knows it
+  std::string exchange_type;  // "": ask the broker
   std::string park_queue;     // only when unroutable is park
   size_t window = 1000;
   bool must_connect = false;  // at the start
@@ -129,7 +129,7 @@ struct EndpointOptions {
 ConfigSpec broker_spec();
 ConfigSpec endpoint_spec();
 bool has_queue_type(const Topology& topology, std::string_view type);
-// Why a source takes from no stream.
+// The error for consuming from a stream queue, which is unsupported.
 Error no_stream(const std::string& uri);
 Result<Topology> read_topology(const Config& config);
 Result<EndpointOptions> read_endpoint(const Config& config, const Registry& registry);

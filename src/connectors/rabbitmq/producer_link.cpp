@@ -13,13 +13,13 @@
 namespace drom::rabbitmq {
 namespace {
 
-// Messages published, and frames read, before the other side gets its turn.
+// Limits per iteration, so that publishing and reading alternate.
 constexpr int kPublishMax = 64;
 constexpr int kFramesMax = 512;
-constexpr std::chrono::minutes kKnownFor{1};  // what the broker has said
+constexpr std::chrono::minutes kKnownFor{1};  // cache time for facts learnt from the broker
 constexpr std::string_view kReplies = "amq.rabbitmq.reply-to";
 
-// Whether the broker means this message when it says why it has closed the channel.
+// True if the broker's reason for closing the channel refers to this message.
 bool means(const Error& refusal, const Outgoing& message) {
   const auto says = [&](const std::string& text) {
     return refusal.what.find(text) != std::string::npos;
@@ -50,7 +50,7 @@ ProducerLink::ProducerLink(boost::asio::io_context& io, Clock& clock, SenderOpti
       lane_(io, "rabbitmq-out") {}
 
 ProducerLink::~ProducerLink() {
-  cut_.stop();  // not closed: nobody waits for an orderly end
+  cut_.stop();  // without close(), skip the graceful shutdown
   const std::lock_guard lock(mutex_);
   stopping_ = true;
   wake_.ring();
@@ -94,10 +94,10 @@ async<> ProducerLink::close() {
   wake_.ring();
   async<> closing = lane_.call([this] {
     const Error stopped(ErrorKind::cancelled, options_.uri + ": stopped before the confirm");
-    // A broker that takes no messages does not hear a farewell either.
+    // A blocked connection cannot complete the close handshake.
     if (connection_ && connection_->blocked()) cut_.stop();
     drop(stopped);
-    collect();  // what came too late for the loop
+    collect();  // sends that arrived after the loop ended
     fail_waiting(stopped);
     post();
   });
@@ -145,7 +145,7 @@ void ProducerLink::loop() {
   }
 }
 
-// What the shard has handed over. True: it is over.
+// Takes the work queued by the event loop. True if the link is closing.
 bool ProducerLink::collect() {
   std::vector<uint64_t> forgotten;
   {
@@ -210,7 +210,7 @@ Result<void> ProducerLink::publish_one(Send send, bool parked) {
     }
     send.message.reply_to = kReplies;
   }
-  // From here on it has a number, as it has one with the broker.
+  // The position in pending_ must match the broker's delivery tag.
   pending_.push_back({std::move(send), false, parked});
   const Outgoing& message = pending_.back().send.message;
   Table table(message.headers);
@@ -242,7 +242,7 @@ void ProducerLink::read_all() {
 }
 
 void ProducerLink::take_frame(const amqp_frame_t& frame) {
-  if (frame.channel != kChannel) return;  // an alarm may stand between those of a returned message
+  if (frame.channel != kChannel) return;  // alarms can interleave with a return's frames
   if (frame.frame_type == AMQP_FRAME_METHOD) {
     const amqp_method_t& method = frame.payload.method;
     if (method.id == AMQP_BASIC_ACK_METHOD) {
@@ -262,8 +262,8 @@ void ProducerLink::take_frame(const amqp_frame_t& frame) {
     take_reply(std::move(*message));
 }
 
-// It comes before its confirm, and something on the way may have added to it: it is the one that
-// differs least. Those that do not differ may stand for each other.
+// A return precedes its confirm and can have extra headers, so pick the pending message that
+// differs least. Identical messages are interchangeable.
 ProducerLink::Pending* ProducerLink::find_returned(const Incoming& message) {
   const Headers properties = from_properties(*message.properties);
   Pending* found = nullptr;
@@ -293,7 +293,7 @@ void ProducerLink::take_returned(const Incoming& message) {
     if (!declared) lose(declared.error());
     return;
   }
-  // Nobody is there who could answer a request.
+  // An unroutable request can never get a reply.
   const bool fails = found->send.request || options_.unroutable == Unroutable::fail;
   if (fails || found->send.message.headers.find("x-delay")) {
     const Result<std::string> type = exchange_type();
@@ -312,7 +312,7 @@ void ProducerLink::take_returned(const Incoming& message) {
 Result<std::string> ProducerLink::exchange_type() {
   if (!options_.exchange_type.empty()) return options_.exchange_type;
   if (options_.topology.exchange.empty()) return std::string("direct");
-  // It may have been made anew meanwhile.
+  // The exchange might have been recreated.
   if (!exchange_type_ || clock_.steady() - type_asked_at_ > kKnownFor) {
     type_asked_at_ = clock_.steady();
     Result<std::string> asked = connection_->exchange_type(options_.topology.exchange);
@@ -325,7 +325,7 @@ Result<std::string> ProducerLink::exchange_type() {
 void ProducerLink::take_reply(Incoming message) {
   if (!(message.properties->_flags & AMQP_BASIC_CORRELATION_ID_FLAG)) return;
   const auto request = requests_.find(std::string(view(message.properties->correlation_id)));
-  if (request == requests_.end()) return;  // nobody waits any more
+  if (request == requests_.end()) return;  // the request was abandoned
   Answer reply;
   reply.id = request->second;
   reply.ended = false;
@@ -362,7 +362,7 @@ void ProducerLink::end(Pending& pending, bool taken) {
     copy.message.headers.set("x-unroutable-exchange", Value(options_.topology.exchange));
     copy.message.headers.set("x-unroutable-routing-key", Value(copy.message.routing_key));
     copy.message.routing_key = options_.park_queue;
-    copy.message.expiration.reset();  // it waits for somebody to look at it
+    copy.message.expiration.reset();  // parked messages must not expire
     Result<void> published = publish_one(std::move(copy), true);
     if (!published) lose(published.error());
   } else {
@@ -381,16 +381,16 @@ void ProducerLink::answer(uint64_t id, std::optional<Error> error, Unrouted unro
   fresh_.push_back(std::move(out));
 }
 
-// The broker ends the channel for such a message, and with it the confirms of all others. So one is
-// enough to learn the limit.
+// An oversized message closes the channel and loses all pending confirms, so remember the limit
+// after the first one.
 bool ProducerLink::too_large(const Outgoing& message) {
   if (message.body.raw().size() <= size_max_) return false;
-  if (clock_.steady() - size_told_at_ > kKnownFor) size_max_ = SIZE_MAX;  // it may be another one
+  if (clock_.steady() - size_told_at_ > kKnownFor) size_max_ = SIZE_MAX;  // it can change
   return message.body.raw().size() > size_max_;
 }
 
-// The broker has closed the channel because of one message. Those before it may have arrived; it
-// has looked at none behind it, so that they are simply sent again.
+// The broker has closed the channel because of one message. Those before it may have arrived; later
+// ones were not processed and are resent.
 void ProducerLink::refuse(Error error) {
   std::vector<Pending*> open;
   for (Pending& pending : pending_)
@@ -421,7 +421,7 @@ void ProducerLink::refuse(Error error) {
   drop(error);
 }
 
-// Ends the connection. Whether the broker has what it has not confirmed is not known.
+// Ends the connection. The outcome of unconfirmed messages is unknown.
 void ProducerLink::drop(const Error& why) {
   if (connection_) connection_->close();
   connection_.reset();
@@ -430,14 +430,14 @@ void ProducerLink::drop(const Error& why) {
   Error unknown = why;
   if (why.retryable() || why.kind == ErrorKind::rejected) unknown.kind = ErrorKind::transient;
   unknown.what += "; whether the broker has the message is not known";
-  // When the reason is known it is none of these; else one that was alone may be it.
+  // A message can be at fault only if it was the only one pending and the cause is unknown.
   const auto open = std::ranges::count(pending_, false, &Pending::ended);
   if (why.kind == ErrorKind::rejected || open > 1) unknown.blame = Blame::nobody;
   for (Pending& pending : pending_)
     if (!pending.ended)
       answer(pending.send.id, pending.returned ? pending.returned : unknown, pending.unrouted);
   pending_.clear();
-  // Requests that were confirmed: their replies went with the connection.
+  // Requests that were confirmed: their replies are lost with the connection.
   for (const auto& [correlation, id] : requests_) {
     Answer lost;
     lost.id = id;
@@ -450,9 +450,9 @@ void ProducerLink::drop(const Error& why) {
 
 void ProducerLink::lose(Error error) {
   drop(error);
-  // What is sent next has no part in it.
+  // Later sends are not at fault for this error.
   if (error.retryable() || error.kind == ErrorKind::rejected) error.kind = ErrorKind::not_connected;
-  if (cut_.stopped()) error.kind = ErrorKind::cancelled;  // it is we who have ended it
+  if (cut_.stopped()) error.kind = ErrorKind::cancelled;  // closed locally
   ++now_.losses;
   now_.last = std::move(error);
   changed_ = true;

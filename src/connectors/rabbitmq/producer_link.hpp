@@ -1,6 +1,6 @@
-// The connection of one sender on a thread of its own: it publishes, matches confirms, returned
-// messages and replies to what was sent, and meets the shard in batches. It connects when there is
-// something to send, and declares and subscribes anew each time. Members are called on the shard.
+// Runs a sender's connection on a worker thread: publishes, and matches confirms, returns and
+// replies to sends. Connects on demand, and declares and subscribes on every connect. Data crosses
+// threads in batches. Call all members on the event loop thread (shard).
 #pragma once
 
 #include <deque>
@@ -27,8 +27,8 @@ struct Send {
   bool request = false;  // a reply is wanted; message.correlation_id is set
 };
 
-// Every Send gets exactly one with `ended`: confirmed, or failed with `error`. A request gets a
-// further one with its reply, before or after that.
+// Every Send gets exactly one Answer with `ended`: confirmed, or failed with `error`. A request
+// gets a further one with its reply, before or after that.
 struct Answer {
   uint64_t id = 0;
   bool ended = true;
@@ -37,16 +37,15 @@ struct Answer {
   Unrouted unrouted = Unrouted::no;
 };
 
-// What the broker, or the connection to it, is like.
 struct LinkState {
   uint64_t losses = 0;  // connections lost or not made
-  Error last;           // why
-  std::string blocked;  // why the broker takes no messages now; "" when it does
+  Error last;           // the cause of the last loss
+  std::string blocked;  // the broker's reason for blocking; "" if not blocked
 };
 
 class ProducerLink {
  public:
-  // `answered` is called on the shard when there are answers, or the state has changed.
+  // `answered` is called on the event loop when there are answers, or the state has changed.
   ProducerLink(boost::asio::io_context& io, Clock& clock, SenderOptions options,
                std::function<void()> answered);
   ~ProducerLink();
@@ -54,9 +53,9 @@ class ProducerLink {
   // Connects at once. Called once.
   async<Result<void>> open();
   void send(std::vector<Send> sends);
-  // Nobody waits for it any more: it is not sent if it was not yet.
+  // Abandons a send. It is dropped if not yet published.
   void forget(uint64_t id);
-  // Ends the connection, because the broker has gone quiet.
+  // Drops the connection to an unresponsive broker.
   void reset() { cut_.once(); }
   std::vector<Answer> take();
   LinkState state();
@@ -66,9 +65,9 @@ class ProducerLink {
   struct Pending {
     Send send;
     bool ended = false;
-    bool parked = false;  // is the copy in the queue for messages that came back
+    bool parked = false;  // this is a returned message's copy for the park queue
     Unrouted unrouted = Unrouted::no;
-    std::optional<Error> returned{};  // why it came back, where that is an error
+    std::optional<Error> returned{};  // set if it was returned and that is an error
   };
 
   Result<void> connect();
@@ -106,7 +105,7 @@ class ProducerLink {
   LinkState state_;
   bool stopping_ = false;
 
-  // The lane's.
+  // Worker thread only.
   std::unique_ptr<Connection> connection_;
   ContentReader content_;
   std::deque<Send> queue_;
@@ -114,15 +113,15 @@ class ProducerLink {
   uint64_t first_tag_ = 1;
   std::unordered_map<std::string, uint64_t> requests_;  // correlation id -> id
   bool listens_ = false;                                // subscribed to direct replies
-  std::optional<std::string> exchange_type_;            // as the broker has said
+  std::optional<std::string> exchange_type_;            // as reported by the broker
   SteadyTime type_asked_at_{};
-  size_t size_max_ = SIZE_MAX;  // of a body, as the broker has said
+  size_t size_max_ = SIZE_MAX;  // body limit reported by the broker
   SteadyTime size_told_at_{};
   std::vector<Answer> fresh_;
   LinkState now_;
   bool changed_ = false;
 
-  Lane lane_;  // last: its end waits for the loop, which uses the rest
+  Lane lane_;  // last: its destructor joins the loop, which uses the other members
 };
 
 }  // namespace drom::rabbitmq

@@ -1,5 +1,5 @@
-// What the tests against a real broker share (DROM_TEST_RABBITMQ, see servers/rabbitmq.sh): a
-// client of the bare library, a proxy that cuts connections, endpoints on a real clock. Tests only.
+// What the tests against a real broker share (DROM_TEST_RABBITMQ, see test/rabbitmq.sh): a client
+// of the bare library, a proxy that cuts connections, endpoints on a real clock. Tests only.
 #pragma once
 
 #include <amqp.h>

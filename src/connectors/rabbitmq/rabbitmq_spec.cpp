@@ -12,9 +12,9 @@ OptionSpec one_of(OptionSpec out, std::vector<std::string> values) {
 
 constexpr int64_t kDay = 86'400'000;
 constexpr int64_t kHeldMax =
-    600'000;  // the broker closes a channel that holds one for half an hour
+    600'000;  // the broker closes a channel after 30 minutes without an ack
 
-// The bean's, and the endpoint's, where they win.
+// Options of both the bean and the endpoint. The endpoint's value wins.
 std::vector<OptionSpec> broker_options() {
   std::vector<OptionSpec> out = {
       option("addresses", OptionType::list,
@@ -60,7 +60,7 @@ ConfigSpec broker_spec() {
       "How to reach a RabbitMQ broker. Endpoints use the only one without naming it, and may say "
       "each of its options themselves.";
   spec.options = broker_options();
-  // Of Spring's connection factory.
+  // Options of Spring's connection factory.
   spec.foreign = {
       {"channelCacheSize", "leave it out"},
       {"connectionTimeout", "write connectTimeout"},
@@ -113,7 +113,7 @@ ConfigSpec endpoint_spec() {
       {"noLocal", "leave it out: RabbitMQ delivers such messages all the same"},
       {"retry", "give the route an errorHandler with maximumRedeliveries"},
       {"usePublisherConnection", "leave it out: sends always have a connection of their own"},
-      // Of camel-rabbitmq, which Camel 4 no longer has.
+      // Options of camel-rabbitmq, which Camel 4 no longer has.
       {"autoAck", "leave it out: a message is acknowledged when its route has ended"},
       {"autoDelete", "write arg.queue.autoDelete and arg.exchange.autoDelete"},
       {"automaticRecoveryEnabled", "leave it out: connections are always made anew"},

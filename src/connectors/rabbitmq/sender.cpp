@@ -7,7 +7,7 @@ namespace {
 
 // Between attempts to connect while the broker refuses.
 constexpr milliseconds kBackoffMin{100};
-constexpr milliseconds kBackoffMax{1000};  // a broker that is back is to be in use soon
+constexpr milliseconds kBackoffMax{1000};  // low, to reconnect soon after an outage
 
 void take_reply(Exchange& exchange, Message reply) {
   exchange.message.body = std::move(reply.body);
@@ -18,7 +18,7 @@ void take_reply(Exchange& exchange, Message reply) {
 
 }  // namespace
 
-// One send(): what it still waits for. Its end, also by cancellation, gives that up.
+// The pending results of one send(). Destruction, including by cancellation, abandons them.
 struct Sender::Flight {
   Flight(Sender& owner, const ProducerOptions& settings)
       : sender(owner),
@@ -117,7 +117,7 @@ void Sender::begin(Exchange& exchange, Flight& flight, const Scope& scope) {
   queue_.push_back(std::move(send));
 }
 
-// As many as the window has room for.
+// Passes queued sends to the link while the confirm window has space.
 void Sender::hand_over() {
   if (closed_) return refuse_waiting();
   std::vector<Send> sends;
@@ -152,8 +152,8 @@ void Sender::take(Answer& answer) {
   if (answer.ended && !answer.error && std::exchange(failures_, 0) > 0)
     log_.info("rabbitmq", options_.uri + ": the broker confirms again");
   const auto at = slots_.find(answer.id);
-  if (at == slots_.end()) return;                                    // given up
-  if (at->second.request && !answer.error && !answer.reply) return;  // the reply is to come
+  if (at == slots_.end()) return;                                    // abandoned
+  if (at->second.request && !answer.error && !answer.reply) return;  // awaiting the reply
   const Slot slot = at->second;
   slots_.erase(at);
   if (answer.error) slot.exchange->fail(std::move(*answer.error));
@@ -170,7 +170,7 @@ void Sender::note_state() {
   const LinkState state = link_.state();
   if (state.blocked != blocked_) {
     blocked_ = state.blocked;
-    ++answers_;  // it could not answer before
+    ++answers_;  // time spent blocked is not silence
     if (blocked_.empty())
       log_.info("rabbitmq", options_.uri + ": the broker takes messages again");
     else
@@ -182,7 +182,7 @@ void Sender::note_state() {
   const bool is_news = failures_ == 0 || refusal_.what != state.last.what;
   refusal_ = state.last;
   if (is_news) log_.warn("rabbitmq", refusal_.message());
-  // After one that worked the next send tries again at once.
+  // The first reconnect after a working connection is immediate.
   if (failures_++ == 0) return;
   const int doublings = std::min(failures_ - 2, 10);
   not_before_ = clock_.steady() + std::min(kBackoffMax, kBackoffMin * (int64_t{1} << doublings));
@@ -200,7 +200,7 @@ void Sender::time_out(Flight& flight) {
     give_up(id);
     finish(slot);
   }
-  // Such a broker is behind a dead connection.
+  // A silent broker that is not blocking indicates a dead connection.
   if (blocked_.empty() && is_silent(flight) && now >= flight.confirm_due) link_.reset();
 }
 

@@ -1,6 +1,6 @@
 // Sends exchanges through one connection and waits for their confirms and replies. Shared by all
 // producers with the same settings, so that `to` and `toD` need not have a connection per routing
-// key. Shard thread.
+// key. Event loop thread.
 #pragma once
 
 #include <deque>
@@ -21,11 +21,11 @@ class Sender {
 
   bool serves(const SenderOptions& options) const { return !closed_ && options_ == options; }
   void join() { ++users_; }
-  // Connects, for the first who asks; the others connect on use.
+  // Only the first call connects; after that the sender connects on use.
   async<Result<void>> open();
   // Each exchange of the batch fails or succeeds by its own confirm.
   async<> send(Batch& batch, const ProducerOptions& options, const Scope& scope);
-  // Whoever has joined must leave; the last one closes.
+  // Call once per join. The last call closes the connection.
   async<> leave();
 
  private:
@@ -44,7 +44,7 @@ class Sender {
   static void finish(const Slot& slot);
   void note_state();
   void time_out(Flight& flight);
-  // The broker has answered nobody since this began.
+  // True if the broker has not responded to any send since `flight` began.
   bool is_silent(const Flight& flight) const;
   Error no_confirm(const Flight& flight) const;
   Error no_reply(milliseconds waited) const;
@@ -60,22 +60,22 @@ class Sender {
   bool closed_ = false;
   uint64_t last_id_ = 0;
   std::deque<Send> queue_;                    // waits for room in the window
-  std::unordered_map<uint64_t, Slot> slots_;  // by id: who waits
-  size_t unconfirmed_ = 0;                    // handed over
+  std::unordered_map<uint64_t, Slot> slots_;  // waiters by send id
+  size_t unconfirmed_ = 0;                    // passed to the link
   uint64_t answers_ = 0;
   std::string blocked_;
   uint64_t losses_ = 0;
-  int failures_ = 0;  // losses in a row
+  int failures_ = 0;  // consecutive connection losses
   SteadyTime not_before_{};
   Error refusal_;
   ProducerLink link_;
 };
 
-// The senders of an engine; those that nobody has are forgotten.
+// An engine's senders. Unused senders are dropped.
 class Senders {
  public:
   explicit Senders(BuildContext& context) : context_(context) {}
-  // One with these settings, which the caller has joined.
+  // Joins the sender with these settings. The caller must call leave().
   std::shared_ptr<Sender> join(const SenderOptions& options);
 
  private:

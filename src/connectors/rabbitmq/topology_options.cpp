@@ -1,4 +1,4 @@
-// What is declared on the broker.
+// Reads the options for the exchanges, queues and bindings to declare.
 #include <algorithm>
 
 #include "base/to_number.hpp"
@@ -76,7 +76,7 @@ bool names_a_broker(std::string_view exchange) {
          host.find_first_not_of("0123456789", colon + 1) == host.npos;
 }
 
-// Names travel with their length in one byte.
+// Names are encoded with a one-byte length.
 Result<void> check_names(const Config& config) {
   if (names_a_broker(config.text("exchangeName")))
     return Error(ErrorKind::config,
@@ -105,7 +105,7 @@ Result<void> read_dead_letters(const Config& config, Topology& out) {
     return Error(ErrorKind::config,
                  "deadLetterQueue and deadLetterRoutingKey need deadLetterExchange");
   }
-  // One key that the queue is bound by: their own ones would miss it.
+  // Use the key that the queue is bound with; the messages' original keys would not match.
   if (out.dead_letter_routing_key.empty()) out.dead_letter_routing_key = out.dead_letter_queue;
   out.queue_arguments.set("x-dead-letter-exchange", Value(out.dead_letter_exchange));
   if (!out.dead_letter_routing_key.empty())

@@ -3,7 +3,7 @@
 namespace drom::rabbitmq {
 namespace {
 
-// Only this address is not there: others may get through.
+// Only this address is missing; other messages can still be delivered.
 Error missing(std::string what, std::string hint) {
   Error out(ErrorKind::denied, std::move(what), std::move(hint));
   out.blame = Blame::nobody;

@@ -1,7 +1,7 @@
-// What it means that the broker sends a message back because no queue has taken it. Who sends to a
-// queue by its name, through the default exchange or a direct one, means that queue: it is missing,
-// like an exchange that nobody has declared, and the message can wait for it. Who sends to a topic,
-// fanout or headers exchange tells whoever has subscribed, and that may be nobody.
+// Classifies messages that the broker returns as unroutable. The default exchange and direct
+// exchanges address a specific queue: that queue is missing, like an undeclared exchange, and the
+// message can wait for it. Topic, fanout and headers exchanges publish to subscribers, and having
+// none can be normal.
 #pragma once
 
 #include <string>
@@ -16,11 +16,11 @@ namespace drom::rabbitmq {
 // `type` is that of the exchange; "" when it is not known. Of kind denied: the message can wait.
 Error no_queue(const SenderOptions& options, std::string_view type, const Incoming& returned);
 
-// A delayed-message exchange keeps it until its time has come, and sends it back all the same.
+// A delayed-message exchange returns a message even though it stores it for later delivery.
 bool is_delayed(const Outgoing& message, std::string_view type);
 
 // The type of an existing exchange, from the broker's refusal to declare it as a direct one; ""
-// when that does not tell.
+// when the text does not name it.
 std::string type_in_refusal(std::string_view text);
 
 }  // namespace drom::rabbitmq

@@ -1,4 +1,4 @@
-// Ends the wait of a link's thread from another one. Any thread.
+// Wakes a link's thread. Any thread.
 #pragma once
 
 #include <sys/eventfd.h>

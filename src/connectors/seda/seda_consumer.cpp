@@ -31,9 +31,9 @@ class SedaConsumer final : public Consumer {
     co_return Result<void>();
   }
 
-  // After stop() it goes on handing out what is queued, then answers with an empty batch.
+  // After stop(), returns the remaining queued items and then an empty batch.
   async<Result<Batch>> poll(size_t max) override {
-    // A route that sends to its own queue would leave nobody else a turn, not even the stop.
+    // Yield, or a route that sends to its own queue would starve other tasks and shutdown.
     if (!inbox_->items.empty()) co_await clock_.sleep(milliseconds(0));
     while (inbox_->items.empty() && !stopped_)
       co_await inbox_->consumers.wait(clock_, milliseconds::max());
@@ -49,7 +49,7 @@ class SedaConsumer final : public Consumer {
     co_return batch;
   }
 
-  // A failed exchange is the error handler's matter: it is not queued again, as in Camel.
+  // A failed exchange is left to the error handler and is not requeued, as in Camel.
   async<Result<void>> settle(std::vector<Receipt> receipts) override {
     // Released ones go back to the front; backwards, so that they keep their order.
     for (auto it = receipts.rbegin(); it != receipts.rend(); ++it)

@@ -1,4 +1,4 @@
-// The two ends of a seda queue; made by the endpoint in seda.cpp.
+// The consumer and producer of a seda queue; made by the endpoint in seda.cpp.
 #pragma once
 
 #include <memory>

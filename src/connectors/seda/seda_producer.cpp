@@ -93,7 +93,7 @@ class SedaProducer final : public Producer {
     const milliseconds timeout = limited ? options_.timeout : milliseconds::max();
     co_await reply->alarm->wait(timeout);
     if (reply->pending > 0) {
-      // Nobody may write into this exchange any more: a late answer finds no one.
+      // A late reply must not modify this exchange.
       reply->pending = 0;
       queue_.withdraw(*reply);
       exchange.fail(

@@ -6,7 +6,7 @@ namespace drom::seda {
 
 void Reply::answered(Exchange exchange) {
   if (pending == 0) return;
-  answer = std::move(exchange);  // of several consumers the last one counts, as in Camel
+  answer = std::move(exchange);  // with several consumers the last reply wins, as in Camel
   if (--pending == 0) alarm->ring();
 }
 
@@ -58,7 +58,7 @@ std::shared_ptr<Inbox> Queue::subscribe(bool multiple) {
   ++declared_;
   if (!multiple) return common_;
   auto inbox = std::make_shared<Inbox>();
-  // What was sent before the first consumer came is for the first.
+  // The first subscriber gets the items that were queued earlier.
   if (own_.empty()) inbox->items = std::exchange(common_->items, {});
   own_.push_back(inbox);
   return inbox;

@@ -1,6 +1,6 @@
 // The queues behind seda:, one per name, shared by all endpoints of an engine. A queue hands items
 // to its consumers and wakes them only when they wait, so that a busy queue costs no wake-ups.
-// Shard thread only.
+// Event loop thread only.
 #pragma once
 
 #include <deque>
@@ -16,7 +16,7 @@
 
 namespace drom::seda {
 
-// What a sender waits for. Both sides hold it: whoever comes late finds nobody and is ignored.
+// The reply slot shared by sender and consumers. A late reply is ignored.
 struct Reply {
   std::unique_ptr<Alarm> alarm;
   size_t pending = 1;  // consumers that have not answered (several with multipleConsumers)
@@ -29,10 +29,10 @@ struct Reply {
 
 struct Item {
   Exchange exchange;
-  std::shared_ptr<Reply> reply;  // null: nobody waits
+  std::shared_ptr<Reply> reply;  // null: the sender does not wait
 };
 
-// Where consumers take from: one for all competing consumers, or one each with multipleConsumers.
+// Competing consumers share one inbox; with multipleConsumers each has its own.
 struct Inbox {
   std::deque<Item> items;
   WaitList consumers;
@@ -42,15 +42,15 @@ class Queue {
  public:
   explicit Queue(std::string name) : name_(std::move(name)) {}
 
-  // The first size given decides; another one is a config error.
+  // The first explicit size wins; a different one is a config error.
   Result<void> fix_size(size_t size, bool given);
   bool full() const;
-  // The caller has looked at full(). With several inboxes each gets a copy.
+  // The caller must check full() first. With several inboxes each gets a copy.
   void push(Item item);
-  // Takes back what nobody has started; for a sender that gave up.
+  // Removes the unstarted items of a sender that stopped waiting.
   void withdraw(const Reply& reply);
 
-  // An inbox of its own for a consumer with multipleConsumers, else the common one.
+  // A separate inbox for a consumer with multipleConsumers, else the common one.
   std::shared_ptr<Inbox> subscribe(bool multiple);
   void unsubscribe(const std::shared_ptr<Inbox>& inbox);
   size_t declared() const { return declared_; }
@@ -68,7 +68,7 @@ class Queue {
 
 class Queues {
  public:
-  // The queue stays where it is as long as the table lives.
+  // The reference is valid for the lifetime of the table.
   Queue& queue(const std::string& name) { return queues_.try_emplace(name, name).first->second; }
 
  private:

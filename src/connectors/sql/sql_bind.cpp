@@ -51,7 +51,7 @@ Result<Value> named(const std::string& name, const SqlInput& input) {
     if (const Value* value = object->find(name)) return *value;
   if (const Value* value = header(name, input.exchange.message.headers)) return *value;
   if (const Value* value = input.exchange.variables.find(name)) return *value;
-  // Databases write the names of columns as they like: `ID` of a row is `:#id` as well.
+  // Databases differ in the case of column names, so `:#id` also matches `ID`.
   if (const Object* object = input.body.as_object())
     for (const auto& [key, value] : *object)
       if (iequals(key, name)) return value;
@@ -93,7 +93,7 @@ struct Statement {
   List values;
 };
 
-// The text without the blanks and the word, or the sign, at its end.
+// Strips trailing blanks and the word or symbol `end`.
 std::string_view without(std::string_view text, std::string_view end) {
   constexpr const char* kBlanks = " \t\r\n";
   const std::string_view whole = text.substr(0, text.find_last_not_of(kBlanks) + 1);
@@ -113,8 +113,8 @@ std::string for_array(std::string_view before) {
   return std::string(operand) + (negated ? " <> ALL (" : " = ANY (");
 }
 
-// Writes an empty set behind the `IN (` or `NOT IN (` that ends `before`: no row is in it, and each
-// is not in it. `IN (NULL)` would be neither true nor false.
+// Writes an empty set after the `IN (` or `NOT IN (` that ends `before`, so that IN is false and
+// NOT IN is true. `IN (NULL)` would be neither true nor false.
 void add_empty_set(std::string& before, sql::Dialect dialect) {
   if (dialect == sql::Dialect::sqlite) return;  // takes `IN ()`
   if (dialect == sql::Dialect::mysql) {
@@ -125,7 +125,7 @@ void add_empty_set(std::string& before, sql::Dialect dialect) {
 }
 
 // Drivers and servers have limits for the number of parameters, and SQLite takes long to read many.
-// A long list is therefore one parameter where the database can look into it.
+// A long list is therefore one parameter where the database can unpack it.
 bool goes_as_one(const SqlParameter& parameter, const List& parts, sql::Dialect dialect) {
   constexpr size_t kSpreadMax = 1000;
   return parameter.alone_in && parts.size() > kSpreadMax && dialect != sql::Dialect::mysql &&

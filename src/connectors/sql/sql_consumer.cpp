@@ -1,5 +1,5 @@
 // Polls a query. Each row becomes an exchange; after its route has ended, onConsume (or
-// onConsumeFailed) runs with the values of the row as it was read, whatever the route made of it.
+// onConsumeFailed) runs with the values of the row as it was read, ignoring changes by the route.
 #include <deque>
 
 #include "connectors/sql/sql_endpoint.hpp"
@@ -31,7 +31,7 @@ class SqlConsumer final : public Consumer {
       }
       Result<void> queried = co_await query();
       if (!queried) co_return std::move(queried.error());
-      if (rows_.empty()) co_return batch;  // the caller shall know that the query works
+      if (rows_.empty()) co_return batch;  // an empty batch signals that the query works
     }
     if (stopped_) co_return batch;
     batch.push_back(next());
@@ -140,8 +140,8 @@ class SqlConsumer final : public Consumer {
   SqlServices s_;
   SqlOptions options_;
   std::unique_ptr<Alarm> alarm_;
-  std::deque<Value> rows_;  // of this poll, not handed out
-  Value current_;           // the row under way
+  std::deque<Value> rows_;  // rows not yet passed to the route
+  Value current_;           // the row in flight
   size_t index_ = 0;
   size_t total_ = 0;
   int64_t polls_ = 0;

@@ -1,4 +1,4 @@
-// The two ends of sql:; made by the endpoint in sql.cpp.
+// The consumer and producer of sql:; made by the endpoint in sql.cpp.
 #pragma once
 
 #include <memory>

@@ -23,7 +23,7 @@ class SqlProducer final : public Producer {
   }
 
  private:
-  // One transaction for all: they share the trip as well as the fate.
+  // The exchanges share one transaction, so they can share one round trip.
   async<> run_together(Batch& batch, const EvalScope& eval) {
     std::vector<sql::Command> commands;
     commands.reserve(batch.size());

@@ -21,7 +21,7 @@ struct SqlDoubt {
 // where `:` separates the bounds.
 std::optional<SqlDoubt> foreign_parameter(std::string_view sql, size_t at, bool in_brackets,
                                           sql::Dialect dialect);
-// Checks a quoted text, in which `:#name` is no parameter.
+// Checks a quoted text, in which `:#name` is not a parameter.
 std::optional<SqlDoubt> quoted_parameter(std::string_view literal);
 // Checks a MySQL variable: it is null unless this statement or an earlier one sets it.
 std::optional<SqlDoubt> unset_variable(std::string_view sql, size_t at);

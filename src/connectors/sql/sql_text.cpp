@@ -65,7 +65,7 @@ class Parser {
     if (found) out_.doubts.push_back(std::move(*found));
   }
 
-  // A doubled quote inside is two quoted texts side by side, which comes to the same.
+  // A doubled quote is treated as two adjacent strings, which has the same effect.
   bool skip_quoted() {
     const char c = text_[at_];
     const std::string_view rest = text_.substr(at_);

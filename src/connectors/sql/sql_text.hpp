@@ -1,6 +1,6 @@
-// A SQL text as a person writes it in a route, with Camel's parameters, parsed once: `:#name`,
-// `:?name`, `:#${simple}`, `#` by position, `:#in:name` and `:#in:${simple}` for lists. Quoted
-// texts, quoted names and comments are left alone. Values are only ever bound. Pure.
+// A route's SQL statement, with Camel's parameters, parsed once: `:#name`, `:?name`, `:#${simple}`,
+// `#` by position, `:#in:name` and `:#in:${simple}` for lists. Quoted texts, quoted names and
+// comments are left alone. Values are only ever bound. Pure.
 #pragma once
 
 #include <functional>

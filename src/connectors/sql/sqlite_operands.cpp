@@ -84,11 +84,11 @@ std::string_view without_word(std::string_view text, std::string_view word) {
   return without_blanks_behind(text);
 }
 
-// What a parameter is compared with.
+// The expression that a parameter is compared with.
 struct Operand {
   size_t begin = 0;
   size_t end = 0;
-  char sign = '\0';      // before or behind it, as in `a * b`; then it is the last or first part
+  char sign = '\0';      // adjacent operator, as in `a * b`; then it is the last or first part
   bool ordered = false;  // by < or >, or BETWEEN
 };
 
@@ -96,8 +96,8 @@ bool is_order(std::string_view comparison) {
   return comparison.find_first_of("<>") != std::string_view::npos && comparison != "<>";
 }
 
-// Where the parenthesis that ends at `text`'s last character begins; `step` 1: that begins at its
-// first character ends. Quoted texts can hold parentheses. npos: it is not closed.
+// Finds the parenthesis that matches the last character of `text`, or the first if `step` is 1.
+// Skips quoted text. npos if unbalanced.
 size_t matching(std::string_view text, int step) {
   int depth = 0;
   char quote = '\0';
@@ -116,7 +116,7 @@ size_t matching(std::string_view text, int step) {
   return std::string_view::npos;
 }
 
-// `doc ->> '$.due'` without its paths; empty if a quoted text at the end is no path.
+// `doc ->> '$.due'` without its paths; empty if a quoted text at the end is not a path.
 std::string_view without_paths(std::string_view text) {
   while (text.ends_with('\'')) {
     text.remove_suffix(1);
@@ -157,7 +157,7 @@ std::optional<Operand> operand_before(std::string_view before, bool range) {
   return Operand{begin, end, computed ? rest.back() : '\0', ordered};
 }
 
-// The same in `$1 < column`; `after` begins behind the parameter.
+// The operand in `$1 < column`; `after` is the text after the parameter.
 std::optional<Operand> operand_after(std::string_view after) {
   size_t at = 0;
   while (at < after.size() && is_blank(after[at])) ++at;
@@ -220,8 +220,8 @@ bool is_time(std::string_view text) {
   return text.size() > kDate && text[kDate] == 'T' && parse_iso8601(text);
 }
 
-// What a value is compared as. A text that holds a number or a time is only compared so where the
-// other side shows that it is meant.
+// The type that a value is compared as. Text is treated as a number or time only if the other
+// operand indicates that type.
 struct Reading {
   enum class Kind : uint8_t { as_it_is, number, time };
   Kind kind = Kind::as_it_is;
@@ -239,7 +239,7 @@ Reading reading_of(const Value& value) {
   return {is_time(letters) ? Kind::time : Kind::as_it_is, true};
 }
 
-// A conversion of a parameter. A number with an `operand` is one where that is one, too.
+// A parameter's conversion. With an `operand`, it is numeric only if that operand is numeric.
 struct Conversion {
   Kind kind = Kind::as_it_is;
   std::string operand;
@@ -253,7 +253,7 @@ std::string convert(const std::string& parameter, const Conversion& conversion) 
          " ELSE " + parameter + " END";
 }
 
-// True for a name that can stand for a calculated value: in HAVING, and behind `sum(a) AS total`.
+// True for a name that can refer to a calculated value: in HAVING, or after `sum(a) AS total`.
 bool is_calculated(std::string_view name, std::string_view before) {
   if (clause_of(before) == "having") return true;
   name = name.substr(name.rfind('.') + 1);
@@ -278,8 +278,8 @@ std::optional<Conversion> for_number(std::string_view text, const Operand& opera
   return Conversion{Kind::number, std::string(other)};
 }
 
-// The conversion of a parameter between `before` and `after`. Makes a time of what a time is
-// compared with. `range`: `BETWEEN` stands before it, and a second parameter of its kind follows.
+// The conversion of a parameter between `before` and `after`. For a time, also converts the other
+// operand. `range`: `BETWEEN` precedes it, and a second parameter of its kind follows.
 std::optional<Conversion> conversion_of(Reading reading, std::string& before, std::string& after,
                                         bool range) {
   if (reading.kind == Kind::number && !reading.text) return Conversion{Kind::number, ""};
@@ -305,7 +305,7 @@ std::string sqlite_statement(const std::vector<std::string>& pieces, const List&
     std::string after = pieces[i + 1];
     const Reading reading = reading_of(values[i]);
     std::optional<Conversion> conversion = std::exchange(range, std::nullopt);
-    // The type of a column converts what is stored.
+    // Column affinity converts stored values.
     if (!conversion && reading.kind != Kind::as_it_is && !is_stored(out, after)) {
       const bool in_range = iequals(last_word(out), "between") && i + 1 < values.size() &&
                             reading_of(values[i + 1]).kind == reading.kind &&

@@ -1,5 +1,5 @@
-// Numbers and times as parameters of SQLite. Decimals, times and what a request brings are bound as
-// texts, and a text is greater than every number. Where the statement compares such a parameter, a
+// Numbers and times as parameters of SQLite. Decimals, times and request values are bound as texts,
+// and a text is greater than every number. Where the statement compares such a parameter, a
 // conversion is written around it, and for times also around the column. A parameter that is only
 // stored gets no conversion. Pure.
 #pragma once

@@ -1,6 +1,5 @@
-// stub: stands in for an endpoint that is not there, for `--stub SCHEMES` and tests: takes any
-// parameters. What is sent goes to the route that starts with the same stub, if there is one, else
-// nowhere.
+// stub: replaces an endpoint for `--stub SCHEMES` and tests, and accepts any parameters. Messages
+// go to the route that consumes the same stub, or are discarded if there is none.
 #pragma once
 
 namespace drom {

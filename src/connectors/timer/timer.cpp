@@ -12,7 +12,7 @@ struct TimerOptions {
   milliseconds period{1000};
   milliseconds delay{1000};
   std::optional<WallTime> time;  // the first tick; instead of delay
-  int64_t repeat_count = 0;      // 0: without end
+  int64_t repeat_count = 0;      // 0: unlimited
   bool fixed_rate = false;
   bool include_metadata = false;
 };
@@ -41,7 +41,7 @@ class TimerConsumer final : public Consumer {
     co_return batch;
   }
 
-  // A failed tick is the error handler's matter; the next one comes in its time.
+  // A failed tick is left to the error handler; the schedule is unaffected.
   async<Result<void>> settle(std::vector<Receipt>) override { co_return Result<void>(); }
   void stop() override {
     stopped_ = true;
@@ -50,8 +50,7 @@ class TimerConsumer final : public Consumer {
   async<> close() override { co_return; }
 
  private:
-  // Of a series that has begun before, the next tick: else every start of the process would give
-  // one.
+  // If the series began in the past, use its next tick; otherwise every restart would fire one.
   SteadyTime first_tick() const {
     const SteadyTime now = clock_.steady();
     if (!options_.time) return now + options_.delay;

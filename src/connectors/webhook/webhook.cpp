@@ -15,7 +15,7 @@ namespace drom::http {
 namespace {
 
 constexpr std::string_view kKeyPrefix = "whsec_";
-constexpr size_t kAnswerMax = 64 * 1024;  // nobody reads it
+constexpr size_t kAnswerMax = 64 * 1024;  // the response body is unused
 constexpr size_t kIdMax = 256;
 
 std::string hmac(std::string_view key, std::string_view text) {
@@ -116,8 +116,8 @@ class WebhookProducer final : public Producer {
     return out;
   }
 
-  // All but 2xx is tried again, for receivers answer 404 while they are being deployed.
-  // What cannot get better is not.
+  // Non-2xx responses are retried, because receivers return 404 during deployments. Permanent
+  // failures are the exception.
   Result<void> judge(const Response& response, const Scope& scope) {
     const int status = response.status;
     if (status >= 200 && status <= 299) return {};

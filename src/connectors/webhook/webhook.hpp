@@ -1,5 +1,5 @@
-// `webhook`: delivers events to an address that somebody else has named, as Standard Webhooks
-// (standardwebhooks.com) describes it: signed, with a stable id, and never into the own network.
+// `webhook`: delivers events to a third party's URL, as Standard Webhooks (standardwebhooks.com)
+// describes it: signed, with a stable id, and never into the internal network.
 #pragma once
 
 #include <string>
@@ -10,12 +10,12 @@
 
 namespace drom::http {
 
-// What a secret without "whsec_" is: base64, as the libraries of Standard Webhooks read it, or the
-// key itself.
+// The format of a secret without "whsec_": base64, as in the Standard Webhooks libraries, or the
+// raw key.
 enum class SecretFormat : uint8_t { base64, raw };
 
 // Keys of the option `secret`: "whsec_<base64>" or without that prefix, several separated by
-// spaces. What is no base64 is the key itself in any case. Errors of kind config never show them.
+// spaces. Invalid base64 is always used as the raw key. Errors are config and never show a key.
 Result<std::vector<std::string>> signing_keys(std::string_view secrets,
                                               SecretFormat format = SecretFormat::base64);
 
