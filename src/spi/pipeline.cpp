@@ -33,8 +33,8 @@ void place_errors(Batch& batch, const Step& step, std::string_view route) {
   }
 }
 
-// The running exchanges of a mixed batch, with the way back to their places. A step may not change
-// the number of exchanges (split and filter work on children of their own).
+// The running exchanges of a mixed batch and their original positions. A step must not change the
+// number of exchanges (split and filter use child batches).
 struct Extracted {
   Batch running;
   std::vector<size_t> places;
@@ -52,7 +52,7 @@ struct Extracted {
   }
 };
 
-// User code may throw; that is its way to fail an exchange. Call it in a catch clause.
+// Fails the exchange with an exception thrown by user code. Call it in a catch clause.
 void fail_by_exception(Exchange& exchange) {
   try {
     throw;
@@ -89,8 +89,7 @@ class CoroutineProcessor final : public AsyncProcessor {
       try {
         co_await function_(exchange);
       } catch (...) {
-        // The engine gives up the exchange; that is no failure, or its source would not deliver
-        // again.
+        // Cancellation must not count as a failure, or the source would not redeliver.
         if (state.cancelled() != asio::cancellation_type::none) throw;
         fail_by_exception(exchange);
       }

@@ -16,7 +16,7 @@ namespace drom::http {
 namespace {
 
 constexpr std::string_view kKeyPrefix = "whsec_";
-constexpr size_t kAnswerMax = 64 * 1024;  // nobody reads it
+constexpr size_t kAnswerMax = 64 * 1024;  // the response body is unused
 constexpr size_t kIdMax = 256;
 
 std::string hmac(std::string_view key, std::string_view text) {
