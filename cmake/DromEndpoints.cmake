@@ -1,6 +1,6 @@
 # The typed endpoint builders <drom/endpoints/NAME.hpp>, written from the option specs of the connectors.
 add_executable(drom_write_builders ${PROJECT_SOURCE_DIR}/tools/write_endpoint_builders.cpp)
-target_link_libraries(drom_write_builders PRIVATE drom)
+target_link_libraries(drom_write_builders PRIVATE drom drom_options)
 target_precompile_headers(drom_write_builders REUSE_FROM drom_pch_asio)
 
 set(folder ${PROJECT_BINARY_DIR}/include/drom/endpoints)
@@ -16,6 +16,3 @@ add_library(drom_with_builders INTERFACE)
 target_link_libraries(drom_with_builders INTERFACE drom)
 add_dependencies(drom_with_builders drom_builders)
 add_library(drom::drom ALIAS drom_with_builders)
-
-include(GNUInstallDirs)
-install(DIRECTORY ${folder} DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/drom)

@@ -116,6 +116,11 @@ Steps& Steps::to_d(std::string uri, Here here) {
   return *this;
 }
 
+Steps& Steps::wire_tap(std::string uri, Here here) {
+  set(add("wireTap", here), "uri", std::move(uri), here);
+  return *this;
+}
+
 Steps& Steps::set_body(Expr expression, Here here) {
   set_expression(add("setBody", here), expression, here);
   return *this;

@@ -119,6 +119,7 @@ void RouteLoop::prepare(Batch& batch) {
   const WallTime now = s_.clock.wall();
   for (Exchange& exchange : batch) {
     exchange.serial = ++s_.serial;
+    if (traits_.keyed) exchange.fix_order();
     if (exchange.created == WallTime()) exchange.created = now;
   }
   window_.polled(batch.size());

@@ -79,6 +79,19 @@ TEST_F(RouteLoopTest, ReleasesTheLaterOnesOfAKeyWhoseEarlierOneFailed) {
   EXPECT_EQ(counters_.released, 1U);
 }
 
+TEST_F(RouteLoopTest, AStepThatChangesTheKeyDoesNotChangeTheOrder) {
+  class Rekey final : public AsyncProcessor {
+    async<> run(Batch& batch, Scope& scope) override {
+      batch.front().key = "other";
+      co_await scope.clock.sleep(milliseconds(10));
+    }
+  };
+  start(many(10, true), Step(std::unique_ptr<AsyncProcessor>(std::make_unique<Rekey>())));
+  offer({{"a1", "a"}, {"a2", "a"}, {"n", ""}});
+  harness_.advance(milliseconds(20));
+  EXPECT_EQ(source_.settled, (Texts{"a1:done", "n:done", "a2:done"}));
+}
+
 ConsumerTraits windowed(size_t window, bool keyed = false) {
   ConsumerTraits traits;
   traits.window = window;

@@ -36,6 +36,7 @@ Exchange Exchange::copy() const {
   out.serial = serial;
   out.key = key;
   out.sequence = sequence;
+  out.order_fixed_ = order_fixed_;
   out.transaction = transaction;
   out.created = created;
   out.original = original;
@@ -49,6 +50,7 @@ Exchange Exchange::detached() const {
   out.unit = nullptr;
   out.transaction = 0;
   out.sequence.clear();
+  out.order_fixed_ = false;
   out.original = nullptr;
   out.completions = nullptr;
   out.depth = 0;

@@ -77,8 +77,8 @@ TEST_F(EndpointBuilders, NumbersDurationsAndFlagsArrive) {
   using std::chrono::hours;
   int fired = 0;
   routes.from(timer::timer_name("t").period(hours(1)).repeat_count(size_t{3}).fixed_rate(true))
-      .process([&](Exchange&) { ++fired; })
-      .to(mock::name("out"));
+      .wire_tap("direct:count");
+  routes.from(direct::name("count")).process([&](Exchange&) { ++fired; }).to(mock::name("out"));
   ASSERT_TRUE(build());
   ASSERT_TRUE(engine.start_now().ok());
   engine.drive_until([] { return false; }, std::chrono::minutes(90));

@@ -75,6 +75,7 @@ class Steps {
   Steps& to(std::string uri, Named parameters = {}, Here here = Here::current());
   Steps& to(const EndpointBuilder& endpoint, Here here = Here::current());
   Steps& to_d(std::string uri, Here here = Here::current());
+  Steps& wire_tap(std::string uri, Here here = Here::current());
   Steps& set_body(Expr expression, Here here = Here::current());
   Steps& transform(Expr expression, Here here = Here::current());
   Steps& set_header(std::string name, Expr expression, Here here = Here::current());

@@ -117,7 +117,14 @@ class Exchange {
   std::string key;                // order is kept per key; empty = unordered
   // Ordering group, for sources that order by something other than `key` (Kafka: the partition).
   std::string sequence;
-  const std::string& ordered_by() const { return sequence.empty() ? key : sequence; }
+  const std::string& ordered_by() const {
+    return sequence.empty() && !order_fixed_ ? key : sequence;
+  }
+  // From this call on, a step that changes `key` does not change ordered_by().
+  void fix_order() {
+    if (sequence.empty()) sequence = key;
+    order_fixed_ = true;
+  }
   uint64_t transaction = 0;  // source transaction that the same connector can join; 0: none
   WallTime created{};
   // The message as its first route received it; kept when an error handler asks for it.
@@ -127,6 +134,9 @@ class Exchange {
   // null, the stored property applies, if any.
   const std::string* sent_to = nullptr;
   std::shared_ptr<Completions> completions;
+
+ private:
+  bool order_fixed_ = false;
 };
 
 // Exchanges that pass through a step together.

@@ -175,9 +175,11 @@ void ConsumerLink::send_reply(const Outgoing& reply) {
   }
   Table table(reply.headers);
   const amqp_basic_properties_t properties = to_properties(reply, table);
+  if (options_.broker.tls) connection_->cork();
   const int status =
       amqp_basic_publish(connection_->get(), kReplyChannel, amqp_bytes_t{},
                          bytes(reply.routing_key), 0, 0, &properties, bytes(reply.body.raw()));
+  connection_->flush();
   if (status != AMQP_STATUS_OK) connection_->lose(status);
 }
 

@@ -96,8 +96,8 @@ void append_two(std::string& out, int64_t number) {
 }
 
 bool is_visible_ascii(std::string_view text) {
-  for (const char c : text)
-    if ((c < ' ' && c != '\t') || c == '\x7f') return false;  // also all bytes from 0x80 on
+  for (const unsigned char c : text)
+    if ((c < ' ' && c != '\t') || c >= 0x7f) return false;
   return true;
 }
 
