@@ -8,6 +8,7 @@
 #include "app/cli/outbox_print.hpp"
 #include "connectors/outbox/kept_headers.hpp"
 #include "drom/base/json.hpp"
+#include "observe/spd_log.hpp"
 #include "outbox/operate/admin.hpp"
 #include "outbox/operate/verify.hpp"
 #include "outbox/table/cdc_slot.hpp"
