@@ -18,8 +18,8 @@ struct Backoff {
 
   // The wait before try number `attempt` + 1, for attempt >= 1. `dice` is any random number.
   milliseconds delay(int attempt, uint64_t dice) const;
-  // A wait that the other side has asked for (Retry-After). It may not ask for more than our own
-  // longest: one wrong header would put a message off for years.
+  // Caps a delay that the peer requested (Retry-After) at `maximum`. Otherwise one wrong header
+  // could delay a message for years.
   std::optional<milliseconds> capped(std::optional<milliseconds> asked) const {
     return asked ? std::optional(std::min(*asked, maximum)) : asked;
   }

@@ -65,7 +65,7 @@ std::vector<int> BucketLease::granted(const LeaseAnswer& answer, SteadyTime now)
   until_ = answer.asked + relied_on(duration_);
   due_ = renewal_due(answer.asked, now, duration_);
   if (held() < share()) due_ = std::min(due_, now + kClaimRetry);
-  // A surplus is given back at once, not at the next renewal.
+  // Release a surplus at once, not at the next renewal.
   if (held() > share() && std::ranges::none_of(held_, [](const Bucket& b) { return b.draining; }))
     due_ = now;
   return lost;

@@ -1,8 +1,8 @@
-// Which hash buckets of one resource this relay may serve. Buckets are leased for a time and carry
-// a fencing token that grows with every change of hands; several relays share them evenly by giving
-// back their surplus. Pure: the shell executes the requests, the database's clock judges expiry,
-// and this side stops early by its own steady clock. Owned by the machine that works under the
-// lease. Pattern: Lease with Fencing Token.
+// Tracks which hash buckets of a resource this relay can serve. Each bucket is leased for a time
+// with a fencing token that grows when the owner changes. Relays balance the buckets by releasing
+// their surplus. Pure: the driver executes the requests. The database's clock decides expiry; the
+// holder stops early by its steady clock. Owned by the machine that works under the lease. Pattern:
+// Lease with Fencing Token.
 #pragma once
 
 #include <algorithm>
@@ -20,7 +20,7 @@ inline constexpr int kLeaseBuckets = 64;
 // How long the holder relies on a lease of this duration: less than the database grants, because
 // its steady clock may run more slowly than the database's, by an eighth at most.
 constexpr milliseconds relied_on(milliseconds lease) { return lease - lease / 8; }
-// When to renew it. A slow answer does not put that off, and leaves time to work in between.
+// When to renew. Counts from the request, but leaves time for work after a slow answer.
 constexpr SteadyTime renewal_due(SteadyTime asked, SteadyTime answered, milliseconds lease) {
   return std::max(asked + lease / 3, answered + lease / 6);
 }
@@ -30,16 +30,16 @@ struct Holding {
   int64_t token = 0;
 };
 
-// One trip to the lease table, in this order: give back, renew what is held, claim up to `claim`
-// further buckets that are free or expired, count the relays that are alive.
+// One update of the lease table, in this order: release, renew, claim up to `claim` free or expired
+// buckets, count the live relays.
 struct LeaseRequest {
   std::vector<int> release;
   int claim = 0;
 };
 
 struct LeaseAnswer {
-  bool ok = false;            // false: the trip failed, nothing is known
-  SteadyTime asked{};         // before the trip began
+  bool ok = false;            // false: the request failed; its outcome is unknown
+  SteadyTime asked{};         // taken before the request was sent
   std::vector<Holding> held;  // renewed and claimed
   int relays = 1;
 };
@@ -50,29 +50,29 @@ class BucketLease {
   explicit BucketLease(milliseconds duration, bool undivided = false)
       : duration_(duration), undivided_(undivided) {}
 
-  // Held with this token, as far as we know. The database has the last word.
+  // True if last known to be held with this token. The database is authoritative.
   bool owns(int bucket, int64_t token) const { return held_[at(bucket)].token == token; }
   std::optional<int64_t> token(int bucket) const;
-  // Held and not about to be given back.
+  // Held and not about to be released.
   bool serves(int bucket) const { return held_[at(bucket)].token && !held_[at(bucket)].draining; }
   std::vector<int> serving() const;
   int held() const;
-  // False once the lease may have run out: hand out nothing any more.
+  // False once the lease can have expired. No more rows must be delivered then.
   bool valid(SteadyTime now) const { return now < until_; }
   SteadyTime due() const { return due_; }
-  // Asks again at once: a mark was refused, so somebody else may have taken over.
+  // Renews at once. Called after a refused mark, since another relay can have taken over.
   void check(SteadyTime now) { due_ = now; }
-  // A bucket that was waiting to be given back has become idle.
+  // Called when a draining bucket has become idle.
   void drained(SteadyTime now) { due_ = now; }
   bool draining(int bucket) const { return held_[at(bucket)].draining; }
 
-  // What to ask now. `load` counts the rows of each bucket that are still under way.
+  // Builds the next request. `load` counts the rows in flight per bucket.
   LeaseRequest request(const std::array<int, kLeaseBuckets>& load);
-  // Takes the answer in; returns the buckets that we held before and no longer hold (or hold under
-  // a new token, which is the same for rows under way).
+  // Applies the answer and returns the lost buckets. A bucket with a new token counts as lost,
+  // because its rows in flight carry the old one.
   std::vector<int> granted(const LeaseAnswer& answer, SteadyTime now);
   void retry_at(SteadyTime at) { due_ = at; }
-  // Everything given back.
+  // Called after all buckets were released.
   void clear();
 
  private:

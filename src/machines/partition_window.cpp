@@ -61,7 +61,7 @@ bool PartitionWindow::receive(Partition partition, int64_t offset, Payload paylo
     slot.log = slot.base + slot.entries.size();
     slot.prefix = offset;
     slot.end = slot.sent = slot.acked = -1;
-    ++slot.epoch;  // commits of the old log
+    ++slot.epoch;  // invalidates commits of the old log
   }
   slot.received = offset;
   slot.entries.push_back(Entry{offset, std::move(payload), bytes});
@@ -114,7 +114,7 @@ void PartitionWindow::take_from(Partition partition, Slot& slot, size_t max, Ste
     if (at >= end || max == 0 || !may_take(slot, entry, now)) {
       first_left = std::min(first_left, at);
       if (at >= end || max == 0 || policy_.stop_at_failure) break;
-      // Later records pass the failed one; it is looked at again from here.
+      // Later records overtake the failed one. The next scan starts here again.
       for (uint64_t later = at + 1; later < end && max > 0; ++later) {
         Entry& next = slot.entries[later - slot.base];
         if (!may_take(slot, next, now)) continue;
@@ -281,7 +281,7 @@ std::vector<PartitionWindow::Commit> PartitionWindow::drop_held_up() {
     }
     if (from < 0) continue;
     slot.received = from - 1;
-    slot.end = -1;  // it is not the end of what is held
+    slot.end = -1;  // the dropped records precede that end
     out.push_back({p, from, slot.epoch});
   }
   return out;

@@ -1,9 +1,9 @@
-// What a consumer of a partitioned log (Kafka) decides without I/O: which record goes to the route
-// next, which one is tried again and when, and up to where each partition may be committed. Only
-// the contiguous done prefix of a partition is ever committed, a failed record stays until it is
-// done, and what was handed out before a revocation is ignored when it ends after it. A log whose
-// offsets go back was made anew: its records are read from there, and what is left of the old one
-// is worked on first. Pure; owned by the consumer. Pattern: acknowledgement window.
+// State machine of a consumer of a partitioned log (Kafka). Decides which record goes to the route
+// next, when to retry, and which offsets to commit. Only the contiguous done prefix of a partition
+// is committed. A failed record stays until it is done. Outcomes that arrive after a revocation are
+// ignored. If offsets go back, the log was recreated: reading continues there, and the remaining
+// records of the old log are processed first. Pure; owned by the consumer. Pattern: acknowledgement
+// window.
 #pragma once
 
 #include <boost/container/deque.hpp>
@@ -20,17 +20,17 @@
 namespace drom {
 
 struct WindowPolicy {
-  // A failed record holds up the later ones of its partition; else they pass it, and only the
-  // committed offset waits.
+  // True: a failed record blocks the later ones of its partition. False: they overtake it, and only
+  // the committed offset waits.
   bool stop_at_failure = true;
   Backoff retry{std::chrono::seconds(1), 2, std::chrono::seconds(30), 0.2};
 };
 
 class PartitionWindow {
  public:
-  // A small number that the shell gives to a partition and never reuses for another one.
+  // A small number that the consumer assigns to a partition and never reuses for another one.
   using Partition = uint32_t;
-  // What the shell keeps of a record until it is done: enough to hand it out again.
+  // The consumer's data for a record, kept for redelivery until the record is done.
   struct Payload {
     std::unique_ptr<void, void (*)(void*)> owner;
     const void* record = nullptr;  // for take(); lives as long as the owner
@@ -53,9 +53,9 @@ class PartitionWindow {
   explicit PartitionWindow(WindowPolicy policy) : policy_(policy) {}
 
   void assign(Partition partition);
-  // Drops the records of the partition. Those that are on their way settle into nothing.
+  // Drops the records of the partition. Outcomes of those in flight are ignored.
   void revoke(Partition partition);
-  // Nothing more is received or handed out; what is on its way may still end and be committed.
+  // Stops receiving and delivering. Records in flight can still be settled and committed.
   void retire(Partition partition);
   bool assigned(Partition partition) const;
 
@@ -63,28 +63,28 @@ class PartitionWindow {
   bool receive(Partition partition, int64_t offset, Payload payload, size_t bytes = 0);
   // The highest offset that was received; -1: none.
   int64_t received(Partition partition) const;
-  // The log has been read up to `offset` (exclusive); behind the last record there may be some that
-  // no reader gets (transaction markers).
+  // The log has been read up to `offset` (exclusive). Offsets after the last record can belong to
+  // transaction markers, which no reader receives.
   void reached_end(Partition partition, int64_t offset);
 
   // Appends at most `max` records to `out`, in the order of each partition.
   void take(size_t max, SteadyTime now, std::vector<Taken>& out);
-  // False: of an earlier assignment, nothing has changed.
+  // Returns false and changes nothing if the record is from an earlier assignment.
   bool settle(uint64_t handle, Fate fate, SteadyTime now, uint64_t dice);
-  // The record belongs to the assignment that is in force.
+  // True if the record belongs to the current assignment.
   bool current(uint64_t handle) const;
-  // Work on a record that was taken may begin: nothing has happened since that lets it come later,
-  // or to somebody else.
+  // False if the record's partition was revoked or retired after take(), or an earlier record now
+  // blocks it.
   bool may_begin(uint64_t handle) const;
 
-  // The commits that would be right if these records were done; nothing when one of them is of an
-  // earlier assignment, or an undone record stands before one of them.
+  // The commits that would result if these records were done. nullopt if one of them is from an
+  // earlier assignment or follows an unfinished record.
   std::optional<std::vector<Commit>> commits_with(const std::vector<uint64_t>& handles) const;
 
-  // Makes the place of the first record a commit of its own, before anything is done: a group
-  // without a commit begins where its policy says, which may be behind that record.
+  // Commits the offset of the first record before any is done. A group without a commit starts at
+  // its reset policy's offset, which can be past that record.
   void commit_start(Partition partition);
-  // Prefixes that nobody has committed yet; they count as being committed from now on.
+  // Returns the uncommitted prefixes and marks their commits as pending.
   std::vector<Commit> take_commits();
   bool has_commits() const;
   void commit_ended(const Commit& commit, bool ok);
@@ -92,17 +92,17 @@ class PartitionWindow {
   std::optional<int64_t> done_prefix(Partition partition) const;
   std::optional<int64_t> committed(Partition partition) const;
 
-  // Forgets what waits behind a failed record that holds it up, and says from where it must be read
-  // again. No commit is meant.
+  // Drops the records that a failed record blocks. Returns the offsets to read from again; they
+  // must not be committed.
   std::vector<Commit> drop_held_up();
 
   size_t held() const { return held_; }  // received and not done
   size_t held_bytes() const { return held_bytes_; }
-  size_t out() const { return out_; }  // of these, on their way through the route
-  bool ready(SteadyTime now) const;    // take() would give something
+  size_t out() const { return out_; }  // of these, in flight
+  bool ready(SteadyTime now) const;    // take() would return records
   SteadyTime next_retry() const;       // when a failed record is due again; max(): none waits
   size_t out(Partition partition) const;
-  // Records of the partition that are kept or whose end is remembered, behind the first undone one.
+  // Counts the partition's entries, done or not, from the first unfinished one on.
   size_t span(Partition partition) const;
   bool failing(Partition partition) const;
   size_t failing() const { return failing_; }  // records that failed and are not done
@@ -117,14 +117,14 @@ class PartitionWindow {
     int attempts = 0;
     State state = State::waiting;
   };
-  // In blocks of dozens: every record goes in and out.
+  // Uses large blocks because every record is pushed and popped.
   using Entries = boost::container::deque<
       Entry, void, boost::container::deque_options_t<boost::container::block_bytes<4096>>>;
   struct Slot {
     bool assigned = false;
     bool retired = false;
     size_t out = 0;
-    bool active = false;         // stands in active_
+    bool active = false;         // listed in active_
     uint64_t epoch = 0;          // counts assignments
     uint64_t base = 1;           // sequence number of entries.front(); numbers are never reused
     uint64_t scan = 1;           // no entry before this one waits
@@ -134,14 +134,14 @@ class PartitionWindow {
     int64_t received = -1;       // highest offset
     int64_t end = -1;
     int64_t prefix = -1;  // everything before is done
-    int64_t sent = -1;    // handed out for commit
+    int64_t sent = -1;    // last offset taken for commit
     int64_t acked = -1;
   };
 
   Slot* slot_of(uint64_t handle);
   const Entry* find(uint64_t handle) const;
   bool may_take(const Slot& slot, const Entry& entry, SteadyTime now) const;
-  // The end of what may be handed out of the slot (sequence number, exclusive).
+  // The exclusive end of the slot's deliverable records, as a sequence number.
   uint64_t limit(const Slot& slot) const;
   void take_from(Partition partition, Slot& slot, size_t max, SteadyTime now,
                  std::vector<Taken>& out);
@@ -152,7 +152,7 @@ class PartitionWindow {
 
   WindowPolicy policy_;
   std::deque<Slot> slots_;        // a deque never moves them
-  std::deque<Partition> active_;  // may have something to hand out, in turn
+  std::deque<Partition> active_;  // partitions that can have records ready; round robin
   size_t held_ = 0;
   size_t held_bytes_ = 0;
   size_t out_ = 0;

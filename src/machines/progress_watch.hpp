@@ -1,5 +1,5 @@
-// Tells work that gets on from work that hangs: something is to be done, and for too long nothing
-// of it has been done. Pure; owned by whoever does the work.
+// Detects stalls: work is pending and none of it has completed for too long. Pure; owned by the
+// component that does the work.
 #pragma once
 
 #include <optional>
@@ -19,7 +19,7 @@ class ProgressWatch {
     else if (!since_)
       since_ = now;
   }
-  // A piece of work is done, well or badly.
+  // Records that a piece of work has succeeded or failed.
   void progressed(SteadyTime now) {
     if (since_) since_ = now;
   }

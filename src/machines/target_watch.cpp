@@ -10,9 +10,9 @@ constexpr size_t kProbesGrowth = 4;
 // A target that still denies everything after this many pauses gets fewer rows.
 constexpr int kEagerPauses = 6;
 constexpr size_t kProbesLasting = 16;
-// Who comes back is to be in use within three seconds.
+// A target that recovers must be in use again within three seconds.
 constexpr milliseconds kSoonMax{2000};
-// Rows sent one after another, by which a target counts as working.
+// The target counts as working after this many consecutive sends.
 constexpr int kWorks = 10;
 
 milliseconds wait_of(const Backoff& backoff, int times, const TargetWatch::Failure& failure) {
@@ -48,7 +48,7 @@ void TargetWatch::sent(SteadyTime now) {
   sent_since_denial_ = true;
   sent_since_ = std::min(sent_since_ + 1, kWorks);
   if (denies_all_) pause_until_ = std::min(pause_until_, now);
-  if (now >= pause_until_) let_all_go();  // else it was on its way before the target went away
+  if (now >= pause_until_) let_all_go();  // else it was in flight before the outage
 }
 
 void TargetWatch::answered(SteadyTime now) {
@@ -108,11 +108,11 @@ milliseconds TargetWatch::unexplained(Failure failure, SteadyTime now) {
 }
 
 milliseconds TargetWatch::denied_alone(Failure failure, SteadyTime now) {
-  if (now >= pause_until_) let_all_go();  // somebody is there, and takes what has another address
+  if (now >= pause_until_) let_all_go();  // the target is up and accepts other addresses
   return wait_longer(pause_, failure, now);
 }
 
-// A denied row comes back after its wait, and its target may take a while to deny it again.
+// A denied row is retried after its wait, and the target can take a while to deny it again.
 bool TargetWatch::denied_lately(SteadyTime now) const {
   return denials_ > 0 && now < denied_until_ + 2 * pause_.maximum;
 }

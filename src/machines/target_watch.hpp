@@ -1,13 +1,12 @@
-// What a relay makes of its target as a whole, from what becomes of single rows. While the target
-// cannot be reached, is sick, or refuses whatever it gets, all rows wait in growing pauses, and
-// after each a few go first. Pure; owned by the relay machines.
+// Circuit breaker for a relay's target, fed with the outcome of each row. While the target is
+// unreachable, failing or denies all rows, all rows wait in growing pauses. After each pause a few
+// rows probe it. Pure; owned by the relay machines.
 //
-// Whether a failure that may pass is the target's or the row's own shows in what becomes of others.
+// The outcomes of other rows show whether the target or the row caused a transient failure.
 //
-// A row may be denied because of its own target only, one of many (a missing topic). So rows go on
-// as long as one of them is sent now and then, and after each fruitless pause more of them may try:
-// many events for the missing topic do not hold up those behind them for long.
-// Pattern: Circuit Breaker.
+// A denial can concern one of many destinations only (a missing topic). So delivery continues while
+// any row gets through, and each unsuccessful pause allows more probes. Many events for the missing
+// topic then do not block later ones for long.
 #pragma once
 
 #include <optional>
@@ -24,15 +23,15 @@ class TargetWatch {
     std::optional<milliseconds> retry_after;
     uint64_t dice = 0;
   };
-  // What has become of a row.
+  // These record the outcome of a row.
   void sent(SteadyTime now);
-  void answered(SteadyTime now);  // failed for a reason of its own: somebody is there
+  void answered(SteadyTime now);  // the row was at fault; the target is reachable
   void away(Failure failure, SteadyTime now);
   // Who has caused the failure of `row`. `suspect`: the target's answer can also mean a bad row, so
   // the cause is unknown until another row has been sent or has failed.
   enum class Cause : uint8_t { row, target, unknown };
   Cause cause_of(int64_t row, bool suspect);
-  // A failure of unknown cause; other rows go on. Returns how long the row waits.
+  // A failure of unknown cause; other rows continue. Returns how long the row waits.
   milliseconds unexplained(Failure failure, SteadyTime now);
   // A failure that is the target's. Returns how long the row waits.
   milliseconds sick(Failure failure, SteadyTime now);
@@ -44,7 +43,7 @@ class TargetWatch {
   void pause(milliseconds duration, SteadyTime now);
   SteadyTime paused_until() const { return pause_until_; }
   bool paused(SteadyTime now) const { return now < pause_until_; }
-  // How many more rows may go, when `under_way` have gone.
+  // How many more rows can start while `under_way` are in flight.
   size_t room(size_t under_way) const;
   void went(size_t rows);
   // Nothing has been sent since all were denied.
@@ -58,11 +57,11 @@ class TargetWatch {
   void let_all_go();
 
   Backoff pause_;
-  Backoff soon_;  // while it may be back any moment
+  Backoff soon_;  // while a quick recovery is likely
   SteadyTime pause_until_ = SteadyTime::min();
   int pauses_ = 0;
-  size_t probes_ = 0;  // rows that may go after a pause; 0: all
-  size_t left_ = 0;    // of these
+  size_t probes_ = 0;  // rows allowed after a pause; 0: all
+  size_t left_ = 0;    // probes remaining
   bool denies_all_ = false;
   bool sent_since_denial_ = true;
   int denials_ = 0;  // in a row, those of one wait counted once

@@ -6,8 +6,8 @@
 namespace drom {
 namespace {
 
-constexpr std::string_view kKept = "kept.";  // begins their names in the row
-// What a step has set for the target alone: the row has its credentials for no other reason.
+constexpr std::string_view kKept = "kept.";  // name prefix in the row
+// Headers that a step has set only for the target. Only for these does the row store credentials.
 constexpr std::string_view kSent = "kept.sent";
 
 bool begins(std::string_view name, std::string_view prefix) {
@@ -31,7 +31,7 @@ void keep_local_headers(Headers& headers) {
   Object sent;
   for (const Headers::Entry& entry : headers) {
     const auto& [name, value] = entry;
-    if (begins(name, kKept)) continue;  // nobody outside writes them
+    if (begins(name, kKept)) continue;  // the prefix is reserved
     if (!stays_behind(entry))
       out.append(name, value, entry.origin);
     else if (is_set_by_step(entry) && !is_engine_header(name))
@@ -44,7 +44,7 @@ void keep_local_headers(Headers& headers) {
 }
 
 void restore_local_headers(Headers& headers) {
-  // Of the row, which has them for its own sake.
+  // These describe the row, not the message.
   headers.erase("outbox.key");
   headers.erase("outbox.type");
   const Headers stored = std::exchange(headers, Headers());

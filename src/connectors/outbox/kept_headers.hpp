@@ -5,12 +5,12 @@
 
 namespace drom {
 
-// A message that is kept leaves behind what only its route may see, as it does when it is sent.
-// Options of the target may name it (`key=${header[kafka.key]}`), so it is kept under names of its
-// own. Lists and objects are not.
+// Storing a message drops its route-local headers, as sending does. The target's options can refer
+// to them (`key=${header[kafka.key]}`), so they are stored under separate names, except lists and
+// objects.
 void keep_local_headers(Headers& headers);
 void restore_local_headers(Headers& headers);
-// The headers of a row, as JSON text, for people: what only the target may know is hidden.
+// Masks credentials in a row's headers (JSON text) for display.
 void hide_credentials(Value& row_headers);
 
 }  // namespace drom

@@ -33,7 +33,7 @@ class OutboxEndpoint final : public Endpoint {
            " of " + services_.database.name();
   }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
-    // A claim relay beside one that does more takes rows of both.
+    // If a table has both a claim relay and a log or CDC relay, the latter's mode wins.
     Mode& mode = (*services_.modes)[{&services_.database, options_.table}];
     if (mode == Mode::claim) mode = options_.mode;
     const auto [reader, first] =

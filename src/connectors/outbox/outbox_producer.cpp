@@ -10,7 +10,7 @@
 namespace drom::outbox {
 namespace {
 
-// As the statement takes it; null: none was given.
+// The delay in milliseconds for the statement; null if none was given.
 Result<Value> wait_ms(const char* option, const Value& value, WallTime now) {
   if (value.is_null()) return Value();
   Result<milliseconds> wait = time_until(value, now);
@@ -50,14 +50,14 @@ class OutboxProducer final : public Producer {
   bool takes_batches() const override { return true; }
   std::string data_source() const override { return database_.name(); }
   async<> run(Batch& batch, Scope& scope) override {
-    if (!prepared_) {  // the database was away when the route started
+    if (!prepared_) {  // the database was unreachable when the route started
       Result<void> opened = co_await open();
       if (!opened) {
         for (Exchange& exchange : batch) exchange.fail(opened.error());
         co_return;
       }
     }
-    // Neighbours that share their unit of work (or have none) go in one trip.
+    // Adjacent exchanges that share a unit of work (or have none) use one round trip.
     size_t first = 0;
     while (first < batch.size()) {
       size_t end = first + 1;
@@ -68,7 +68,7 @@ class OutboxProducer final : public Producer {
   }
 
  private:
-  // What is written before there is a slot, nobody is told of.
+  // Events written before the slot exists are never streamed.
   async<Result<void>> prepare_slot() {
     std::string slot = options_.cdc.slot;
     Result<void> ready = co_await prepare_cdc(database_, options_.table, options_.cdc.publication,
@@ -76,7 +76,7 @@ class OutboxProducer final : public Producer {
     if (ready) ready = co_await require_slot(database_, std::move(slot));
     co_return ready;
   }
-  // All routes are there by now.
+  // Called after all routes are built.
   void choose_table() {
     if (!options_.mode_given && modes_) {
       const auto relay = modes_->find({&database_, options_.table});
@@ -110,7 +110,7 @@ class OutboxProducer final : public Producer {
       for (Exchange* exchange : members) exchange->fail(inserted.error());
       co_return;
     }
-    // One bad row must cost only itself.
+    // Insert the rows singly, so that a bad row fails alone.
     for (size_t i = 0; i < members.size(); ++i) {
       std::vector<sql::Command> one;
       one.push_back(std::move(again[i]));
@@ -123,7 +123,7 @@ class OutboxProducer final : public Producer {
     }
   }
 
-  // Relays of this process look at once, but not before the row is there.
+  // Wakes the relays of this process once the row is committed.
   void announce(Exchange& exchange) {
     if (!exchange.unit) {
       database_.signal(channel_);

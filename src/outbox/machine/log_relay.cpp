@@ -48,13 +48,13 @@ bool LogRelay::may_hand_out(SteadyTime now) const {
 void LogRelay::take(size_t max, SteadyTime now, LogEffects& out) {
   if (!may_hand_out(now)) return;
   max = std::min(max, target_.room(out_));
-  // A hot key may not fill the whole window, else all other keys wait for it.
+  // Limit the rows per key, so that a hot key cannot fill the window and block the others.
   const size_t key_max = std::max<size_t>(1, max / 4);
   const auto hand_out = [&](uint64_t seq) {
     Entry& e = *entry(seq);
     e.state = State::out;
     ++out_;
-    out.rows.push_back({seq, e.row});  // a copy: it may be given back
+    out.rows.push_back({seq, e.row});  // copied because the row can be released
   };
   while (!ready_.empty() && out.rows.size() < max) {
     const auto [first, key] = *ready_.begin();
@@ -112,7 +112,7 @@ void LogRelay::arrive(LogRow row, SteadyTime now) {
   }
 }
 
-// The row's place is the claim table; the checkpoint that passes it takes it there.
+// Flags the row for the claim table. The checkpoint that passes it writes it there.
 void LogRelay::hold(Entry& e, Hold how) {
   e.state = State::hold;
   e.hold = std::move(how);
@@ -123,14 +123,14 @@ void LogRelay::hold(Entry& e, Hold how) {
   if (!e.row.key.empty()) ++keys_[e.row.key].pending;
 }
 
-// The relay behind makes it dead; nothing waits for it.
+// The claim relay marks an expired row dead. It blocks no other row.
 bool LogRelay::hold_expired(Entry& e, SteadyTime now) {
   if (e.row.expires_at > now) return false;
   hold(e, Hold());
   return true;
 }
 
-// From now on the key's rows go behind the failed one.
+// Later rows of the key follow the failed one into the claim table.
 void LogRelay::hold_key(const std::string& name) {
   Key& key = keys_[name];
   if (!key.held) held_.push_back(name);
@@ -159,7 +159,7 @@ void LogRelay::settle(relay::Settled settled, SteadyTime now) {
       break;
     case relay::Fate::released: {
       put_back(seq, *e);
-      // Given back without a reason that we know: do not offer it again in a tight loop.
+      // Released for an unknown reason: pause to avoid redelivering it in a tight loop.
       if (e->state == State::waiting && !stopping_) target_.pause(slow_poll(policy_.poll_max), now);
       break;
     }
@@ -170,7 +170,7 @@ void LogRelay::settle(relay::Settled settled, SteadyTime now) {
   if (key->second.out == 0) release_key(key);
 }
 
-// Nothing of the key is under way: its next row may go, or the key be forgotten.
+// Once the key has no row in flight, makes its next row ready or forgets the key.
 void LogRelay::release_key(Keys::iterator at) {
   Key& key = at->second;
   if (key.out > 0) return;
@@ -192,14 +192,14 @@ void LogRelay::put_back(uint64_t seq, Entry& e) {
     ready_.emplace(seq, nullptr);
     return;
   }
-  // Not ready before the whole group has come back.
+  // The key is not ready until its whole group is settled.
   std::deque<uint64_t>& waiting = keys_[e.row.key].waiting;
   waiting.insert(std::ranges::lower_bound(waiting, seq), seq);
 }
 
 void LogRelay::fail(uint64_t seq, Entry& e, relay::Settled settled, SteadyTime now) {
   if (settled.kind == ErrorKind::not_connected) {
-    // The target is away, the row is not to blame: it stays here, everything waits.
+    // The target is unreachable, which is not the row's fault. Keep the row and pause all delivery.
     put_back(seq, e);
     target_.away({policy_.retry.capped(settled.retry_after), settled.dice}, now);
     return;
@@ -233,7 +233,7 @@ void LogRelay::advance(SteadyTime now) {
   }
 }
 
-// The database has taken the checkpoint under way.
+// Called when the database has stored the pending checkpoint.
 void LogRelay::taken(SteadyTime) {
   for (const Hold& hold : under_way_.holds) {
     if (hold.key.empty()) continue;
@@ -264,7 +264,7 @@ void LogRelay::on(logs::LeaseAnswer answer, SteadyTime now) {
   lease_due_ = renewal_due(answer.asked, now, policy_.lease);
   if (!answer.token) lease_due_ = std::min(lease_due_, now + kClaimRetry);
   if (answer.token != token_) {
-    // Somebody else has read the log in between, or does so now.
+    // Another relay has read the log meanwhile, or is reading it.
     forget_all();
     token_ = answer.token;
     loaded_ = false;
@@ -291,7 +291,7 @@ void LogRelay::on(logs::LeaseAnswer answer, SteadyTime now) {
   take_held(std::move(answer.held_keys), answer.hold_all);
 }
 
-// The keys that have unsent rows in the claim table; those of holds that are still here stay held.
+// `names` have unsent rows in the claim table. Keys with holds not yet written also stay held.
 void LogRelay::take_held(std::vector<std::string> names, bool all) {
   hold_all_ = all;
   std::vector<std::string> before(held_.begin(), held_.end());

@@ -1,17 +1,17 @@
-// All decisions of an outbox relay that reads a log (insert-only tables, or the database's own
-// write-ahead log) that could lose, double or reorder an event. Pure: events in, effects out; the
-// shell (connectors/outbox) talks to the database and to the engine. One per consumer; no clock, no
-// randomness, no I/O of its own.
+// State machine of a relay that reads a log (insert-only tables or the write-ahead log). It makes
+// every decision that could lose, duplicate or reorder an event. Pure: events in, effects out; the
+// driver (relay/driver.hpp) calls the database and the engine. One per consumer; no clock,
+// randomness or I/O.
 //
-// Rows come in the order of the log and are handed out per key. A position of the log is
-// checkpointed when every row up to it is done or held. A row that fails is *held*: in the
-// transaction of the checkpoint that passes it, it goes to the claim table behind the log, where
-// machines/outbox_relay works it. Later rows of its key go there too, until none is left.
+// Rows arrive in log order and go to the route per key. A position is checkpointed when every row
+// up to it is done or held. A failed row is *held*: the transaction of the checkpoint that passes
+// it copies it to the claim table, where OutboxRelay retries it. Later rows of its key are held
+// too, until the claim table has none of them left.
 //
 // Invariants:
 // - The checkpoint is the contiguous prefix: it never passes a row that is neither done nor held.
-// - At most one handed-out group of a key is under way, and none while the claim table has unsent
-//   rows of the key that came from here.
+// - At most one group of a key is in flight, and none while the claim table has unsent held rows
+//   of that key.
 // - One relay at a time reads the log, under a lease; each checkpoint names the lease's token.
 // - A checkpoint whose result is unknown is looked up before anything else is written.
 // Pattern: Transaction Log Tailing and Polling Publisher (microservices.io).
@@ -30,7 +30,7 @@
 
 namespace drom {
 
-// A place in the log, in the log's order. The shell knows what the numbers mean; zero is no place.
+// An ordered position in the log; zero means none. The LogSource defines the numbers.
 struct LogPosition {
   uint64_t major = 0;
   uint64_t minor = 0;
@@ -39,13 +39,13 @@ struct LogPosition {
 };
 
 struct LogPolicy : RetryPolicy {
-  size_t room = 8192;      // rows that are not behind a checkpoint
+  size_t room = 8192;      // limit on rows not yet checkpointed
   size_t read_max = 2000;  // rows in one read
   size_t checkpoint_max = 2000;
   milliseconds checkpoint_delay{50};
   milliseconds lazy_delay{10'000};  // of a checkpoint that passes no row
   milliseconds lease{10'000};
-  milliseconds poll_min{5};  // rest after an empty read; doubles up to poll_max
+  milliseconds poll_min{5};  // pause after an empty read; doubles up to poll_max
   milliseconds poll_max{1000};
   Backoff pause{milliseconds(200), 2, milliseconds(30'000), 0.2};
   milliseconds ask_every{250};  // whether held keys are free again
@@ -53,14 +53,14 @@ struct LogPolicy : RetryPolicy {
 };
 
 struct LogRow {
-  LogPosition position;  // where the log stands once this row and all before it are done
+  LogPosition position;  // the log position once this row and all earlier ones are done
   int64_t id = 0;        // of its row in the table; 0: it has none
-  bool later = false;    // its time has not come, or is over: the claim table keeps it
+  bool later = false;    // not yet due, or expired: goes to the claim table
   std::optional<milliseconds> expires_in;     // when it was read, by the database's clock
-  SteadyTime expires_at = SteadyTime::max();  // the machine's
+  SteadyTime expires_at = SteadyTime::max();  // set by the machine
   milliseconds age{0};                        // when it was read
   std::string key;                            // empty: no order asked for
-  List columns;                               // the shell's
+  List columns;                               // opaque to the machine
 };
 
 // A row for the claim table.
@@ -91,15 +91,15 @@ struct Rows {
   std::optional<LogPosition> end;  // the log has nothing more up to here
 };
 struct TripAnswer {
-  bool ok = false;      // false: the transaction did not happen, or nobody knows
-  bool fenced = false;  // certainly nothing happened: the lease has changed hands
+  bool ok = false;      // false: the transaction failed or its outcome is unknown
+  bool fenced = false;  // no effect: the lease has a new owner
   Rows read;
   bool more = false;                   // the read was full
   std::vector<std::string> free_keys;  // of those asked about
   std::vector<std::string> held_keys;  // when asked to reload
   bool hold_all = false;
 };
-// Whether rows are to be read by trips; else they are pushed.
+// Whether the relay polls for rows; otherwise the source pushes them.
 struct Pull {
   bool on = true;
 };
@@ -109,8 +109,7 @@ using LogEvent =
     std::variant<relay::Tick, relay::Woken, relay::Take, relay::SettledAll, logs::LeaseAnswer,
                  logs::TripAnswer, logs::Rows, logs::Pull, relay::Stop, relay::Abandon>;
 
-// Effects.
-// Renews or claims the lease. A new token means: go on reading from the last checkpoint.
+// Effects. Renews or claims the lease. After a new token, reading restarts at the last checkpoint.
 struct LogLease {
   bool load = false;
 };
@@ -122,7 +121,7 @@ struct LogTrip {
   LogPosition position;
   std::vector<Hold> holds;
   std::vector<std::string> ask;  // which of these keys have no unsent rows in the claim table
-  bool reload = false;           // which keys have
+  bool reload = false;           // list all keys with unsent rows there
   size_t read = 0;               // read at most so many rows
 };
 
@@ -168,7 +167,7 @@ class LogRelay {
   struct Key {
     std::deque<uint64_t> waiting;  // in order
     int out = 0;
-    int pending = 0;    // holds that the database has not taken yet
+    int pending = 0;    // holds not yet stored in the database
     bool held = false;  // the claim table has, or will have, unsent rows
   };
   using Keys = std::unordered_map<std::string, Key>;
@@ -218,7 +217,7 @@ class LogRelay {
   Keys keys_;
   std::map<uint64_t, Keys::value_type*> ready_;  // the first waiting row of each idle key
   size_t out_ = 0;
-  std::deque<std::string> held_;  // keys to ask about, in turns; may name keys that are free
+  std::deque<std::string> held_;  // keys to check in turn; can include free keys
   bool hold_all_ = false;
 
   LogTrip due_;  // position and holds of the next checkpoint
@@ -226,7 +225,7 @@ class LogRelay {
   SteadyTime due_since_{};
   LogTrip under_way_;
   size_t under_way_rows_ = 0;
-  bool unsure_ = false;  // whether the database has taken under_way_
+  bool unsure_ = false;  // unknown whether under_way_ was committed
   uint64_t serial_ = 0;
 
   Trip trip_ = Trip::none;

@@ -11,7 +11,7 @@ constexpr Backoff kDatabaseRetry{milliseconds(100), 2, milliseconds(2000), 0};
 constexpr milliseconds kPurgeEvery{60'000};
 constexpr milliseconds kPurgeAgain{100};
 constexpr milliseconds kLongPause{1000};
-constexpr std::string_view kOneKey = "*";  // of all rows, when all wait for one another
+constexpr std::string_view kOneKey = "*";  // the key of every row under total ordering
 
 constexpr milliseconds kLifetime = std::chrono::hours(100 * 365 * 24);
 
@@ -48,7 +48,7 @@ bool OutboxRelay::may_hand_out(SteadyTime now) const {
   return target_.room(in_flight_.size()) > 0;
 }
 
-// Who keeps all rows in order must know all of them.
+// Total ordering requires all buckets.
 bool OutboxRelay::holds_enough() const {
   return policy_.ordering != Ordering::total || lease_.held() == kLeaseBuckets;
 }
@@ -76,7 +76,7 @@ void OutboxRelay::give_up_expired(RelayRow row, SteadyTime now) {
   failed_.push_back(std::move(mark));
 }
 
-// Whoever takes rows when there may be some must get one, else he asks in a tight loop.
+// Must be true only if a Take returns a row, or the driver would spin.
 bool OutboxRelay::any_free() const {
   return std::ranges::any_of(buffer_, [this](const RelayRow& row) {
     return row.key.empty() || !keys_in_flight_.contains(row.key);
@@ -87,7 +87,7 @@ void OutboxRelay::on(relay::Take take, SteadyTime now, RelayEffects& out) {
   if (!may_hand_out(now)) return;
   size_t max = std::min(take.max, target_.room(in_flight_.size()));
   if (policy_.ordering == Ordering::total) max = 1;
-  // A hot key may not fill the whole window, else all other keys wait for it.
+  // Limit the rows per key, so that a hot key cannot fill the window and block the others.
   key_max_ = std::max<size_t>(1, max / 4);
   std::unordered_map<std::string, size_t> taken;
   std::deque<RelayRow> kept;
@@ -158,7 +158,7 @@ void OutboxRelay::settle(relay::Settled settled, SteadyTime now) {
       drop_buffered(row.key);
       const bool after_failure = std::ranges::any_of(
           failed_, [&](const FailedMark& mark) { return !row.key.empty() && mark.key == row.key; });
-      // Given back without a reason that we know: do not offer it again in a tight loop.
+      // Released for an unknown reason: pause to avoid redelivering it in a tight loop.
       if (!after_failure && !stopping_) target_.pause(slow_poll(policy_.poll_max), now);
       return;
     }
@@ -170,7 +170,7 @@ void OutboxRelay::fail(relay::Settled settled, InFlight row, SteadyTime now) {
   drop_buffered(row.key);
   Verdict verdict{.counts = false};
   if (settled.kind == ErrorKind::not_connected) {
-    // The target is away, the row is not to blame: no attempt is counted, everything waits.
+    // The target is unreachable, which is not the row's fault. Count no attempt and pause all rows.
     const bool probe = !target_.paused(now);
     target_.away({policy_.retry.capped(settled.retry_after), settled.dice}, now);
     // Only the probes of a lasting outage are marked, so that the table shows the reason.
@@ -233,7 +233,7 @@ void OutboxRelay::on(LeaseAnswer answer, SteadyTime now, RelayEffects&) {
   if (lease_.held() > before) next_read_at_ = now;
 }
 
-// The bucket has changed hands: its next owner starts from what the database says, so do we.
+// The bucket has a new owner. Drop local state: every owner starts from the database.
 void OutboxRelay::forget_bucket(int bucket) {
   std::erase_if(buffer_, [&](const RelayRow& row) { return row.bucket == bucket; });
   const size_t marks =
@@ -248,7 +248,7 @@ void OutboxRelay::on(relay::DataAnswer answer, SteadyTime now, RelayEffects&) {
   DataTrip trip = std::move(under_way_);
   under_way_ = DataTrip();
   if (!answer.ok) {
-    // Whether the marks were taken is unknown; marking a second time changes nothing.
+    // It is unknown whether the marks were stored. Marking is idempotent, so repeat them.
     sent_.insert(sent_.begin(), trip.sent.begin(), trip.sent.end());
     failed_.insert(failed_.begin(), std::make_move_iterator(trip.failed.begin()),
                    std::make_move_iterator(trip.failed.end()));
@@ -303,21 +303,21 @@ bool OutboxRelay::marks_due(SteadyTime now) const {
   return no_company || marks >= policy_.mark_max || now >= marks_since_ + policy_.mark_delay;
 }
 
-// When the next read makes sense, if ever.
+// The time of the next useful read; max() if there is none.
 SteadyTime OutboxRelay::read_due() const {
   if (stopping_ || !buffer_.empty() || lease_.serving().empty() || !holds_enough())
     return SteadyTime::max();
   SteadyTime at = std::max(std::min(next_read_at_, retry_at_), target_.paused_until());
-  // Reading around rows under way must step over all rows of their keys, so give them a moment.
+  // A read must skip all rows of the keys in flight, so let those finish first if they are quick.
   if (!in_flight_.empty()) at = std::max(at, emptied_at_ + policy_.mark_delay);
   if (target_.room(in_flight_.size()) == 0) return SteadyTime::max();
-  // A read around the row under way would find the next one; if the first then fails, it is passed.
+  // A read would return the next row, which would overtake the one in flight if that fails.
   if (policy_.ordering == Ordering::total && !in_flight_.empty()) return SteadyTime::max();
   return at;
 }
 
-// Rows that were denied come first, being the oldest: unless every second read passes over them,
-// many rows for one missing topic would hold up all others.
+// Denied rows are the oldest and are read first. Every second read skips them, so that many rows
+// for one missing topic do not block all others.
 ReadRequest OutboxRelay::read_request(SteadyTime now) {
   ReadRequest read;
   read.untried = untried_ = !untried_ && target_.denied_lately(now);

@@ -1,16 +1,16 @@
-// All decisions of an outbox relay that could lose, double or reorder a row: what to read, hand
-// out, mark, retry, give up, and when. Pure: events in, effects out; the shell (connectors/outbox)
-// talks to the database and to the engine. One per consumer; no clock, no randomness, no I/O of its
-// own.
+// State machine of a claim-mode relay. It makes every decision that could lose, duplicate or
+// reorder a row: when to read, deliver, mark, retry and give up. Pure: events in, effects out; the
+// driver (relay/driver.hpp) calls the database and the engine. One per consumer; no clock,
+// randomness or I/O.
 //
 // Invariants:
-// - A row counts as sent only when the route has settled it as done and the database took the mark.
-// - At most one handed-out group of a key is under way; whatever ends it other than done drops the
-//   key's later rows from the buffer, so that the next read finds the head first.
-// - Reads name what is under way instead of remembering a highest id: commit order is not id order.
-// - A row whose time has run out is given up, not handed out; nobody waits for it.
-// - A row is not given up because the target is away, sick or refuses everything (verdict.hpp).
-// - Rows of a bucket that has changed hands are forgotten; their late receipts change nothing.
+// - A row is sent only when the route has settled it as done and the database has stored the mark.
+// - At most one group of a key is in flight. Any outcome other than done drops the key's later
+//   rows from the buffer, so that the next read finds the head first.
+// - Reads exclude rows in flight instead of remembering a highest id: commit order is not id order.
+// - An expired row is given up, not delivered, and blocks no other row.
+// - A row is not given up because the target is down, failing or denies all rows (verdict.hpp).
+// - Rows of a bucket with a new owner are dropped; their late receipts are ignored.
 // Pattern: Polling Publisher (microservices.io), Competing Consumers by key.
 #pragma once
 
@@ -34,7 +34,7 @@ namespace drom {
 
 // Which rows wait for which.
 enum class Ordering : uint8_t {
-  none,   // nobody waits
+  none,   // no row waits
   key,    // a row waits for the earlier ones of its key
   total,  // a row waits for all earlier ones; one relay holds everything
 };
@@ -43,12 +43,12 @@ struct RelayPolicy : RetryPolicy {
   Ordering ordering = Ordering::key;
   size_t read_max = 512;        // rows in one read
   size_t read_more = 0;         // the same when so many of one key are asked for
-  size_t mark_max = 512;        // marks that do not wait for company any more
-  milliseconds mark_delay{20};  // how long a mark may wait for company
+  size_t mark_max = 512;        // this many marks are written without delay
+  milliseconds mark_delay{20};  // longest wait to batch marks
   milliseconds lease{10'000};
-  milliseconds poll_min{5};  // rest after an empty read; doubles up to poll_max
+  milliseconds poll_min{5};  // pause after an empty read; doubles up to poll_max
   milliseconds poll_max{1000};
-  Backoff pause{milliseconds(200), 2, milliseconds(30'000), 0.2};  // the target takes nothing
+  Backoff pause{milliseconds(200), 2, milliseconds(30'000), 0.2};  // during a target outage
   size_t purge_max = 0;  // sent rows deleted in one go when too old; 0 = never
 };
 
@@ -63,10 +63,10 @@ struct RelayRow {
   int attempts = 0;                        // that failed before
   std::string key;                         // empty: no order asked for
   std::optional<milliseconds> expires_in;  // when it was read, by the database's clock
-  milliseconds age{0};                     // then
-  List columns;                            // the shell's
+  milliseconds age{0};                     // when it was read
+  List columns;                            // opaque to the machine
 
-  SteadyTime expires_at = SteadyTime::max();  // the machine's
+  SteadyTime expires_at = SteadyTime::max();  // set by the machine
 };
 
 // When a row expires. Never, if that is more than a hundred years away: other programs write the
@@ -76,7 +76,7 @@ SteadyTime expiry(SteadyTime now, std::optional<milliseconds> expires_in);
 // Events.
 namespace relay {
 struct Tick {};
-struct Woken {};  // somebody has inserted rows
+struct Woken {};  // a writer has inserted rows
 struct Take {
   size_t max = 0;
 };
@@ -84,14 +84,14 @@ struct SettledAll {
   std::vector<Settled> rows;
 };
 struct DataAnswer {
-  bool ok = false;     // false: the transaction did not happen, or nobody knows
+  bool ok = false;     // false: the transaction failed or its outcome is unknown
   size_t refused = 0;  // marks that changed nothing
   std::vector<RelayRow> rows;
   size_t purged = 0;
   bool purge_on = false;  // call again soon: the scan for old rows is not finished
 };
 struct Stop {};
-// The rest of what is under way will never be settled.
+// The rows still in flight will never be settled.
 struct Abandon {};
 }  // namespace relay
 
@@ -111,7 +111,7 @@ struct FailedMark {
   int bucket = 0;
   int64_t token = 0;
   To to = To::retry;
-  bool denied = false;  // no attempt: the row is not to blame
+  bool denied = false;  // not the row's fault; costs no attempt
   int attempts = 0;
   milliseconds delay{0};  // until the retry, by the database's clock
   std::string error;
@@ -124,11 +124,11 @@ struct ReadRequest {
   bool untried = false;  // only rows that have never failed, and wait for none that has
   bool all_buckets = true;
   std::vector<int> buckets;            // unless all
-  std::vector<std::string> busy_keys;  // not these: an earlier row of the key is under way
-  std::vector<int64_t> busy_ids;       // not these: other rows under way
+  std::vector<std::string> busy_keys;  // excluded: an earlier row of the key is in flight
+  std::vector<int64_t> busy_ids;       // excluded: other rows in flight
 };
 
-// One transaction, in this order.
+// Executed in this order, in one transaction where the store allows it.
 struct DataTrip {
   std::vector<SentMark> sent;
   std::vector<FailedMark> failed;
@@ -136,14 +136,14 @@ struct DataTrip {
   size_t purge = 0;  // delete at most so many old sent rows
 };
 
-struct ReleaseTrip {};  // give back all buckets, leave the circle of relays
+struct ReleaseTrip {};  // releases all buckets and deregisters the relay
 
 struct RelayEffects {
   // Starts now; its answer is the next LeaseAnswer or DataAnswer. Never two at once.
   std::variant<std::monostate, LeaseRequest, DataTrip, ReleaseTrip> trip;
   std::vector<RelayRow> rows;              // the answer to Take, in the order to be sent
-  bool ready = false;                      // a Take finds something
-  bool finished = false;                   // stopped, everything settled, marked and given back
+  bool ready = false;                      // a Take would return rows
+  bool finished = false;                   // stopped; all settled, marked and released
   SteadyTime wake_at = SteadyTime::max();  // the next Tick
 };
 
@@ -158,11 +158,11 @@ class OutboxRelay {
   size_t in_flight() const { return in_flight_.size(); }
   size_t buffered() const { return buffer_.size(); }
   bool paused(SteadyTime now) const { return target_.paused(now); }
-  // The target refuses whatever it gets, and there are rows for it.
+  // True if the target denies every row and rows are pending.
   bool denied() const;
   int held_buckets() const { return lease_.held(); }
   bool lease_valid(SteadyTime now) const { return lease_.valid(now); }
-  // Of several relays one does, and looks after the rows of all.
+  // True for the one relay that serves bucket 0. It retries the dead rows of all buckets.
   bool serves_first() const { return lease_.serves(0); }
 
  private:
@@ -205,18 +205,18 @@ class OutboxRelay {
 
   RelayPolicy policy_;
   BucketLease lease_;
-  std::deque<RelayRow> buffer_;  // read, not handed out; in id order
+  std::deque<RelayRow> buffer_;  // read, not yet taken; in id order
   std::unordered_map<int64_t, InFlight> in_flight_;
   std::unordered_map<std::string, int> keys_in_flight_;
   size_t key_max_ = 1;                     // rows of one key that were asked for last
-  std::array<int, kLeaseBuckets> load_{};  // rows under way: handed out or waiting for their mark
+  std::array<int, kLeaseBuckets> load_{};  // rows in flight or waiting for their mark
   std::vector<SentMark> sent_;
   std::vector<FailedMark> failed_;
   SteadyTime marks_since_{};
 
   Trip trip_ = Trip::none;
-  DataTrip under_way_;        // the marks of the trip, in case it fails
-  bool read_around_ = false;  // the last read left out keys under way
+  DataTrip under_way_;        // marks being written, kept in case the write fails
+  bool read_around_ = false;  // the last read excluded keys in flight
   bool untried_ = false;      // it left out rows that have failed
   bool news_ = false;         // woken during a read
   int database_failures_ = 0;

@@ -1,6 +1,6 @@
-// A model of the outbox table and its leases for simulations: the visibility rules of a real
-// database, on a clock of its own that may jump, with bugs to be planted. It passes the same
-// conformance suite as the real stores (connectors/outbox/relay_store_conformance_test.cpp).
+// A model of the outbox table and its leases for simulations. It has the visibility rules of a real
+// database, a clock that can jump, and injectable bugs. It passes the same conformance suite as the
+// real stores (relay/relay_store_fixture.hpp).
 #pragma once
 
 #include <algorithm>

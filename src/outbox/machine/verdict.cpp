@@ -7,7 +7,7 @@ namespace {
 
 bool never_works(ErrorKind kind) { return kind == ErrorKind::data || kind == ErrorKind::rejected; }
 
-// A failure that may pass, and that other rows may have too.
+// True for a transient failure that can also affect other rows.
 bool may_be_the_targets(const relay::Settled& settled) {
   return settled.blame != Blame::message &&
          (settled.kind == ErrorKind::transient || settled.kind == ErrorKind::timeout);

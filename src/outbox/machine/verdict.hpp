@@ -1,8 +1,8 @@
-// What becomes of an outbox row that has failed: whose fault it is, whether it is tried again, and
-// when. One decision for all relays. Pure.
+// Decides for a failed outbox row whether the row or the target is at fault, and whether and when
+// to retry. Shared by all relay modes. Pure.
 //
-// A row is given up for what is its own fault only. A target that cannot be reached, is sick or
-// refuses everything costs no row an attempt, until the row is older than `age_max`.
+// A row is given up only for its own faults. A target that is unreachable, failing or denies all
+// rows costs a row no attempt until the row is older than `age_max`.
 #pragma once
 
 #include <cstdint>
@@ -15,15 +15,15 @@
 
 namespace drom {
 
-// What becomes of a row that has used up its attempts or can never be delivered.
+// Policy for a row that has used up its attempts or can never be delivered.
 enum class OnExhausted : uint8_t {
-  skip,   // the row is dead; later rows of its key go on
-  park,   // the row is parked; later rows of its key wait for a person
-  block,  // the row is tried for ever; later rows of its key wait
+  skip,   // the row is dead; later rows of its key continue
+  park,   // the row is parked; later rows of its key wait for an operator
+  block,  // the row is retried without limit; later rows of its key wait
 };
 
 struct RetryPolicy {
-  int attempts_max = 10;  // 0 = no end
+  int attempts_max = 10;  // 0 = unlimited
   milliseconds age_max = milliseconds::max();
   Backoff retry;
   OnExhausted on_exhausted = OnExhausted::skip;
@@ -43,7 +43,7 @@ struct Settled {
   Blame blame = Blame::unclear;
 
   static Settled failure(int64_t id, const Error& error);
-  // The row is not to blame, whatever becomes of others.
+  // True if the row is not at fault, regardless of the outcome of other rows.
   bool denied() const { return kind == ErrorKind::denied || blame == Blame::nobody; }
 };
 }  // namespace relay
@@ -55,8 +55,8 @@ struct Verdict {
   milliseconds delay{0};
 };
 
-// A row that has failed `attempts` times before, and is `age` old. Not for a target that cannot be
-// reached, for then the row has not been tried.
+// Judges a row that has failed `attempts` times before and is `age` old. Do not call it for an
+// unreachable target: the row has not been tried then.
 Verdict judge(const relay::Settled& settled, int attempts, milliseconds age,
               const RetryPolicy& policy, TargetWatch& target, SteadyTime now);
 

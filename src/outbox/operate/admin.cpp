@@ -100,7 +100,7 @@ std::vector<sql::Command> backlog_commands(const Syntax& syntax, const TableShap
                      syntax.is_past("v.available_at") + ") ORDER BY v.id LIMIT " +
                      std::to_string(kLagRows) + ") AS d",
                  {}});
-  // Of a table that is not ours they are among the unsent ones. The second condition is that of an
+  // In a foreign table these rows are counted with the unsent ones. The second condition matches an
   // index.
   out.push_back({shape.foreign() ? "SELECT 0, NULL"
                                  : "SELECT count(*), max(" + syntax.age_ms("created_at") +
@@ -141,7 +141,7 @@ Backlog backlog_of(std::span<const sql::Rows> results) {
   return out;
 }
 
-// What an action allows, and does.
+// The states that an action applies to, and its statements.
 struct Rule {
   std::vector<std::string> states;
   std::vector<std::string> statements;  // $1 ids; the first one counts
@@ -274,11 +274,11 @@ async<Result<int64_t>> apply(sql::Database& database, std::vector<std::string> s
     commands.push_back({std::move(text), {id_list(database.dialect(), ids)}});
   Result<std::vector<sql::Rows>> done = co_await database.execute_all(std::move(commands));
   if (!done) co_return std::move(done.error());
-  // MySQL counts two for a row that is written over.
+  // MySQL counts an overwritten row twice.
   co_return std::min<int64_t>(done->front().affected, rows_max);
 }
 
-// Of the ids given: those that are not there or in a state that does not allow the action.
+// Reports the given ids that do not exist or whose state does not allow the action.
 void tell_refused(const std::vector<int64_t>& ids, const std::map<int64_t, std::string>& found,
                   const Rule& rule, Action action, Changed& out) {
   for (const int64_t id : ids) {
@@ -431,7 +431,7 @@ async<Result<int64_t>> purge(sql::Database& database, Clock& clock, TableShape s
                     "`drom outbox discard` deletes rows that were never sent");
   const std::string id = shape.foreign() ? column_sql(syntax, shape.sequence, "") : "id";
   std::vector<std::string> statements;
-  // Once more in the statement that deletes: what was dead may be due again by now.
+  // The DELETE checks the state again, because a dead row can have become due meanwhile.
   std::string still = "status = '" + state + "'";
   if (shape.foreign())
     still = sent ? "NOT " + unsent_sql(syntax, shape, "")

@@ -1,5 +1,5 @@
-// What an operator does with an outbox: look, try again, hold back, throw away. Used by `drom
-// outbox`; safe while relays run. Shapes are resolved ones (table_check). Shard thread.
+// Operator actions on an outbox: inspect, retry, park, discard. Used by `drom outbox`; safe while
+// relays run. Shapes must be resolved (table/check.hpp). Event loop thread.
 #pragma once
 
 #include <map>
@@ -16,7 +16,7 @@ namespace drom::outbox {
 
 inline constexpr int kLagRows = 10'000;
 
-// The due end of a table, cheaply: only its oldest kLagRows rows are looked at.
+// A cheap estimate of a table's backlog, from its oldest kLagRows rows only.
 struct Backlog {
   int64_t due = 0;
   std::optional<milliseconds> oldest;
@@ -27,11 +27,11 @@ struct Backlog {
     std::optional<milliseconds> oldest;
   };
   std::vector<Lag> lags;  // of the buckets with due rows
-  // Not sent and not dead, whatever they wait for, save those that are to be sent later.
+  // Rows that are neither sent nor dead, except those scheduled for later.
   int64_t unsent = 0;
   std::optional<milliseconds> oldest_unsent;
-  // The oldest open transaction of the database (PostgreSQL): rows that are deleted or changed
-  // cannot be cleaned away before it ends.
+  // The oldest open transaction of the database (PostgreSQL). Deleted or updated rows cannot be
+  // vacuumed until it ends.
   struct Holder {
     int64_t pid = 0;
     milliseconds age{0};
@@ -70,14 +70,14 @@ struct Selection {
   }
 };
 
-// Every state that a row can be in, for checks of what people write.
+// All row states, for validating user input.
 const std::vector<std::string>& states();
 
-// Counts all rows, which takes its time on a large table.
+// Counts all rows, which is slow on a large table.
 async<Result<Status>> status(sql::Database& database, TableShape shape);
 async<Result<Backlog>> backlog(sql::Database& database, TableShape shape);
-// Rows as objects column -> value, with `waits_for`: the id of the row of its key that holds a row
-// back, or null. Without a state all that are not sent.
+// Returns rows as objects of column -> value. `waits_for` is the id of the row of the same key that
+// blocks it, or null. Without a state in `selection`, lists all unsent rows.
 async<Result<std::vector<Object>>> list(sql::Database& database, TableShape shape,
                                         Selection selection, int64_t limit);
 // With payload and headers; an error of kind rejected when there is no such row.
@@ -86,7 +86,7 @@ async<Result<Object>> show(sql::Database& database, TableShape shape, int64_t id
 enum class Action : uint8_t {
   retry,    // dead, parked and waiting rows become due, with all their attempts
   discard,  // rows that are not sent are deleted
-  park,     // due, waiting and dead rows wait for a person, and their key with them
+  park,     // due, waiting and dead rows wait for an operator and block their key
   unpark,   // parked rows become due
   revive,   // dead rows that have not expired get one more attempt
 };
@@ -98,15 +98,15 @@ struct Changed {
   std::vector<milliseconds> ages;    // of the rows, since they were written, where that is known
 };
 
-// In chunks, each a transaction of its own, with a pause between them. A selection without ids
-// takes the rows whose state allows the action.
+// Works in chunks, one transaction each, with a pause between them. A selection without ids matches
+// the rows whose state allows the action.
 async<Result<Changed>> change(sql::Database& database, Clock& clock, TableShape shape,
                               Action action, Selection selection);
 // Deletes sent rows (`older_than` counts from the sending) or dead ones (from the writing).
 async<Result<int64_t>> purge(sql::Database& database, Clock& clock, TableShape shape,
                              std::string state, std::optional<milliseconds> older_than);
 
-// Creates the tables of our own, or the companions of a foreign one; `init_ddl` gives the text.
+// Creates our tables, or the companions of a foreign table. `init_ddl` returns the SQL.
 std::string init_ddl(sql::Dialect dialect, const TableShape& shape);
 async<Result<void>> init(sql::Database& database, TableShape shape);
 

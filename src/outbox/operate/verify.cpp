@@ -22,7 +22,7 @@ std::string count_of(int64_t n, const std::string& noun) {
   return std::to_string(n) + " " + noun + (n == 1 ? "" : "s");
 }
 
-// To whole seconds, which is what a person wants to know.
+// Rounds down to whole seconds for display.
 std::string shown(milliseconds age) {
   return to_string(milliseconds(std::max<int64_t>(0, age.count() / 1000 * 1000)));
 }
@@ -74,7 +74,7 @@ class Verifier {
       const bool leads = first == column;
       ordered = ordered || leads;
       due = due || (leads && partial);
-      // There are no partial indexes; one by the mark serves.
+      // MySQL has no partial indexes, so an index on the marker column is enough.
       if (syntax_.mysql()) {
         due = due || first == marked_by;
         waiting = waiting || first == "waiting_key";
@@ -86,7 +86,7 @@ class Verifier {
   }
 
   std::string create_index(const std::string& columns) const {
-    const bool named = syntax_.mysql();  // must have a name there
+    const bool named = syntax_.mysql();  // MySQL requires an index name
     return std::string("CREATE INDEX ") + (named ? "drom_due " : "") + "ON " + shape_.sql_table +
            " " + columns + ";";
   }

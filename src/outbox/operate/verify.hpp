@@ -1,5 +1,5 @@
-// Looks for what is wrong with an outbox and says what to do about it: `drom outbox verify`. Reads
-// only. Shard thread.
+// Finds problems of an outbox and suggests fixes: `drom outbox verify`. Read-only. Event loop
+// thread.
 #pragma once
 
 #include <string>
@@ -12,8 +12,8 @@ namespace drom::outbox {
 
 struct Finding {
   enum class Level : uint8_t { ok, warning, error } level = Level::ok;
-  std::string check;   // what was looked at: table, indexes, relays, states, lag, transactions
-  std::string what;    // what was found
+  std::string check;  // table, indexes, relays, states, lag or transactions
+  std::string what;
   std::string advice;  // empty when all is well
 };
 
@@ -23,7 +23,7 @@ struct VerifyLimits {
   uint64_t free_bytes_min = 1 << 20;     // on the disk of an SQLite file
 };
 
-// `shape` as configured; an error only when the database cannot be asked.
+// `shape` is as configured. Fails only if the database cannot be queried.
 async<Result<std::vector<Finding>>> verify(sql::Database& database, TableShape shape,
                                            SentPolicy sent, VerifyLimits limits);
 

@@ -54,12 +54,12 @@ bool has_nul(const Value& value) {
   return value.is_text() && value.raw().find('\0') != std::string_view::npos;
 }
 
-// One column of a message; false when it makes no sense.
+// Reads one column of a message; false if the value is invalid.
 bool take_column(std::string_view name, size_t column, Value value, List& columns) {
   if (value.is_null() || column == kColId) return true;
   switch (column) {
     case kColPayload:
-      if (has_nul(value)) {  // no text of the database
+      if (has_nul(value)) {  // a text column cannot store NUL
         columns[kColPayloadBytes] = Bytes(std::string(value.raw()));
         return true;
       }
@@ -167,7 +167,7 @@ void StreamRows::take(std::vector<sql::WalEvent> events, Out& out) {
   if (!in_transaction_ && place_.lsn > start_.place.lsn) out.rows.end = here();
 }
 
-// Everything that commits before has come.
+// All commits before `lsn` have been received.
 void StreamRows::move_to(uint64_t lsn) { place_ = {std::max(place_.lsn, lsn), 0}; }
 
 // Counts the event.

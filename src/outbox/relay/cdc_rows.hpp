@@ -1,5 +1,5 @@
-// From the events of a replication stream to the rows of the log: which of them are new, where each
-// stands, and what a message without a row means. Pure; one per started stream.
+// Converts replication events to log rows: skips known ones, assigns positions, and decodes
+// messages that have no table row. Pure; one per started stream.
 #pragma once
 
 #include <optional>
@@ -12,16 +12,16 @@
 
 namespace drom::outbox {
 
-// The prefix of our signs of life; their text is ours.
+// The prefix of the relay's heartbeat messages. Their content is internal.
 inline constexpr std::string_view kHeartbeatPrefix = "drom.heartbeat";
 
-// Whether a transaction is visible in a snapshot, by the lower half of its id, which is all that
-// the stream tells. Both must be less than 2^31 transactions apart.
+// Tests whether a transaction is visible in a snapshot. The stream carries only the lower half of
+// the id, so the two must be less than 2^31 transactions apart.
 class SnapshotFilter {
  public:
   explicit SnapshotFilter(const std::string& snapshot);
   bool contains(uint32_t xid) const;
-  // All transactions below have ended, none from there on had begun.
+  // All transactions below xmin had ended; none from xmax on had begun.
   uint64_t xmin() const { return xmin_; }
   uint64_t xmax() const { return xmax_; }
 
@@ -49,8 +49,8 @@ class StreamRows {
   void take(std::vector<sql::WalEvent> events, Out& out);
   // Inside a transaction no place can be named.
   bool in_transaction() const { return in_transaction_; }
-  // Messages that were not part of a transaction; their events may be of work that was undone, so
-  // they are left out.
+  // Counts non-transactional messages. They are skipped because they can belong to work that was
+  // rolled back.
   uint64_t untransacted() const { return untransacted_; }
 
  private:

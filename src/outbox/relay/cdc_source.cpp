@@ -1,12 +1,12 @@
-// CDC mode: the log tables, read through the write-ahead log. The stream tells rows in the order of
-// their commits; so do messages, which have no row. While there is no stream, because the slot is
-// gone, its creation waits for an open transaction, or the server refuses, trips read the tables as
-// in log mode, so that nothing waits and nothing is lost.
+// CDC mode: reads the log tables through the write-ahead log. The stream delivers rows and
+// tableless messages in commit order. There is no stream while the slot is lost, its creation waits
+// for an open transaction, or the server refuses. The tables are then polled as in log mode, so no
+// row is blocked or lost.
 //
-// Both ways share one checkpoint: a snapshot (what is visible in it is delivered) and a place in
-// the log (what commits before is delivered). A sign of life of ours joins them: it is written by a
-// statement that returns its snapshot, so when it comes back in the stream, everything visible in
-// that snapshot has come before.
+// Streaming and polling share one checkpoint: a snapshot (rows visible in it are delivered) and a
+// log position (earlier commits are delivered). A heartbeat links the two. The statement that
+// writes it returns its snapshot, so when the heartbeat arrives in the stream, all rows visible in
+// that snapshot have arrived.
 #include <algorithm>
 
 #include "outbox/relay/cdc_rows.hpp"
@@ -19,15 +19,15 @@ namespace {
 
 constexpr milliseconds kReconnectFirst{200};
 constexpr milliseconds kReconnectMax{10'000};
-// So long rows wait for a stream that has broken, before trips read them.
+// How long to wait for a broken stream before polling the tables.
 constexpr milliseconds kPatience{2'000};
 constexpr milliseconds kRead{1'000};
 constexpr milliseconds kCatchUp{20};
 constexpr milliseconds kSyncEvery{1'000};  // while rows come
-// A stream in which nothing comes for so many heartbeats, not even our own, is dead.
+// Reconnect after this many heartbeat intervals without any data.
 constexpr int kSilentBeats = 3;
 constexpr milliseconds kPlaceEvery{5'000};
-// The server looks for the publication in the catalog as it was where the slot stands.
+// The server looks up the publication in the catalog as of the slot's position.
 constexpr std::string_view kUndefinedObject = "42704";
 
 class CdcSource final : public LogSource {
@@ -90,7 +90,7 @@ class CdcSource final : public LogSource {
 
   async<logs::Rows> next(int64_t token, size_t max) override {
     logs::Rows out;
-    // Not ours, or the machine or the tables do not know yet.
+    // The lease is not held, or the machine or the tables have not caught up with it.
     if (token == 0 || token != tables_.generation() || !tables_.loaded()) {
       if (token == 0) begin(0);
       co_await alarm_->wait(token == 0 ? kRead : kCatchUp);
@@ -121,7 +121,7 @@ class CdcSource final : public LogSource {
  private:
   enum class Phase : uint8_t {
     connecting,  // rows wait a moment
-    polling,     // trips read
+    polling,     // rows are read from the tables
     streaming,
   };
 
@@ -137,7 +137,7 @@ class CdcSource final : public LogSource {
     place_ = tables_.mark().place;
   }
 
-  // A stream that has ended, or could not be had.
+  // Handles a stream that has ended or could not be opened.
   void broken(const Error& error) {
     log_.debug(options_.uri, "no stream: " + error.message());
     stream_.reset();
@@ -163,17 +163,17 @@ class CdcSource final : public LogSource {
     connect_at_ = now + std::min(kReconnectFirst * (1 << doublings), kReconnectMax);
   }
 
-  // A batch whose snapshot was taken when the slot was there (not one that an earlier relay has
-  // begun) has all that the slot does not tell, but for one thing: a transaction may have committed
-  // before the slot's first event, and stay invisible until its log is flushed or replicated. So
-  // all that had begun by the first such snapshot must have ended in the last one.
+  // A batch whose snapshot was taken after the slot existed (not one begun by an earlier relay) has
+  // all rows that the slot misses, with one exception. A transaction can commit before the slot's
+  // first event and stay invisible until its log is flushed or replicated. So every transaction
+  // begun by the first such snapshot must have ended in the last one.
   void batch_read() {
     const SnapshotFilter read(tables_.read_to());
     if (!begun_before_) begun_before_ = read.xmax();
     if (read.xmin() >= *begun_before_) caught_up_ = true;
   }
 
-  // From now on trips read. Says so once.
+  // Switches to polling the tables and logs that once.
   void poll(const std::string& why) {
     if (phase_ == Phase::polling) return;
     phase_ = Phase::polling;
@@ -216,7 +216,7 @@ class CdcSource final : public LogSource {
     failures_ = 0;
   }
 
-  // True when the slot can be read; false: call again. Rows that it does not tell must be read from
+  // True if the slot can be read; false: call again. Rows that the slot misses must be read from
   // the tables first.
   async<Result<bool>> prepare_slot() {
     Result<std::optional<SlotState>> found = co_await slot_state(database_, cdc_.slot);
@@ -234,8 +234,8 @@ class CdcSource final : public LogSource {
       co_return error;
     }
     if (slot.active_pid != 0) {
-      // We have the lease: whoever reads it is a relay that has lost it, or a session of ours that
-      // the server has not given up yet.
+      // This relay has the lease, so the slot's reader is a former leader or a stale session of
+      // this relay.
       Result<void> ended =
           co_await guarded("SELECT pg_terminate_backend($1::integer)", Value(slot.active_pid));
       if (!ended) co_return std::move(ended.error());
@@ -267,7 +267,7 @@ class CdcSource final : public LogSource {
     co_return true;
   }
 
-  // Waits for transactions that are open, so trips must read meanwhile.
+  // Creating a slot waits for open transactions, so the tables are polled meanwhile.
   async<Result<bool>> make_slot() {
     if (phase_ != Phase::polling) {
       poll("replication slot " + cdc_.slot + " has to be made");
@@ -292,7 +292,7 @@ class CdcSource final : public LogSource {
     co_return Result<void>();
   }
 
-  // From trips to the stream, when nothing is left that only trips can tell.
+  // Switches from polling to the stream once all rows that the stream misses have been read.
   async<> switch_over() {
     if (tables_.in_batch()) poll("a backlog was being read");
     if (!caught_up_ || reading_ || tables_.in_batch()) {
@@ -334,7 +334,7 @@ class CdcSource final : public LogSource {
       if (text == beat_text_) came_back(lsn);
     const bool found = !taken.rows.rows.empty();
     news_ = news_ || found;
-    // A place without a row is worth a checkpoint only now and then: it lets the slot go on.
+    // Checkpoint a position without rows only occasionally; it just advances the slot.
     if (!found && now - place_at_ < kPlaceEvery) taken.rows.end.reset();
     if (taken.rows.end) place_at_ = now;
     const LogPosition* last = found ? &taken.rows.rows.back().position : nullptr;
@@ -343,7 +343,7 @@ class CdcSource final : public LogSource {
     out = std::move(taken.rows);
   }
 
-  // A sign of life that comes back to us through the stream, with the snapshot of its statement.
+  // Writes a heartbeat, which returns through the stream, and keeps its statement's snapshot.
   async<> beat() {
     const int64_t generation = generation_;
     beat_at_ = clock_.steady() + (news_ ? kSyncEvery : cdc_.heartbeat);
@@ -372,7 +372,7 @@ class CdcSource final : public LogSource {
     place_at_ = {};
   }
 
-  // What commits before the checkpoint's place need not come again.
+  // Commits before the checkpoint's position need no redelivery.
   void confirm() {
     if (stream_ && tables_.mark().place.lsn != 0) stream_->confirm(tables_.mark().place.lsn);
   }
@@ -403,12 +403,12 @@ class CdcSource final : public LogSource {
   std::unique_ptr<sql::ReplicationStream> stream_;
   std::unique_ptr<StreamRows> rows_;
   uint64_t epoch_ = 0;  // counts switches to the stream
-  StreamPlace place_;   // of the last row that was given away
+  StreamPlace place_;   // of the last row returned
   bool slot_ready_ = false;
-  bool caught_up_ = false;    // the table has nothing that the slot does not tell
+  bool caught_up_ = false;    // all rows that the slot misses have been read
   bool fresh_batch_ = false;  // the batch that is being read began when the slot was ready
   std::optional<uint64_t> begun_before_;  // transactions below are waited for
-  bool reading_ = false;                  // a trip reads
+  bool reading_ = false;                  // a table read is running
   bool drop_ = false;
   SteadyTime connecting_since_{};
   SteadyTime connect_at_{};

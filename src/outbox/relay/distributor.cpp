@@ -13,8 +13,8 @@ constexpr milliseconds kOpenAgain{1000};
 constexpr milliseconds kCloseLimit{5000};
 constexpr milliseconds kClosing{10};
 
-// What the events' own table keeps of a subscriber's options: an event is never given up here, for
-// nothing has been sent yet.
+// Derives the options of the main table's relay from a subscriber's. That relay never gives up an
+// event, because no send has been tried yet.
 OutboxOptions for_source(OutboxOptions options) {
   options.subscriber.clear();
   options.distributes = true;
@@ -102,15 +102,15 @@ async<> Distributor::hand_on(Batch batch) {
   if (!settled) s_.log.debug(options_.uri, settled.error().message());
 }
 
-// Claimed rows are copied when they are marked. Rows of a log are not, so they are copied here, and
-// come again after a crash as they do to every target.
+// Claimed rows are copied when they are marked. Log rows get no mark, so they are copied here.
+// After a crash they are redelivered, as for any target.
 async<Result<void>> Distributor::copy(const Batch& batch) {
   std::vector<int64_t> logged;
   for (const Exchange& exchange : batch)
     if (exchange.delivery & kFromLog)
       logged.push_back(exchange.message.headers.find("outbox.id")->to_int().value_or(0));
   if (logged.empty()) co_return Result<void>();
-  // After the events were read: whoever subscribed before one was written is there.
+  // Listed after the read, so that it includes every subscriber that is older than an event.
   Result<std::vector<std::string>> queues = co_await subscriber_tables(s_.database, options_.table);
   if (!queues) co_return std::move(queues.error());
   std::vector<sql::Command> commands;

@@ -1,6 +1,6 @@
-// Hands each event of an outbox to its subscribers: a relay of the table that copies what it marks
-// as sent to the tables of all of them, in one transaction. The routes of one engine that subscribe
-// to an outbox share one, which works as long as one of them does. Shard thread.
+// Distributes an outbox's events to its subscribers. It is a relay that marks rows as sent and
+// copies them to every subscriber's table in one transaction. The subscribing routes of an engine
+// share one, which runs while any of them does. Event loop thread.
 #pragma once
 
 #include <memory>
@@ -14,10 +14,10 @@ namespace drom::outbox {
 
 class Distributor {
  public:
-  // `options` of one of the subscribers: they say how the events' own table is read.
+  // `options` are those of one subscriber and specify how the main table is read.
   Distributor(const OutboxServices& services, OutboxOptions options);
 
-  // Of this engine, before it starts: none may miss the first events.
+  // Registers a subscriber of this engine before the start, so that it misses no event.
   void expect(std::string subscriber);
 
   async<Result<void>> join();

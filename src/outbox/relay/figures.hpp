@@ -23,22 +23,22 @@ struct OutboxStats {
   uint64_t purged = 0;
   // Now.
   int buckets = 0;       // leased
-  size_t in_flight = 0;  // on their way through the route
+  size_t in_flight = 0;  // being processed by the route
   size_t buffered = 0;   // read, waiting for their turn
-  bool paused = false;   // the target is away
+  bool paused = false;   // the target is unavailable
   bool database_down = false;
-  // CDC mode: rows come through the replication stream, else from the tables; and how many bytes
-  // of write-ahead log its slot made the server keep, as of the last look.
+  // CDC mode: whether rows come from the replication stream rather than the tables, and the bytes
+  // of write-ahead log that the slot retained at the last check.
   bool streaming = false;
   std::optional<int64_t> slot_lag;
-  // Not ready: rows have been due for longer than the relay should need, and none of them was sent
-  // or failed. A process that answers is not a relay that gets on.
+  // False if rows have been due for longer than the relay should need and none was sent or failed.
+  // A responsive process does not prove that the relay makes progress.
   bool ready = true;
   std::string why;  // "" while ready
-  // As of the last look at the whole table, a few seconds ago.
+  // From the last sample of the whole table, a few seconds old.
   int64_t due = 0;  // at most kLagRows are counted
   std::optional<milliseconds> oldest_due;
-  // Also those that wait after a failure, behind another one of their key, or for a person.
+  // Includes rows in backoff, rows blocked by their key, and parked rows.
   int64_t unsent = 0;
   std::optional<milliseconds> oldest_unsent;
   struct Lag {

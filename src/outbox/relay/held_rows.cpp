@@ -76,7 +76,7 @@ async<Result<void>> HeldRows::settle(std::vector<Receipt> receipts) {
   co_return done;
 }
 
-// With the receipts of the rows that were to follow it, should it have failed.
+// If the row was not delivered, also adds receipts for the later rows of its key.
 void HeldRows::add(Receipt receipt, std::vector<Receipt>& to) {
   const std::string key = receipt.exchange.key;
   const bool done = receipt.outcome == Outcome::done;

@@ -1,6 +1,5 @@
-// The rows that log mode holds: an ordinary relay of claim mode works them behind the log. What it
-// hands out waits here, one batch at a time, until the consumer of the log takes it along. Owned by
-// that consumer; shard thread.
+// Rows that log mode has put on hold. A claim-mode relay retries them; this class keeps its current
+// batch until the log consumer polls it. Owned by that consumer; event loop thread.
 #pragma once
 
 #include <map>
@@ -18,10 +17,10 @@ class HeldRows {
   HeldRows(const OutboxServices& services, const OutboxOptions& options, Alarm& news);
 
   async<Result<void>> open();
-  // Runs beside the rest, until stop().
+  // Background task; runs until stop().
   async<> take();
-  // At most `max`. The rest of a key waits until its first part has come back, because nothing may
-  // pass a row that fails.
+  // Returns at most `max` rows. Later rows of a key wait until the earlier ones are settled, so
+  // that they cannot overtake a row that fails.
   Batch some(size_t max);
   async<Result<void>> settle(std::vector<Receipt> receipts);
   // The relay of the held rows cannot see by itself that the target takes other rows.
@@ -40,7 +39,7 @@ class HeldRows {
   std::unique_ptr<Consumer> relay_;
   std::unique_ptr<Alarm> room_;  // batch_ is empty
   Batch batch_;
-  std::map<std::string, int> out_;  // rows of a key that were taken, and have not come back
+  std::map<std::string, int> out_;  // per key: rows taken and not yet settled
   bool target_works_ = false;       // a row of the log was sent since the last failure
   bool stopped_ = false;
 };

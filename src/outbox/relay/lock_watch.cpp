@@ -10,8 +10,8 @@ using sql::Dialect;
 constexpr milliseconds kLookEvery{1000};
 constexpr milliseconds kPatience{3000};
 
-// Whoever waits for `table` is found by the text of its statement, since a lock of a row does not
-// name the table. Pid, ms since the transaction began, state, the last statement.
+// Finds sessions that wait for `table` by statement text, since a row lock does not name the table.
+// Returns the blocker's pid, transaction age in ms, state and last statement.
 constexpr const char* kPostgres =
     R"(SELECT b.pid, (extract(epoch FROM now() - b.xact_start) * 1000)::bigint, b.state, left(b.query, 200)
 FROM pg_stat_activity AS a CROSS JOIN LATERAL unnest(pg_blocking_pids(a.pid)) AS p(pid)
@@ -25,7 +25,7 @@ FROM information_schema.innodb_lock_waits AS w
   JOIN information_schema.innodb_trx AS a ON a.trx_id = w.requesting_trx_id
   JOIN information_schema.innodb_trx AS b ON b.trx_id = w.blocking_trx_id
 WHERE locate($1, a.trx_query) > 0 ORDER BY b.trx_started LIMIT 1)";
-// LOCK TABLES and the like: the holder is not told without a plugin of the server.
+// LOCK TABLES and similar. The server reports the holder only with a plugin.
 constexpr const char* kMysqlTable =
     "SELECT state FROM information_schema.processlist WHERE state LIKE 'Waiting for table%' AND "
     "locate($1, info) > 0 LIMIT 1";

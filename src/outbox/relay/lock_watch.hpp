@@ -1,5 +1,5 @@
-// Names whoever holds a lock that a statement of ours waits for: nothing else would tell why
-// nothing gets on. Servers only: SQLite gives up by itself. Shard thread.
+// Reports which session holds a lock that blocks the relay, since such a stall produces no error.
+// Database servers only: SQLite times out by itself. Event loop thread.
 #pragma once
 
 #include <memory>
@@ -12,7 +12,7 @@
 
 namespace drom::outbox {
 
-// Who keeps a statement about `table` waiting, and how that ends; empty: nobody.
+// Describes the session that blocks statements on `table` and how to end it. Empty if none does.
 async<std::string> lock_holder(sql::Database& database, std::string table);
 
 // Watches the statements of one relay.
@@ -22,10 +22,10 @@ class LockWatch {
   void begins();
   // Only a statement that succeeded shows that the table is free.
   void ends(bool ok);
-  // Runs beside the relay, until stop().
+  // Background task; runs until stop().
   async<> run();
   void stop();
-  const std::string& holder() const { return holder_; }  // while somebody is in the way
+  const std::string& holder() const { return holder_; }  // set while blocked
 
  private:
   sql::Database& database_;
@@ -34,9 +34,9 @@ class LockWatch {
   std::string uri_;
   std::string table_;
   std::unique_ptr<Alarm> look_;
-  std::optional<SteadyTime> since_;  // of the statement that is under way
+  std::optional<SteadyTime> since_;  // start of the running statement
   std::string holder_;
-  bool logged_ = false;  // a lock, and not yet its end
+  bool logged_ = false;  // a lock was logged, its release not yet
   bool stopped_ = false;
 };
 

@@ -1,7 +1,6 @@
-// Where the log relay reads: the insert-only tables (log_tables.cpp), or the write-ahead log that
-// tells of them (cdc_source.cpp). Executes the trips that machines/log_relay asks for, one at a
-// time, each write as one transaction that checks the lease's token. Owned by the consumer; shard
-// thread.
+// The input of a log relay: the insert-only tables (log_tables.cpp) or their write-ahead log
+// (cdc_source.cpp). Executes LogRelay's requests one at a time. Each write is one transaction that
+// checks the lease token. Owned by the consumer; event loop thread.
 #pragma once
 
 #include <memory>
@@ -30,12 +29,12 @@ struct CdcOptions {
   std::string slot;
   std::string publication;
   milliseconds heartbeat{10'000};
-  int64_t slot_lag_max = 0;  // bytes of write-ahead log that the slot may hold back; 0: any
+  int64_t slot_lag_max = 0;  // bytes of write-ahead log that the slot can retain; 0: no limit
 };
 
-// A place in the stream: what commits before is delivered, and so many events of the transaction
-// that commits there. As a LogPosition it also names the start of the stream (epoch) that told it:
-// what trips have read before that start comes before it.
+// A stream position: all earlier commits are delivered, plus a number of events of the transaction
+// that commits there. As a LogPosition it includes the stream start (epoch) that produced it, and
+// sorts after rows that were read from the tables before that start.
 struct StreamPlace {
   uint64_t lsn = 0;
   uint64_t nth = 0;
@@ -56,18 +55,18 @@ class LogSource {
   virtual ~LogSource() = default;
   // Creates and checks what this mode needs. Errors of kind config say what to do.
   virtual async<Result<void>> open() = 0;
-  // `failure` holds the error of a trip that did not work.
+  // `failure` receives the error of a failed request.
   virtual async<logs::LeaseAnswer> lease(LogLease request, Error* failure) = 0;
   virtual async<logs::TripAnswer> trip(LogTrip trip, Error* failure) = 0;
   virtual async<Result<void>> release() = 0;
-  // Housekeeping while we lead, between trips. Returns when to call again.
+  // Housekeeping by the lease holder, between requests. Returns when to call again.
   virtual async<SteadyTime> maintain() = 0;
 
-  // A source that pushes: next() gives the rows that have come, at most about `max`, or nothing
-  // after a while or interrupt(). They belong to the lease of `token`, the machine's; when the
-  // machine has another one by then, they are to be thrown away. Runs beside the trips.
+  // For a source that pushes, next() returns up to about `max` rows, or none after a timeout or
+  // interrupt(). The rows belong to the lease `token`; discard them if the machine's token has
+  // changed by then. Runs concurrently with the other requests.
   virtual bool pushes() const { return false; }
-  virtual bool pulls() const { return true; }  // whether trips shall read now
+  virtual bool pulls() const { return true; }  // whether trip() should read rows now
   virtual async<logs::Rows> next(int64_t token, size_t max);
   virtual void interrupt() {}
   virtual void describe(OutboxStats&) const {}

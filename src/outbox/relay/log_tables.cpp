@@ -11,8 +11,8 @@
 namespace drom::outbox {
 namespace {
 
-// A batch of at most so many rows is read in one piece by transaction; a larger one (a backlog) by
-// id, page by page.
+// A batch up to this size is read at once, by transaction id. A larger one (a backlog) is paged by
+// row id.
 constexpr int64_t kBatchMax = 5000;
 constexpr int64_t kHeldKeysMax = 20'000;
 constexpr int64_t kMarksMax = 1000;
@@ -30,7 +30,7 @@ bool gives_up(const LogTrip& trip) {
                              [](const Hold& hold) { return hold.to != FailedMark::To::retry; });
 }
 
-// The failpoint before the trip that wants it to fail, or null.
+// The name of the failpoint that fails this request before it runs, or null.
 const char* failing_before(const LogTrip& trip) {
   if (trip.read > 0 && failpoint("poll.before_fetch")) return "poll.before_fetch";
   if (gives_up(trip) && failpoint("dlq.before")) return "dlq.before";
@@ -194,12 +194,11 @@ async<> LogTables::turn_to(int slot) {
                                  std::to_string(slot) + " from now on");
 }
 
-// A load always draws a new token. Taking it waits for a checkpoint of ours that is still under
-// way and refuses one that comes later, so that what is read next is final. False: another owner
-// has the lease.
+// A load always takes a new token. That waits for a checkpoint in flight and fences later ones, so
+// the checkpoint read next is final. Returns false if another owner has the lease.
 async<Result<bool>> LogTables::take_lease(bool load) {
   if (!held_) {
-    // Whoever stands by does not write.
+    // Check first, so that a standby relay does not write.
     Result<sql::Rows> other = co_await database_.execute(statements_.lease_peek, owner_params());
     if (!other) co_return std::move(other.error());
     if (!other->rows.empty()) co_return false;
@@ -276,9 +275,8 @@ void LogTables::resume(Mark mark) {
   mark_ = std::move(mark);
 }
 
-// After a dump was restored elsewhere, transaction ids are another server's and mean nothing.
-// What was delivered cannot be told apart any more, so everything that the tables still hold is
-// delivered (again).
+// After a dump is restored on another server, the stored transaction ids are meaningless. Delivered
+// rows cannot be identified, so all rows still in the tables are delivered, some again.
 async<Result<bool>> LogTables::repair(std::string system, logs::LeaseAnswer& answer, Mark& mark) {
   List params;
   params.push_back(mark.s1);
@@ -409,8 +407,8 @@ LogRow LogTables::row(List columns) const {
   return out;
 }
 
-// Begins a transaction that locks and then looks at what was committed before the lock: each
-// statement needs its own snapshot, whatever the database's default is.
+// Begins a transaction that locks and then reads rows committed before the lock. Each statement
+// needs its own snapshot, regardless of the database's default isolation.
 async<Result<std::unique_ptr<sql::Transaction>>> LogTables::begin_guarded(std::string lock) {
   Result<std::unique_ptr<sql::Transaction>> begun = co_await database_.begin();
   if (!begun) co_return begun;
@@ -424,16 +422,16 @@ async<Result<std::unique_ptr<sql::Transaction>>> LogTables::begin_guarded(std::s
   co_return std::move(held.error());
 }
 
-// Checkpoints are insert-only, like the log: a row that is updated ten times a second would grow
-// a long chain of versions under one open transaction. Emptying them must not wait for a reader
-// (a dump), or delivery would: it happens beside the checkpoints and gives up at once.
+// Checkpoints are insert-only, like the log: a row updated ten times a second would grow a long
+// version chain under one open transaction. Waiting for a reader (a dump) would block delivery, so
+// trimming runs separately from checkpoints and gives up at once.
 async<> LogTables::trim_marks() {
   Result<sql::Rows> count = co_await database_.execute(statements_.marks_count, List());
   if (!count || integer(count->rows.at(0).at(0)) < kMarksMax) co_return;
   Result<std::unique_ptr<sql::Transaction>> begun = co_await begin_guarded(statements_.marks_lock);
   if (!begun) co_return;
   sql::Transaction& transaction = **begun;
-  // What the table says, not what we know: the result of a checkpoint may have been lost.
+  // Read the last checkpoint from the table, because the reply to a checkpoint can be lost.
   Result<sql::Rows> last = co_await transaction.execute(statements_.last_mark, List());
   bool good = last.ok() && !last->rows.empty();
   if (good) {
@@ -451,8 +449,8 @@ async<> LogTables::trim_marks() {
   if (!committed) log_.debug(options_.uri, "old checkpoints could not be removed yet");
 }
 
-// Empties a table when all its rows are behind the checkpoint. Whoever has rows in it that are
-// not committed holds a lock on it, so getting ours at once means that there are none.
+// Truncates a table whose rows are all checkpointed. A writer with uncommitted rows holds a lock on
+// the table, so getting the lock proves that there are none.
 async<bool> LogTables::truncate(int slot) {
   const Snapshot mark(mark_.s1);
   Result<std::unique_ptr<sql::Transaction>> begun = co_await begin_guarded(statements_.lock[slot]);

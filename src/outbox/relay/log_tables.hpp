@@ -3,8 +3,8 @@
 // it nor is lost: its rows are in the batch after its commit. Inside a batch rows come by id, which
 // per key is commit order when writers of a key exclude each other.
 //
-// The same tables can be read through the write-ahead log (cdc_source.cpp). A checkpoint then names
-// both: what is visible in s1 is delivered, and what the stream told up to a place. Shard thread.
+// The same tables can be read through the write-ahead log (cdc_source.cpp). A checkpoint then
+// covers the rows visible in s1 and the stream up to a position. Event loop thread.
 #pragma once
 
 #include <array>
@@ -20,7 +20,7 @@ namespace drom::outbox {
 
 class LogTables final : public LogSource {
  public:
-  // Where delivery stands.
+  // A checkpoint of delivery.
   struct Mark {
     std::string s1 = kNothing;
     std::string s2;  // empty: none; else rows up to last_id that are visible in it, too
@@ -36,14 +36,14 @@ class LogTables final : public LogSource {
   async<Result<void>> release() override;
   async<SteadyTime> maintain() override;
 
-  // For the stream. Another generation means: go on from mark().
+  // When the generation changes, the stream must restart from mark().
   int64_t generation() const { return generation_; }
   bool loaded() const { return !fresh_; }  // mark() is that of the generation
   const Mark& mark() const { return mark_; }
-  // Rows visible in this have been read by trips or come before the last synchronized place.
+  // Rows visible in this snapshot were read from the tables or precede the last sync point.
   const std::string& read_to() const { return s1_; }
   bool in_batch() const { return paging_; }
-  // What is visible in `snapshot` has been read, or comes before the place `at` of the stream.
+  // Rows visible in `snapshot` have been read, or precede the stream position `at`.
   struct SyncPoint {
     uint64_t epoch = 0;
     uint64_t lsn = 0;
@@ -67,7 +67,7 @@ class LogTables final : public LogSource {
     uint64_t batches = 0;  // the last one before it
   };
 
-  // The emptying of the tables that take no new rows, one after another.
+  // One pass that truncates the inactive tables in turn.
   struct Round {
     int current = 0;  // takes the new rows
     bool full = false;
@@ -107,16 +107,16 @@ class LogTables final : public LogSource {
   bool held_ = false;  // the lease, as far as we know
   int64_t token_ = 0;  // in the database
   std::string identity_;
-  std::string system_;  // empty: not told
-  // What the machine sees as the token: another one when it must read from the checkpoint again.
+  std::string system_;  // empty: unknown
+  // The token that the machine sees. It changes when reading must restart at the checkpoint.
   int64_t generation_ = 0;
   bool fresh_ = false;         // of a generation that has not been loaded yet
   Mark mark_;                  // the last checkpoint
-  std::deque<Batch> batches_;  // read and not behind the checkpoint
+  std::deque<Batch> batches_;  // read, not yet checkpointed
   uint64_t number_ = 0;
-  std::deque<Sync> syncs_;  // not behind the checkpoint
+  std::deque<Sync> syncs_;  // not yet checkpointed
   std::optional<Round> round_;
-  // Where reading goes on.
+  // The next read position.
   std::string s1_ = kNothing;
   std::string s2_;
   int64_t last_id_ = 0;

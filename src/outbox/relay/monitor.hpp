@@ -47,7 +47,7 @@ class RelayMonitor {
   Log& log_;
   Clock& clock_;
   milliseconds silence_max_;
-  std::optional<std::pair<Access, SteadyTime>> trip_;  // under way, and since when
+  std::optional<std::pair<Access, SteadyTime>> trip_;  // running request and its start
   std::string uri_;
   std::string database_failure_;  // the last one
   bool data_down_ = false;

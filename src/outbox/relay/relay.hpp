@@ -1,4 +1,4 @@
-// The two ends of an outbox; made by the endpoint in outbox.cpp.
+// The producer and consumer of an outbox. Created by connectors/outbox/outbox.cpp.
 #pragma once
 
 #include <map>
@@ -23,7 +23,7 @@ enum class Mode : uint8_t {
   cdc,    // as log, and read through the write-ahead log
 };
 
-// Tells the deliveries of log mode from those of claimed rows, which are row ids.
+// Distinguishes log-mode deliveries from those of claimed rows, which are row ids.
 inline constexpr uint64_t kFromLog = uint64_t{1} << 63;
 
 struct OutboxOptions {
@@ -62,15 +62,15 @@ inline TableShape shape_of(const OutboxOptions& options) {
   return out;
 }
 
-// How the routes of this engine read their tables, for writers that are not told how.
+// The mode in which this engine's routes read each table, for writers without a configured mode.
 using RelayModes = std::map<std::pair<const sql::Database*, std::string>, Mode>;
 
 class Distributor;
-// How the routes of this engine read its outboxes; null: by one that subscribes under no name.
+// The distributor of each outbox that this engine reads. Null: its reader has no subscriber name.
 using Distributors =
     std::map<std::pair<const sql::Database*, std::string>, std::shared_ptr<Distributor>>;
 
-// What both ends use; all of it outlives the endpoint.
+// Dependencies of producer and consumer. All of them outlive the endpoint.
 struct OutboxServices : Shard {
   sql::Database& database;
   SampleBoard* board = nullptr;  // null: the relay publishes no metrics
@@ -80,7 +80,7 @@ struct OutboxServices : Shard {
 
 std::unique_ptr<Producer> make_producer(const OutboxServices& services,
                                         const OutboxOptions& options);
-// By the mode.
+// Creates the relay for the configured mode.
 std::unique_ptr<Consumer> make_consumer(const OutboxServices& services,
                                         const OutboxOptions& options);
 std::unique_ptr<Consumer> make_claim_consumer(const OutboxServices& services,

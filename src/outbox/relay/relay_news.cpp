@@ -11,7 +11,7 @@ constexpr milliseconds kSayAgain = std::chrono::minutes(10);
 constexpr milliseconds kUsualPause{2000};  // needs no explanation
 constexpr std::string_view kRetryAfter = "; Retry-After asks for ";
 
-// Answers that differ in numbers and ids only give one reason.
+// Errors that differ only in numbers and ids count as one reason.
 std::string without_ids(std::string_view reason) {
   const auto in_word = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-';

@@ -1,6 +1,5 @@
-// What a relay tells in the log of its events: why they wait, once and not at every attempt; that
-// nothing is sent, and when something is again; each event that is given up. Owned by a consumer;
-// shard thread.
+// A relay's log lines about its events: why they wait (once, not per attempt), when sending stalls
+// and resumes, and each event that is given up. Owned by a consumer; event loop thread.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +13,7 @@
 
 namespace drom::outbox {
 
-// What to append to the error of a target that has asked for a wait.
+// The suffix for the error text of a target that has requested a delay.
 std::string retry_after_note(milliseconds asked, milliseconds max, WallTime now);
 
 class RelayNews {
@@ -23,13 +22,13 @@ class RelayNews {
       : log_(log), clock_(clock), uri_(std::move(uri)) {}
 
   void failed(const FailedMark& row);
-  // What the engine has settled, and whether the relay pauses because of it.
+  // Record the settled rows, and whether the relay pauses because of them.
   void settled(const relay::SettledAll& rows);
   void went_on(bool paused);
   // Sends neither succeed nor fail.
   void hangs(std::string reason);
   const std::string& last_failure() const { return failure_; }
-  // A look at the table has found so many unsent events.
+  // Records the number of unsent events that a sample of the table found.
   void due(uint64_t events);
 
  private:
@@ -40,7 +39,7 @@ class RelayNews {
   std::string uri_;
   std::deque<std::pair<std::string, SteadyTime>> told_;  // reasons, the oldest first
   std::string failure_;                                  // the last one, until rows are sent again
-  bool sent_ = false;                                    // something of what was settled last
+  bool sent_ = false;                                    // the last settled batch had a sent row
   bool stalled_ = false;                                 // nothing is sent
   bool stall_told_ = false;
 };

@@ -1,6 +1,6 @@
-// Where a relay's rows and leases live: the trips that its machine asks for, each of which happens
-// as a whole or not at all. The one contract for all stores (SQL databases, the simulated one).
-// One trip at a time; shard thread.
+// Storage of a relay's rows and leases, implemented by the SQL stores and the simulated one. Each
+// request of the machine is atomic, except on MySQL (table/mysql.hpp). One request at a time; event
+// loop thread.
 #pragma once
 
 #include "drom/rt/async.hpp"
@@ -12,17 +12,17 @@ class RelayStore {
  public:
   virtual ~RelayStore() = default;
 
-  // Before the first trip; finds out what guards this outbox.
+  // Call before the first request. Determines guarded().
   virtual async<Result<void>> open() = 0;
-  // True when something stronger than leases decides who is the relay, so that they may be long.
+  // True if a stronger lock than the leases selects the relay, so that leases can be long.
   virtual bool guarded() const = 0;
   virtual void set_lease(milliseconds lease) = 0;
   virtual void close() = 0;
 
-  // An answer that is not ok: nobody knows whether the trip happened; `failure` says why.
+  // If the answer is not ok, the outcome is unknown and `failure` holds the error.
   virtual async<LeaseAnswer> lease(LeaseRequest request, Error* failure) = 0;
   virtual async<relay::DataAnswer> data(DataTrip trip, Error* failure) = 0;
-  // Gives back all buckets and leaves the circle of relays.
+  // Releases all buckets and deregisters the relay.
   virtual async<LeaseAnswer> leave(Error* failure) = 0;
 };
 

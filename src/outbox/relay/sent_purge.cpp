@@ -57,10 +57,9 @@ async<Result<SentPurge::Done>> SentPurge::run(int64_t max) {
   co_return done;
 }
 
-// Ids rise roughly with age. In a part of the table that is too young, the scan skips ahead by
-// growing distances, so that a large table costs few reads. Where it then finds old rows, or the
-// end of the table, it looks at what it has passed over. A scan that has deleted rows is followed
-// by another one at once.
+// Ids roughly follow creation time. Where rows are too young, the scan skips ahead by growing
+// distances, so that a large table costs few reads. When it then finds old rows or the end of the
+// table, it checks the skipped range. A scan that has deleted rows is followed by another at once.
 void SentPurge::go_on(int64_t looked, int64_t upto, bool aged, int64_t max, Done& done) {
   const bool old = done.deleted > 0 || aged;
   found_ = found_ || done.deleted > 0;

@@ -1,6 +1,6 @@
 // Deletes sent rows that are older than the retention. Scans the table in chunks in id order, so it
 // needs no index on the time, and recently sent rows among the oldest do not stop it. Owned by the
-// relay's store. One call at a time, shard thread.
+// relay's store. One call at a time, event loop thread.
 #pragma once
 
 #include <cstdint>
@@ -35,8 +35,8 @@ class SentPurge {
   std::string look_;    // $1 after this id, $2 limit, $3 retention in ms; empty: no time of sending
   std::string remove_;  // $1 after this id, $2 up to this id, $3 retention in ms
   int64_t from_ = kFront;
-  int64_t skip_ = 0;          // what was passed over before from_
-  int64_t walk_to_ = kFront;  // nothing is passed over up to this id
+  int64_t skip_ = 0;          // size of the skip before from_
+  int64_t walk_to_ = kFront;  // no skipping up to this id
   bool narrows_ = false;      // the end of the table is near: skips get smaller
   bool found_ = false;        // this scan has deleted rows
 };

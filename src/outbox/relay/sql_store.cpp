@@ -23,7 +23,7 @@ bool gives_up(const DataTrip& trip) {
       trip.failed, [](const FailedMark& mark) { return mark.to != FailedMark::To::retry; });
 }
 
-// The failpoint before the trip that wants it to fail, or null.
+// The name of the failpoint that fails this request before it runs, or null.
 const char* failing_before(const DataTrip& trip) {
   if (trip.read && failpoint("poll.before_fetch")) return "poll.before_fetch";
   if (gives_up(trip) && failpoint("dlq.before")) return "dlq.before";
@@ -136,8 +136,8 @@ async<LeaseAnswer> OutboxStore::leave(Error* failure) {
   co_return answer;
 }
 
-// One statement for all rows of one token; there is hardly ever more than one. `counted` tells
-// which commands say how many marks were taken.
+// One statement per token; there is rarely more than one. `counted` receives the indexes of the
+// commands whose row counts are accepted marks.
 void OutboxStore::add_sent_marks(const std::vector<SentMark>& marks,
                                  std::vector<sql::Command>& commands,
                                  std::vector<size_t>& counted) const {
@@ -184,9 +184,9 @@ sql::Command OutboxStore::read(const ReadRequest& request) const {
   return {request.untried ? statements_.read_untried : statements_.read_some, std::move(params)};
 }
 
-// A lone statement needs no transaction of ours: an idle look at SQLite then takes no write lock.
-// MySQL takes one statement at a time, and locks must not outlast the one that took them; but what
-// is copied is marked or deleted in the same transaction.
+// A single statement runs without a transaction, so an idle poll of SQLite takes no write lock.
+// MySQL runs one statement per round trip, and locks must not outlast their statement. Only a copy
+// shares a transaction with its mark or delete.
 async<Result<std::vector<sql::Rows>>> OutboxStore::run(std::vector<sql::Command> commands) {
   if (syntax_.one_statement_per_trip) {
     std::vector<sql::Rows> out;
@@ -232,7 +232,7 @@ async<relay::DataAnswer> OutboxStore::purge(size_t max, Error* failure) {
   co_return answer;
 }
 
-// The rows were read before, so whoever subscribed before one was written is among them.
+// Called after the read, so it includes every subscriber that is older than one of the rows.
 async<Result<std::vector<std::string>>> OutboxStore::find_subscribers() {
   Result<std::vector<std::string>> queues =
       co_await subscriber_tables(database_, options_.shape.table);
@@ -246,7 +246,7 @@ async<Result<std::vector<std::string>>> OutboxStore::find_subscribers() {
 
 async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
   relay::DataAnswer answer;
-  if (trip.purge > 0) {  // in transactions of its own; marks may come with it
+  if (trip.purge > 0) {  // uses separate transactions; the request can also have marks
     answer = co_await purge(trip.purge, failure);
     if (!answer.ok || (trip.sent.empty() && trip.failed.empty() && !trip.read)) co_return answer;
     answer.ok = false;
@@ -261,8 +261,8 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
     }
     queues = std::move(*found);
   }
-  // What a failure writes may undo nothing of the next owner, and no row is copied by two: hold the
-  // lease meanwhile.
+  // Lock the lease, so that a failure mark cannot overwrite the next owner's work and two relays
+  // cannot copy the same row.
   if (!trip.failed.empty() || !queues.empty())
     if (std::optional<sql::Command> lock = leases_.lock()) commands.push_back(std::move(*lock));
   std::vector<size_t> counted;
@@ -293,7 +293,7 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
   size_t taken = 0;
   for (const size_t i : counted) {
     size_t marked = static_cast<size_t>((*results)[i].affected);
-    // MySQL counts two for a row of drom_trouble that is written over.
+    // MySQL counts an overwritten row of drom_trouble twice.
     if (i + 1 == marks_end && !trip.failed.empty()) marked = std::min(marked, trip.failed.size());
     taken += marked;
   }

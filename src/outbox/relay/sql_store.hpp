@@ -1,5 +1,5 @@
-// The relay's side of the outbox tables: executes the trips that the machine asks for, one at a
-// time, each as one transaction in one round trip. Owned by the consumer; shard thread.
+// Executes the OutboxRelay machine's requests on SQL tables, one at a time. Marks and read share
+// one transaction and round trip, except on MySQL. Owned by the consumer; event loop thread.
 #pragma once
 
 #include <memory>
@@ -18,7 +18,7 @@ struct StoreOptions {
   SentPolicy sent = SentPolicy::mark;
   milliseconds lease{10'000};
   milliseconds retention{0};  // of sent rows; 0 = kept
-  // Whoever marks a row as sent copies it to all subscribers in the same transaction.
+  // Marking a row as sent copies it to all subscribers in the same transaction.
   bool distributes = false;
   bool to_logs = false;  // their tables are those of log mode
 };

@@ -34,7 +34,7 @@ class SubscriberConsumer final : public Consumer {
   }
   void stop() override { queue_->stop(); }
   async<> close() override {
-    std::vector<async<>> closing;  // together: each may wait for the database
+    std::vector<async<>> closing;  // concurrently: each can wait for the database
     if (std::exchange(joined_, false)) closing.push_back(distributor_->leave());
     closing.push_back(queue_->close());
     co_await run_all(std::move(closing));

@@ -9,7 +9,7 @@ namespace {
 
 constexpr size_t kNameMax = 63;
 
-// Whatever is allowed in a slot's name, from any text.
+// Reduces any text to a valid slot name.
 std::string slot_text(std::string_view text) {
   std::string out;
   for (const char c : text.substr(0, kNameMax)) {

@@ -13,7 +13,7 @@ using sql::CatalogColumn;
 using sql::CatalogTable;
 using sql::Dialect;
 
-// What our own table must have, with the type that a column added later gets.
+// A required column of our table, with the type to use when adding it.
 struct OwnColumn {
   std::string_view name;
   std::string_view postgres;
@@ -194,7 +194,7 @@ std::string archive_ddl(const Syntax& syntax, const CatalogTable& table) {
   for (const CatalogColumn& column : table.columns) {
     if (column.generated) continue;
     out += "\n  " + syntax.quoted(column.name) + " " + column.type +
-           (syntax.mysql() ? " NULL," : ",");  // else its first timestamp fills itself
+           (syntax.mysql() ? " NULL," : ",");  // or MySQL auto-fills the first timestamp
   }
   out += "\n  drom_archived_at ";
   switch (syntax.dialect) {
@@ -256,7 +256,7 @@ async<Result<void>> prepare_companions(sql::Database& database, bool create) {
   co_return Result<void>();
 }
 
-// A read that finds nothing tells whether the statements suit the table.
+// Runs an empty read to check that the statements fit the table.
 async<Result<void>> probe(sql::Database& database, TableShape shape, SentPolicy sent) {
   List params;
   params.push_back(id_list(database.dialect(), {}));

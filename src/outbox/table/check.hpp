@@ -1,6 +1,6 @@
-// Compares a shape with the real table: which names and kinds the columns have, and what is missing
-// with the DDL that mends it. At the start, and again when a statement finds a column gone. May
-// wait for the database; shard thread.
+// Resolves a shape against the real table: finds column names and kinds, and reports missing parts
+// with the DDL that adds them. Runs at startup and when a statement misses a column. Can wait for
+// the database; event loop thread.
 #pragma once
 
 #include "drom/rt/async.hpp"
@@ -8,8 +8,8 @@
 
 namespace drom::outbox {
 
-// Creates what is missing when `create` is set (a foreign table never, its companions yes) and
-// returns the resolved shape; afterwards every statement of the shape works.
+// Returns the resolved shape, for which every statement works. With `create`, creates missing
+// tables; for a foreign table, only its companions.
 async<Result<TableShape>> prepare_shape(sql::Database& database, TableShape shape, SentPolicy sent,
                                         bool create);
 

@@ -68,7 +68,7 @@ class Reader {
   std::optional<Error> error_;
 };
 
-// What both kinds of foreign tables may map.
+// Reads the column mappings common to both kinds of foreign table.
 void read_common(const Config& config, Reader& reader, TableShape& shape) {
   shape.sequence = reader.column("sequenceColumn");
   shape.available = reader.column("availableColumn");
@@ -184,7 +184,7 @@ ForeignTable debezium_table(const Config& config, Reader& reader) {
   return out;
 }
 
-// An option of another format is a mistake that must not pass in silence.
+// Rejects options that belong to another format.
 std::optional<Error> stray_option(const Config& config, const std::string& format) {
   const auto stray = [&](const std::vector<OptionSpec>& options,
                          std::string_view suits) -> std::optional<Error> {

@@ -1,6 +1,5 @@
-// The statements for tables that are not ours, and for the archive. A foreign table says only
-// whether a row is due; what went wrong with a row stands in drom_trouble, one row per row in
-// trouble, joined by the read.
+// Statements for foreign tables and the archive. A foreign table records only whether a row is due.
+// Failures are stored in drom_trouble, one row per failed row, which the read joins.
 #include <algorithm>
 
 #include "outbox/table/mysql.hpp"
@@ -45,7 +44,7 @@ std::string resource_literal(const TableShape& shape) { return "'" + shape.table
 
 std::string payload_sql(const Syntax& syntax, const Column& column) {
   const std::string name = column_sql(syntax, column, "t");
-  // SQLite tells texts from blobs row by row.
+  // In SQLite each row can hold either a text or a blob.
   if (column.kind == ColumnKind::bytes || !syntax.postgres()) return name;
   return name + "::text";
 }
@@ -167,7 +166,7 @@ std::string archive_table(std::string_view sql_table) {
 Statements make_statements(Dialect dialect, const TableShape& shape, SentPolicy sent) {
   const Syntax& syntax = Syntax::of(dialect);
   if (syntax.mysql()) return make_mysql_statements(shape, sent);
-  // What does not touch the table is the same for all.
+  // Start from the statements of our table; those that do not touch the table apply to all shapes.
   Statements out = make_statements(dialect, shape.table, sent, shape.ordering);
   if (shape.foreign()) {
     out.insert.clear();

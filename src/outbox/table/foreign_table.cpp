@@ -33,7 +33,7 @@ void drop_nulls(Value& value) {
   }
 }
 
-// A text that holds an object or an array becomes one; everything else stays as it is.
+// Parses a text that holds a JSON object or array. Other payloads are unchanged.
 void expand(Value& payload, bool keep_nulls) {
   const std::string* text = payload.as_text();
   if (!text || (!text->starts_with('{') && !text->starts_with('['))) return;

@@ -1,6 +1,6 @@
 // Tables that are not ours: the options that describe them, and how one of their rows becomes an
 // exchange. Debezium's options and event shape are those of its outbox event router, so that a
-// consumer cannot tell which of the two has sent an event. Pure; load time and shard thread.
+// consumer cannot tell which of the two has sent an event. Pure; load time and event loop thread.
 #pragma once
 
 #include <memory>

@@ -52,7 +52,7 @@ constexpr std::string_view kHeldAt =
     "CASE h.status WHEN 'parked' THEN 'infinity'::timestamptz WHEN 'due' THEN CASE WHEN h.delay > "
     "0 THEN now() + h.delay * interval '1 millisecond' END END";
 
-// Rows that hold back later ones of their key; delayed ones are outside of its order.
+// Rows that block later ones of their key. Delayed rows are not ordered.
 constexpr std::string_view kUnsent = "w.status IN ('due', 'parked') AND w.available_at IS NULL";
 
 // Changes when transaction ids that were given out may have been lost: another server has been
@@ -61,7 +61,7 @@ constexpr std::string_view kIdentity =
     "(left(pg_walfile_name(pg_current_wal_lsn()), 8) || '/' || extract(epoch FROM "
     "pg_postmaster_start_time())::text)";
 
-// Expired rows count as later ones: the relay behind makes them dead.
+// Expired rows count as `later`, so that the claim relay marks them dead.
 std::string log_row() {
   return "id, 0 AS bucket, event_id, key, type, payload, payload_bytes, headers, 0::bigint AS "
          "attempts, created_at, " +
@@ -108,8 +108,8 @@ void add_keys(const std::string& table, LogStatements& out) {
 }
 
 void add_log(const std::string& table, LogStatements& out) {
-  // Rows of the log by their id; others come whole: the stream may tell of a row before a
-  // statement can see it.
+  // Rows read from the log are copied by id. Others are passed whole, because the stream can
+  // deliver a row before a statement can see it.
   out.hold = fill(
       R"(INSERT INTO {table} (event_id, key, type, payload, payload_bytes, headers, created_at,
   available_at, expires_at, status, attempts, next_attempt_at, last_error)
@@ -133,7 +133,7 @@ WHERE h.id = 0 OR l.id IS NOT NULL ORDER BY h.n)",
       {{"table", table}});
   out.last_mark = "SELECT serial, s1, s2, last_id, system, lsn, nth FROM " + table +
                   "_log_mark ORDER BY serial DESC LIMIT 1";
-  // One statement, one snapshot: what it sees is what pg_current_snapshot() says.
+  // A single statement, so the rows match pg_current_snapshot().
   out.read_batch = fill(
       R"(WITH b AS MATERIALIZED (SELECT {row} FROM {table}_log
   WHERE (xid >= $1::text::xid8 OR xid = ANY($2::text::xid8[]))

@@ -19,10 +19,10 @@ namespace drom::outbox {
 std::string log_ddl(std::string_view table);
 std::string log_table(std::string_view table);
 inline constexpr int kLogSlots = 3;
-// What the lease of the one reader is called.
+// The resource name of the log reader's lease.
 std::string log_resource(std::string_view table);
 
-// What rows of the log have after the common columns.
+// Columns of log rows that follow the common ones.
 enum LogColumn : size_t {
   kColLater = kColExtras,  // a text: why the row cannot be read
   kColAvailableAt,         // this and the next one only of rows that come through the stream
@@ -51,8 +51,8 @@ struct LogStatements {
   // $1, $2, $3 token, $4 identity. Fails with division_by_zero unless the lease is held on the same
   // history, and keeps it held until the end of the transaction.
   std::string guard;
-  std::string read_committed;  // first in a transaction that locks and then looks
-  std::string system;          // names the database cluster; not everybody may ask
+  std::string read_committed;  // first in a transaction that locks and then reads
+  std::string system;          // identifies the database cluster; needs a privilege
   std::string held_keys;       // $1 limit
   std::string free_keys;       // $1 JSON list of keys: those without unsent rows
 
@@ -73,7 +73,7 @@ struct LogStatements {
   std::string pending;
 
   std::string marks_count;
-  std::string marks_lock;  // fails at once when somebody uses the table
+  std::string marks_lock;  // fails at once if the table is in use
   std::string marks_reset;
   std::string sizes;                     // the current slot, then the bytes of each table
   std::string set_slot;                  // $1

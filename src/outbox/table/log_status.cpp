@@ -35,7 +35,7 @@ async<Result<void>> prepare_log_tables(sql::Database& database, std::string tabl
       if (!there || !*there) co_return created;
     }
   }
-  // A read that finds nothing tells whether all columns are there.
+  // An empty read checks that all columns exist.
   List params;
   params.push_back(int64_t{0});
   params.push_back(kNothing);

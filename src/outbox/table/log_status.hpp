@@ -1,5 +1,5 @@
-// The tables of log mode seen from outside of a relay: making them, and how far they are delivered.
-// PostgreSQL. Shard thread.
+// Creates the log-mode tables and reports their delivery progress, without a relay. PostgreSQL
+// only. Event loop thread.
 #pragma once
 
 #include <optional>
@@ -22,7 +22,7 @@ struct LogStatus {
   std::string relay;  // that reads; empty: none
   int64_t bytes = 0;  // of the tables, delivered rows included
 };
-// Nothing: the outbox has no log tables.
+// nullopt if the outbox has no log tables.
 async<Result<std::optional<LogStatus>>> log_status(sql::Database& database, std::string table,
                                                    int64_t limit);
 

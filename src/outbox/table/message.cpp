@@ -17,7 +17,7 @@ bool starts_with_ignoring_case(std::string_view text, std::string_view prefix) {
   return text.size() >= prefix.size() && iequals(text.substr(0, prefix.size()), prefix);
 }
 
-// UTF-8 without NUL: what a text column of every database takes.
+// UTF-8 without NUL, which text columns of every database accept.
 bool is_clean_text(std::string_view text) {
   return text.find('\0') == std::string_view::npos &&
          find_invalid_utf8(text) == std::string_view::npos;
@@ -60,8 +60,8 @@ Value restored_key(Value stored) {
   return parsed ? from_json_value(std::move(*parsed)) : stored;
 }
 
-// Writers may put texts into payload_bytes, and a byte order mark is no part of a text, though it
-// goes on with it.
+// Writers can put texts into payload_bytes. A byte order mark is not part of the text, but is
+// forwarded with it.
 Value received(Value payload) {
   if (const Bytes* const bytes = payload.as_bytes()) return Value(Bytes::received(*bytes));
   if (!payload.raw().starts_with(kByteOrderMark)) return payload;
@@ -80,7 +80,7 @@ Result<void> restore_headers(const Value& stored, Headers& headers) {
   return {};
 }
 
-// Programs that insert rows by themselves seldom say what their payload is.
+// External writers seldom specify a content type.
 bool looks_like_json(const Value& body) {
   constexpr std::string_view kBlank = " \t\r\n";
   if (!body.is_text()) return false;
@@ -95,7 +95,7 @@ bool looks_like_json(const Value& body) {
 
 bool HeaderFilter::passes(std::string_view name) const {
   if (is_engine_header(name)) return false;
-  // They belong to the event that came in, not to the one that goes out.
+  // These headers describe the incoming event, not the outgoing one.
   if (iequals(name, kEventIdHeader) || iequals(name, kEventTypeHeader)) return false;
   if (iequals(name, "content-type") || iequals(name, "traceparent") || iequals(name, "tracestate"))
     return true;

@@ -1,6 +1,6 @@
-// How a message becomes an outbox row and back. Bodies: texts and bytes as they are, other values
-// as JSON text; a null body is a null payload (a tombstone), which differs from an empty text.
-// Headers: a JSON object; engine metadata, credentials and hop-by-hop headers are never stored.
+// Converts messages to outbox rows and back. Text and byte bodies are stored unchanged, other
+// values as JSON text. A null body is a null payload (a tombstone), which differs from an empty
+// text. Headers are a JSON object, without engine metadata, credentials and hop-by-hop headers.
 // Pure.
 #pragma once
 
@@ -13,7 +13,7 @@
 
 namespace drom::outbox {
 
-// Which headers go into the row: names, `prefix*`, or `*` for all that may travel.
+// Selects the headers to store: names, `prefix*`, or `*` for all that can be forwarded.
 class HeaderFilter {
  public:
   explicit HeaderFilter(std::vector<std::string> patterns) : patterns_(std::move(patterns)) {}
@@ -26,26 +26,26 @@ class HeaderFilter {
 
 struct StoredBody {
   Value text;         // null when there are bytes or nothing
-  Value bytes;        // only what is no clean UTF-8 text
+  Value bytes;        // only for a body that is not clean UTF-8
   bool json = false;  // made from a value: content type application/json
 };
 
 StoredBody store_body(const Value& body);
-// A text as it is, null for an empty one. What no text column takes (a NUL, other bytes than UTF-8:
-// keys of Kafka are often numbers) becomes {"$bytes": "base64"}, as in headers; restore() undoes
-// it.
+// Returns a text unchanged, or null if it is empty. A key that a text column rejects (NUL or
+// invalid UTF-8: Kafka keys are often binary numbers) becomes {"$bytes": "base64"}, as in headers.
+// restore() reverses this.
 Value store_key(const Value& key);
 // The JSON text of the headers to keep; null when there are none.
 Value store_headers(const Headers& headers, const HeaderFilter& filter, bool json_body);
 
-// What went wrong, as every database takes it: UTF-8 without NUL, of at most 2000 bytes, not cut
-// inside a character. Errors may quote what a broker or a server has sent.
+// Makes an error text storable in every database: UTF-8 without NUL, at most 2000 bytes, cut at a
+// character boundary. Errors can quote arbitrary data from a broker or server.
 std::string storable_error(std::string text);
 
 // The exchange of a row. An error of kind data when its headers are no JSON object.
 Result<Exchange> restore(RelayRow row);
 
-// What the machines learn of a row that the engine has settled; `dice` is any random number.
+// Converts the engine's receipt to an event for the machines. `dice` is any random number.
 relay::Settled settled_row(int64_t id, const Receipt& receipt, uint64_t dice);
 
 // Readable by the route, not sent on: outbox.id, outbox.eventId, outbox.key, outbox.type,

@@ -8,10 +8,10 @@ namespace {
 using sql::fill;
 using sql::kMysql;
 
-// No partial indexes here: (status, id) gives the due rows in order, and `waiting_key` is null, and
-// so costs nothing to look past, for all rows that hold up nobody. A generated column cannot refer
-// to an AUTO_INCREMENT one, so rows without a key spread by their event id. created_at and
-// available_at are TIMESTAMPs because other programs write them in the time zone of their session.
+// MySQL has no partial indexes. (status, id) gives the due rows in order, and `waiting_key` is
+// null, and so free to skip, for rows that block no other. A generated column cannot refer to an
+// AUTO_INCREMENT one, so rows without a key are bucketed by event id. created_at and available_at
+// are TIMESTAMPs because other programs write them in their session's time zone.
 constexpr std::string_view kDdl = R"(CREATE TABLE IF NOT EXISTS {table} (
   id bigint NOT NULL AUTO_INCREMENT PRIMARY KEY,
   event_id varchar(255) NOT NULL DEFAULT (uuid()),
@@ -36,7 +36,7 @@ constexpr std::string_view kDdl = R"(CREATE TABLE IF NOT EXISTS {table} (
 ) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 )";
 
-// The key is left to its own length: foreign tables have keys of any.
+// Keys of foreign tables can have any length.
 constexpr std::string_view kTrouble = R"(CREATE TABLE IF NOT EXISTS drom_trouble (
   resource varchar(250) NOT NULL,
   row_id bigint NOT NULL,
@@ -50,7 +50,7 @@ constexpr std::string_view kTrouble = R"(CREATE TABLE IF NOT EXISTS drom_trouble
 ) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
 )";
 
-// As a condition that is not turned into a join: the rows are to come in the order of their ids.
+// IS TRUE keeps the optimizer from making this a join, so rows are read in id order.
 std::string filter(std::string_view column, std::string_view parameter) {
   return "(" + kMysql.in_ids(column, parameter) + " IS TRUE)";
 }
@@ -60,8 +60,8 @@ std::string timestamp_after(std::string_view parameter) {
   return "least(" + kMysql.after_ms(parameter) + ", TIMESTAMP'2038-01-19 03:14:07')";
 }
 
-// Left to itself, MariaDB takes the many rows that hold up nobody for rows of one key, and so goes
-// through the whole table for each row that is due.
+// Without a hint, MariaDB treats the many non-blocking rows as rows of one key, and scans the whole
+// table for each due row.
 std::string read_statement(const TableShape& shape, Reading reading) {
   const bool total = shape.ordering == Ordering::total;
   return fill(
@@ -132,9 +132,9 @@ ORDER BY {id} LIMIT $3)",
        {"id", id}});
 }
 
-// The rows by their ids first, each with its lease, which is read with a lock. As a subquery the
-// ids would cost a look at the whole table; so would a small table without the hint, and that look
-// would wait for every transaction that has inserted a row and is still open.
+// Joins from the ids to the rows, then to their leases, which are read with a lock. A subquery of
+// ids would cause a full scan, as would a small table without the hint. That scan would wait for
+// every open transaction that has inserted a row.
 std::string marks_with_leases(const TableShape& shape, std::string_view marks,
                               std::string_view token) {
   return fill(
@@ -167,7 +167,7 @@ void add_mark_sent(const TableShape& shape, SentPolicy sent, Statements& out) {
   }
   out.mark_sent = "DELETE t FROM " + rows + due;
   if (sent == SentPolicy::remove) return;
-  // Locked until the rows are deleted, so that both statements mean the same ones.
+  // Lock the rows until they are deleted, so that both statements affect the same ones.
   const auto [insert, values] = archive_insert(kMysql, shape, "t");
   out.copy_sent = insert + " SELECT " + values + " FROM " + rows + due + " FOR UPDATE";
 }

@@ -1,7 +1,7 @@
-// The SQL of outbox tables, our own and others, on MariaDB (10.6 or later) and MySQL (8.0.17 or
-// later). Each statement is a transaction of its own, guarded by lease and token: these servers
-// take a trip one statement at a time, and a relay that freezes between two must not hold locks;
-// only the copy for the archive and its delete go together. Pure; any thread.
+// SQL for native and foreign outbox tables on MariaDB 10.6+ and MySQL 8.0.17+. Each statement is
+// its own transaction, guarded by lease and token: each takes a round trip, and a relay that
+// freezes between two must not hold locks. The copy to the archive shares a transaction with its
+// delete. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -12,7 +12,7 @@ namespace drom::outbox {
 
 std::string mysql_outbox_ddl(std::string_view table);
 std::string mysql_trouble_ddl();
-// For a shape that table_check has resolved.
+// `shape` must be resolved (check.hpp).
 Statements make_mysql_statements(const TableShape& shape, SentPolicy sent);
 
 // Of a row with this key, or by its id when it has none.

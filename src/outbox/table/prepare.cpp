@@ -62,7 +62,7 @@ async<Result<void>> prepare_tables(sql::Database& database, std::string table, b
   }
   Result<void> zoned = co_await check_zone(database, table);
   if (!zoned) co_return zoned;
-  // A read that finds nothing tells whether all columns are there.
+  // An empty read checks that all columns exist.
   List params;
   params.push_back(id_list(database.dialect(), {}));
   params.push_back("[]");

@@ -1,4 +1,4 @@
-// Makes the tables of an outbox ready for a relay or a writer. Shard thread.
+// Makes the tables of an outbox ready for a relay or a writer. Event loop thread.
 #pragma once
 
 #include <string>

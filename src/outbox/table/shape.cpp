@@ -20,7 +20,7 @@ std::string literal(const Column& column, const std::string& value) {
   return "'" + value + "'";
 }
 
-// What a sent row holds in `column`; the column itself where being sent changes nothing.
+// The value of a column in a sent row; the column itself if sending does not change it.
 std::string sent_value(const Syntax& syntax, const TableShape& shape, const Column& of,
                        std::string_view alias) {
   const std::string& column = of.name;

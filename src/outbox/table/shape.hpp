@@ -1,7 +1,6 @@
-// Which table an outbox works on and what its columns mean: our own table, Debezium's, or any other
-// by column mapping. A shape is written from options at load time; table_check resolves it against
-// the real table, which gives the names as they are spelled and the kinds of the columns. Plain
-// data.
+// An outbox's table and the meaning of its columns: our table, Debezium's, or any other by column
+// mapping. A shape is built from options at load time. prepare_shape() resolves it against the real
+// table to get the exact names and kinds of the columns. Plain data.
 #pragma once
 
 #include <string>
@@ -21,9 +20,8 @@ using sql::Syntax;
 
 enum class TableFormat : uint8_t { drom, debezium, mapped };
 
-// What becomes of a row that has been sent.
 enum class SentPolicy : uint8_t {
-  mark,     // it stays, told apart by a column
+  mark,     // kept and flagged in a column
   remove,   // deleted
   archive,  // moved to TABLE_archive
 };
@@ -39,7 +37,7 @@ struct TableShape {
   TableFormat format = TableFormat::drom;
   Ordering ordering = Ordering::key;
   std::string table;      // as configured, checked; also the resource of the leases
-  std::string sql_table;  // as it stands in statements
+  std::string sql_table;  // as written in statements
 
   // Foreign tables only. `sequence` orders the rows and names them; it is what ids mean.
   Column sequence;
@@ -78,7 +76,7 @@ std::string unsent_sql(const Syntax& syntax, const TableShape& shape, std::strin
 std::string bucket_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 // `column <= now`, by its kind.
 std::string past_sql(const Syntax& syntax, const Column& column, std::string_view alias);
-// What marks a row as sent, as SET takes it; foreign tables only.
+// The SET assignments that mark a row as sent; foreign tables only.
 std::string sent_changes(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 // "INSERT INTO TABLE_archive (columns)" and the values of a row that has been sent now.
 std::pair<std::string, std::string> archive_insert(const Syntax& syntax, const TableShape& shape,

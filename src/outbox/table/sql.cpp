@@ -10,9 +10,9 @@ using sql::Dialect;
 
 constexpr size_t kIdentifierMax = 50;  // PostgreSQL cuts names at 63; our indexes add to the name
 
-// Due rows whose time has come and whose key does not wait for an earlier row. Ordered by id, which
-// is drawn while the writer holds what it protects; never "id > last", because ids become visible
-// out of order. The blocker's index holds only rows in backoff and parked ones.
+// Selects due rows whose time has come and that no earlier row blocks. Orders by id, which is
+// assigned while the writer holds its locks. Never uses "id > last", because ids become visible out
+// of order. The blocker's index holds only rows in backoff and parked ones.
 std::string read_statement(const Syntax& syntax, const std::string& table, Reading reading,
                            Ordering ordering) {
   const sql::OneMoment& now = syntax.one_moment;

@@ -12,7 +12,7 @@
 
 namespace drom::outbox {
 
-// `name` or `schema.name` of ASCII letters, digits and underscores, so that it may stand in SQL.
+// Accepts `name` or `schema.name` of ASCII letters, digits and underscores, which is safe in SQL.
 Result<std::string> checked_table(std::string_view table);
 // outbox_<name>; what `outbox:name` uses without the option `table`.
 Result<std::string> default_table(std::string_view name);
@@ -44,12 +44,12 @@ struct Statements {
 
 Statements make_statements(sql::Dialect dialect, const std::string& table, SentPolicy sent,
                            Ordering ordering = Ordering::key);
-// For a shape that table_check has resolved.
+// `shape` must be resolved (check.hpp).
 Statements make_statements(sql::Dialect dialect, const TableShape& shape, SentPolicy sent);
 
-// Creates drom_lease and drom_trouble, which stand beside a foreign table.
+// Creates drom_lease and drom_trouble, the companions of a foreign table.
 std::string companion_ddl(sql::Dialect dialect);
-// TABLE_archive, as it stands in statements.
+// TABLE_archive, as written in statements.
 std::string archive_table(std::string_view sql_table);
 
 // The columns of read_all and read_some, followed by the shape's extras.
@@ -79,7 +79,7 @@ std::string waits_for(Ordering ordering, std::string_view keyed);
 // The list of marks of mark_failed as a table `m`, and the status that a mark gives its row.
 std::string failed_marks_table(const Syntax& syntax);
 std::string_view status_of(FailedMark::To to);
-// What a read takes, and whether it finds the time of a next attempt to be past.
+// Which rows a read selects. retry_past() is its condition for a retry that is due.
 enum class Reading : uint8_t { all, some, untried };
 std::string retry_past(Reading reading, const Syntax& syntax, std::string_view column);
 

@@ -15,8 +15,8 @@ using sql::Dialect;
 constexpr std::string_view kBetween = "__";
 constexpr size_t kNameMax = 20;
 
-// As it goes into a table's name. Without underscores, so that the tables of a subscriber in log
-// mode (..._log) are none of another one.
+// The name as used in a table name. It has no underscores, so that a subscriber's log tables
+// (..._log) cannot collide with another subscriber's table.
 std::string lowered(std::string_view name) {
   std::string out(name);
   for (char& c : out)
@@ -31,7 +31,7 @@ bool is_name(std::string_view text) {
          std::ranges::all_of(text, [&](char c) { return letter(c) || digit(c); });
 }
 
-// Up to the tables, of which `t` has the rows.
+// The statement up to its FROM list, in which `t` must be the source table.
 std::string insert(const Syntax& syntax, const std::string& to) {
   std::string names, values;
   for (const std::string& name :
@@ -82,7 +82,7 @@ async<Result<std::vector<std::string>>> subscriber_tables(sql::Database& databas
 }
 
 std::string copy_statement(const Syntax& syntax, const TableShape& from, const std::string& to) {
-  // Locked until the rows are marked, so that both statements mean the same ones.
+  // Lock the rows until they are marked, so that both statements affect the same ones.
   if (syntax.mysql())
     return insert(syntax, to) + mysql_leased_rows(from) +
            " WHERE t.status = 'due' ORDER BY t.id FOR UPDATE";

@@ -1,6 +1,6 @@
-// The named subscribers of an outbox. Each has a queue of its own, an ordinary outbox table beside
-// that of the events: outbox_orders__billing. Whether a subscriber exists is whether its table
-// does, so that it can come and go while relays run. Shard thread.
+// The named subscribers of an outbox. Each has its own queue, an ordinary outbox table such as
+// outbox_orders__billing. A subscriber exists exactly when its table does, so it can be added or
+// removed while relays run. Event loop thread.
 #pragma once
 
 #include <string>
@@ -12,14 +12,13 @@
 
 namespace drom::outbox {
 
-// The name as it stands in the table's: lower-case letters and digits.
+// Returns the name as it appears in the table name: lower-case letters and digits.
 Result<std::string> checked_subscriber(std::string_view name);
 // `subscriber` is a checked name.
 std::string subscriber_table(std::string_view table, std::string_view subscriber);
 
-// Who gets the events of `table`, by name.
 async<Result<std::vector<std::string>>> subscribers(sql::Database& database, std::string table);
-// Their tables. An error when there is none: an event that went to nobody would be lost.
+// Fails if there is no subscriber, because the events would be lost.
 async<Result<std::vector<std::string>>> subscriber_tables(sql::Database& database,
                                                           std::string table);
 
@@ -29,7 +28,7 @@ std::string copy_statement(const Syntax& syntax, const TableShape& from, const s
 // Copies the rows $1 of a table of log mode, which have no state.
 std::string copy_log_statement(const std::string& from, const std::string& to);
 
-// Ends a subscriber: its table goes, with what it has not been sent.
+// Removes a subscriber by dropping its table, including unsent events.
 async<Result<void>> drop_queue(sql::Database& database, std::string queue);
 
 }  // namespace drom::outbox

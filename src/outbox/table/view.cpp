@@ -20,7 +20,7 @@ std::string own_view(const Syntax& syntax, const TableShape& shape, const std::s
                       {"where", where}});
 }
 
-// A column as a time that can be compared and shown; null for what holds none.
+// A column as a time that can be compared and shown; NULL if it holds no time.
 std::string instant(const Syntax& syntax, const Column& column) {
   const std::string none = syntax.postgres() ? "NULL::timestamptz" : "NULL";
   if (!column) return none;

@@ -1,5 +1,4 @@
-// The SQL by which operators look at an outbox: one view of equal columns over tables of any shape.
-// Pure.
+// SQL for inspecting an outbox: a view with the same columns for tables of any shape. Pure.
 #pragma once
 
 #include <string>
