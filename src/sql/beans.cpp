@@ -75,7 +75,7 @@ Result<void> make_sqlite_bean(const std::string& name, const Config& config,
   return {};
 }
 
-// Of the classes of Java's drivers, whose name says which database it is.
+// Options of the JDBC data source classes, whose name implies the database.
 std::vector<OptionSpec> server_source_options() {
   return {
       {.name = "serverName",
@@ -171,7 +171,7 @@ Result<std::shared_ptr<Database>> make_jdbc(const std::string& name, const std::
                "jdbc:sqlite:path");
 }
 
-// `scheme` is that of a class for one database; empty: the url says it.
+// `scheme` is set for a database-specific class. If it is empty, the URL decides.
 Result<void> make_source(const std::string& name, const std::string& scheme, const Config& config,
                          BuildContext& context) {
   std::string url = config.has("jdbcUrl") ? config.text("jdbcUrl") : config.text("url");
@@ -201,7 +201,7 @@ Result<void> make_mysql_source(const std::string& name, const Config& config,
 constexpr const char* kPgSource = "org.postgresql.ds.PGSimpleDataSource";
 constexpr const char* kMysqlSource = "com.mysql.cj.jdbc.MysqlDataSource";
 
-// The class of a driver: its parts stand for a url.
+// The spec of a driver's class, whose separate options replace a URL.
 ConfigSpec source_spec(const char* type, const std::string& database) {
   ConfigSpec spec = jdbc_spec();
   spec.name = type;

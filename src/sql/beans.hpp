@@ -1,4 +1,4 @@
-// What the bean types share: common options and the binding of a data source. Load time.
+// Shared by the bean types: common options and the binding of a data source. Load time.
 #pragma once
 
 #include <memory>
@@ -12,9 +12,9 @@
 namespace drom::sql {
 
 std::vector<OptionSpec> common_bean_options();
-// Of data sources on a server.
+// Options of data sources that connect to a server.
 std::vector<OptionSpec> server_bean_options();
-// Under `name`, opened and closed with the engine.
+// Binds `database` under `name`. It is opened and closed with the engine.
 void bind_database(const std::string& name, std::shared_ptr<Database> database,
                    const Config& config, BuildContext& context);
 

@@ -20,7 +20,7 @@ Object Rows::object(size_t i) const {
   // The first of several columns with the same name, as in JDBC: in `SELECT o.*, c.*` the id of o.
   for (size_t c = 0; c < columns.size(); ++c)
     if (!out.find(columns[c])) out.append(columns[c], row[c]);
-  // Databases write the names of columns as they like.
+  // Databases differ in the case of column names.
   out.ignore_case();
   return out;
 }

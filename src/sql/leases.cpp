@@ -41,7 +41,7 @@ std::string all_buckets() {
   return "'[" + out + "]'";
 }
 
-// Every change of hands raises the token of the bucket, so that a late owner can be told apart.
+// Every change of owner raises the bucket's token, which fences the former owner.
 std::string claim_statement(const Syntax& syntax) {
   const bool postgres = syntax.postgres();
   const std::string text =

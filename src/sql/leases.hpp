@@ -1,6 +1,6 @@
 // The table drom_lease: which process holds which hash buckets of a resource, with a fencing token.
 // Executes the requests of the BucketLease state machine. A row with bucket -1 is the heartbeat of
-// a live owner. The database's clock decides expiry. One call at a time; shard thread.
+// a live owner. The database's clock decides expiry. One call at a time; event loop thread.
 #pragma once
 
 #include <optional>

@@ -1,7 +1,6 @@
-// What a PostgreSQL database commits, transaction by transaction in the order of the commits, as it
-// happens: logical replication with the output plugin pgoutput, protocol version 1. A slot in the
-// server remembers what was confirmed; everything after it comes again with the next start. Shard
-// thread only.
+// Streams a PostgreSQL database's transactions in commit order: logical replication with pgoutput,
+// protocol version 1. A server slot stores the confirmed position; later changes are redelivered at
+// the next start. Event loop thread only.
 #pragma once
 
 #include <cstdint>
@@ -52,15 +51,15 @@ struct WalEvent {
 class ReplicationStream {
  public:
   virtual ~ReplicationStream() = default;
-  // What the slot has not confirmed. Messages of pg_logical_emit_message are among it.
+  // Starts at the slot's confirmed position. Includes messages of pg_logical_emit_message.
   virtual async<Result<void>> start(std::string slot, std::string publication) = 0;
-  // What has arrived, at most about `max` events; nothing after `timeout` of real time or
-  // interrupt(). After an error the stream is of no use.
+  // Returns up to about `max` events, or none after `timeout` of real time or interrupt(). After an
+  // error the stream is unusable.
   virtual async<Result<std::vector<WalEvent>>> read(size_t max, milliseconds timeout) = 0;
   virtual void interrupt() = 0;
-  // The slot may forget everything before `lsn`; told with one of the next calls.
+  // Lets the slot discard everything before `lsn`. Sent with a later call.
   virtual void confirm(Lsn lsn) = 0;
-  // Tells the server that we are still here; for times without a read().
+  // Keeps the session alive while read() is not being called.
   virtual Result<void> keep_alive() = 0;
 };
 

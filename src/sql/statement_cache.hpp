@@ -1,5 +1,5 @@
-// Prepared statements of one connection by their text, the least recently used first to go. Used on
-// the thread of the connection.
+// LRU cache of one connection's prepared statements, keyed by text. Used on the connection's
+// thread.
 #pragma once
 
 #include <list>
@@ -40,7 +40,7 @@ class StatementCache {
     index_.clear();
     order_.clear();
   }
-  // Takes out what is above the capacity.
+  // Removes and returns the statements over capacity.
   std::vector<Statement> trim() {
     std::vector<Statement> out;
     while (order_.size() > capacity_) {

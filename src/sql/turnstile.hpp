@@ -1,5 +1,5 @@
-// A first-come queue for a few places: the one writer of SQLite, the connections of a pool, the one
-// call at a time on a transaction. Who waits too long leaves. Shard thread only.
+// A FIFO semaphore with a timeout. Guards SQLite's single writer, the connections of a pool, and
+// the calls on a transaction. Event loop thread only.
 #pragma once
 
 #include <list>
@@ -17,8 +17,7 @@ class Turnstile {
  public:
   explicit Turnstile(size_t places);
 
-  // A place, given back when it is destroyed: the longest waiting gets it. May outlive the
-  // turnstile.
+  // Passes to the longest waiter when destroyed. Can outlive the turnstile.
   class Permit {
    public:
     Permit() = default;
@@ -40,7 +39,7 @@ class Turnstile {
     std::shared_ptr<State> state_;
   };
 
-  // nullopt: no place within `timeout`. Without waiting when a place is free.
+  // nullopt if no permit is free within `timeout`. Does not wait if one is free.
   async<std::optional<Permit>> enter(Clock& clock, milliseconds timeout);
 
  private:

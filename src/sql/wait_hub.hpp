@@ -1,5 +1,5 @@
-// The wake-up hints of one database inside this process, by channel. A hint while nobody waits is
-// kept for the next one, so that "look, then wait" misses nothing. Shard thread only.
+// In-process wake-up hints of one database, by channel. A hint without a waiter is kept for the
+// next one, so that "check, then wait" misses nothing. Event loop thread only.
 #pragma once
 
 #include <map>
@@ -14,9 +14,9 @@ class WaitHub {
  public:
   void signal(std::string_view channel);
   void signal_all();
-  // Returns at a signal, at cancel() or after `timeout`. The hub may go away meanwhile.
+  // Returns at a signal, at cancel() or after `timeout`. The hub can be destroyed meanwhile.
   async<> wait(Clock& clock, std::string channel, milliseconds timeout);
-  // Ends the waits that are under way; later ones wait again.
+  // Ends the pending waits. Later waits are unaffected.
   void cancel();
 
  private:

@@ -1,5 +1,5 @@
 // Reads tables, columns and indexes from a database's catalog. Tables are `name` or `schema.name`.
-// Each call runs one statement and returns its error. Shard thread.
+// Each call runs one statement and returns its error. Event loop thread.
 #pragma once
 
 #include <string>

@@ -1,6 +1,5 @@
-// Keeps the inbox from growing for ever: deletes keys older than the retention, a bounded number at
-// a time, with pauses, so that those who insert keep their pace. Any number of processes may do so
-// at once. Shard thread.
+// Deletes inbox keys older than the retention. Works in bounded chunks with pauses, so that inserts
+// are not slowed down. Safe to run in several processes at once. Event loop thread.
 #pragma once
 
 #include <memory>

@@ -15,8 +15,8 @@ namespace {
 
 constexpr milliseconds kStopLimit{5000};
 
-// affected == 1 tells a new key. MySQL's INSERT IGNORE would also cut keys that are too long; there
-// a duplicate counts its deliveries, which affects two rows by MySQL's count.
+// affected == 1 means a new key. MySQL's INSERT IGNORE would truncate long keys, so there a
+// duplicate increments `deliveries`, which MySQL counts as two rows.
 std::string insert_statement(sql::Dialect dialect, const std::string& table) {
   return "INSERT INTO " + table + " (consumer, message_id) VALUES ($1, $2) ON " +
          (dialect == sql::Dialect::mysql ? "DUPLICATE KEY UPDATE deliveries = deliveries + 1"
@@ -41,8 +41,7 @@ class SqlIdempotentRepository final : public IdempotentRepository {
 
   std::string data_source() const override { return database_.name(); }
 
-  // In the order of the keys: two batches with the same keys wait for each other, but never in a
-  // circle.
+  // Inserts in key order, so that two batches with the same keys cannot deadlock.
   async<Result<std::vector<bool>>> add_all(std::string consumer, std::vector<std::string> keys,
                                            Batch& exchanges) override {
     std::vector<size_t> order(keys.size());
@@ -64,8 +63,8 @@ class SqlIdempotentRepository final : public IdempotentRepository {
     co_return Result<void>();
   }
 
-  // A unit of work that rolls back frees the key by itself, and only there: deleting it afterwards
-  // could take away the key of another delivery that has meanwhile succeeded.
+  // A rollback frees the key by itself. Deleting it afterwards could remove the key of another
+  // delivery that has succeeded meanwhile.
   async<Result<void>> remove(std::string_view consumer, std::string_view key,
                              Exchange& exchange) override {
     if (exchange.unit && exchange.unit->rollback_only()) co_return Result<void>();

@@ -1,4 +1,4 @@
-// How a session begins: dialling, TLS, and its settings.
+// Session setup: connection, TLS and settings.
 #include <dlfcn.h>
 #include <signal.h>
 
@@ -16,7 +16,7 @@ unsigned whole_seconds(milliseconds time) {
   return static_cast<unsigned>(std::chrono::ceil<std::chrono::seconds>(time).count());
 }
 
-// OpenSSL writes to the socket of a server that has gone without asking for no signal.
+// OpenSSL writes without MSG_NOSIGNAL, so a closed socket would raise SIGPIPE.
 void block_sigpipe() {
   sigset_t pipe;
   sigemptyset(&pipe);
@@ -64,7 +64,7 @@ Result<void> MysqlConnection::dial() {
   if (!handle_) return Error(ErrorKind::transient, "cannot connect to MariaDB: out of memory");
   MYSQL* const mysql = handle_.get();
   const unsigned connect_s = whole_seconds(options_.connect_timeout);
-  // The server gives up a statement itself; this is for one that does not answer at all.
+  // The server enforces the statement timeout. This one covers a server that never answers.
   const unsigned answer_s = whole_seconds(options_.statement_timeout) + 5;
   const unsigned protocol = options_.socket.empty() ? MYSQL_PROTOCOL_TCP : MYSQL_PROTOCOL_SOCKET;
   const unsigned no = 0;
@@ -72,7 +72,7 @@ Result<void> MysqlConnection::dial() {
   mysql_options(mysql, MYSQL_OPT_READ_TIMEOUT, &answer_s);
   mysql_options(mysql, MYSQL_OPT_WRITE_TIMEOUT, &answer_s);
   mysql_options(mysql, MYSQL_OPT_PROTOCOL, &protocol);  // "localhost" would mean the socket
-  mysql_options(mysql, MYSQL_OPT_LOCAL_INFILE, &no);    // no server may ask for our files
+  mysql_options(mysql, MYSQL_OPT_LOCAL_INFILE, &no);    // the server must not read local files
   mysql_options(mysql, MYSQL_SET_CHARSET_NAME, "utf8mb4");
   mysql_options4(mysql, MYSQL_OPT_CONNECT_ATTR_ADD, "program_name", "drom");
   use_bundled_plugins(mysql);
@@ -83,7 +83,7 @@ Result<void> MysqlConnection::dial() {
   const my_bool verify = tls == Tls::verify_full ? 1 : 0;
   if (tls != Tls::disable) mysql_options(mysql, MYSQL_OPT_SSL_ENFORCE, &yes);
   mysql_options(mysql, MYSQL_OPT_SSL_VERIFY_SERVER_CERT, &verify);
-  // An authority alone would ask for TLS.
+  // Setting a CA file would enable TLS.
   if (tls != Tls::disable && !options_.ca_file.empty())
     mysql_options(mysql, MYSQL_OPT_SSL_CA, options_.ca_file.c_str());
 
@@ -140,7 +140,7 @@ Result<void> MysqlConnection::set_up() {
       "NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION', "
       "innodb_lock_wait_timeout = " +
       std::to_string(lock_wait_s);
-  // MySQL limits only SELECT; there the wait for locks and the client's patience bound the rest.
+  // MySQL limits only SELECT. The lock wait and client timeouts bound its other statements.
   if (mariadb_)
     settings += ", max_statement_time = " +
                 std::to_string(static_cast<double>(options_.statement_timeout.count()) / 1000.0);

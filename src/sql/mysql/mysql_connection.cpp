@@ -19,7 +19,7 @@ Error refused(std::string what, std::string hint, std::string type) {
   return error;
 }
 
-// INSERT ... RETURNING and its kin, which MariaDB has.
+// Detects MariaDB's INSERT ... RETURNING and similar statements.
 bool changes_rows(std::string_view sql) {
   std::string word;
   for (const char c : sql) {
@@ -87,7 +87,7 @@ bool MysqlConnection::usable() const {
 bool MysqlConnection::still_there() const {
   my_socket socket = -1;
   if (mariadb_get_infov(handle_.get(), MARIADB_CONNECTION_SOCKET, &socket) != 0) return false;
-  // A server says nothing to a session at rest, except that it ends it.
+  // The server sends nothing on an idle session unless it is closing it.
   char byte = 0;
   const auto got = ::recv(socket, &byte, 1, MSG_PEEK | MSG_DONTWAIT);
   return got < 0 && (errno == EAGAIN || errno == EINTR);
@@ -121,7 +121,7 @@ void MysqlConnection::roll_back() {
   if (Result<void> done = run_text("ROLLBACK"); !done) broken_ = true;
 }
 
-// What only the text protocol can do. Its rows, if any, come as texts.
+// Runs a statement that needs the text protocol. All result values are texts.
 Result<Rows> MysqlConnection::run_unprepared(const Command& command) {
   MYSQL* const mysql = handle_.get();
   if (mysql_real_query(mysql, command.sql.data(), command.sql.size()) != 0) return failure();
@@ -199,7 +199,7 @@ Result<Rows> MysqlConnection::run(Statement& statement, const List& params) {
   MysqlParams bound(zone());
   for (const size_t i : statement.text.parameters)
     if (Result<void> fits = bound.add(params[i]); !fits) return fits.error();
-  // The server would hang up in the middle of it.
+  // The server would close the connection on an oversized packet.
   if (packet_bytes_max_ > 0 && bound.bytes() + 1024 > packet_bytes_max_) {
     Error error(ErrorKind::data,
                 "the parameters of the statement are larger than the " +

@@ -1,5 +1,5 @@
-// One session with a MariaDB or MySQL server over libmariadb: settings, prepared statements,
-// values. Every call blocks; it lives on a lane (one thread at a time) and is owned by the pool.
+// One MariaDB or MySQL session over libmariadb: settings, prepared statements, values. Every call
+// blocks, so it runs on a worker thread (lane), one at a time. Owned by the pool.
 #pragma once
 
 #include <mariadb/mysql.h>
@@ -18,7 +18,7 @@
 namespace drom::sql {
 
 struct MysqlOptions {
-  // `automatic`: verified, but on the own machine only encrypted where the server can.
+  // `automatic`: verified TLS; on localhost, only encrypted if the server supports it.
   enum class Tls : uint8_t { automatic, disable, prefer, require, verify_full };
 
   std::string name;  // the bean's
@@ -48,21 +48,19 @@ class MysqlConnection {
   MysqlConnection(const MysqlConnection&) = delete;
   MysqlConnection& operator=(const MysqlConnection&) = delete;
 
-  // An error of kind not_connected leaves open what the server has done. After any error look at
-  // usable().
+  // After an error of kind not_connected the outcome is unknown. Check usable() after any error.
   Result<Rows> execute(const Command& command);
   Result<void> script(const std::string& text);
-  // BEGIN and COMMIT.
   Result<void> begin() { return run_text("START TRANSACTION"); }
   Result<void> commit();
 
-  // As the server said last.
+  // As last reported by the server.
   bool in_transaction() const;
   // Leaves no transaction open, or leaves the session unusable.
   void roll_back();
   // The session is alive as far as we know, and has the settings that we gave it.
   bool usable() const;
-  // Asks the socket, without waiting, whether the server has hung up. For a session at rest.
+  // False if the server has closed the socket. Does not wait. For idle sessions only.
   bool still_there() const;
 
  private:
@@ -75,7 +73,7 @@ class MysqlConnection {
   struct Statement {
     std::unique_ptr<MYSQL_STMT, StatementCloser> handle;
     MysqlText text;
-    bool changes = false;  // its rows, if it gives any, are those that it has changed
+    bool changes = false;  // any rows that it returns are the changed ones
   };
 
   explicit MysqlConnection(const MysqlOptions& options);
@@ -108,7 +106,7 @@ class MysqlConnection {
   std::optional<SessionZone> rules_;  // of server_zone_, loaded when first needed
   size_t packet_bytes_max_ = 0;
   bool broken_ = false;
-  bool stale_ = false;  // the statement under way must be prepared again
+  bool stale_ = false;  // the current statement must be prepared again
 };
 
 }  // namespace drom::sql

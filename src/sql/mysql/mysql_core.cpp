@@ -49,7 +49,7 @@ Result<std::vector<Rows>> attempt(MysqlConnection& connection, const MysqlTrip& 
   return out;
 }
 
-// Leaves the session at rest, or none.
+// Leaves the session idle, or closes it.
 void clean(MysqlWorker& worker) {
   if (!worker.connection) return;
   worker.connection->roll_back();
@@ -75,12 +75,12 @@ MysqlLease& MysqlLease::operator=(MysqlLease&& other) noexcept {
 void MysqlLease::give_back() {
   if (worker_ && core_->opened) core_->idle.push_back(std::move(worker_));
   worker_.reset();
-  place_.release();  // after the worker is there to be taken
+  place_.release();  // only after the worker is back in the pool
   core_.reset();
 }
 
 void MysqlLease::abandon() {
-  // Closing is quicker than asking, when nobody wants the session any more.
+  // Skip the rollback if the pool is closed: closing the session is faster.
   if (worker_ && core_->opened) worker_->lane.push([worker = worker_.get()] { clean(*worker); });
   give_back();
 }
@@ -110,8 +110,7 @@ async<Result<MysqlLease>> acquire(std::shared_ptr<MysqlCore> core) {
 }
 
 Result<void> make_ready(MysqlWorker& worker, const MysqlOptions& options) {
-  // Sessions that ended while they rested (a restart of the server) are found before anything is
-  // sent.
+  // Detect a session that was closed while idle (server restart) before sending anything.
   if (worker.connection && !worker.connection->still_there()) worker.connection.reset();
   if (worker.connection) return {};
   Result<std::unique_ptr<MysqlConnection>> fresh = MysqlConnection::connect(options);

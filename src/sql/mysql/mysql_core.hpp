@@ -1,6 +1,6 @@
-// What a MySQL data source and its transactions share: the pool of lanes with their sessions, and
-// the hints. Kept alive by every call that waits. Shard thread only, except what run_trip() and its
-// kin do on a lane.
+// State shared by a MySQL data source and its transactions: the pool of worker threads (lanes) with
+// their sessions, and the wake-up hints. Every waiting call keeps it alive. Event loop thread only,
+// except run_trip() and related functions, which run on a lane.
 #pragma once
 
 #include <memory>
@@ -21,7 +21,7 @@ namespace drom::sql {
 // A session and the lane that it lives on.
 struct MysqlWorker {
   std::unique_ptr<MysqlConnection> connection;  // touched on the lane only; null: to be opened
-  Lane lane;                                    // joins before the connection goes
+  Lane lane;                                    // joined before the connection is destroyed
 
   MysqlWorker(boost::asio::io_context& io, std::string name) : lane(io, std::move(name)) {}
   ~MysqlWorker() {
@@ -40,7 +40,7 @@ struct MysqlCore {
 
   MysqlOptions options;
   boost::asio::io_context& io;
-  Clock& clock;  // of the routes: steers only the waits for hints
+  Clock& clock;  // the routes' clock; only times waits for hints
   Log& log;
   std::unique_ptr<Clock> real_clock;
   Turnstile places;
@@ -49,7 +49,7 @@ struct MysqlCore {
   WaitHub hints;
 };
 
-// A worker out of the pool. Whoever holds it leaves its session at rest, or calls abandon().
+// A worker borrowed from the pool. The holder must leave its session idle or call abandon().
 class MysqlLease {
  public:
   MysqlLease() = default;
@@ -63,7 +63,7 @@ class MysqlLease {
   explicit operator bool() const { return worker_ != nullptr; }
   MysqlWorker& operator*() const { return *worker_; }
   void give_back();
-  // Lets the lane roll back whatever is open, and gives back at once: the lane keeps its order.
+  // Queues a rollback and releases the worker at once. Safe because a lane runs jobs in order.
   void abandon();
 
  private:
@@ -74,9 +74,8 @@ class MysqlLease {
 
 async<Result<MysqlLease>> acquire(std::shared_ptr<MysqlCore> core);
 
-// What one trip to a lane does. After a failure the transaction is rolled back at once, so that
-// nobody waits for a transaction that cannot succeed any more. `begin` or `alone` first makes sure
-// that there is a session.
+// One job for a lane. A failure rolls back at once, so that a failed transaction blocks no other.
+// With `begin` or `alone`, a session is opened first if needed.
 struct MysqlTrip {
   std::vector<Command> commands;
   bool begin = false;
@@ -89,7 +88,7 @@ struct MysqlTrip {
 Result<std::vector<Rows>> run_trip(MysqlWorker& worker, const MysqlOptions& options,
                                    const MysqlTrip& trip);
 Result<void> run_script(MysqlWorker& worker, const MysqlOptions& options, const std::string& text);
-// Opens a session, or finds that there is one.
+// Opens a session unless the worker has one.
 Result<void> make_ready(MysqlWorker& worker, const MysqlOptions& options);
 
 Error mysql_closed(const MysqlOptions& options);

@@ -98,7 +98,7 @@ class MysqlDatabase final : public Database {
     co_return ready;
   }
 
-  // A whole transaction, or one statement: the lane leaves the session at rest.
+  // Runs a whole transaction or one statement, and leaves the session idle.
   static async<Result<std::vector<Rows>>> run_on(std::shared_ptr<MysqlCore> core,
                                                  const MysqlTrip& trip) {
     Result<MysqlLease> lease = co_await acquire(core);

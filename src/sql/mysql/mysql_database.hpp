@@ -1,6 +1,6 @@
-// A data source over a MariaDB or MySQL server: a pool of sessions, each on a lane of its own, with
-// statements prepared once per session. Sessions are strict, in UTC and READ COMMITTED. The server
-// has no notifications: hints reach this process only. Shard thread only.
+// A data source for MariaDB or MySQL: a pool of sessions, each on its own worker thread (lane),
+// with statements prepared once per session. Sessions are strict, in UTC and READ COMMITTED. The
+// server has no notifications, so hints reach this process only. Event loop thread only.
 #pragma once
 
 #include <memory>
@@ -16,15 +16,15 @@ class io_context;
 
 namespace drom::sql {
 
-// `clock` steers only the waits for hints; waits for the server and for a session use real time,
-// because they wait for real work. All arguments outlive the database.
+// `clock` only times waits for hints. Waits for the server or a session use real time, because they
+// wait for real I/O. All arguments outlive the database.
 std::shared_ptr<Database> make_mysql(MysqlOptions options, boost::asio::io_context& io,
                                      Clock& clock, Log& log);
 
-// Reads mysql://user:password@host:port/database?socket=...&sslmode=...&sslrootcert=..., with the
-// schemes mysql, mariadb, jdbc:mysql and jdbc:mariadb. What the url does not say stays as it is.
-// Parameters of Java's drivers mean what they mean there, others of theirs are ignored. The error
-// repeats nothing of the url.
+// Parses mysql://user:password@host:port/database?socket=...&sslmode=...&sslrootcert=..., with the
+// schemes mysql, mariadb, jdbc:mysql and jdbc:mariadb. Options absent from the URL are unchanged.
+// Supported JDBC driver parameters keep their meaning; the others are ignored. Errors never quote
+// the URL.
 Result<void> read_mysql_url(std::string_view url, MysqlOptions& options);
 bool is_mysql_url(std::string_view url);
 // "disable", "prefer", "require", "verify-full".

@@ -3,7 +3,7 @@
 namespace drom::sql {
 namespace {
 
-// Numbers are used as they are: those of MySQL and of MariaDB do not stand in one header.
+// Codes are literals because no header defines both MySQL's and MariaDB's.
 struct Meaning {
   ErrorKind kind;
   std::string_view hint;

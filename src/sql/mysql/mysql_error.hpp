@@ -12,7 +12,7 @@ namespace drom::sql {
 // `server` is how the text names it: "MariaDB" or "MySQL".
 Error mysql_error(unsigned code, std::string_view sqlstate, std::string_view message,
                   std::string_view server = "MariaDB");
-// After these the session is of no use.
+// True if the session is unusable after this error.
 bool ends_session(unsigned code);
 // The statement must be prepared again.
 bool is_stale_statement(unsigned code);

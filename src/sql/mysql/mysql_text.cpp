@@ -10,13 +10,13 @@ constexpr size_t kValuesMax = 65'535;  // the protocol counts placeholders in 16
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
 
-// What an unquoted name may hold: a `$` after it belongs to the name.
+// Characters of an unquoted name. A `$` after one is part of the name.
 bool is_name(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || is_digit(c) || c == '_' || c == '$' ||
          static_cast<unsigned char>(c) >= 0x80;
 }
 
-// The position after what starts at `at` and holds no parameter; `at` itself when nothing does.
+// The position after the quoted text or comment that starts at `at`; `at` if there is none.
 size_t skip(std::string_view sql, size_t at) {
   const char c = sql[at];
   const auto after = [&](std::string_view mark, size_t from) {
@@ -35,7 +35,7 @@ size_t skip(std::string_view sql, size_t at) {
   if (rest.starts_with("--") && (rest.size() == 2 || static_cast<unsigned char>(rest[2]) <= ' '))
     return after("\n", at);
   if (rest.starts_with("/*")) {
-    // `/*! ... */` and `/*M! ... */` hold statements, not remarks.
+    // `/*! ... */` and `/*M! ... */` are executed, unlike other comments.
     if (rest.starts_with("/*!") || rest.starts_with("/*M!")) return at;
     return after("*/", at + 2);
   }

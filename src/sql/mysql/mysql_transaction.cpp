@@ -32,7 +32,7 @@ class MysqlTransaction final : public Transaction {
     const MysqlOptions& options = core->options;
     const auto work = [&worker, &options, &trip] { return run_trip(worker, options, trip); };
     Result<std::vector<Rows>> rows = co_await worker.lane.call(work);
-    if (!rows) {  // the trip has rolled back already
+    if (!rows) {  // run_trip() has already rolled back
       failed_ = rows.error();
       lease_.give_back();
     }
@@ -74,8 +74,7 @@ class MysqlTransaction final : public Transaction {
 
  private:
   std::shared_ptr<MysqlCore> core_;
-  // Parallel branches of one exchange take turns. Whoever is ahead waits with a deadline of its
-  // own.
+  // Serializes parallel branches of one exchange. The running call has its own deadline.
   Turnstile calls_{1};
   MysqlLease lease_;
   bool finished_ = false;

@@ -36,7 +36,7 @@ Result<std::string> decoded(std::string_view text) {
 constexpr std::string_view kSchemes[] = {"mysql://", "mariadb://", "jdbc:mysql://",
                                          "jdbc:mariadb://"};
 
-// What stands behind the scheme; empty data when it is none of ours.
+// The text after the scheme; nullopt for an unsupported scheme.
 std::optional<std::string_view> after_scheme(std::string_view url) {
   for (const std::string_view scheme : kSchemes)
     if (url.starts_with(scheme)) return url.substr(scheme.size());
@@ -57,7 +57,7 @@ std::optional<MysqlOptions::Tls> java_tls(std::string_view name, const std::stri
   if (value == "disabled" || value == "disable") return Tls::disable;
   if (value == "preferred") return Tls::prefer;
   if (value == "required" || value == "trust") return Tls::require;
-  // The library knows no check of the authority without that of the name.
+  // The library cannot verify the CA without also verifying the host name.
   if (value == "verify_identity" || value == "verify-full" || value == "verify_ca" ||
       value == "verify-ca")
     return Tls::verify_full;
@@ -174,7 +174,7 @@ Result<void> read_mysql_url(std::string_view url, MysqlOptions& options) {
     if (!database->empty()) options.database = std::move(*database);
     rest = rest.substr(0, slash);
   }
-  // A password may hold an '@' that somebody forgot to encode.
+  // A password can contain an unencoded '@'.
   if (const size_t at = rest.rfind('@'); at != std::string_view::npos) {
     if (Result<void> read = read_user(rest.substr(0, at), options); !read) return read;
     rest = rest.substr(at + 1);

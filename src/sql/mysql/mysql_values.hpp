@@ -17,7 +17,7 @@
 
 namespace drom::sql {
 
-// The parameters of one execution. Texts are not copied: the values stay as they are until then.
+// The parameters of one execution. Texts are not copied and must stay unchanged until it has run.
 class MysqlParams {
  public:
   explicit MysqlParams(const SessionZone* zone) : zone_(zone) {}  // null: UTC

@@ -1,4 +1,4 @@
-// How a session begins: dialling without blocking the shard, and its settings.
+// Session setup: connects without blocking the event loop and applies the settings.
 #include "sql/postgres/pg_core.hpp"
 #include "sql/postgres/pg_error.hpp"
 
@@ -11,12 +11,12 @@ struct Parameters {
   std::vector<const char*> values;
 
   explicit Parameters(const PostgresOptions& options) {
-    // Later ones win. What we prefer comes first, then the url, then what was given one by one.
+    // Later values win: first our defaults, then the URL, then the individual options.
     add("application_name", "drom");
     add("keepalives_idle", "30");
     add("keepalives_interval", "10");
     add("tcp_user_timeout", "60000");
-    add("gssencmode", "disable");  // trying Kerberos costs a look at files and names
+    add("gssencmode", "disable");  // trying Kerberos costs file and name lookups
     if (!options.url.empty()) add("dbname", options.url.c_str());
     for (const auto& [keyword, value] : options.keywords) add(keyword.c_str(), value.c_str());
     add("client_encoding", "UTF8");
@@ -53,7 +53,7 @@ async<Result<PgHandle>> pg_dial(const PostgresOptions& options, FdWatcher& watch
   const std::string what = "cannot connect to PostgreSQL";
   const SteadyTime deadline = real_clock.steady() + options.connect_timeout;
   const Parameters parameters(options);
-  // Resolves the first host, which may take its time.
+  // Resolves the first host, which can block.
   const auto start = [&parameters] {
     return PQconnectStartParams(parameters.keywords.data(), parameters.values.data(), 1);
   };

@@ -84,7 +84,7 @@ Error PgConnection::failure(const PGresult* answer) {
     return std::string_view(text ? text : "");
   };
   const std::string_view state = field(PG_DIAG_SQLSTATE);
-  // libpq's own words, when it is the one who noticed the end.
+  // An error without SQLSTATE comes from libpq, which has lost the connection.
   if (state.empty()) return lost();
   const std::string_view message = field(PG_DIAG_MESSAGE_PRIMARY);
   if (named_ && has_lost_names(state, message)) {
@@ -101,13 +101,13 @@ Error PgConnection::failure(const PGresult* answer) {
 }
 
 milliseconds PgConnection::patience(size_t statements) const {
-  // The server answers in time or ends the statement itself; a batch may come back in one piece.
+  // The server times out each statement, but can return a batch's results all at once.
   return options_.statement_timeout *
              static_cast<int64_t>(std::clamp<size_t>(statements, 1, 10'000)) +
          std::chrono::seconds(5);
 }
 
-// Moves bytes both ways until there may be an answer to take.
+// Flushes output and reads input until a result can be available.
 async<Result<void>> PgConnection::fill(milliseconds patience) {
   const int unsent = PQflush(handle_.get());
   if (unsent < 0) co_return lost();
@@ -136,7 +136,7 @@ async<Result<void>> PgConnection::collect(Answers& answers, milliseconds patienc
     }
     Answer answer(PQgetResult(handle_.get()));
     if (!answer) {
-      // One null ends each statement; more mean that nothing comes any more.
+      // One null ends each statement; repeated nulls mean that no more results will arrive.
       if (++silence > 2 || PQstatus(handle_.get()) == CONNECTION_BAD) co_return lost();
       continue;
     }
@@ -198,7 +198,7 @@ Result<std::vector<Rows>> PgConnection::read(const PgTrip& trip, const Answers& 
   }
   if (out.size() != trip.commands.size())
     return Error(ErrorKind::bug, "PostgreSQL has sent too few answers");
-  // COMMIT of a transaction that has failed before is answered by a friendly ROLLBACK.
+  // The server answers COMMIT of a failed transaction with ROLLBACK, not with an error.
   if (trip.commit && std::string_view(PQcmdStatus(answers.list.back().get())) != "COMMIT")
     return refused("the transaction was rolled back", "", "25P02");
   return out;
@@ -255,14 +255,14 @@ bool PgConnection::in_transaction() const {
 
 bool PgConnection::still_there() {
   // A peek is one system call in the common case, when nothing has arrived. A session that the
-  // server has ended has a farewell and then the end of the stream.
+  // server has closed delivers a final error message and then EOF.
   char byte = 0;
   for (int i = 0; i < 3; ++i) {
     const auto got = ::recv(PQsocket(handle_.get()), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
     if (got == 0) return false;
     if (got < 0) return errno == EAGAIN || errno == EINTR;
     if (!PQconsumeInput(handle_.get())) return false;
-    PQisBusy(handle_.get());  // lets libpq look at what has come: settings, notices
+    PQisBusy(handle_.get());  // makes libpq parse the input: settings, notices
   }
   return PQstatus(handle_.get()) == CONNECTION_OK;
 }

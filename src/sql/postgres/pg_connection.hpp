@@ -1,6 +1,6 @@
-// One session with a PostgreSQL server over libpq, non-blocking and always in pipeline mode: a trip
-// sends any number of statements at once and reads all answers. Owned by a pool place or by the
-// listener; one call at a time. Shard thread only.
+// One non-blocking PostgreSQL session over libpq, always in pipeline mode: a round trip sends any
+// number of statements and reads all results. Owned by the pool or the listener. One call at a
+// time; event loop thread only.
 #pragma once
 
 #include <libpq-fe.h>
@@ -37,7 +37,7 @@ struct PostgresOptions {
   milliseconds statement_timeout{60000};
   size_t statements_max = 256;
   std::string init;      // a script run at open; may be empty
-  std::string instance;  // tells our own notifications from those of others
+  std::string instance;  // identifies this instance's notifications
 };
 
 struct PgCloser {
@@ -55,8 +55,8 @@ bool has_failed(const PGresult* answer);
 async<Result<PgHandle>> pg_dial(const PostgresOptions& options, FdWatcher& watcher, Lane& lane,
                                 Clock& real_clock);
 
-// What one trip does. All its statements are prepared before the first one runs, so a statement
-// cannot use a table that an earlier one of the same trip creates.
+// One round trip. All its statements are prepared before the first one runs, so none can use a
+// table that an earlier one creates.
 struct PgTrip {
   std::vector<Command> commands;
   bool begin = false;
@@ -78,13 +78,13 @@ class PgConnection {
   PgConnection(const PgConnection&) = delete;
   PgConnection& operator=(const PgConnection&) = delete;
 
-  // An error of kind not_connected or timeout leaves open what the server has done. After any error
-  // look at reusable().
+  // After an error of kind not_connected or timeout the outcome is unknown. Check reusable() after
+  // any error.
   async<Result<std::vector<Rows>>> run(const PgTrip& trip);
   async<Result<void>> script(const std::string& text);
   async<Result<void>> roll_back();
 
-  // Returns what has arrived, at the latest after `timeout`, or when interrupt() was called.
+  // Waits for notifications until `timeout` or interrupt().
   async<Result<std::vector<PgNotification>>> notifications(milliseconds timeout);
   void interrupt();
 
@@ -92,7 +92,7 @@ class PgConnection {
   bool reusable() const;
   // In a transaction, failed or not.
   bool in_transaction() const;
-  // Asks the socket, without waiting, whether the server has hung up. For a session at rest.
+  // False if the server has closed the socket. Does not wait. For idle sessions only.
   bool still_there();
 
  private:
@@ -154,10 +154,10 @@ class PgConnection {
   // True: statements are prepared once, under a name. False behind a pooler.
   bool named_ = false;
   const uint64_t number_;              // counts the sessions of the data source
-  std::vector<std::string> unwanted_;  // names of prepared statements that may go
+  std::vector<std::string> unwanted_;  // prepared statements to deallocate
   uint64_t next_name_ = 0;
   const SessionZone* zone_ = nullptr;  // of the session; null: UTC, or not needed yet
-  bool busy_ = false;  // a call has begun and not ended well; a cancelled one leaves it so
+  bool busy_ = false;                  // set until a call succeeds; stays set after cancellation
   // Scratch of send().
   std::vector<PgParam> params_;
   std::vector<const char*> values_;

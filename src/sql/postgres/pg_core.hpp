@@ -1,5 +1,5 @@
-// What a PostgreSQL data source, its transactions, its listener and its notifier share: the pool of
-// connections and the hints. Kept alive by every call that waits. Shard thread only.
+// State shared by a PostgreSQL data source, its transactions, listener and notifier: the pool and
+// the wake-up hints. Every waiting call keeps it alive. Event loop thread only.
 #pragma once
 
 #include <map>
@@ -33,7 +33,7 @@ struct PgCore {
 
   PostgresOptions options;
   boost::asio::io_context& io;
-  Clock& clock;  // of the routes: steers only the waits for hints
+  Clock& clock;  // the routes' clock; only times waits for hints
   Log& log;
   std::unique_ptr<Clock> real_clock;  // of sockets and of the pool
   Turnstile places;
@@ -45,19 +45,19 @@ struct PgCore {
   std::map<std::string, SessionZone, std::less<>> zones;  // by name
 
   WaitHub hints;
-  // LISTEN: what pollers of this process wait for.
+  // LISTEN: the channels that this process waits on.
   std::set<std::string, std::less<>> channels;
   bool listening = false;            // listen() runs
   PgConnection* listener = nullptr;  // while it is connected
   std::unique_ptr<Alarm> listener_pause;
-  // NOTIFY: what is still to be told to other processes.
+  // NOTIFY: channels with a pending notification for other processes.
   std::set<std::string, std::less<>> to_notify;
   bool notifying = false;  // notify() runs
   WaitList background_ended;
 };
 
-// A connection out of the pool. Goes back when it is clean, else it is closed: the server then
-// rolls back by itself.
+// A connection borrowed from the pool. It is returned if clean; otherwise it is closed, which makes
+// the server roll back.
 class PgLease {
  public:
   PgLease() = default;
@@ -85,13 +85,13 @@ std::unique_ptr<Transaction> make_pg_transaction(std::shared_ptr<PgCore> core);
 
 // Makes sure that notifications of `channel` are listened to.
 void listen_to(const std::shared_ptr<PgCore>& core, const std::string& channel);
-// Tells the other processes, soon and at most some hundred times a second.
+// Notifies other processes asynchronously, at most a few hundred times a second.
 void notify_soon(const std::shared_ptr<PgCore>& core, std::string_view channel);
-// Ends both kinds of background work.
+// Stops the listener and the notifier.
 async<> stop_background(std::shared_ptr<PgCore> core);
 void wake_listener(PgCore& core);
 
-// A session of its own, outside of the pool.
+// Opens a separate session outside the pool.
 async<Result<std::unique_ptr<ReplicationStream>>> pg_replicate(std::shared_ptr<PgCore> core);
 
 Error pg_closed(const PostgresOptions& options);

@@ -1,7 +1,7 @@
-// LISTEN and NOTIFY: hints between processes. Channel `x` is drom_x in the server; the payload
-// names the instance that has sent it, so that nobody is woken twice by himself. Everything here
-// may fail quietly: pollers look by themselves now and then. Behind a connection pooler there is
-// no LISTEN: it would remain in a session that serves other clients.
+// Wake-up hints between processes, by LISTEN and NOTIFY. Channel `x` is drom_x on the server. The
+// payload names the sending instance, so that it can ignore its own hints. Failures can be silent,
+// because pollers also poll periodically. Behind a connection pooler there is no LISTEN: it would
+// remain in a session that serves other clients.
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
@@ -26,7 +26,7 @@ std::string in_quotes(const std::string& channel) {
   return out + "\"";
 }
 
-// LISTEN for what is new in core.channels.
+// Runs LISTEN for new entries of core.channels.
 async<Result<void>> listen_new(PgCore& core, PgConnection& connection,
                                std::set<std::string>& known) {
   std::vector<Command> commands;
@@ -37,7 +37,7 @@ async<Result<void>> listen_new(PgCore& core, PgConnection& connection,
   const PgTrip trip(std::move(commands), false, false);
   const Result<std::vector<Rows>> done = co_await connection.run(trip);
   if (!done) co_return done.error();
-  // Whatever was told before we listened is lost: let everybody look once.
+  // Notifications sent before LISTEN are lost, so wake every poller once.
   core.hints.signal_all();
   co_return Result<void>();
 }
@@ -101,7 +101,7 @@ async<> notify(std::shared_ptr<PgCore> core) {
   }
 }
 
-// `flag` says that the work runs; it is a member of core.
+// `flag` is set while `work` runs.
 void start(const std::shared_ptr<PgCore>& core, bool PgCore::* flag, async<> work) {
   (*core).*flag = true;
   boost::asio::co_spawn(core->io, std::move(work), [core, flag](std::exception_ptr failure) {

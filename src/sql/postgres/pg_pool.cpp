@@ -20,7 +20,7 @@ void PgLease::give_back() {
   if (connection_ && core_->opened && connection_->reusable())
     core_->idle.push_back(std::move(connection_));
   connection_.reset();
-  place_.release();  // after the connection is there to be taken
+  place_.release();  // only after the connection is back in the pool
   core_.reset();
 }
 
@@ -38,8 +38,7 @@ async<Result<PgLease>> acquire(std::shared_ptr<PgCore> core) {
         "transaction takes a second connection");
   }
   if (!core->opened) co_return pg_closed(core->options);
-  // Sessions that ended while they rested (a restart of the server) are found before anything is
-  // sent.
+  // Detect sessions that were closed while idle (server restart) before sending anything.
   while (!core->idle.empty()) {
     std::unique_ptr<PgConnection> resting = std::move(core->idle.back());
     core->idle.pop_back();

@@ -12,8 +12,8 @@ namespace {
 constexpr milliseconds kStatusEvery{10'000};  // the server gives up after wal_sender_timeout, 60 s
 constexpr milliseconds kConfirmEvery{1'000};
 constexpr size_t kBytesMax = 8 << 20;  // of one read
-// The server sends each row in a packet of its own. When rows come one by one and fast, a short
-// pause lets some of them gather: much less work for both sides.
+// The server sends each row in a separate packet. When rows arrive singly and fast, a short pause
+// batches them, which saves much work on both sides.
 constexpr milliseconds kGather{1};
 constexpr size_t kFew = 64;
 
@@ -145,7 +145,7 @@ class PgReplication final : public ReplicationStream {
     co_return Result<void>();
   }
 
-  // One text of simple statements; `wanted` is how the last one answers.
+  // Runs statements by the simple protocol. `wanted` is the expected status of the last one.
   async<Result<void>> command(std::string text, ExecStatusType wanted) {
     if (!PQsendQuery(handle_.get(), text.c_str())) co_return lost();
     const SteadyTime deadline = core_->real_clock->steady() + options_.statement_timeout;
@@ -165,7 +165,7 @@ class PgReplication final : public ReplicationStream {
     }
   }
 
-  // How far we are, when it is time to say so.
+  // Sends a status update if one is due.
   Result<void> tell() {
     const SteadyTime now = core_->real_clock->steady();
     const bool news = confirmed_ > told_ && now - status_at_ >= kConfirmEvery;
@@ -173,7 +173,7 @@ class PgReplication final : public ReplicationStream {
     const std::string status = status_update(received_, confirmed_, core_->real_clock->wall());
     const int sent = PQputCopyData(handle_.get(), status.data(), static_cast<int>(status.size()));
     if (sent < 0 || PQflush(handle_.get()) < 0) return lost();
-    if (sent == 0) return {};  // no room: at the next occasion
+    if (sent == 0) return {};  // buffer full: retry at the next call
     reply_wanted_ = false;
     told_ = confirmed_;
     status_at_ = now;

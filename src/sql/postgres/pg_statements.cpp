@@ -200,7 +200,7 @@ async<Result<void>> PgConnection::learn_zone(const std::vector<Command>& command
   co_return still;
 }
 
-// Everything that can be known to be wrong is found before the first byte goes out.
+// Validates all commands before the first byte is sent.
 Result<void> PgConnection::check(const std::vector<Command>& commands) {
   PgParam scratch;
   for (const Command& command : commands) {

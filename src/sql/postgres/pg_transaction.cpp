@@ -72,8 +72,7 @@ class PgTransaction final : public Transaction {
   }
 
   std::shared_ptr<PgCore> core_;
-  // Parallel branches of one exchange take turns. Whoever is ahead waits with a deadline of its
-  // own.
+  // Serializes parallel branches of one exchange. The running call has its own deadline.
   Turnstile calls_{1};
   PgLease connection_;
   bool finished_ = false;

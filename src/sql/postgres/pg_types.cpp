@@ -19,7 +19,7 @@ std::string_view first_word(std::string_view text) {
   return {begin, end};
 }
 
-// Where $`number` stands for the first time.
+// The position of the first $`number`.
 size_t place_of(std::string_view sql, size_t number) {
   const std::string name = "$" + std::to_string(number);
   size_t at = sql.find(name);

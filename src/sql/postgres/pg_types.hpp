@@ -10,9 +10,9 @@
 
 namespace drom::sql {
 
-// One per parameter, 0: inferred. Starts from `base`, which the statement has been prepared with,
-// and declares what the values need beyond it; empty: nothing. `better`: also what the server may
-// refuse.
+// Returns one type per parameter, 0 for inferred. Extends `base`, the types that the statement was
+// prepared with, by those that the values need; empty if they need none. `better` also adds types
+// that the server can refuse.
 std::vector<Oid> declared_types(const Command& command, const std::vector<Oid>& base,
                                 const std::vector<Oid>& inferred, bool better);
 // For a statement whose types cannot be inferred: those of the values.

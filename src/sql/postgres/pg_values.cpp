@@ -12,7 +12,7 @@
 namespace drom::sql {
 namespace {
 
-// pg_type.oid of the built-in types; fixed for ever.
+// pg_type.oid of the built-in types; these never change.
 enum : Oid {
   kBool = 16,
   kBytea = 17,

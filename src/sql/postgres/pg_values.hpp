@@ -17,8 +17,8 @@ namespace drom::sql {
 
 using Oid = unsigned int;
 
-// A value on its way out, for PQsendQueryPrepared. `data` is null for NULL; it points into the
-// Value or into `owned`.
+// An encoded parameter for PQsendQueryPrepared. `data` is null for NULL; otherwise it points into
+// the Value or into `owned`.
 struct PgParam {
   std::string owned;
   const char* data = nullptr;

@@ -13,9 +13,9 @@ namespace drom::sql {
 
 class PgOutput {
  public:
-  // One CopyData message. Nothing when it is of no interest (updates, deletes, types, origins).
-  // `reply_wanted` is set when the server asks for a sign of life. Fails when the bytes are no such
-  // message; then the stream cannot be read on.
+  // Decodes one CopyData message. nullopt for ignored kinds (updates, deletes, types, origins).
+  // Sets `reply_wanted` if the server requests a status update. Fails on a malformed message; the
+  // stream is then unusable.
   Result<std::optional<WalEvent>> decode(std::string_view message, bool& reply_wanted);
 
  private:

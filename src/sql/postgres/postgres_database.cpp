@@ -150,7 +150,7 @@ Result<void> check_options(PostgresOptions& options) {
   const std::string why = reason ? reason : "";
   PQfreemem(reason);
   if (!parsed) {
-    // libpq repeats the whole url, with its password, in most of its complaints.
+    // Most libpq errors quote the whole URL, including the password.
     const bool harmless = why.starts_with("invalid connection option") ||
                           why.starts_with("invalid URI query parameter");
     return Error(

@@ -1,5 +1,5 @@
 // A data source over a PostgreSQL server: a pool of non-blocking sessions, statements prepared once
-// per session, a batch in one network round trip. Shard thread only.
+// per session, a batch in one network round trip. Event loop thread only.
 #pragma once
 
 #include <memory>
@@ -11,12 +11,12 @@
 
 namespace drom::sql {
 
-// `clock` steers only the waits for hints; waits for the server and for a connection use real time,
-// because they wait for real work. All arguments outlive the database.
+// `clock` only times waits for hints. Waits for the server or a connection use real time, because
+// they wait for real I/O. All arguments outlive the database.
 std::shared_ptr<Database> make_postgres(PostgresOptions options, boost::asio::io_context& io,
                                         Clock& clock, Log& log);
 
-// Finds what libpq would not understand, and the password that is to be masked in texts.
+// Rejects options that libpq cannot parse, and extracts the password for masking.
 Result<void> check_options(PostgresOptions& options);
 
 }  // namespace drom::sql

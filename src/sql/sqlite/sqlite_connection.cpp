@@ -75,7 +75,7 @@ int bind_value(sqlite3_stmt* statement, int position, const Value& value) {
   return SQLITE_MISUSE;
 }
 
-// What may follow a statement: blanks, semicolons, comments.
+// False if the text has only blanks, semicolons and comments.
 bool has_statement(sqlite3* db, const char* text, const char* end) {
   while (text < end) {
     sqlite3_stmt* statement = nullptr;
@@ -101,8 +101,8 @@ Result<void> make_folder(const std::string& file) {
       "create it, or let `file` point somewhere else");
 }
 
-// SQLite's own handler sleeps longer and longer, and whoever has waited longest looks least often:
-// beside busy writers a relay of another process would hardly ever get its turn.
+// SQLite's busy handler backs off, so the longest waiter retries least often. Busy writers would
+// then starve a relay in another process.
 int keep_trying(void* busy_ms, int tries) {
   if (tries >= *static_cast<const int*>(busy_ms)) return 0;
   sqlite3_sleep(1);

@@ -5,7 +5,7 @@
 namespace drom::sql {
 namespace {
 
-// Ends BEGIN, COMMIT and the like inside a statement that should have been an ordinary one.
+// The error for BEGIN, COMMIT or similar in an ordinary statement.
 Error transaction_control(const char* what) {
   Error error(ErrorKind::rejected, what,
               "leave BEGIN, COMMIT and ROLLBACK to the transacted block");

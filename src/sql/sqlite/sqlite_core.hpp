@@ -1,6 +1,6 @@
-// What a SQLite data source and its transactions share: the lanes with their connections and the
-// turn to write. Kept alive by every call that waits, so the data source may go away before them.
-// Shard thread only, except what the functions below do on a lane.
+// State shared by a SQLite data source and its transactions: the worker threads (lanes), their
+// connections and the write lock. Every waiting call keeps it alive, so it can outlive the data
+// source. Event loop thread only, except the functions below that run on a lane.
 #pragma once
 
 #include <memory>
@@ -21,8 +21,8 @@ namespace drom::sql {
 // A connection and the lane that it lives on.
 struct SqliteWorker {
   std::unique_ptr<SqliteConnection> connection;  // touched on the lane only; null when closed
-  Lane lane;                                     // joins before the connection goes
-  size_t pending = 0;                            // calls under way; shard
+  Lane lane;                                     // joined before the connection is destroyed
+  size_t pending = 0;                            // calls in flight; event loop thread
 
   SqliteWorker(boost::asio::io_context& io, std::string name) : lane(io, std::move(name)) {}
 };
@@ -47,8 +47,8 @@ struct SqliteCore {
   bool opened = false;
 };
 
-// What one trip to the writer's lane does. A failure rolls back at once, so that nobody waits for a
-// transaction that cannot succeed any more.
+// One job for the writer's lane. A failure rolls back at once, so that a failed transaction blocks
+// no other.
 struct SqliteTrip {
   std::vector<Command> commands;
   bool begin = false;

@@ -79,7 +79,7 @@ class SqliteDatabase final : public Database {
     core->hints.cancel();
     if (!core->opened) co_return;
     core->opened = false;
-    // A transaction that is under way may end first; after the deadline it is rolled back.
+    // Let a running transaction finish. After the deadline it is rolled back.
     const std::optional<Turnstile::Permit> turn =
         co_await core->turn.enter(*core->real_clock, core->options.acquire_timeout);
     if (!turn)

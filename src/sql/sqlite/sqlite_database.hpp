@@ -1,6 +1,6 @@
-// A data source over one SQLite file: one connection writes, on its own lane, a few others read
-// beside it (WAL). Writers of this process queue for their turn, first come first served, with a
-// deadline; a transaction holds the turn from its first statement to its end. Shard thread only.
+// A data source for one SQLite file. One connection writes on its own worker thread (lane), and a
+// few others read concurrently (WAL). Writers of this process queue in FIFO order with a deadline.
+// A transaction holds the write lock from its first statement to its end. Event loop thread only.
 #pragma once
 
 #include <memory>
@@ -16,8 +16,8 @@ class io_context;
 
 namespace drom::sql {
 
-// `clock` steers only the waits for hints; waits for the file and for the turn use real time,
-// because they wait for real work. All arguments outlive the database.
+// `clock` only times waits for hints. Waits for the file or the write lock use real time, because
+// they wait for real I/O. All arguments outlive the database.
 std::shared_ptr<Database> make_sqlite(SqliteOptions options, boost::asio::io_context& io,
                                       Clock& clock, Log& log);
 

@@ -9,7 +9,7 @@ class SqliteTransaction final : public Transaction {
 
   ~SqliteTransaction() override {
     if (!open_) return;
-    // The lane keeps its order: this rollback runs before the first statement of the next turn.
+    // The lane runs jobs in order, so this rollback precedes the next writer's first statement.
     SqliteWorker* const writer = core_->writer.get();
     writer->lane.push([writer] {
       if (writer->connection) writer->connection->roll_back();
@@ -69,7 +69,7 @@ class SqliteTransaction final : public Transaction {
   }
 
  private:
-  // The trip that failed has rolled back already.
+  // The failed job has already rolled back.
   Error fail(Error error) {
     close();
     failed_ = error;
@@ -81,8 +81,7 @@ class SqliteTransaction final : public Transaction {
   }
 
   std::shared_ptr<SqliteCore> core_;
-  // Parallel branches of one exchange take turns. Whoever is ahead waits with a deadline of its
-  // own.
+  // Serializes parallel branches of one exchange. The running call has its own deadline.
   Turnstile calls_{1};
   Turnstile::Permit turn_;
   bool open_ = false;  // BEGIN was sent and nothing has ended it
