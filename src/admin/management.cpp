@@ -39,7 +39,7 @@ class PageSink final : public http::RequestSink {
   std::function<Page()> make_;
 };
 
-// Shared by the engine, so that it lives as long as its server may call.
+// Owned by the engine as a shared object, so that it outlives its server's callbacks.
 class Management {
  public:
   Management(Engine& engine, http::ServerSettings settings)
@@ -49,7 +49,7 @@ class Management {
                                              std::move(settings))) {
     process_.version = DROM_VERSION;
     process_.started = engine.clock().wall();
-    // The shard that answers is the one that must turn.
+    // Any response proves that the event loop is running.
     add("/health/live", [] { return health_page(HealthReport()); });
     add("/health/startup", [this] { return health_page(startup(counters_)); });
     add("/health/ready", [this] { return health_page(readiness(counters_, board_)); });
@@ -99,7 +99,7 @@ Result<void> serve_management(Engine& engine, http::ServerSettings settings) {
   engine.context().on_stop("management", [server] { return stop(server); });
   Result<void> started;
   engine.run_now(start(server, started));
-  // At once: whoever watches the start needs the port.
+  // Log the port at once: it is needed to observe the startup.
   if (started) engine.log().info("management", server->listening());
   return started;
 }

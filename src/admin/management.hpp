@@ -1,7 +1,7 @@
-// The HTTP server for operators and their machines: /health/live, /health/ready, /health/startup,
-// /metrics, the same below /observe as in Camel. It is there when a property asks for it
-// (read_management_settings in connectors/http), and listens before the first route starts, so that
-// the start can be watched. No secrets and no message data are shown. Shard thread only.
+// The management HTTP server: /health/live, /health/ready, /health/startup and /metrics, also under
+// /observe as in Camel. Enabled by a property (read_management_settings). It listens before the
+// first route starts, so that startup can be observed. Exposes no secrets or message data. Event
+// loop thread only.
 #pragma once
 
 #include "drom/engine/engine.hpp"

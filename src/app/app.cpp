@@ -13,7 +13,7 @@ namespace drom {
 
 namespace {
 
-// Properties may have any name, but those of the server are ours.
+// Property names are free, except those of the server, which must be known ones.
 void refuse_typos(const PropertyTable& table, Diagnostics& diagnostics) {
   const std::vector<std::string> known = http::server_property_names();
   for (const std::string& name : table.names())

@@ -18,8 +18,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// How long expectations may take to come true: in virtual time, and once more in real time where a
-// broker may have news.
+// Timeout for expectations. Applies in virtual time, and again in real time if a broker can still
+// deliver messages.
 constexpr milliseconds kPatience = std::chrono::seconds(30);
 
 class KeptLog final : public Log {
@@ -41,7 +41,7 @@ class KeptLog final : public Log {
   std::vector<std::string> lines_;
 };
 
-// A folder that is gone when the test is.
+// A temporary folder, removed after the test.
 class TestFolder {
  public:
   TestFolder() {
@@ -49,7 +49,7 @@ class TestFolder {
     if (mkdtemp(pattern.data())) path_ = pattern;
   }
   ~TestFolder() {
-    std::error_code ignored;  // what cannot be removed is left to the system's cleaning
+    std::error_code ignored;  // leftovers are left to the system's temp cleanup
     if (!path_.empty()) fs::remove_all(path_, ignored);
   }
   TestFolder(const TestFolder&) = delete;

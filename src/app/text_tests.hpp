@@ -1,6 +1,6 @@
-// Tests of routes written as text: routes, what is sent, how far virtual time moves, what must have
-// come out. Run by `drom test` and by our own suite. Each test gets a fresh engine, whose time
-// moves only when the test says so or everything waits.
+// Route tests written as text: routes, inputs, virtual time steps and expected outputs. Run by
+// `drom test` and the project's suite. Each test gets a fresh engine, whose clock advances only on
+// request or when all tasks wait.
 #pragma once
 
 #include <string>

@@ -65,7 +65,7 @@ std::string linked(const Registry& registry, const std::vector<ReferenceEntry>& 
   return out;
 }
 
-// What there is comes first.
+// Supported features sort first.
 enum class State : uint8_t { here, renamed, missing };
 struct Row {
   State state;

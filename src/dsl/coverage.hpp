@@ -1,6 +1,6 @@
-// What of Camel is here, from the table of names (engine/catalog.hpp), the registry and the
-// reference pages: a page for docs/reference, and an answer for `drom doc` where a name has no
-// page. Pure.
+// Reports which Camel features are supported, from engine/catalog.hpp, the registry and the
+// reference pages. Produces a page for docs/reference and the `drom doc` answer for a name without
+// a page. Pure.
 #pragma once
 
 #include <string>
@@ -18,8 +18,7 @@ struct Answer {
   std::string what;
   std::string hint;
 };
-// About a name without a reference page: one answer for each thing that Camel calls so. Never
-// empty.
+// Explains a name without a reference page: one answer per Camel feature of that name. Never empty.
 std::vector<Answer> explain_name(const Registry& registry, std::string_view name);
 
 }  // namespace drom

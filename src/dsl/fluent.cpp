@@ -6,7 +6,7 @@ namespace {
 
 Location place(const Here& here) {
   Location out;
-  // The name without folders: where a program was built is nobody's business at run time.
+  // Strip the folders, so that messages do not reveal the build path.
   std::string_view file = here.file_name();
   if (const size_t slash = file.find_last_of('/'); slash != std::string_view::npos)
     file.remove_prefix(slash + 1);

@@ -1,5 +1,5 @@
-// The reference pages of everything in the registry and of what stands around the steps, made from
-// their ConfigSpecs: Markdown for docs/reference, plain text for `drom doc NAME`. Pure.
+// Generates reference pages from the ConfigSpecs of all registered features and of the nodes that
+// enclose steps: Markdown for docs/reference, plain text for `drom doc NAME`. Pure.
 #pragma once
 
 #include <string>
@@ -25,7 +25,7 @@ struct ReferenceEntry {
 
 // All of the registry, and from, route, onException ...; by kind, then by name.
 std::vector<ReferenceEntry> reference_entries(const Registry& registry);
-// What `name` may mean: `log` is a step and a component. An alias counts. Empty: see
+// All entries with this name or alias: `log` is both a step and a component. If there are none, see
 // reference_names().
 std::vector<ReferenceEntry> find_reference(const Registry& registry, std::string_view name);
 std::vector<std::string> reference_names(const Registry& registry);

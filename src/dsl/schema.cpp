@@ -51,8 +51,8 @@ Value when_scheme(const std::string& scheme, const std::string& definition) {
   return out;
 }
 
-// Of endpoints and beans. An endpoint's names with dots stand as they are: one of them may begin
-// with the name of another (`table` and `table.field.event.id`).
+// For endpoints and beans. An endpoint's dotted names are not nested, because one can be a prefix
+// of another (`table` and `table.field.event.id`).
 Value endpoint_parameters(const ConfigSpec& spec) {
   Object options;
   if (spec.consumes || spec.produces)

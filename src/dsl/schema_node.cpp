@@ -101,14 +101,14 @@ Value requiring(const std::string& name) {
   return out;
 }
 
-// Where an expression is required it may stand inline, by its language.
+// A required expression can be written inline, under its language's name.
 Value inline_choice(const ConfigSpec& spec, const Languages& languages) {
   List choices{requiring(spec.inline_expression)};
   for (const std::string& language : languages.names()) choices.push_back(requiring(language));
   return choices;
 }
 
-// `simple: text` or `simple: {expression: text, ...}`. What stands below `json:` is the document.
+// `simple: text` or `simple: {expression: text, ...}`. The value of `json:` is the document.
 Value language_schema(const ConfigSpec& spec) {
   if (spec.name == "json") return types({"object", "array", "string"});
   const Value text = types({"string", "number", "boolean"});

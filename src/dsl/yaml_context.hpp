@@ -1,5 +1,5 @@
-// What all parts of the YAML reader share: the registry, the diagnostics, the specs of the steps
-// (made once per file, they are large), and the messages that several parts give.
+// Shared state of the YAML reader: the registry, the diagnostics, the step specs (large, so built
+// once per file), and common error messages.
 #pragma once
 
 #include <map>
@@ -25,7 +25,7 @@ class YamlContext {
   const ConfigSpec* step_spec(const std::string& name);
 
   void error(const char* code, const Location& where, std::string what, std::string hint = {});
-  // Camel has it: `words` are such as "the data format".
+  // Reports a Camel feature as unsupported. `words` names its kind, such as "the data format".
   void not_supported(const Location& where, std::string_view words, std::string_view name,
                      const std::optional<catalog::Entry>& entry);
   // "setBody takes a map, not a list".

@@ -18,7 +18,7 @@ bool trims(std::string_view language, const YamlContext& context) {
   return !info || info->trims;
 }
 
-// What may stand at every node and says nothing to the engine here.
+// Keys that every node allows and that have no effect here.
 bool is_remark(std::string_view name) {
   return name == "id" || name == "description" || name == "note";
 }

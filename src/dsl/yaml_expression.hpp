@@ -1,5 +1,5 @@
 // Expressions in YAML: `simple: text`, `simple: {expression: text}`, `language: {language,
-// expression}`, and the same under `expression:`. What stands below `json:` is the document itself.
+// expression}`, and the same under `expression:`. The value of `json:` is the document itself.
 #pragma once
 
 #include <optional>
@@ -8,7 +8,7 @@
 
 namespace drom {
 
-// A name that may stand where an expression is expected: a language of ours or of Camel.
+// True if `name` is an expression language of Dromedary or Camel.
 bool names_language(std::string_view name, const YamlContext& context);
 
 // The value of `entry`, whose name is a language. nullopt: reported.

@@ -42,7 +42,7 @@ bool knows(const ConfigSpec& spec, const std::string& name, const YamlContext& c
          (!spec.inline_expression.empty() && names_language(name, context));
 }
 
-// What may stand in the node, for did-you-mean.
+// The keys that the node allows, for did-you-mean.
 std::vector<std::string> names_of(const ConfigSpec& spec, const Languages& languages) {
   std::vector<std::string> out;
   for (const OptionSpec& option : spec.options)
@@ -57,7 +57,7 @@ std::vector<std::string> names_of(const ConfigSpec& spec, const Languages& langu
   return out;
 }
 
-// One mistake, one message: an option that was reported is not missing as well.
+// Prevents an invalid option from also being reported as missing.
 void mark_reported(StepSpec& out, std::string name) {
   OptionText wrong;
   wrong.name = std::move(name);

@@ -14,8 +14,7 @@ namespace drom {
 // Fills `out`, whose name and place are set.
 void read_node(const ConfigSpec& spec, const YamlNode& node, StepSpec& out, YamlContext& context);
 
-// One name of a node that is a map; for nodes that have names of their own beside those of the
-// spec.
+// Reads one entry of a map node. For nodes that have keys in addition to those of the spec.
 void read_entry(const ConfigSpec& spec, const YamlEntry& entry, StepSpec& out,
                 YamlContext& context);
 

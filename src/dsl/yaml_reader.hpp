@@ -18,7 +18,7 @@ namespace drom {
 bool read_yaml(std::string_view text, const std::string& file, const Registry& registry,
                ContextSpec& out, Diagnostics& diagnostics);
 
-// What the top level of a route file may hold: "route", "beans" ...
+// The keys allowed at the top level of a route file: "route", "beans" ...
 std::vector<std::string> route_file_items();
 
 }  // namespace drom

@@ -23,7 +23,7 @@ void take_on_exceptions(YamlNode& from, std::vector<StepSpec>& out, YamlContext&
 void read_from(const YamlEntry& entry, RouteSpec& route, bool steps_elsewhere,
                YamlContext& context) {
   ConfigSpec spec = from_spec();
-  // Steps beside `from` have been reported; they are not missing as well.
+  // Steps beside `from` were already reported, so do not report them as missing.
   if (steps_elsewhere) spec.steps = StepsRule::optional;
   route.from.name = "from";
   route.from.where = entry.name_where;

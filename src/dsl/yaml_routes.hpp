@@ -1,5 +1,5 @@
-// What stands at the top level of a route file: routes, error handling, routeConfiguration, rest,
-// beans. Each reads one item into the ContextSpec and reports what is wrong with it.
+// Readers for the top-level items of a route file: routes, error handling, routeConfiguration,
+// rest, beans. Each reads one item into the ContextSpec and reports its errors.
 #pragma once
 
 #include "drom/spi/route_spec.hpp"
@@ -21,7 +21,7 @@ void read_rest(const YamlEntry& entry, ContextSpec& out, YamlContext& context);
 void read_rest_configuration(const YamlEntry& entry, ContextSpec& out, YamlContext& context);
 void read_beans(const YamlEntry& entry, ContextSpec& out, YamlContext& context);
 
-// `steps` beside `from`: the form that Camel gave up.
+// Reports `steps` beside `from`, a form that Camel has dropped.
 void report_steps_beside_from(const YamlEntry& steps, YamlContext& context);
 
 }  // namespace drom

@@ -50,7 +50,7 @@ void unknown_step(const YamlEntry& entry, const std::string& name, YamlContext& 
     catalog::Report report = catalog::unknown(context.registry, catalog::Kind::step, name);
     context.error(report.code, entry.name_where, std::move(report.what), std::move(report.hint));
   }
-  // What it holds is looked at as well: all errors at once.
+  // Check its children too, so that all errors are reported at once.
   if (!entry.value.is_map()) return;
   if (const YamlNode* const steps = entry.value.find("steps")) read_steps(*steps, context);
 }

@@ -1,4 +1,4 @@
-// Lists of steps: which names are steps, and what to say about those that are not.
+// Reads lists of steps and reports unknown step names.
 #pragma once
 
 #include <vector>
@@ -8,7 +8,7 @@
 
 namespace drom {
 
-// What is wrong is reported and left out.
+// Invalid steps are reported and skipped.
 std::vector<StepSpec> read_steps(const YamlNode& list, YamlContext& context);
 
 }  // namespace drom

@@ -16,7 +16,7 @@ void carry_error(Exchange& to, Exchange& from) {
   to.fail(std::move(*from.error));
 }
 
-// An error that a handler has dealt with counts as well: its answer stays.
+// A handled error also wins over later parts: the handler's reply is kept.
 Exchange latest(std::optional<Exchange> merged, Exchange part) {
   if (merged && merged->flow == Flow::stopped && merged->handled && !part.failed())
     return std::move(*merged);

@@ -21,12 +21,12 @@ MergeRule use_latest();
 // Nothing is kept but the latest error.
 MergeRule use_original();
 
-// The option `aggregationStrategy`: a registered bean, or a built-in by its class name
-// ("#class:..." or the simple name); `fallback` when the route names none. No strategy in the
-// answer: reported.
+// Resolves the option `aggregationStrategy` to a registered bean, or to a built-in by class name
+// ("#class:..." or the simple name). Returns `fallback` if the option is unset. A result without a
+// strategy means that an error was reported.
 MergeRule merge_rule(const Config& config, MergeRule fallback, BuildContext& context);
 
-// Calls the strategy; what it throws is the error.
+// Calls the strategy and converts an exception to an error.
 Result<Exchange> merge(const AggregationStrategy& strategy, std::optional<Exchange> merged,
                        Exchange part);
 

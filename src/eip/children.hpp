@@ -1,5 +1,4 @@
-// What steps with children share: the pipeline of the children, and the decision whether the whole
-// step may be a plain one.
+// Helpers for steps with children: their pipeline, and whether the step can be synchronous.
 #pragma once
 
 #include <memory>
@@ -8,14 +7,14 @@
 
 namespace drom {
 
-// True when a step around `children` may be plain itself: nothing in it waits, and everything in it
-// is a pure rewriting of the message. A plain step is redelivered as a whole; steps that can fail
-// for reasons of their own (process, unmarshal, convertBodyTo, throwException ...) keep their own
-// place in error handling, so a step around them must be a waiting one.
+// True if a step around `children` can be plain (synchronous): no child waits, and all only rewrite
+// the message. A plain step is redelivered as a whole. Steps that can fail by themselves (process,
+// unmarshal, convertBodyTo, throwException ...) need their own error handling, so a step around
+// them must be asynchronous.
 bool may_be_plain(const Pipeline& children, const std::vector<StepSpec>& specs,
                   const Registry& registry);
 
-// A step that is nothing but its children.
+// A step that only runs its children.
 Step step_of(std::unique_ptr<Pipeline> children, const std::vector<StepSpec>& specs,
              const Registry& registry);
 

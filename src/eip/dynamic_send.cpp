@@ -56,7 +56,7 @@ class DynamicSend final : public AsyncProcessor {
 
   Options options_;
   std::shared_ptr<ProducerCache> producers_;
-  Durations& took_;  // under the URI as written: those that messages make have no end
+  Durations& took_;  // keyed by the template: computed URIs are unbounded
 };
 
 // `file:?directoryName=${...}`: the guards of a path do not see an option.

@@ -1,6 +1,6 @@
 // A send whose URI is computed per message. A message can fill in names, but cannot choose the kind
 // of endpoint or add options: the scheme must be written in the template or be listed in
-// `allowedSchemes`, and separators in values are escaped. Shard thread.
+// `allowedSchemes`, and separators in values are escaped. Event loop thread.
 #pragma once
 
 #include "eip/send.hpp"

@@ -50,8 +50,8 @@ class Gathering {
   }
 
  private:
-  // The parts behind it do not start any more. With stopOnException a part that has ended early
-  // ends the step as well, as in Camel.
+  // True if no later part must start. With stopOnException a part that stopped early also ends the
+  // step, as in Camel.
   bool ends(const Exchange& part) const {
     if (part.failed()) return stop_on_error_;
     return options_.stop_on_exception && part.flow == Flow::stopped;
@@ -77,7 +77,7 @@ class Gathering {
     stopped_ = true;
   }
 
-  // The counts of a split are not true of the whole, which may be a part itself.
+  // A part's split properties must not overwrite those of the original, which can be a part too.
   static bool is_of_part(std::string_view property) {
     return property.starts_with("CamelSplit") || property == kCorrelation;
   }
@@ -101,8 +101,8 @@ class Gathering {
   bool stopped_ = false;
 };
 
-// Takes parts until there are none left. Several workers share the source and the gathering: one
-// thread, and nothing waits between taking a part and its number.
+// Processes parts until none are left. Workers can share `parts` and `gathering`: they run on one
+// thread and do not suspend between taking a part and numbering it.
 async<> work(PartSource& parts, const Value& whole, size_t& taken, Gathering& gathering,
              bool shares_unit_of_work, Scope& route_scope) {
   Scope scope = route_scope;
@@ -114,7 +114,7 @@ async<> work(PartSource& parts, const Value& whole, size_t& taken, Gathering& ga
     Exchange& exchange = part->exchange;
     exchange.completions = nullptr;
     exchange.properties.set(kCorrelation, whole);
-    // What a part was when it began, not the whole.
+    // A part's original message is the part itself, not the whole.
     if (exchange.original && !shares_unit_of_work)
       exchange.original = std::make_shared<const Message>(exchange.message);
     batch.push_back(std::move(exchange));

@@ -1,13 +1,11 @@
-// What split and multicast have in common: parts of one exchange go through children, one after
-// another or several at once, and their replies are merged in the order of the parts.
-//   - Each part has its own error handling; what is still failed afterwards fails the whole step.
-//     Without stopOnException all other parts are tried first, and the latest error wins.
-//   - Inside a transaction the first failure ends the step (nothing could commit any more), and the
-//     parts go one after another, because they share one connection.
-//   - A part that stops, or whose error is handled, ends only itself, unless its message is the one
-//     that goes on, or they share their unit of work: then the message behind the step ends as it
-//     has.
-// Shard thread.
+// Shared by split and multicast: runs the parts of an exchange through child steps, sequentially or
+// concurrently, and merges the replies in part order. Event loop thread.
+// - Each part has its own error handling; an error that remains fails the whole step. Without
+//   stopOnException all other parts are tried first, and the latest error wins.
+// - In a transaction the first failure ends the step, because nothing could commit. The parts run
+//   sequentially because they share one connection.
+// - A part that stops, or whose error is handled, ends only itself. If its message is the result
+//   or the parts share their unit of work, the original exchange ends in the same way.
 #pragma once
 
 #include <optional>
@@ -17,7 +15,7 @@
 
 namespace drom {
 
-// How many parts are on their way at once with parallelProcessing: Camel's largest pool.
+// Limit on parts in flight with parallelProcessing; Camel's maximum pool size.
 inline constexpr size_t kParallelMax = 20;
 
 struct Part {
@@ -37,8 +35,8 @@ struct FanOutOptions {
   MergeRule merge;
   bool parallel = false;
   bool stop_on_exception = false;
-  // The parts answer for the whole: when the error of one has been handled, the message behind the
-  // step ends as well, and useOriginalMessage brings back the whole.
+  // If set, a handled error in one part also ends the original exchange, and useOriginalMessage
+  // restores the whole message.
   bool shares_unit_of_work = false;
 };
 

@@ -5,7 +5,7 @@
 
 namespace drom {
 
-// Null: reported.
+// Returns null after reporting an error.
 inline const ProcessFunction* named_function(const Config& config, std::string_view option,
                                              BuildContext& context) {
   const std::string name(bean_name(config.text(option)));

@@ -4,8 +4,8 @@
 
 namespace drom {
 
-// Exchange property set by `rollback` with markRollbackOnly: the route asked for the rollback, so
-// `transacted` does not take it for an accident.
+// Exchange property set by `rollback` with markRollbackOnly, so that `transacted` treats the
+// rollback as intended.
 inline constexpr std::string_view kRollbackAsked = "CamelRollbackOnly";
 
 }  // namespace drom

@@ -16,7 +16,7 @@ class DeferredSend final : public DeferredAction {
                ProducerLease lease)
       : producer_(producer), lease_(std::move(lease)), scope_(scope), target_(std::move(target)) {
     exchange.unit = nullptr;
-    exchange.pattern = ExchangePattern::in_only;  // nobody is left who could take a reply
+    exchange.pattern = ExchangePattern::in_only;  // the route no longer waits for a reply
     scope_.errors = nullptr;
     batch_.push_back(std::move(exchange));
   }
@@ -47,8 +47,8 @@ bool deferred(const Exchange& exchange, const Producer& producer, const SendOpti
   return exchange.unit && may_wait(producer, options);
 }
 
-// A message in the variable `name` has its headers in variables beside it, by Camel's names:
-// header:name.Content-Type. Those of an earlier message go.
+// Stores the message in the variable `name` and its headers in further variables with Camel's
+// names: header:name.Content-Type. Removes those of an earlier message.
 void keep_in_variables(const std::string& name, Exchange& exchange) {
   const std::string prefix = "header:" + name + ".";
   Object kept;
@@ -90,7 +90,7 @@ async<> send(Exchange& exchange, Producer& producer, const SendOptions& options,
   if (later) {
     exchange.unit->defer(std::make_unique<DeferredSend>(exchange.copy(), producer, scope,
                                                         options.target, std::move(lease)));
-    // A request, only later.
+    // A deferred request is still a request.
     if (producer.defers_when_in_only()) keep_from_callers(exchange.message.headers);
   } else {
     co_await run_one(producer, exchange, scope);

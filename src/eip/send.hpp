@@ -1,5 +1,5 @@
-// What `to` and `toD` share: sending a batch to a producer with Camel's options, and holding a send
-// back until the transaction of the exchange has committed. Shard thread.
+// Shared by `to` and `toD`: sends a batch to a producer with Camel's options, and defers a send
+// until the exchange's transaction has committed. Event loop thread.
 #pragma once
 
 #include <optional>
@@ -15,24 +15,24 @@ struct SendOptions {
   std::optional<ExchangePattern> pattern;  // for this send only
   std::string variable_send;               // send this variable instead of the body
   std::string variable_receive;            // put the reply there and leave the message as it is
-  std::string target;  // by which SendTargets knows the endpoint; empty: it does not
+  std::string target;                      // the endpoint's key in SendTargets; empty: none
   bool plain() const { return !pattern && variable_send.empty() && variable_receive.empty(); }
 };
 
 // Whether a send inside a transaction waits for the commit.
 bool may_wait(const Producer& producer, const SendOptions& options);
 
-// Nothing to do but to hand the batch on.
+// True if the batch can go directly to the producer.
 bool needs_nothing(const Batch& batch, const Producer& producer, const SendOptions& options);
 
-// Sends one exchange. Inside a transaction, a producer with an effect outside of the database gets
-// its copy after the commit (unless a reply is asked for by pattern InOut, or given anyway and not
-// declined by InOnly); a failure then is the result of the commit. Who has the producer by a lease
-// gives it along.
+// Sends one exchange. In a transaction, a producer with effects outside the database gets its copy
+// after the commit, and a failure becomes the commit's result. The send is not deferred if InOut
+// requests a reply, or the producer replies and InOnly does not decline it. A caller that has
+// leased the producer passes `lease`.
 async<> send(Exchange& exchange, Producer& producer, const SendOptions& options, Scope& scope,
              ProducerLease lease = nullptr);
 
-// The options of both steps, and their reading.
+// Declare and read the options common to both steps.
 void add_send_options(ConfigSpec& spec);
 SendOptions read_send_options(const Config& config);
 

@@ -9,8 +9,8 @@
 namespace drom {
 namespace {
 
-// With one of these in the name of the host a request would go elsewhere: a port is the route's to
-// name, or a value of its own behind the ':'.
+// These characters in a host name would redirect the request. A port must be in the template, or be
+// a separate value after the ':'.
 constexpr const char* kNotInHosts = "/?#%@\\:";
 
 void append_escaped(std::string& out, std::string_view value, std::string_view separators) {
@@ -40,7 +40,7 @@ size_t upward_segments(std::string_view uri) {
   return count;
 }
 
-// The option that stands behind `scheme:`.
+// The option that is written after `scheme:`.
 std::string path_option(std::string_view scheme, BuildContext& context) {
   const ComponentInfo* const component = context.registry().component(scheme);
   if (!component) return {};
@@ -81,11 +81,11 @@ std::string_view UriTemplate::separators(Place place) {
     case Place::start: return "";
     case Place::path: return "?";
     case Place::host: return "";
-    // Is sent as it stands in the URI, so that the server reads the value as it was. A slash may be
-    // meant: what a message must not do is to go up.
+    // The path is sent as written, so the server decodes the original value. Slashes are allowed;
+    // only ".." segments are not.
     case Place::url_path: return "?#%";
-    // Query values are decoded by the reader of the URI, so that they arrive as they were; brackets
-    // keep RAW(...) and ${...} from being taken for more than data.
+    // The URI parser decodes query values, so they arrive unchanged. Escaping brackets keeps
+    // RAW(...) and ${...} from being interpreted.
     case Place::query: return "%&#+(){}";
   }
   return "";

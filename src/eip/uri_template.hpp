@@ -1,5 +1,5 @@
-// A URI with ${...} in it, cut into literals and expressions once, filled in per message. Values
-// are escaped by the place they stand in, so that data cannot become syntax. Immutable; any thread.
+// A URI with ${...}, parsed once into literals and expressions and filled in per message. Values
+// are escaped for their position, so that data cannot become syntax. Immutable; any thread.
 #pragma once
 
 #include <optional>
@@ -25,17 +25,16 @@ class UriTemplate {
   const std::string& text() const { return text_; }
   // The scheme as written; empty when an expression decides it.
   std::string_view scheme() const { return scheme_; }
-  // Whether a message writes in what stands before the options.
+  // True if an expression appears before the options.
   bool fills_path() const { return fills_path_; }
-  // Whether it writes in the value of this option.
+  // True if an expression appears in the value of this option.
   bool fills_option(std::string_view name) const;
-  // Errors: rejected (a value leads out of the folder that it stands in), and what expressions
-  // give.
+  // Fails with `rejected` if a value escapes its folder, or with the error of an expression.
   Result<std::string> fill(const Exchange& exchange, const EvalScope& scope) const;
 
  private:
   enum class Place : uint8_t { start, path, host, url_path, query };
-  // What must be escaped in a value at this place.
+  // The characters to escape in a value at this position.
   static std::string_view separators(Place place);
   static Place place_of(std::string_view before);
   static std::string_view option_of(std::string_view before);
@@ -47,9 +46,9 @@ class UriTemplate {
   std::vector<Piece> pieces_;
   std::string text_;
   std::string scheme_;
-  size_t dots_ = 0;  // segments ".." that stand in the template
+  size_t dots_ = 0;  // ".." segments in the template itself
   bool fills_path_ = false;
-  std::vector<std::string> filled_;  // options that a message writes in
+  std::vector<std::string> filled_;  // options that contain an expression
 };
 
 }  // namespace drom

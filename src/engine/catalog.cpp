@@ -12,7 +12,7 @@ namespace {
 
 std::string_view first_line(std::string_view text) { return text.substr(0, text.find('\n')); }
 
-// Reads the table from row to row.
+// Iterates over the table.
 class Rows {
  public:
   explicit Rows(Kind kind) : rest_(rows(kind)) {}
@@ -50,7 +50,7 @@ bool is_anything(const Registry& registry, std::string_view name) {
          is_here(registry, Kind::language, name) || is_here(registry, Kind::format, name);
 }
 
-// Whether everything in brackets is here.
+// True if every name in brackets is registered.
 bool applies(const Registry& registry, std::string_view alternative) {
   for (size_t at = 0; (at = alternative.find('[', at)) != std::string_view::npos; ++at) {
     const std::string_view name = alternative.substr(at + 1, alternative.find(']', at) - at - 1);
@@ -77,7 +77,7 @@ std::vector<std::string> names_here(const Registry& registry, Kind kind) {
   return kind == Kind::step ? registry.step_names() : registry.languages().names();
 }
 
-// Of two names that are as near, the one that is here wins.
+// Of two equally near names, the registered one wins.
 std::string nearest_name(const Registry& registry, Kind kind, std::string_view name) {
   const std::vector<std::string> here = names_here(registry, kind);
   std::vector<std::string> all = here;

@@ -1,7 +1,7 @@
-// The names that Camel and a few other products have for things, and what to use where Dromedary
-// has no such thing. Messages about route files, `drom doc` and the reference page on Camel read
-// it. The table (catalog_names.cpp) holds names and hints only; whether a thing is here is asked of
-// the registry. Pure functions.
+// Feature names of Camel and a few other products, with alternatives for those that Dromedary
+// lacks. Used by route file diagnostics, `drom doc` and the Camel reference page. The table
+// (catalog_names.cpp) holds only names and hints; the registry decides which features exist. Pure
+// functions.
 #pragma once
 
 #include <optional>
@@ -19,7 +19,7 @@ enum class Kind : uint8_t {
   item,      // of the top level of a route file, and the kinds of resources
   language,  // of expressions
   format,    // of marshal and unmarshal
-  option,    // of steps, of what stands around them, and of expressions
+  option,    // of steps, their enclosing nodes, and expressions
   endpoint,  // options that Camel has for many endpoints
   source,    // components that other products read from, and Dromedary only sends to
   target,    // the other way round
@@ -43,7 +43,7 @@ std::vector<Entry> entries(Kind kind);
 std::optional<Entry> find(Kind kind, std::string_view name);
 // An option that Camel has for `owner`: a node, "expression", or the scheme of a component.
 std::optional<Entry> find_option(Kind kind, std::string_view owner, std::string_view name);
-// Adds names for did_you_mean(); not the shortest, which are near to everything.
+// Adds candidates for did_you_mean(), except very short names, which match almost anything.
 void add_suggestions(Kind kind, std::vector<std::string>& names);
 
 // A component, step, language or format by its name or an alias; doCatch is a step for Camel, too.
@@ -51,26 +51,25 @@ bool is_here(const Registry& registry, Kind kind, std::string_view name);
 // "doTry" for doCatch; empty: none.
 std::string step_with_clause(const Registry& registry, std::string_view name);
 
-// What to use in this place: the first alternative that the registry has everything for, with the
-// names of things in brackets ("use [timer] with `time`"). May be empty.
+// Returns the first alternative that the registry fully supports, with feature names in brackets
+// ("use [timer] with `time`"). Can be empty.
 std::string_view advice(const Registry& registry, const Entry& entry);
 // The same for a message: "use `timer` with `time`". Empty also for a name that is not in the
 // table.
 std::string hint(const Registry& registry, const std::optional<Entry>& entry);
 
-// A configuration error, all but its place.
+// A configuration error without its location.
 struct Report {
   const char* code;
   std::string what;
   std::string hint;
 };
-// About a component, step or language that the registry has not: Camel has it, or another product
-// calls something so, or it is misspelt.
-// `path` is what stands behind the name of a component: Camel's Kamelets are named there.
+// Explains a component, step or language that is not registered: it is Camel's, another product's,
+// or misspelt. `path` is the text after a component's name, where Camel names its Kamelets.
 Report unknown(const Registry& registry, Kind kind, std::string_view name,
                std::string_view path = {});
-// What to use instead of an endpoint that goes only the other way: the hint of `error`, or the
-// table's.
+// The alternative to an endpoint that supports only the other direction: the hint of `error`, or
+// the table's.
 std::string direction_hint(const Registry& registry, Kind kind, const std::string& uri,
                            const Error& error);
 // "the step 'loop' is known in Camel, not supported yet"

@@ -6,7 +6,7 @@ EngineContext::EngineContext(Services services, std::vector<std::string> stub_sc
     : s_(services),
       endpoints_(*this, s_.counters, std::move(stub_schemes)),
       planner_(*this, s_.counters, s_.stop) {
-  // Steps find the counters of the engine here, which owns them.
+  // Lets steps find the counters. The engine owns them.
   shared<Counters>(
       [this] { return std::shared_ptr<Counters>(std::shared_ptr<void>(), &s_.counters); });
 }

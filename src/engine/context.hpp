@@ -1,5 +1,5 @@
-// The engine's BuildContext. It owns the shared objects and the start and stop hooks, and knows
-// which place of the plan is being built. Planner and EndpointTable make the parts. Shard thread.
+// The engine's BuildContext. Owns the shared objects and the start and stop hooks, and tracks the
+// place in the plan being built. Planner and EndpointTable make the parts. Event loop thread.
 #pragma once
 
 #include <deque>

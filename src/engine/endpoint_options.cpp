@@ -28,7 +28,7 @@ std::string dashed(std::string_view name) {
   return out;
 }
 
-// The property at its beginning may hold the whole URL.
+// A leading property placeholder can hold the whole URL.
 void complete_url(const std::string& scheme, const PropertySource& properties, OptionText& url) {
   Diagnostics ignored;
   const auto text = resolve_uri(url.text, properties, url.where, ignored);
@@ -70,7 +70,7 @@ std::vector<OptionText> endpoint_options(const EndpointUri& uri,
   const std::string path = path_option(spec);
   if (!path.empty() && !uri.path.empty())
     out.push_back(option_text(path, path == "httpUri" ? uri.target : uri.path, where));
-  // All parameters behind `stub:kafka:orders` are those of the endpoint that it stands for.
+  // All parameters after `stub:kafka:orders` belong to the stubbed endpoint.
   const auto is_foreign = [&](const std::string& name) {
     return component.stands_in && !uri.path.empty() && same_option(name, path);
   };

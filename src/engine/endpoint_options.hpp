@@ -1,4 +1,4 @@
-// The options of an endpoint, from wherever they are written.
+// Collects the options of an endpoint from all their sources.
 #pragma once
 
 #include <string>
@@ -10,25 +10,25 @@
 
 namespace drom {
 
-// What the URI says, the parameters beside it, and the properties camel.component.NAME.OPTION for
-// all endpoints of a component.
+// Merges the URI's options, `parameters`, and the properties camel.component.NAME.OPTION, which
+// apply to all endpoints of a component.
 std::vector<OptionText> endpoint_options(const EndpointUri& uri,
                                          const std::vector<OptionText>& parameters,
                                          const ComponentInfo& component, const ConfigSpec& spec,
                                          const PropertySource& properties, const Location& where);
 
-// Those of the stub that stands in for an endpoint: its name alone. `path_option` is the option of
-// the real endpoint that stands behind `scheme:`; a route may write it as a parameter.
+// The options of the stub that replaces an endpoint: only its name. `path_option` is the real
+// endpoint's option after `scheme:`, which a route can also write as a parameter.
 std::vector<OptionText> stub_options(const EndpointUri& uri,
                                      const std::vector<OptionText>& parameters,
                                      const std::string& path_option, const Location& where);
 
-// Options of Camel's endpoints among `options` that the component `scheme` has not: to its spec, so
-// that the message about them says what to do instead.
+// Adds to `spec` the Camel options in `options` that the component `scheme` lacks, so that their
+// diagnostics name an alternative.
 void add_foreign_options(const Registry& registry, const std::string& scheme,
                          const std::vector<OptionText>& options, ConfigSpec& spec);
 
-// The option that stands behind `scheme:`; empty without one.
+// The option that is written after `scheme:`; empty if there is none.
 std::string path_option(const ConfigSpec& spec);
 
 }  // namespace drom

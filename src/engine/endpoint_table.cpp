@@ -47,7 +47,7 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
     return nullptr;
   }
   ConfigSpec spec = info->spec();
-  // Any scheme may be stubbed; without a component, `name` is what most call it.
+  // Any scheme can be stubbed. Without a component, assume the usual path option, `name`.
   const ComponentInfo* const real = context_.registry().component(parts.scheme);
   std::vector<OptionText> options =
       stub ? stub_options(parts, parameters, real ? path_option(real->spec()) : "name", where)
@@ -104,8 +104,8 @@ async<Result<void>> EndpointTable::open_producer(ProducerEntry& entry) {
   Result<void> opened = co_await entry.producer->open();
   entry.open = true;
   if (opened) co_return opened;
-  // Connects on use; the routes may start. Those to other targets have nothing to do with a
-  // password that is refused here.
+  // The producer connects on use, so the routes can start. A password refused here must not stop
+  // routes to other targets.
   const bool later = opened.error().retryable() || opened.error().kind == ErrorKind::denied;
   if (!later) co_return opened;
   context_.log().warn("drom", "cannot open " + entry.uri + " yet: " + opened.error().message());
@@ -116,10 +116,10 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
   DynamicTarget out;
   Endpoint* endpoint = nullptr;
   const bool data = author == UriAuthor::message;
-  // What a route names with placeholders is not what a message writes with the same letters.
+  // Placeholders in message data are literal, so they must not match a route's identical URI.
   if (!data || (uri.find("{{") == std::string::npos && uri.find("${") == std::string::npos)) {
     const auto producer = producers_.find(cache_key(uri, {}));
-    // The step that has made the URI records its sends under a name of its own.
+    // The step that built the URI records its sends under its own name.
     if (producer != producers_.end()) out.known = &producer->second.producer->inner();
     const auto known = endpoints_.find(cache_key(uri, {}));
     if (known != endpoints_.end()) endpoint = known->second.endpoint.get();

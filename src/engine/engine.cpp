@@ -80,7 +80,7 @@ class Engine::Impl {
   EngineOptions options;
   std::shared_ptr<const PropertySource> properties;
   std::shared_ptr<Log> log;
-  // Before io: coroutines that still wait go with io, and wait on one of these.
+  // Declared before io: waiting coroutines are destroyed with io and refer to these clocks.
   std::unique_ptr<ManualClock> manual;
   std::unique_ptr<Clock> real;
   asio::io_context io{1};
@@ -99,10 +99,10 @@ class Engine::Impl {
   BackgroundWork& background = BackgroundWork::of(*context);
   RouteSet routes{loop_services(), background, options.shutdown_timeout};
   std::unique_ptr<Alarm> stop_asked;
-  // run() drives: the start waits for what the beans need, and its end is logged.
+  // Set by run(): startup waits for the beans' servers and logs its completion.
   bool serving = false;
   std::optional<Error> fatal;
-  nanoseconds real_time{0};  // that has passed, and is not yet a millisecond of virtual time
+  nanoseconds real_time{0};  // elapsed, but less than a millisecond of virtual time
   bool built = false, started = false, stopped = false, abandoned = false;
 };
 
@@ -174,7 +174,7 @@ async<> Engine::Impl::stop() {
   background.tasks.cancel();
   co_await background.tasks.wait(grace);
   routes.detach_inline();
-  std::vector<async<>> closing;  // together: each may wait for its server
+  std::vector<async<>> closing;  // concurrently: each can wait for its server
   for (auto& [key, entry] : context->endpoints().producers())
     if (entry.open) closing.push_back(entry.producer->close());
   co_await run_all(std::move(closing));
@@ -184,7 +184,7 @@ async<> Engine::Impl::stop() {
 }
 
 namespace {
-// co_spawn itself wants results that can be constructed from nothing.
+// co_spawn requires default-constructible results.
 template <class T>
 async<> store(async<T> work, std::optional<T>& out) {
   T value = co_await std::move(work);
@@ -192,8 +192,8 @@ async<> store(async<T> work, std::optional<T>& out) {
 }
 }  // namespace
 
-// Drives the shard from outside it until `work` has ended. Manual time moves by itself, as nobody
-// else moves it meanwhile.
+// Runs the event loop until `work` ends; called from outside the loop. Advances a manual clock
+// automatically, since the caller cannot meanwhile.
 template <class T>
 T Engine::Impl::drive(async<T> work) {
   std::optional<T> out;
@@ -222,8 +222,8 @@ T Engine::Impl::drive(async<T> work) {
   return std::move(*out);
 }
 
-// Until something happens, `limit` at most. Virtual time goes along, so that who waits for an
-// answer has its deadline in the end.
+// Waits for an event, at most `limit`. Virtual time advances equally, so that pending deadlines
+// eventually expire.
 void Engine::Impl::let_real_time_pass(milliseconds limit) {
   if (!real) real = make_real_clock(io);
   const SteadyTime begin = real->steady();
@@ -247,7 +247,7 @@ async<Exchange> Engine::Impl::send(std::string uri, Exchange exchange) {
   co_await run_one(**producer, exchange, scope);
   co_await Completions::run(exchange);
   exchange.sent_to = nullptr;  // the plan may be gone before the answer
-  // A route that has ended early has answered well.
+  // A route that stopped early counts as successful.
   if (exchange.flow == Flow::stopped) exchange.flow = Flow::running;
   if (exchange.running() && exchange.message.stream) {
     Result<void> read = co_await read_in(exchange.message);
@@ -260,7 +260,7 @@ Engine::Engine(EngineOptions options) : impl_(std::make_unique<Impl>(std::move(o
 
 Engine::~Engine() {
   if (impl_->started && !impl_->stopped) stop_now();
-  // A task that would not end even when cancelled still refers to all this: leaking beats a crash.
+  // A task that survived cancellation still refers to the state, so leak it rather than crash.
   if (impl_->tasks.empty() && impl_->background.tasks.empty()) return;
   [[maybe_unused]] const Impl* const left = impl_.release();
 }
@@ -386,8 +386,8 @@ async<> Engine::Impl::wait_for_stop(std::function<bool()> end_early) {
 }
 
 int Engine::run(const std::function<bool()>& end_early) {
-  // Before anything serves: whoever sees us serve may ask us to stop. A second signal ends the
-  // process at once, by the default action.
+  // Installed before serving starts, since a stop signal can follow immediately. A second signal
+  // ends the process at once, by the default action.
   asio::signal_set signals(impl_->io, SIGINT, SIGTERM);
   signals.async_wait([this, &signals](boost::system::error_code ec, int) {
     if (ec) return;

@@ -1,5 +1,5 @@
-// What expressions of an engine see of the world: its clock, random numbers, properties,
-// environment and the name of the instance. Owned by the engine; shard thread only.
+// The inputs of an engine's expressions: clock, random numbers, properties, environment and
+// instance name. Owned by the engine; event loop thread only.
 #pragma once
 
 #include <memory>

@@ -52,8 +52,8 @@ void restore_original(Exchange& exchange, bool message, bool body) {
   exchange.message.stream = nullptr;
 }
 
-// The routes whose error handlers an exchange walks through, under Camel's name. It stays with what
-// they send to `seda:`, too.
+// Camel's property for the routes whose error handlers an exchange is in. It is kept on messages
+// that the handlers send to `seda:`.
 constexpr std::string_view kHandlers = "CamelFatalFallbackErrorHandler";
 
 void set_handlers(Exchange& exchange, const Value& routes) {
@@ -176,13 +176,13 @@ async<> RoutePolicy::handle(Exchange& exchange, const Exchange* before, Step& st
       exchange.error_exhausted = true;
       co_return;
     }
-    // The clause is looked for again after each attempt: the error may have become another one.
+    // Match the clause again after each attempt, because the error can change.
     const Clause* const clause = match(exchange, inner);
     const RedeliveryPolicy& policy = clause ? clause->redelivery : redelivery;
     const bool again = clause && clause->retry_while ? holds(clause->retry_while, exchange, inner)
                                                      : policy.maximum_redeliveries < 0 ||
                                                            attempts < policy.maximum_redeliveries;
-    // A stream of which something has been read cannot be sent a second time.
+    // A partly read stream can be resent only if it can be rewound.
     const bool possible = before && (!before->message.stream || before->message.stream->rewind());
     if (!again || !possible) {
       co_await give_up(exchange, clause, attempts, inner);
@@ -215,8 +215,8 @@ async<> RoutePolicy::handle(Exchange& exchange, const Exchange* before, Step& st
   }
 }
 
-// An error handler whose steps lead back to its own route, as those of `direct:alert` may, would
-// never end: the second time the error stays as it is.
+// An error handler whose steps lead back to its own route (say through `direct:alert`) would loop.
+// On re-entry the error is left unhandled.
 async<> RoutePolicy::give_up(Exchange& exchange, const Clause* clause, int64_t attempts,
                              Scope& scope) {
   const Value* const outer = exchange.properties.find(kHandlers);
@@ -240,9 +240,9 @@ async<> RoutePolicy::exhausted(Exchange& exchange, const Clause* clause, int64_t
   const bool handled = clause && holds(clause->handled, exchange, scope);
   const bool continued = clause && holds(clause->continued, exchange, scope);
   const RedeliveryPolicy& policy = clause ? clause->redelivery : redelivery;
-  // A clause with steps of its own has the last word, as in Camel.
+  // A clause with steps takes precedence over the dead letter channel, as in Camel.
   const bool buried = dead_letter && !continued && (!clause || !clause->steps);
-  // The caller gets the answer that it is not there: that is no fault of the route.
+  // "Not found" is a valid reply to the caller, not a fault of the route.
   const bool answered =
       is_not_found(*exchange.error) && exchange.pattern == ExchangePattern::in_out;
   const bool quiet = handled || continued || buried || exchange.kept || answered;

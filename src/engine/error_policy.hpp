@@ -1,6 +1,6 @@
 // What happens when a step fails: redelivery of that step, then the closest onException clause,
 // then the route's error handler (Camel's semantics, facts in docs/guide/errors). One policy per
-// route; owns the pipelines of its clauses. Shard thread only.
+// route; owns the pipelines of its clauses. Event loop thread only.
 #pragma once
 
 #include <memory>
@@ -17,7 +17,7 @@ namespace drom {
 
 // Camel's RedeliveryPolicy.
 struct RedeliveryPolicy {
-  int64_t maximum_redeliveries = 0;  // -1: without end
+  int64_t maximum_redeliveries = 0;  // -1: unlimited
   milliseconds delay{1000};
   milliseconds delay_max{60'000};
   bool exponential = false;
@@ -33,7 +33,7 @@ struct RedeliveryPolicy {
 // The wait before redelivery `attempt` (from 1). Saturates; never above delay_max.
 milliseconds redelivery_delay(const RedeliveryPolicy& policy, int64_t attempt, Rng& rng);
 
-// Drops the headers that tell a step of its redelivery: they must not travel on with the message.
+// Removes the redelivery headers, which must not be forwarded with the message.
 void forget_redelivery(Exchange& exchange);
 
 // Options given in `config` over `base`. Reports a wrong delayPattern.
@@ -63,9 +63,9 @@ class RoutePolicy final : public ErrorPolicy {
 
   bool redelivers() const override;
   async<> handle(Exchange& exchange, const Exchange* before, Step& step, Scope& scope) override;
-  // Would this error end here, by `handled` or as a dead letter?
+  // True if this policy would absorb the error, by `handled` or as a dead letter.
   bool deals_with(const Exchange& exchange, const Scope& scope) const;
-  // Some clause wants the message as the route received it.
+  // True if a clause needs the message as the route received it.
   bool wants_original() const;
 
   // Filled by the builder; nearest first: the route's own clauses, its configurations', the

@@ -1,5 +1,5 @@
 // A route's consumer for the time of one RouteLoop. The consumer itself outlives the loop, so a
-// stopped route keeps its queue, its HTTP path and its position. Shard thread only.
+// stopped route keeps its queue, its HTTP path and its position. Event loop thread only.
 #pragma once
 
 #include <algorithm>

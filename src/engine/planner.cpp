@@ -184,8 +184,8 @@ bool Planner::build_error_handler(const StepSpec& spec, RoutePolicy& policy) {
   return true;
 }
 
-// Of several clauses for one exception the last counts, as in Camel; one with onWhen stands beside
-// it.
+// The last of several clauses for one exception wins, as in Camel. Clauses with onWhen are kept
+// too.
 void Planner::build_clauses(const std::vector<StepSpec>& specs, RoutePolicy& policy) {
   const size_t first = policy.clauses.size();
   for (const StepSpec& spec : specs) build_clause(spec, policy);
@@ -262,7 +262,7 @@ Step Planner::build_step(const StepSpec& spec) {
   return step;
 }
 
-// All errors at once: children of a wrong step are looked at as well.
+// Builds the children of an invalid step, so that all errors are reported at once.
 void Planner::build_children_for_errors(const StepSpec& spec) {
   build_pipeline(spec.steps);
   for (const StepSpec& clause : spec.clauses) build_pipeline(clause.steps);

@@ -8,11 +8,11 @@ namespace {
 
 constexpr size_t kWorkersMax = 256;
 constexpr size_t kPollsInWindow = 4;
-// More at once win nothing: what a batch touches shall stay in the cache from step to step.
+// Larger batches gain nothing: a batch should stay in the CPU cache between steps.
 constexpr size_t kTogetherMax = 256;
 constexpr size_t kOneKeyPart = 4;
 constexpr milliseconds kBackoffMin{100};
-constexpr milliseconds kBackoffMax{2000};  // a source that is back is to be read soon
+constexpr milliseconds kBackoffMax{2000};  // short, to resume soon after the source recovers
 
 Outcome outcome_of(const Exchange& exchange) {
   if (!exchange.failed()) return Outcome::done;
@@ -46,7 +46,7 @@ async<> RouteLoop::run() {
   const bool pipelined = window > 1 && runner_.pipelines() && !runner_.batchwise();
   if (pipelined) {
     traits_.in_flight_max = window;
-    // Some of the window stays free for what comes while the first ones wait.
+    // Keep part of the window free for messages that arrive while the first ones wait.
     traits_.poll_max = std::clamp<size_t>(window / kPollsInWindow, 1, kTogetherMax);
   }
   window_ = KeyedWindow<Exchange>({.in_flight_max = traits_.in_flight_max,
@@ -57,7 +57,7 @@ async<> RouteLoop::run() {
   while (!stopping_) {
     const bool opened = co_await open_consumer();
     if (!opened) continue;
-    if (stopping_) consumer_->stop();  // opening has forgotten the one that came meanwhile
+    if (stopping_) consumer_->stop();  // open() has reset a stop() that arrived meanwhile
     co_await poll_until_stopped();
     while (in_flight() > 0) co_await changed_->wait(milliseconds::max());
     co_await consumer_->close();
@@ -109,8 +109,8 @@ bool RouteLoop::sends_in_transactions() const {
   return s_.transactions && s_.transactions->routes.contains(runner_.id());
 }
 
-// What was polled shares a transaction where nothing but the send at the end has an effect, and
-// where it comes again when that fails: a bad exchange must not cost its neighbours.
+// A polled batch shares a transaction only if the final send is the sole side effect and the source
+// redelivers after a failure. One bad exchange must not lose the others.
 bool RouteLoop::shares_transactions() const {
   return sends_in_transactions() && runner_.batchwise() && runner_.pipelines() && !traits_.internal;
 }
@@ -136,8 +136,8 @@ async<> RouteLoop::poll_until_stopped() {
     }
     const bool in_turn = traits_.in_flight_max == 1;
     size_t want = in_turn || together ? traits_.poll_max : window_.wanted();
-    // A commit has its price: as many as are there share one. Of a single key, sources give only a
-    // part of what is asked for.
+    // Commits are expensive, so share one among as many exchanges as possible. Sources fill only
+    // part of a poll from a single key.
     if (shares_transactions()) {
       const size_t most = std::max(traits_.window, traits_.together_max) * kOneKeyPart;
       want = std::min(std::max(traits_.poll_max, most), share_.max());
@@ -148,7 +148,7 @@ async<> RouteLoop::poll_until_stopped() {
       if (stopping_) co_return;
       note_failure("polling " + uri_ + " failed: ", polled.error());
       if (polled.error().kind == ErrorKind::not_connected) co_return;
-      // Who has waited before giving up may have news at any moment, and finds it only in poll().
+      // A poll that blocked before it failed can succeed at once, so poll again without a pause.
       const bool waited = s_.clock.steady() - asked >= kBackoffMin;
       if (!waited) co_await backoff();
       continue;
@@ -178,7 +178,7 @@ void RouteLoop::note_success() {
   trouble.clear();
 }
 
-// One line for each trouble, however often we try.
+// Logs each distinct failure once, not at every attempt.
 void RouteLoop::note_failure(const std::string& what, const Error& error) {
   std::string& trouble = runner_.counters().trouble;
   std::string message = error.message();
@@ -190,7 +190,7 @@ async<> RouteLoop::run_together(Batch batch) {
   co_await runner_.run_batch(batch);
   std::vector<Receipt> receipts;
   receipts.reserve(batch.size());
-  // After one that stays undone, later exchanges of its key must come again behind it.
+  // After an exchange that is not done, later ones of its key must be redelivered behind it.
   std::set<std::string> undone;
   for (Exchange& exchange : batch) {
     Receipt receipt = receipt_of(std::move(exchange));
@@ -207,7 +207,7 @@ async<> RouteLoop::run_together(Batch batch) {
 }
 
 async<> RouteLoop::run_in_turn(Batch batch) {
-  // As in run_together(): nothing passes an undone one of its key.
+  // As in run_together(): no exchange overtakes an undone one of its key.
   std::set<std::string> undone;
   for (Exchange& exchange : batch) {
     std::vector<Receipt> receipts;
@@ -241,7 +241,7 @@ void RouteLoop::wake_worker() {
 }
 
 async<> RouteLoop::work(Worker* worker) {
-  // Counts itself out also when it is cancelled.
+  // Deregisters the worker, also on cancellation.
   struct Leave {
     RouteLoop& loop;
     ~Leave() {
@@ -296,8 +296,8 @@ async<> RouteLoop::run_next_recovery() {
   finish(std::move(failed.exchange), outcome_of(failed.exchange));
 }
 
-// While stopping, what has not begun goes back to its source, unless somebody waits for the answer
-// or nobody outside keeps it. So does always what the source no longer wants to begin.
+// True if an exchange that has not begun returns to its source: always if the source no longer
+// wants it, and during a stop unless a caller awaits the reply or the source is internal.
 bool RouteLoop::gives_back(const Exchange& exchange) const {
   if (!consumer_->wants(exchange)) return true;
   return stopping_ && !traits_.internal && exchange.pattern == ExchangePattern::in_only;

@@ -1,8 +1,8 @@
-// Drives one pull source: open, poll, run, settle, and again after a lost connection. Exchanges run
-// one after another; sources that allow more in flight get a pool of long-lived workers, and keyed
-// sources never run two exchanges of one key at once. A route that only sends at its end, by a
-// producer that pipelines, gets a window: a worker then takes what was polled at once, and what
-// fails is redelivered alone, beside the others. Owned by the engine; shard thread only.
+// Drives one pull source: opens, polls, runs, settles, and reconnects. Exchanges run sequentially,
+// or in a pool of long-lived workers if the source allows more in flight. Keyed sources never run
+// two exchanges of one key at once. A route whose only send is its last step, to a producer that
+// pipelines, gets a window: one worker takes a whole poll, and failed exchanges are redelivered
+// singly while the others continue. Owned by the engine; event loop thread only.
 #pragma once
 
 #include <deque>

@@ -19,7 +19,7 @@ Scope RouteRunner::scope() {
 }
 
 void RouteRunner::begin(Batch& batch) {
-  // A message that a redelivered step has sent here starts afresh.
+  // Clear redelivery headers that a step of the sending route has left.
   for (Exchange& exchange : batch)
     if (!exchange.message.headers.empty()) forget_redelivery(exchange);
   if (keeps_original_)
@@ -100,7 +100,7 @@ async<> RouteRunner::run(Exchange& exchange) {
   }
   co_await pipeline_->run(batch, inner);
   exchange = std::move(batch.front());
-  // The caller is to end with it, as it does outside of a transaction.
+  // Ends the calling route too, as happens outside a transaction.
   if (exchange.unit && exchange.failed() && policy_ && policy_->deals_with(exchange, inner))
     exchange.handled = true;
   counters_.took.add(now() - began, 1);

@@ -1,5 +1,5 @@
 // The compiled body of one route: its pipeline, its error policy and its counters. Used by the
-// route loop (pull sources) and by inline callers (direct). Shard thread only.
+// route loop (pull sources) and by inline callers (direct). Event loop thread only.
 #pragma once
 
 #include <memory>
@@ -21,23 +21,23 @@ class RouteRunner final : public RouteEntry {
   std::string_view route_id() const override { return id_; }
   const std::string& id() const { return id_; }
   RouteCounters& counters() { return counters_; }
-  // May a whole polled batch walk through together? Only when no step has effects of its own, or
-  // those that have some ask for batches (transacted with `batch`).
+  // True if a polled batch can run as a whole: no step has side effects, or those that do request
+  // batches (transacted with `batch`).
   bool batchwise() const { return pipeline_->takes_batches(); }
 
-  // May the next exchanges begin while earlier ones wait at the last step?
+  // True if further exchanges can begin while earlier ones wait at the last step.
   bool pipelines() const { return pipeline_->pipelines(); }
 
   // Runs the batch to its end, error handling included.
   async<> run_batch(Batch& batch);
-  // What failed at the last step of a route that pipelines.
+  // An exchange that failed at the last step of a pipelining route.
   struct FailedSend {
     SteadyTime began{};
     Exchange exchange;
     std::optional<Exchange> before;  // its copy for a redelivery
   };
-  // Runs the batch to its end; moves what failed at its last step, and has an error handler, out
-  // into `failed`, for recover().
+  // Runs the batch to its end. Exchanges that fail at the last step and have an error handler are
+  // moved to `failed`, for recover().
   async<> run_to_send(Batch& batch, std::vector<FailedSend>& failed);
   async<> recover(FailedSend& failed);
   // An inline call: counted as received and completed here, since no loop does it.

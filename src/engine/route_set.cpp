@@ -148,7 +148,7 @@ void RouteSet::stop(std::string_view id, RouteStatus as) {
   route.commanded = true;
   route.delay = milliseconds(0);
   route.refusal.reset();
-  // A route that is off on purpose leaves the process ready: the command to start it must get in.
+  // A deliberately stopped route leaves the process ready, so that a start command can reach it.
   route.runner->counters().state =
       as == RouteStatus::failed ? RouteState::stopped : RouteState::off;
   if (route.looping()) {

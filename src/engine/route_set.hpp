@@ -1,5 +1,5 @@
 // The routes of an engine at run time: starts them, obeys commands for single ones, and drains them
-// at shutdown. Owned by the engine; shard thread only.
+// at shutdown. Owned by the engine; event loop thread only.
 #pragma once
 
 #include "engine/lent_consumer.hpp"

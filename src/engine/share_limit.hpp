@@ -1,6 +1,6 @@
-// How many exchanges may share a transaction. After a failure some go alone, to find the one that
-// is to blame, and then twice as many each time. The sooner the next failure comes, the more go
-// alone: sources with many partitions give others first. Pure; owned by the route loop.
+// Limits how many exchanges share a transaction. After a failure some run alone to isolate the bad
+// one, then the size doubles. The sooner the next failure follows, the more run alone: a source
+// with many partitions delivers other exchanges first. Pure; owned by the route loop.
 #pragma once
 
 #include <algorithm>
@@ -11,10 +11,10 @@ namespace drom {
 class ShareLimit {
  public:
   size_t max() const { return max_; }
-  // So many have shared one, and all were done or not.
+  // Records the size and outcome of a transaction.
   void ended(size_t exchanges, bool done) {
     if (!done) {
-      if (exchanges == 1) return;  // it is known who was to blame
+      if (exchanges == 1) return;  // the bad exchange is identified
       max_ = 1;
       alone_ = patience_;
       patience_ = std::min(patience_ * 2, kMax);
@@ -28,8 +28,8 @@ class ShareLimit {
  private:
   static constexpr size_t kMax = 1 << 16;
   size_t max_ = kMax;
-  size_t alone_ = 0;     // that must go alone yet
-  size_t patience_ = 1;  // how many will after the next failure
+  size_t alone_ = 0;     // exchanges that must still run alone
+  size_t patience_ = 1;  // how many run alone after the next failure
 };
 
 }  // namespace drom

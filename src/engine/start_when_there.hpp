@@ -1,4 +1,4 @@
-// A service that starts beside its database waits for it, as long as nobody stops it. Shard thread.
+// Makes startup wait for a server, such as a database, that is not up yet. Event loop thread.
 #pragma once
 
 #include "drom/rt/async.hpp"
@@ -8,8 +8,8 @@
 
 namespace drom {
 
-// Runs the hook until it succeeds, fails for another reason than that nobody is there, or `stop`
-// rings: then the error has the kind `cancelled`.
+// Retries the hook while its server is unreachable. If `stop` rings, returns an error of kind
+// `cancelled`.
 async<Result<void>> start_when_there(EngineContext::Hook& hook, Alarm& stop, Log& log);
 
 }  // namespace drom

@@ -85,13 +85,13 @@ struct Parameter {
   std::string value;
   bool has_value = false;
 
-  // What cannot be an option is the server's own: $top=5, wsdl.
+  // A parameter that cannot be an option is meant for the server: $top=5, wsdl.
   bool may_be_option() const {
     return has_value && !name.empty() && std::all_of(name.begin(), name.end(), is_name);
   }
 };
 
-// The one that begins at `at`, which moves behind it.
+// Parses the parameter at `at` and advances `at` past it.
 Parameter next_parameter(std::string_view text, size_t& at) {
   if (text.substr(at).starts_with("amp;")) at += 4;
   Parameter out;

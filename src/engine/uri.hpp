@@ -14,7 +14,7 @@ struct EndpointUri {
   std::vector<std::pair<std::string, std::string>> query;
 };
 
-// Never fails: what is no URI has an unknown scheme, and what is no query stays in the path.
+// Never fails: an invalid URI gets an unknown scheme, and an invalid query stays in the path.
 EndpointUri split_uri(std::string_view text);
 
 }  // namespace drom

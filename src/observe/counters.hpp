@@ -1,6 +1,5 @@
-// What each route has done since the start, counted per batch on its shard, and whether its source
-// works; how long sends take, and which messages were skipped as duplicates. Read by `drom test`
-// and by the pages for health and metrics. Shard thread only.
+// Counters and source state of each route, updated per batch, plus send durations and skipped
+// duplicates. Read by `drom test` and the health and metrics pages. Event loop thread only.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +15,17 @@ namespace drom {
 class BuildContext;
 
 enum class RouteState : uint8_t {
-  off,       // not started by itself
+  off,       // not started automatically
   starting,  // its source has not been opened yet
-  started,   // since then, even while the source is lost
+  started,   // its source was opened once, even if it is down now
   stopped,
 };
 
 struct RouteCounters {
   uint64_t received = 0;            // exchanges taken from the source
-  uint64_t completed = 0;           // ended well, or the error was handled
-  uint64_t failed = 0;              // ended with an error that nobody handled
-  uint64_t released = 0;            // given back to the source untouched
+  uint64_t completed = 0;           // succeeded, or the error was handled
+  uint64_t failed = 0;              // ended with an unhandled error
+  uint64_t released = 0;            // returned to the source unprocessed
   uint64_t redelivered = 0;         // attempts after the first
   uint64_t dead_letter_failed = 0;  // the dead letter endpoint did not take one; it is kept
   RouteState state = RouteState::off;
@@ -36,7 +35,7 @@ struct RouteCounters {
 
 class Counters {
  public:
-  // Of the engine, for steps that count.
+  // The engine's counters, for use by steps.
   static Counters& of(BuildContext& context);
 
   // All addresses stay valid.

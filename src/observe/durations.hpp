@@ -1,5 +1,5 @@
-// How long something takes, as a histogram: exchanges in a route, sends to an endpoint. Recorded
-// once per batch, so that a batch costs two clock reads whatever its size. Shard thread only.
+// A histogram of durations, for exchanges in a route or sends to an endpoint. Recorded once per
+// batch, so a batch of any size costs two clock reads. Event loop thread only.
 #pragma once
 
 #include <array>
@@ -11,7 +11,7 @@ namespace drom {
 
 class Durations {
  public:
-  // Upper bounds of the buckets, which include them. Dashboards and alarms name these values.
+  // Inclusive upper bounds of the buckets. Dashboards and alerts depend on these values.
   static constexpr std::array<milliseconds, 15> kBounds = {
       milliseconds(1),     milliseconds(5),     milliseconds(10),     milliseconds(25),
       milliseconds(50),    milliseconds(100),   milliseconds(250),    milliseconds(500),

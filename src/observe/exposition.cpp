@@ -18,7 +18,7 @@ std::string readable(std::string text) {
   }
 }
 
-// Backslash and line feed always, the quote in labels only: what the format asks for.
+// The format requires escaping backslash and line feed everywhere, and quotes in labels.
 void append_escaped(std::string& out, std::string_view text, bool in_quotes) {
   if (find_invalid_utf8(text) != std::string::npos)
     return append_escaped(out, readable(std::string(text)), in_quotes);

@@ -1,7 +1,7 @@
 // The health pages. Live: the event loop responds. Started: the source of every route has been opened
 // once. Ready: every route's source works and every check on the SampleBoard passes. The format is
 // MicroProfile Health, as in Camel.
-// Shard thread only.
+// Event loop thread only.
 #pragma once
 
 #include <string>
@@ -15,7 +15,7 @@ namespace drom {
 struct HealthReport {
   struct Check {
     std::string name;  // "route:orders", "outbox:orders"
-    std::string why;   // it is down; "": it is up
+    std::string why;   // reason for being down; "" if up
   };
   std::vector<Check> checks;
 

@@ -1,5 +1,5 @@
-// Where the servers of an engine listen. They enter themselves when they have started; the line
-// that the engine logs at the end of its start shows them. Shard thread only.
+// The listen addresses of an engine's servers, for the startup log line. Each server adds its own
+// once it has started. Event loop thread only.
 #pragma once
 
 #include <string>

@@ -1,6 +1,6 @@
 // The metrics page for Prometheus: the process, the routes, and the sources on the SampleBoard.
 // Each scrape reads the values from their owners.
-// Shard thread only.
+// Event loop thread only.
 //
 // By hand rather than by prometheus-cpp: that library keeps its own copy of every value in a
 // registry of shared pointers and locks, costs a dependency and, only by being loaded, 0.1 MB of

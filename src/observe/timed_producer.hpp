@@ -19,7 +19,7 @@ class TimedProducer final : public Producer {
   Producer& inner() { return *inner_; }
 
   async<> run(Batch& batch, Scope& scope) override;
-  // Each virtual function of Producer: one that is missing here is lost to all steps.
+  // Must forward every virtual function of Producer, because steps only see this wrapper.
   async<Result<void>> open() override { return inner_->open(); }
   async<> close() override { return inner_->close(); }
   std::string data_source() const override { return inner_->data_source(); }

@@ -28,7 +28,7 @@ bool is_yaml(const fs::path& path) {
   return path.extension() == ".yaml" || path.extension() == ".yml";
 }
 
-// Remembers what the files ask for while they are loaded.
+// Records which properties the files request while loading.
 class AskedProperties final : public PropertySource {
  public:
   explicit AskedProperties(std::shared_ptr<const PropertySource> source)
@@ -40,7 +40,7 @@ class AskedProperties final : public PropertySource {
   std::optional<std::string> environment(std::string_view name) const override {
     return source_->environment(name);
   }
-  // Threads of the engine read from now on.
+  // Stops recording, because engine threads read properties from here on.
   std::set<std::string, std::less<>> loaded() {
     loading_ = false;
     return std::move(asked_);
@@ -55,7 +55,7 @@ class AskedProperties final : public PropertySource {
 // A -D without effect is a typing error, or meant for another file.
 void warn_of_unused(const Defines& defines, const std::set<std::string, std::less<>>& asked,
                     const std::vector<std::string>& files) {
-  std::string texts;  // ${properties:name} is asked for by messages, later
+  std::string texts;  // ${properties:name} is only requested at run time
   for (const std::string& file : files) texts += file::read_text(file).value_or("");
   for (const auto& [name, value] : defines) {
     if (name.starts_with("drom.")) continue;  // of the program itself, which knows them all
@@ -176,7 +176,7 @@ std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine
     const bool read = app->load(file);
     fine = fine && read;
   }
-  // Goes on after a wrong file: all errors at once, those that only the build can find as well.
+  // Build even after an invalid file, so that all errors are reported at once.
   const bool built = app->build();
   print_problems(app->engine().diagnostics());
   warn_of_unused(defines, properties->loaded(), files);

@@ -1,4 +1,4 @@
-// What the verbs of `drom` share: exit codes, the options that name route files, loading them.
+// Shared by the verbs of `drom`: exit codes, route file options and loading.
 #pragma once
 
 #include <memory>
@@ -20,11 +20,11 @@ inline constexpr int kUsage = 64;
 inline constexpr int kNoInput = 66;
 inline constexpr int kConfig = 78;
 
-// The whole command `drom`; returns what the process ends with. main() of drom and of drom-chaos.
+// Runs `drom` and returns the exit code. Called by main() of drom and drom-chaos.
 int run_program(int argc, char** argv);
 
-// Folders stand for the YAML files in them, in order of their names: those that end in _test.yaml
-// are tests, the others routes. False: there is no such file; it has been printed.
+// Expands folders to their YAML files, sorted by name. Files ending in _test.yaml are tests, the
+// others routes. Prints an error and returns false if a file is missing.
 enum class Wanted : uint8_t { routes, tests };
 bool expand(const std::vector<std::string>& names, Wanted wanted, std::vector<std::string>& out);
 
@@ -47,7 +47,7 @@ std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine
 // Prints diagnostics on standard error, warnings too.
 void print_problems(const Diagnostics& diagnostics);
 
-// Splits "name=value" texts; prints what is none.
+// Splits "name=value" texts; prints an error for a malformed one.
 using Defines = std::vector<std::pair<std::string, std::string>>;
 bool split_defines(const std::vector<std::string>& texts, Defines& out);
 

@@ -22,7 +22,7 @@ int list_names(const Registry& registry) {
   return kOk;
 }
 
-// Whether there is nothing that we have not written: a mistyped folder must not be lost.
+// True if the folder is missing, empty or has our reference files. Guards against a mistyped path.
 bool may_replace(const std::filesystem::path& folder) {
   std::error_code ec;
   if (!std::filesystem::exists(folder, ec)) return !ec;

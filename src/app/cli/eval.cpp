@@ -99,7 +99,7 @@ bool make_exchange(const EvalOptions& options, Exchange& exchange) {
          });
 }
 
-// `${body} > 5` gives a text as a value, as in Camel; whoever tries it out wants to know its truth.
+// As a value, `${body} > 5` is a text, as in Camel. A user who tries it expects a boolean.
 bool is_condition(std::string_view language, std::string_view text) {
   size_t found = 0;
   ExpressionError ignored;

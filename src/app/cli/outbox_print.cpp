@@ -86,7 +86,7 @@ void print_log(const outbox::LogStatus& log) {
     std::printf("relay %s reads the log\n", escape_controls(log.relay).c_str());
 }
 
-// One line of a subscriber: what it has not been sent, wherever that is.
+// Prints one line with a subscriber's unsent events, from all its tables.
 void print_subscriber(const outbox::Status& status) {
   const int64_t logged = status.log ? status.log->due : 0;
   std::optional<milliseconds> oldest = status.oldest_due;

@@ -1,4 +1,4 @@
-// How `drom outbox` shows what it found: tables for people, JSON for machines.
+// Output of `drom outbox`, as tables or JSON.
 #pragma once
 
 #include <vector>
@@ -13,7 +13,7 @@ void print_status(const outbox::Status& status);
 void print_rows(const std::vector<Object>& rows, WallTime now);
 void print_findings(const std::vector<outbox::Finding>& findings);
 void print_json(Value value);  // one line
-// A receiver with an inbox leaves out what it has had, as long as it remembers; 0: for ever.
+// Warns of rows too old for a receiver's inbox to detect as duplicates. `retention` 0: unlimited.
 void print_forgotten(const std::vector<milliseconds>& ages, milliseconds retention);
 
 Value to_value(const outbox::Status& status);

@@ -83,7 +83,7 @@ Result<OutboxTarget> outbox_target(const OutboxPlace& place) {
 
 OutboxSession::OutboxSession() : app_(quiet()) {}
 
-// Whoever waits for a lock learns whose it is.
+// Runs `work` and reports the holder of any lock that blocks it.
 async<> OutboxSession::watched(async<> work) {
   TaskGroup tasks(app_.engine().io(), clock(), app_.engine().context().log());
   tasks.spawn("outbox", std::move(work));

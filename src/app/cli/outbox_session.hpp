@@ -1,4 +1,4 @@
-// What the verbs of `drom outbox` share: which table, in which database, and how a call fails.
+// Shared by the verbs of `drom outbox`: selection of table and database, and error reporting.
 #pragma once
 
 #include <memory>
@@ -38,7 +38,7 @@ class OutboxSession {
   static std::unique_ptr<OutboxSession> open(const std::string& url, bool create, int& exit_code);
   OutboxSession();
 
-  // Which table the work is about, to tell who has locked it.
+  // Sets the table whose lock holder is reported.
   void about(std::string table) { table_ = std::move(table); }
   // For verbs that only read: a lasting lock ends the process with an error.
   void fail_when_locked() { fails_when_locked_ = true; }

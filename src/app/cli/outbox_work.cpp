@@ -44,7 +44,7 @@ Result<std::optional<milliseconds>> parse_age(const char* option, const std::str
                "write it like 30s, 10m, 12h or 7d");
 }
 
-// Rows before a moment are older than the time since then.
+// Accepts an age, or a timestamp, which is converted to an age.
 Result<std::optional<milliseconds>> parse_older(const std::string& text, const Clock& clock) {
   const Result<WallTime> moment = parse_iso8601(text);
   if (!moment) return parse_age("--older-than", text);
@@ -69,7 +69,7 @@ Result<outbox::Selection> selection_of(const OutboxOptions& options, const Clock
   return out;
 }
 
-// Whether a person is asked first: scripts are taken at their word.
+// At a terminal, deleting requires --yes. Scripts need no confirmation.
 bool must_confirm(const OutboxOptions& options, const char* what) {
   if (options.yes || ::isatty(STDIN_FILENO) == 0) return false;
   std::fprintf(stderr, "error: this deletes %s for good\nhint: add --yes when that is meant\n",
@@ -79,7 +79,7 @@ bool must_confirm(const OutboxOptions& options, const char* what) {
 
 const char* rows_word(int64_t n) { return n == 1 ? "row" : "rows"; }
 
-// The shape as the table really is. False: the error has been printed.
+// Resolves the shape against the real table. False: the error has been printed.
 bool resolve(OutboxSession& session, OutboxTarget& target) {
   Result<outbox::TableShape> shape =
       session.run(outbox::prepare_shape(session.database(), target.shape, target.sent, false));

@@ -1,5 +1,4 @@
-// What the verbs of `drom outbox` do; outbox.cpp reads the command line. Each returns the exit
-// code.
+// Implements the verbs of `drom outbox`; outbox.cpp parses them. Each returns the exit code.
 #pragma once
 
 #include <cstdint>

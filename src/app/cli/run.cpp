@@ -75,8 +75,7 @@ int run(const RunOptions& options) {
   if (!app) return exit_code;
   if (!options.dev) return app->serve();
 
-  // --dev: a saved file that is right replaces the routes; a wrong one is reported and changes
-  // nothing.
+  // --dev: a valid saved file replaces the routes; an invalid one is only reported.
   Watch watch(options.files.files);
   while (true) {
     std::unique_ptr<App> next;

@@ -1,7 +1,7 @@
-// Content-Based Router (`choice`) and Message Filter (`filter`): predicates decide which children
-// an exchange goes through; without a match it goes on after the block. The exchanges of a batch
-// keep their order: neighbours that take the same branch walk through it together. Plain when all
-// children are pure (children.hpp).
+// Content-Based Router (`choice`) and Message Filter (`filter`). Predicates select the children
+// that an exchange runs through; without a match it continues after the block. A batch keeps its
+// order: adjacent exchanges that take the same branch run together. Plain when all children are
+// pure (children.hpp).
 #include <algorithm>
 
 #include "eip/children.hpp"

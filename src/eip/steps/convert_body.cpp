@@ -1,5 +1,5 @@
-// convertBodyTo: gives the body the type that a Java or short name stands for, as Java casts it.
-// What does not fit fails the exchange with kind data and keeps the body as it was. Plain.
+// convertBodyTo: converts the body to a type given by its Java or short name, as a Java cast would.
+// A failed conversion is an error of kind data and leaves the body unchanged. Plain.
 #include "base/charset.hpp"
 #include "eip/body_type.hpp"
 #include "spi/step_support.hpp"

@@ -35,7 +35,7 @@ class DoTry final : public AsyncProcessor {
       Scope inner = scope;
       inner.errors = nullptr;
       co_await run_one(*parts_.attempt, exchange, inner);
-      // What an error handler of a called route has ended by `stop` goes on nowhere.
+      // An exchange that a called route's error handler has ended with `stop` is not caught.
       if (exchange.failed() && !exchange.handled) {
         Catch* const found = find(exchange, scope.eval());
         if (found) {
@@ -69,7 +69,7 @@ class DoTry final : public AsyncProcessor {
     return nullptr;
   }
 
-  // Runs whatever has happened, and leaves the outcome as it was unless it fails itself.
+  // Always runs. Keeps the earlier outcome unless it fails itself.
   async<> run_finally(Exchange& exchange, Scope& scope) {
     const Flow flow = exchange.flow;
     const bool exhausted = exchange.error_exhausted;

@@ -1,4 +1,4 @@
-// Steps that end or interrupt a walk: stop, throwException, rollback, and delay. All but delay are
+// Steps that end or pause processing: stop, throwException, rollback, delay. All but delay are
 // plain.
 #include "base/moment.hpp"
 #include "drom/rt/unit_of_work.hpp"
@@ -41,7 +41,7 @@ class ThrowException final : public Processor {
   ExpressionPtr message_;  // null: the type
 };
 
-// Marks the transaction and ends the walk through it; `transacted` then rolls back without an
+// Marks the transaction and skips its remaining steps. `transacted` then rolls back without an
 // error.
 class Rollback final : public Processor {
  public:

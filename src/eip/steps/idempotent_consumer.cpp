@@ -3,13 +3,13 @@
 // and effect commit together, so that the effect happens exactly once. Without a transaction a
 // crash between key and effect leaves a key without its effect; then prefer a transaction.
 //
-// A duplicate skips the block and goes on after it, as in Camel. The key is computed once, before
-// the block: steps that change what it was made of do not change what is confirmed or given back.
-// Keys belong to a consumer (route and step id, or `name`), so that two consumers of one event do
-// not take each other's messages for duplicates.
+// A duplicate skips the block and continues after it, as in Camel. The key is computed once, before
+// the block, so steps cannot change which key is confirmed or released. Keys belong to a consumer
+// (route and step id, or `name`), so that two consumers of one event do not treat each other's
+// messages as duplicates.
 //
 // This is the pattern to imitate: spec (documentation, validation and schema in one), make, run.
-// Shard thread.
+// Event loop thread.
 #include "drom/rt/unit_of_work.hpp"
 #include "drom/spi/idempotent_repository.hpp"
 #include "observe/counters.hpp"
@@ -55,7 +55,7 @@ class IdempotentConsumer final : public AsyncProcessor {
   }
 
  private:
-  // The unit of work commits all or nothing, so there is nothing to confirm or to give back.
+  // The unit of work is atomic, so no key needs to be confirmed or released.
   async<> run_together(Batch& batch, Scope& scope) {
     std::vector<std::string> keys;
     for (Exchange& exchange : batch) {
@@ -97,7 +97,7 @@ class IdempotentConsumer final : public AsyncProcessor {
     }
     const Result<bool> fresh = co_await claim(*key, exchange);
     if (!fresh) {
-      // The key may or may not be stored now. It is not ours to remove: it may be another's.
+      // It is unknown whether the key is stored. Do not remove it: another delivery can own it.
       exchange.fail(fresh.error());
       co_return;
     }
@@ -119,8 +119,8 @@ class IdempotentConsumer final : public AsyncProcessor {
     }
     if (exchange.unit && failpoint_hook().load(std::memory_order_relaxed))
       exchange.unit->on_commit([] { failpoint("inbox.committed_no_ack"); });
-    // In a transaction the key lives and dies with the commit. A step that failed gives it back at
-    // once, before a redelivery, whoever deals with the error.
+    // In a transaction the commit decides whether the key stays. After a failed step the key is
+    // released at once, before any redelivery or error handler.
     const bool ends_here = options_.completion_eager || exchange.unit || has_failed(exchange);
     if (ends_here) co_return co_await settle(*key, exchange, scope.log, scope.route);
     Completions::add(exchange, [this, key = *key, &log = scope.log, route = scope.route](
@@ -133,7 +133,7 @@ class IdempotentConsumer final : public AsyncProcessor {
       ++skipped_;
       return;
     }
-    // What is rolled back will be skipped again.
+    // Count at commit, because a rolled-back message is skipped again.
     exchange.unit->on_commit([&skipped = skipped_] { ++skipped; });
   }
 
@@ -184,7 +184,7 @@ class IdempotentConsumer final : public AsyncProcessor {
     if (!confirmed) exchange.fail(std::move(confirmed.error()));
   }
 
-  // A message that was given up while the engine stops comes again, whatever removeOnFailure says.
+  // A message cancelled by shutdown is redelivered, so release its key despite removeOnFailure.
   async<> give_back(const std::string& key, Exchange& exchange, Log& log, std::string_view route) {
     if (!options_.eager) co_return;
     const bool comes_again = exchange.failed() && exchange.error->kind == ErrorKind::cancelled;

@@ -1,5 +1,5 @@
-// Writes one line to the log per message. Plain; nothing is evaluated when the level is off. The
-// line holds what the template says and no more: a body appears only where ${body} is written.
+// Logs one line per message. Plain; nothing is evaluated when the level is off. The line contains
+// only the template's output: a body appears only where ${body} is written.
 #include "spi/step_support.hpp"
 
 namespace drom {

@@ -57,7 +57,7 @@ class Unmarshal final : public Processor {
  private:
   FormatPtr format_;
   bool allow_null_;
-  bool told_ = false;  // that there was nothing to read
+  bool told_ = false;  // the warning about an already parsed body has been logged
 };
 
 ConfigSpec marshal_spec() {
@@ -82,7 +82,7 @@ ConfigSpec unmarshal_spec() {
   return spec;
 }
 
-// Null: reported.
+// Returns null after reporting an error.
 FormatPtr make_format(const StepSpec& spec, BuildContext& context) {
   if (spec.clauses.size() != 1) {
     context.diagnostics().error("E0503", spec.where, spec.name + " needs exactly one data format",

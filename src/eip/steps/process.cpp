@@ -32,7 +32,7 @@ ConfigSpec bean_spec() {
   return spec;
 }
 
-// Null: reported.
+// Returns null after reporting an error.
 const ProcessFunction* find_function(const Config& config, const std::string& method,
                                      const StepSpec& spec, BuildContext& context) {
   const std::string name(bean_name(config.text("ref")));

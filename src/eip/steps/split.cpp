@@ -1,7 +1,7 @@
-// Splitter: one message becomes many, each walks through the children, and the original goes on
-// unchanged unless a strategy merges the parts. Lists give one part per element, texts are cut at
-// the delimiter, anything else is one part; empty input gives none. The parts carry
-// CamelSplitIndex, CamelSplitSize (streaming: only the last) and CamelSplitComplete; the original
+// Splitter: runs each part of a message through the children. The original continues unchanged
+// unless a strategy merges the parts. Lists give one part per element, texts are cut at the
+// delimiter, anything else is one part; empty input gives none. Parts carry CamelSplitIndex,
+// CamelSplitSize (streaming: only the last) and CamelSplitComplete; the original gets
 // CamelSplitSize. Error rules and transactions: fan_out.hpp.
 #include "eip/fan_out.hpp"
 #include "spi/step_support.hpp"
@@ -25,7 +25,7 @@ Value entries_of(const Object& map) {
   return Value(std::move(out));
 }
 
-// The pieces of one value, cut on demand. Keeps the value; the pieces are values of their own.
+// Splits a value lazily. Owns the value; each piece is an independent value.
 class Pieces {
  public:
   // An empty delimiter never cuts.
@@ -48,7 +48,7 @@ class Pieces {
     for (std::string_view rest = value_.letters(); !rest.empty(); ++out) cut(rest);
     return out;
   }
-  // Only count() times.
+  // Call at most count() times.
   Value next() {
     if (list_) return (*list_)[taken_++];
     if (!cuts_text_) return value_;

@@ -10,12 +10,12 @@ namespace {
 
 class To final : public AsyncProcessor {
  public:
-  // `waits`: in a transaction, so that a send that may wait for the commit does.
+  // `waits`: the step is in a transaction, so deferrable sends wait for the commit.
   To(Producer& producer, std::string uri, SendOptions options, bool waits)
       : producer_(producer), uri_(std::move(uri)), options_(std::move(options)), waits_(waits) {}
 
-  // Outside of a transaction a send that waits for nothing has its effect at once: a later message
-  // of a key must not be sent when an earlier one has failed.
+  // A send that is not deferred takes effect at once, and a later message of a key must not be sent
+  // after an earlier one has failed.
   bool takes_batches() const override {
     return producer_.takes_batches() || (waits_ && may_wait(producer_, options_));
   }

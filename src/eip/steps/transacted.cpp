@@ -74,8 +74,8 @@ class Transacted final : public AsyncProcessor {
  private:
   using Keys = std::set<std::string>;  // of messages that failed: their later ones must wait
 
-  // All in one transaction; when that fails for one of them, each in its own, so that a bad message
-  // costs only itself.
+  // Runs the batch in one transaction. If an exchange fails, reruns each in its own, so that a bad
+  // message fails alone.
   async<> run_together(Batch& batch, Keys& undone, Scope& scope) {
     Batch again;
     for (const Exchange& exchange : batch) again.push_back(exchange.copy());
@@ -94,7 +94,7 @@ class Transacted final : public AsyncProcessor {
     inner.errors = nullptr;
     co_await children_->run(batch, inner);
     const bool failed = std::ranges::any_of(batch, &Exchange::failed);
-    // One that asked for its own rollback must not take the others with it.
+    // A rollback that one exchange requested must not discard the others.
     if (failed || unit.rollback_only()) {
       co_await unit.rollback();
       co_return false;
@@ -104,7 +104,7 @@ class Transacted final : public AsyncProcessor {
     const ErrorKind kind = committed.error().kind;
     const bool unknown = kind == ErrorKind::timeout || kind == ErrorKind::not_connected;
     if (!unit.committed() && !unknown) co_return false;
-    // The rows are there, or may be there: it is for the source and the inbox to try again.
+    // The rows are or can be committed, so leave the retry to the source and the inbox.
     for (Exchange& exchange : batch) exchange.fail(committed.error());
     co_return true;
   }
@@ -141,7 +141,7 @@ class Transacted final : public AsyncProcessor {
     co_await run_one(*children_, exchange, scope);
   }
 
-  // The outer block commits or rolls back; it may only roll back once something failed in here.
+  // The outer block ends the transaction. After a failure in here it can only roll back.
   async<> run_joined(Exchange& exchange, Scope& scope) {
     Scope inner = scope;
     inner.errors = nullptr;

@@ -1,5 +1,5 @@
-// Wire Tap: sends a copy of the message in the background while the original goes on. Copies wait
-// in a bounded queue in memory. When it is full, the route sends the copy itself and so slows down.
+// Wire Tap: sends a copy of the message in the background while the original continues. Copies wait
+// in a bounded memory queue. When it is full, the route sends the copy itself (backpressure).
 #include <deque>
 
 #include "drom/rt/unit_of_work.hpp"
@@ -89,7 +89,7 @@ class WireTap final : public AsyncProcessor {
   }
 
   async<> submit(Tap& tap) {
-    // Waiting for room instead would block for ever when a tap leads back to this step.
+    // Waiting for room instead would deadlock when a tap leads back to this step.
     if (queue_.size() >= kQueuedMax || queued_bytes_ >= kQueuedBytesMax)
       co_return co_await deliver(tap);
     Clock& clock = tap.scope.clock;
