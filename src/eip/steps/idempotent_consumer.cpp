@@ -22,8 +22,6 @@ namespace {
 
 constexpr std::string_view kDuplicate = "CamelDuplicateMessage";
 
-// --- run ---------------------------------------------------------------------------------------
-
 class IdempotentConsumer final : public AsyncProcessor {
  public:
   struct Options {
@@ -209,8 +207,6 @@ class IdempotentConsumer final : public AsyncProcessor {
   uint64_t& skipped_;
 };
 
-// --- spec --------------------------------------------------------------------------------------
-
 ConfigSpec idempotent_consumer_spec() {
   ConfigSpec spec;
   spec.name = "idempotentConsumer";
@@ -259,8 +255,6 @@ ConfigSpec idempotent_consumer_spec() {
       "            - to: \"sql:insert into shipments(order_id) values (:#${header.orderId})\"\n";
   return spec;
 }
-
-// --- make --------------------------------------------------------------------------------------
 
 Step make_idempotent_consumer(const StepSpec& spec, const Config& config, BuildContext& context) {
   IdempotentConsumer::Options options;
