@@ -29,7 +29,8 @@ in_root() {
         mount --bind -o ro . "$0/src"
         mount --bind "$0/build" "$0/src/build"
       fi
-      exec chroot "$0" "$@"' "$roots/$1" "${@:2}"
+      chroot "$0" "$@" || exit  # no exec: process 1 would ignore signals
+    ' "$roots/$1" "${@:2}"
 }
 
 # in_build_root RELEASE COMMAND...: in a system that is kept. It sees the repository as /src, with a

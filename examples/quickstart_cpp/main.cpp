@@ -40,7 +40,7 @@ void define(Routes& routes) {
             .to("outbox:orders", {{"type", "order.created"}, {"key", "${header.orderId}"}});
       })
       .set_header("CamelHttpResponseCode", constant(201))
-      .set_body(simple(R"({"id": ${header.orderId}})"))
+      .set_body(simple(R"({"id":${header.orderId}})"))
       .remove_header("orderId");
 
   routes.from("outbox:orders").route_id("relay").to("direct:shipping");

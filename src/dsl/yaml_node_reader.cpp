@@ -227,8 +227,8 @@ void read_entry(const ConfigSpec& spec, const YamlEntry& entry, StepSpec& out,
   } else if (has_nested(spec, name)) {
     read_flat(entry.value, name + ".", "'" + name + "'", out.options, context);
     // Editors give every map an id.
-    std::erase_if(out.options, [&](const OptionText& option) {
-      return option.name == name + ".id" && !find_option(spec, option.name);
+    std::erase_if(out.options, [&](const OptionText& given) {
+      return given.name == name + ".id" && !find_option(spec, given.name);
     });
   } else if (!spec.inline_expression.empty() && names_language(name)) {
     if (const OptionText* earlier = out.find(spec.inline_expression)) {

@@ -277,7 +277,7 @@ Oid own_type(const Value& value, Oid inferred) {
   const bool fits = inferred == kInt8 || (*whole >= INT16_MIN && *whole <= INT16_MAX) ||
                     (inferred == kInt4 && *whole >= INT32_MIN && *whole <= INT32_MAX) ||
                     (inferred == kOid && *whole >= 0 && *whole <= UINT32_MAX);
-  return fits ? 0 : kInt8;
+  return fits ? 0 : Oid{kInt8};
 }
 
 Oid type_of(const Value& value) {
