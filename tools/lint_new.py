@@ -2,7 +2,10 @@
 """lint_new.py BUILD [FILE...]: runs the linters over the files that are younger than these checks, and over FILE.
 
 clang-tidy checks C++, ruff checks Python, and mypy checks the programs in tools/. clang-format checks
-all C++. BUILD is a finished build of the tests: clang-tidy reads its precompiled headers."""
+all C++. BUILD is a finished build of the tests: clang-tidy reads its precompiled headers.
+
+clang-tidy takes some 15 seconds a file, so tools/tidy_passed.txt records the contents that have passed.
+This program updates the record; commit it with your change."""
 
 import hashlib
 import json
@@ -15,6 +18,7 @@ from pathlib import Path
 ROOT = Path(__file__).resolve().parent.parent
 PYTHON_TOOLS = ROOT / "build/linters/bin"  # installed by ./dev
 LAST_UNCHECKED = "d7cdb36ad867d28abf13ca082f495156900dd3b3"
+RECORD = ROOT / "tools/tidy_passed.txt"
 SKIPPED = 77
 
 
@@ -38,20 +42,26 @@ def tidy(build: Path, files: list[str]) -> bool:
     includes = {file: [header for header in texts if f'"{header.partition("/")[2]}"' in text] for file, text in texts.items()}
     included = {header for headers in includes.values() for header in headers}
     command = ["clang-tidy-19", "-p", str(build), "--quiet", "--line-filter=" + json.dumps([{"name": file} for file in files])]
-    passed = build / "tidy-passed"  # an empty file for each content that has passed
-    passed.mkdir(exist_ok=True)
+    passed = RECORD.read_text().splitlines(keepends=True)
 
     def content(file: str) -> str:
         return texts[file] + "".join(map(content, includes[file]))
 
-    def check(file: str) -> bool:
-        mark = passed / hashlib.sha256((Path(".clang-tidy").read_text() + content(file)).encode()).hexdigest()
-        if not mark.exists() and passes(command, [file]):
-            mark.touch()
-        return mark.exists()
+    def check(file: str) -> str:
+        """The line of the record; empty if the file has problems."""
+        digest = hashlib.sha256((Path(".clang-tidy").read_text() + content(file)).encode()).hexdigest()
+        line = f"{digest[:16]} {file}\n"
+        if line not in passed:
+            if not passes(command, [file]):
+                return ""
+            with RECORD.open("a") as record:  # kept if the run is interrupted
+                record.write(line)
+        return line
 
     with ThreadPoolExecutor(int(os.environ.get("DROM_JOBS", os.cpu_count() or 1))) as pool:
-        return False not in list(pool.map(check, sorted(texts.keys() - included)))
+        lines = list(pool.map(check, sorted(texts.keys() - included)))
+    RECORD.write_text("".join(lines))
+    return all(lines)
 
 
 def main() -> int:

@@ -19,9 +19,9 @@ namespace drom {
 struct Figure {
   // A count, a flag, or a duration, which is published in seconds. nullopt gives no sample.
   struct Number {
-    Number(std::integral auto count) : value(static_cast<double>(count)) {}
-    Number(milliseconds time) : value(static_cast<double>(time.count()) / 1000) {}
-    template <class T>
+    Number(std::integral auto count) : value(static_cast<double>(count)) {}         // NOLINT
+    Number(milliseconds time) : value(static_cast<double>(time.count()) / 1000) {}  // NOLINT
+    template <class T>  // NOLINTNEXTLINE
     Number(const std::optional<T>& known) : value(known ? Number(*known).value : std::nullopt) {}
     std::optional<double> value;
   };
