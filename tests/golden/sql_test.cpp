@@ -107,11 +107,11 @@ class Recorder final : public sql::Database {
           out.rows.push_back(
               {params.back(), column, group.types[static_cast<size_t>(dialect_)], false});
     } else if (has("orders__\"")) {
-      out.rows.push_back(List(1, "outbox_orders__billing"));
+      out.rows.emplace_back(1, "outbox_orders__billing");
     } else if (has("SELECT v.id, v.state")) {
       out.rows = {{1, "dead", 0}, {2, "parked", 0}};
     } else if (!has("__\"") && !has("TimeZone") && !has("innodb_lock_waits")) {
-      out.rows.push_back(List(kColExtras, Value(1)));
+      out.rows.emplace_back(kColExtras, Value(1));
     }
     return out;
   }
