@@ -95,8 +95,13 @@ class LogModeDb : public testing::SqlFixture, public ::testing::WithParamInterfa
   void stop_all() {
     for (auto& pump : pumps) stop(*pump);
   }
+  // Gives up only when deliveries stall: a large backlog takes long under a sanitizer.
   bool wait_for(size_t count) {
-    return until([&] { return seen.size() >= count; });
+    while (seen.size() < count) {
+      const size_t before = seen.size();
+      if (!until([&] { return seen.size() > before; })) return false;
+    }
+    return true;
   }
   LogStatus log() {
     Result<std::optional<LogStatus>> found =
