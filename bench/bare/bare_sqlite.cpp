@@ -3,6 +3,7 @@
 #include <map>
 
 #include "bare/bare_database.hpp"
+#include "sql/sqlite/sqlite_time.hpp"
 
 namespace drom::bench {
 namespace {
@@ -12,6 +13,7 @@ class BareSqlite final : public BareDatabase {
   explicit BareSqlite(const std::string& file) {
     check(sqlite3_open(file.c_str(), &db_) == SQLITE_OK, "open", file);
     sqlite3_busy_timeout(db_, 10'000);
+    sql::add_time_function(db_);  // the statements of the relay call it
     script("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
   }
   ~BareSqlite() override {

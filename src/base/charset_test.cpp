@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/utf8.hpp"
+
 namespace drom {
 namespace {
 
@@ -60,6 +62,18 @@ TEST(Charset, KnowsNoNameThatIsMoreThanAName) {
     EXPECT_TRUE(decoded("x", name).starts_with("error: ")) << name;
   }
   EXPECT_TRUE(is_known_charset("windows-1252"));
+}
+
+TEST(PlainText, EveryByteCountsWhereverItStands) {
+  for (const size_t at : {0, 31, 511, 512, 1099}) {
+    for (int byte = 0; byte < 256; ++byte) {
+      std::string text(1100, 'a');
+      text[at] = static_cast<char>(byte);
+      EXPECT_EQ(is_plain_text(text), (byte >= 9 && byte <= 13) || (byte >= 32 && byte < 128))
+          << byte << " at " << at;
+    }
+  }
+  EXPECT_TRUE(is_plain_text(std::string(511, 'a') + "\xC3\xBC"));
 }
 
 }  // namespace

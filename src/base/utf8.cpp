@@ -59,12 +59,18 @@ size_t count_characters(std::string_view text) {
 }
 
 bool is_plain_text(std::string_view text) {
-  const auto is_control = [](char c) {
-    const auto u = static_cast<unsigned char>(c);
-    return u < 0x20 && (u < '\t' || u > '\r');
-  };
-  return std::ranges::none_of(text, is_control) &&
-         find_invalid_utf8(text) == std::string_view::npos;
+  // The inner loop has no branch, so the compiler vectorises it. Binary data ends the outer one.
+  constexpr size_t kBlock = 512;
+  uint8_t bits = 0;
+  for (size_t at = 0; at < text.size(); at += kBlock) {
+    uint8_t controls = 0;
+    for (const uint8_t byte : text.substr(at, kBlock)) {
+      bits |= byte;
+      controls |= static_cast<uint8_t>(byte < ' ' && (byte < '\t' || byte > '\r'));
+    }
+    if (controls != 0) return false;
+  }
+  return bits < 0x80 || find_invalid_utf8(text) == std::string_view::npos;
 }
 
 }  // namespace drom

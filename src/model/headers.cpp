@@ -9,7 +9,9 @@ namespace drom {
 namespace {
 
 bool starts_with_ignoring_case(std::string_view text, std::string_view prefix) {
-  return text.size() >= prefix.size() && iequals(text.substr(0, prefix.size()), prefix);
+  // The first letter rules out most prefixes without a call.
+  return text.size() >= prefix.size() && (text[0] | ' ') == (prefix[0] | ' ') &&
+         iequals(text.substr(0, prefix.size()), prefix);
 }
 
 }  // namespace

@@ -131,7 +131,6 @@ std::string_view label_form(const Value& value, Texts& texts) {
 
 HeadersPtr to_headers(const Message& message) {
   const Headers& headers = message.headers;
-  const bool utf8 = !message.body.is_bytes() || message.body.is_readable();
   HeadersPtr out;
   Texts texts;
   for (const Headers::Entry& entry : headers) {
@@ -139,7 +138,7 @@ HeadersPtr to_headers(const Message& message) {
     if (stays_behind(entry)) continue;
     if (!out) out.reset(rd_kafka_headers_new(headers.size()));
     std::string_view text = label_form(value, texts);
-    if (utf8 && iequals(name, kContentType)) {
+    if (iequals(name, kContentType) && (!message.body.is_bytes() || message.body.is_readable())) {
       fit_utf8(texts.emplace_front(text));
       text = texts.front();
     }
