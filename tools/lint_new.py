@@ -67,8 +67,11 @@ def tidy(build: Path, files: list[str]) -> bool:
 def main() -> int:
     build = Path(sys.argv[1]).resolve()
     os.chdir(ROOT)
-    if not PYTHON_TOOLS.exists() or not passes(["git", "cat-file", "-e"], [LAST_UNCHECKED]):
-        print("lint_new: needs the linters that ./dev installs, and a clone with its history")
+    if not passes(["git", "cat-file", "-e"], [LAST_UNCHECKED]):
+        print("lint_new: skipped, because this clone lacks the history that tells new files from old ones")
+        return SKIPPED
+    if not PYTHON_TOOLS.exists():
+        print("lint_new: needs the linters that ./dev installs")
         return 1 if os.environ.get("DROM_CI") else SKIPPED
     added = git("diff", "--name-only", "--diff-filter=A", "--find-renames", "-l0", LAST_UNCHECKED)
     new = sorted({*added, *git("ls-files", "--others", "--exclude-standard"), *sys.argv[2:]})
