@@ -17,7 +17,6 @@ PUBLIC_THIRD_PARTY = {"boost/asio/awaitable.hpp"}
 GENERATED = ("generated/", "drom/endpoints")  # headers that the build writes
 LINES_MAX = 500
 LONG_FILES = {  # why it is better in one piece
-    "src/sql/database_conformance_test.cpp": "the one suite that every database must pass",
     "src/engine/catalog_names.cpp": "the one table of Camel's names, a name a line",
     "src/outbox/relay/claim_db_test.cpp": "the relay's cases, each on all databases by one fixture",
 }
