@@ -12,8 +12,6 @@
 namespace drom {
 namespace {
 
-char lower(char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; }
-
 std::string_view trim(std::string_view text) {
   while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
   while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
@@ -107,10 +105,6 @@ bool equal_numbers(const Value& a, const Value& b) {
 }
 
 }  // namespace
-
-bool iequals(std::string_view a, std::string_view b) {
-  return std::ranges::equal(a, b, {}, lower, lower);
-}
 
 List& Value::list() {
   auto* p = std::get_if<std::shared_ptr<List>>(&data_);

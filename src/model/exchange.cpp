@@ -42,6 +42,8 @@ Exchange Exchange::copy() const {
   out.original = original;
   out.sent_to = sent_to;
   out.completions = completions;
+  out.attachments = attachments;
+  out.from_route = from_route;
   return out;
 }
 
@@ -53,6 +55,7 @@ Exchange Exchange::detached() const {
   out.order_fixed_ = false;
   out.original = nullptr;
   out.completions = nullptr;
+  out.attachments = nullptr;
   out.depth = 0;
   out.delivery = 0;
   out.kept = false;

@@ -116,11 +116,8 @@ bool is_secret(std::string_view name) {
          });
 }
 
-}  // namespace
-
-HeaderNature nature_of(std::string_view name) {
+HeaderNature classify(std::string_view name) {
   std::array<char, kNameMax> letters{};
-  name = name.substr(0, kNameMax);
   std::ranges::transform(name, letters.begin(), [](char c) {
     return c >= 'A' && c <= 'Z' ? static_cast<char>(c + ('a' - 'A')) : c;
   });
@@ -130,6 +127,31 @@ HeaderNature nature_of(std::string_view name) {
   if (known != kKnown.end() && known->name == lower) return known->nature;
   if (lower.starts_with("sec-")) return question;
   return is_secret(lower) ? credential : plain;
+}
+
+// A name that was classified recently.
+struct Recent {
+  std::array<char, kNameMax> name;
+  uint8_t size;
+  HeaderNature nature;
+};
+
+}  // namespace
+
+// The search for secret words is slow, and messages repeat a few names.
+HeaderNature nature_of(std::string_view name) {
+  if (name.empty()) return plain;
+  name = name.substr(0, kNameMax);
+  thread_local std::array<Recent, 127> cache{};
+  const auto at = [&](size_t i) { return size_t{static_cast<unsigned char>(name[i])}; };
+  const size_t hash =
+      ((at(0) * 31 + at(name.size() / 2)) * 31 + at(name.size() - 1)) * 31 + name.size();
+  Recent& recent = cache[hash % cache.size()];
+  if (name != std::string_view(recent.name.data(), recent.size)) {
+    recent.size = static_cast<uint8_t>(name.copy(recent.name.data(), kNameMax));
+    recent.nature = classify(name);
+  }
+  return recent.nature;
 }
 
 void keep_from_callers(Headers& headers) {

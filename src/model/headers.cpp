@@ -70,7 +70,7 @@ bool is_local_header(const Headers::Entry& entry) {
 }
 
 bool has_header_injection(std::string_view text) {
-  return text.find_first_of(std::string_view("\r\n\0", 3)) != std::string_view::npos;
+  return std::ranges::any_of(text, [](char c) { return c == '\r' || c == '\n' || c == '\0'; });
 }
 
 bool is_private_header(std::string_view name) {

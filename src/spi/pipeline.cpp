@@ -7,6 +7,7 @@
 #include <span>
 
 #include "drom/rt/body_stream.hpp"
+#include "spi/recall.hpp"
 
 namespace drom {
 
@@ -155,13 +156,26 @@ async<> read_in_for(Step& step, Batch& batch, Scope& scope) {
       co_await scope.errors->handle(exchange, nullptr, step, scope);
 }
 
+void end_recalled(Batch& batch) {
+  for (Exchange& exchange : batch) {
+    if (!exchange.attachments || !exchange.running()) continue;
+    const Error* const reason = Recall::reason_for(exchange);
+    if (!reason) continue;
+    exchange.fail(*reason);
+    exchange.error_exhausted = true;
+  }
+}
+
 // Asio throws when a cancelled coroutine awaits another one.
 async<> cancellation_point() { co_return; }
 
 // Runs each step over the running exchanges, then lets the error policy decide about each that
 // failed there. One coroutine runs all steps, so a plain step needs no frame.
 async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope) {
+  bool waited = true;
   for (Step& step : steps) {
+    if (waited) end_recalled(batch);
+    waited = !step.plain;
     if (has_streams(batch) && !step.takes_streams() && any_running(batch))
       co_await read_in_for(step, batch, scope);
     if (!any_running(batch)) co_return;
@@ -182,6 +196,7 @@ async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope) {
       if (!running[i].failed() || running[i].error_exhausted) continue;
       const Exchange* copy = before.empty() ? nullptr : &before[i];
       co_await policy->handle(running[i], copy, step, scope);
+      waited = true;
     }
     if (part) part->put_back(batch);
   }

@@ -38,6 +38,12 @@ async<Result<Rows>> Database::run(Command command) {
   co_return rows;
 }
 
+async<Result<std::unique_ptr<Transaction>>> Database::begin_isolated(Isolation level) {
+  if (level == Isolation::server_default) co_return co_await begin();
+  co_return Error(ErrorKind::config, "data source '" + name() + "' has no isolation levels",
+                  "remove the option isolation");
+}
+
 async<Result<std::unique_ptr<ReplicationStream>>> Database::replicate() {
   co_return Error(ErrorKind::config,
                   "data source '" + name() + "' is " + std::string(to_string(dialect())) +

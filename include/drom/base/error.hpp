@@ -47,6 +47,7 @@ struct Error {
   std::optional<std::chrono::milliseconds> retry_after;
   bool thrown = false;  // raised by a route step; does not indicate who is at fault
   Blame blame = Blame::unclear;
+  uint16_t status = 0;  // of the reply that caused the error: ${exception.statusCode}; 0: none
 
   Error() = default;
   Error(ErrorKind k, std::string text, std::string fix = {})

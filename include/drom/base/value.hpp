@@ -22,7 +22,15 @@ namespace drom {
 class Value;
 
 // Compares ignoring ASCII case, as wire protocols and column names require.
-bool iequals(std::string_view a, std::string_view b);
+inline bool iequals(std::string_view a, std::string_view b) {
+  if (a.size() != b.size()) return false;
+  for (size_t i = 0; i < a.size(); ++i) {
+    if (a[i] == b[i]) continue;
+    const int small = a[i] | ' ';
+    if (small != (b[i] | ' ') || small < 'a' || small > 'z') return false;
+  }
+  return true;
+}
 
 // A non-int64 number with its original digits ("1.10", "12345678901234567890").
 struct Decimal {

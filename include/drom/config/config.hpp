@@ -46,6 +46,11 @@ class PropertySource {
   virtual ~PropertySource() = default;
   virtual std::optional<std::string> property(std::string_view key) const = 0;
   virtual std::optional<std::string> environment(std::string_view name) const = 0;
+  // Resolves {{function:argument}}. nullopt: there is no such function.
+  virtual std::optional<Result<std::string>> call(std::string_view /*function*/,
+                                                  std::string_view /*argument*/) const {
+    return std::nullopt;
+  }
 };
 
 // Replaces all placeholders: {{k}} {{k:default}} {{?k}} {{env:X}} {{env:X:default}} {{!k}}, nested.

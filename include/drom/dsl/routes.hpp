@@ -42,6 +42,8 @@ class Route : public Steps {
   Route& auto_startup(bool value);
   OnException on_exception(std::string exceptions, Here here = Here::current());
   Route& dead_letter_channel(std::string uri, Named options = {}, Here here = Here::current());
+  // onCompletion and interceptors of this route: `around().then("onCompletion", {}, body)`.
+  Steps around() { return Steps(spec_->arounds); }
 
  private:
   RouteSpec* spec_;
@@ -58,6 +60,8 @@ class Routes {
   OnException on_exception(std::string exceptions, Here here = Here::current());
   Routes& default_error_handler(Named options, Here here = Here::current());
   Routes& dead_letter_channel(std::string uri, Named options = {}, Here here = Here::current());
+  // onCompletion and interceptors: `around().then("interceptFrom", {}, body)`.
+  Steps around() { return Steps(rest_.arounds); }
 
   // Moves out everything declared so far, for Engine::add().
   ContextSpec take();

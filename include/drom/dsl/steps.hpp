@@ -158,6 +158,35 @@ class Steps {
   template <class F>
   Steps& do_try(F body, Here here = Here::current());
 
+  Steps& recipient_list(const Expr& expression, Here here = Here::current());
+  Steps& routing_slip(const Expr& expression, Here here = Here::current());
+  Steps& dynamic_router(const Expr& expression, Here here = Here::current());
+  Steps& enrich(const Expr& expression, Here here = Here::current());
+  Steps& poll_enrich(const Expr& expression, Here here = Here::current());
+  Steps& validate(const Expr& expression, Here here = Here::current());
+  Steps& sort(const Expr& expression, Here here = Here::current());
+  Steps& script(const Expr& expression, Here here = Here::current());
+  Steps& throttle(const Expr& expression, Here here = Here::current());
+  Steps& poll(std::string uri, Here here = Here::current());
+  using Block = std::function<void(Steps&)>;
+  Steps& aggregate(const Expr& correlation, std::string strategy, const Block& body,
+                   Here here = Here::current());
+  Steps& loop(const Expr& count, const Block& body, Here here = Here::current());
+  Steps& resequence(const Expr& position, const Block& body, Here here = Here::current());
+  Steps& load_balance(const Block& targets, Here here = Here::current());
+  Steps& saga(const Block& body, Here here = Here::current());
+  Steps& circuit_breaker(const Block& body, const Block& fallback = {},
+                         Here here = Here::current());
+  // Any registered step by its name in YAML: `then("sample", {{"samplePeriod", "1s"}})`.
+  Steps& then(std::string name, Named options = {}, const Block& body = {},
+              Here here = Here::current());
+  // Adds a clause to the most recently added step: `clause("randomLoadBalancer")`.
+  Steps& clause(std::string name, Named options = {}, const Block& body = {},
+                Here here = Here::current());
+  // A clause with an expression as its option `option`.
+  Steps& clause(std::string name, Named options, std::string option, const Expr& expression,
+                Here here = Here::current());
+
   // Sets the id or another option of the most recently added step.
   Steps& id(std::string name);
   Steps& with(std::string option, std::string value);

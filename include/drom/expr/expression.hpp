@@ -27,6 +27,10 @@ class EvalEnv {
   // A property of application.properties or -D; nullopt when undefined.
   virtual std::optional<std::string> property(std::string_view key) const = 0;
   virtual std::string_view instance() const = 0;  // prefix of exchange ids
+  // Variables that outlive an exchange, by their full name ("global:a"). Null: there are none.
+  virtual Properties* shared_variables() const { return nullptr; }
+  // The `group` of a route; empty if it has none.
+  virtual std::string_view route_group(std::string_view) const { return {}; }
 };
 
 struct EvalScope {

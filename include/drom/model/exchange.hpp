@@ -60,6 +60,8 @@ enum class Flow : uint8_t {
 class UnitOfWork;
 // Actions that steps register for the end of an exchange. Internal to the engine.
 class Completions;
+// State that steps keep with an exchange. Internal to the engine.
+struct Attachment;
 
 // Exchange properties and variables: names are case-sensitive, as in Camel.
 using Properties = Object;
@@ -134,6 +136,8 @@ class Exchange {
   // null, the stored property applies, if any.
   const std::string* sent_to = nullptr;
   std::shared_ptr<Completions> completions;
+  std::shared_ptr<const Attachment> attachments;
+  const std::string* from_route = nullptr;  // the id of the first route; owned by the plan
 
  private:
   bool order_fixed_ = false;

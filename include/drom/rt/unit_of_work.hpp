@@ -41,6 +41,10 @@ class DeferredAction {
 };
 
 class UnitOfWork;
+// Lets concurrent branches use the one connection in turn. Internal to the engine.
+class UnitTurns;
+
+enum class Isolation : uint8_t { server_default, read_committed, repeatable_read, serializable };
 
 // Stores sends in the unit's transaction, in order and in one round trip. A relay delivers them
 // later. Database changes therefore never commit without their messages.
@@ -77,6 +81,9 @@ class UnitOfWork {
 
   // Runs `callback` after a successful commit. For caches that must hold only committed data.
   void on_commit(std::function<void()> callback) { after_commit_.push_back(std::move(callback)); }
+
+  Isolation isolation = Isolation::server_default;  // applies when the transaction opens
+  std::shared_ptr<UnitTurns> turns;                 // null while nothing runs concurrently
 
  private:
   async<Result<void>> store_sends();

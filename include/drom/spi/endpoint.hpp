@@ -42,6 +42,9 @@ struct ConsumerTraits {
   // Replaces `window`, if larger, when all polled exchanges share one transaction and one commit,
   // regardless of their keys.
   size_t together_max = 1;
+  // How many exchanges can stay unsettled while later ones, also of the same key, are polled. Steps
+  // that hold messages back need it. 0: none.
+  size_t unsettled_max = 0;
 };
 
 class Consumer {

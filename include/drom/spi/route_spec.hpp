@@ -38,6 +38,8 @@ struct RouteSpec {
   std::vector<StepSpec> on_exceptions;  // of this route only (fluent DSL)
   std::vector<OptionText> options;      // autoStartup, description, routeConfigurationId ...
   StepSpec error_handler;               // name empty: the context's
+  std::vector<StepSpec> arounds = {};   // onCompletion and interceptors of this route only
+  std::vector<OptionText> locals = {};  // placeholders of this route only: template parameters
 };
 
 struct RouteConfigurationSpec {
@@ -45,6 +47,7 @@ struct RouteConfigurationSpec {
   Location where;
   std::vector<StepSpec> on_exceptions;
   StepSpec error_handler;
+  std::vector<StepSpec> arounds = {};  // onCompletion and interceptors
 };
 
 struct BeanSpec {
@@ -52,8 +55,13 @@ struct BeanSpec {
   std::string type;
   Location where;
   Location type_where;
-  std::vector<OptionText> properties;  // nested maps flattened with dots
+  std::vector<OptionText> properties;         // nested maps flattened with dots
+  std::vector<OptionText> constructors = {};  // named by their position
 };
+
+// Defined in spi/route_template.hpp.
+struct RouteTemplateSpec;
+struct TemplatedRouteSpec;
 
 // Everything that one or several files declare.
 struct ContextSpec {
@@ -64,6 +72,10 @@ struct ContextSpec {
   StepSpec error_handler;       // name empty: Camel's default error handler
   std::vector<StepSpec> rests;  // their clauses are the verbs; the engine makes routes of them
   StepSpec rest_configuration;  // name empty: none
+  std::vector<StepSpec> arounds = {};  // onCompletion and interceptors of all routes
+  std::vector<std::shared_ptr<const RouteTemplateSpec>> templates = {};
+  std::vector<std::shared_ptr<const TemplatedRouteSpec>> templated_routes = {};
+  std::vector<OptionText> properties = {};  // set by a document; all other sources override them
 };
 
 }  // namespace drom

@@ -71,6 +71,8 @@ class Database {
   // transaction, except that each DDL statement commits what came before it in MySQL.
   virtual async<Result<void>> script(std::string text) = 0;
   virtual async<Result<std::unique_ptr<Transaction>>> begin() = 0;
+  // A config error if the database cannot guarantee the level.
+  virtual async<Result<std::unique_ptr<Transaction>>> begin_isolated(Isolation level);
 
   // Wake-up hints between a writer and a poller of this database. Losing a hint is harmless.
   // signal() wakes the waiters of `channel` in this process; wait() returns at a signal or after

@@ -1,0 +1,28 @@
+// Ends an exchange and its copies at their next step border, in whichever route they are. The step
+// that is running completes. Event loop thread only.
+#pragma once
+
+#include "model/attachment.hpp"
+
+namespace drom {
+
+struct Recall {
+  // detach<Recall>() ends its effect on an exchange.
+  static std::shared_ptr<Recall> attach_to(Exchange& exchange) {
+    auto recall = std::make_shared<Recall>();
+    recall->outer = attached<Recall>(exchange);
+    attach(exchange, recall);
+    return recall;
+  }
+  // The reason of the innermost recall that has one; null if the exchange may go on.
+  static const Error* reason_for(const Exchange& exchange) {
+    for (const Recall* one = attached<Recall>(exchange).get(); one; one = one->outer.get())
+      if (one->reason) return &*one->reason;
+    return nullptr;
+  }
+
+  std::optional<Error> reason;  // once set, the exchanges fail with it; no error handler acts
+  std::shared_ptr<Recall> outer;
+};
+
+}  // namespace drom
