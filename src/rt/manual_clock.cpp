@@ -6,6 +6,8 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <list>
 
+#include "rt/virtual_time.hpp"
+
 namespace drom {
 
 namespace asio = boost::asio;
@@ -63,7 +65,9 @@ class ManualClock::ManualAlarm final : public Alarm {
 };
 
 ManualClock::ManualClock(asio::io_context& io, WallTime start)
-    : state_(new State{io, start, nanoseconds(0), {}}) {}
+    : state_(new State{io, start, nanoseconds(0), {}}) {
+  VirtualTime::of(io).passed_ms = std::make_shared<std::atomic<int64_t>>(0);
+}
 ManualClock::~ManualClock() = default;
 
 WallTime ManualClock::wall() const {
@@ -81,6 +85,7 @@ std::unique_ptr<Alarm> ManualClock::make_alarm() { return std::make_unique<Manua
 
 void ManualClock::advance(milliseconds duration) {
   state_->elapsed += duration;
+  *VirtualTime::of(state_->io).passed_ms += duration.count();
   for (State::Sleeper* sleeper : state_->sleepers)
     if (sleeper->due && *sleeper->due <= steady()) sleeper->timer.cancel();
 }

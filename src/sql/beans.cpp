@@ -1,8 +1,10 @@
 #include "sql/beans.hpp"
 
 #include "base/lazy_library.hpp"
+#include "rt/virtual_time.hpp"
 #include "sql/send_keeper.hpp"
 #include "sql/sql.hpp"
+#include "sql/sqlite/sqlite_clock.hpp"
 #include "sql/sqlite/sqlite_database.hpp"
 
 namespace drom::sql {
@@ -53,20 +55,23 @@ ConfigSpec sqlite_spec() {
   return spec;
 }
 
-SqliteOptions common_options(const std::string& name, std::string file, const Config& config) {
+SqliteOptions common_options(const std::string& name, std::string file, const Config& config,
+                             BuildContext& context) {
   SqliteOptions options;
   options.name = name;
   options.file = std::move(file);
   options.acquire_timeout = config.duration("acquireTimeout");
   options.statements_max = static_cast<size_t>(config.integer("statements"));
   options.init = config.text("init");
+  if (const auto& passed = VirtualTime::of(context.io()).passed_ms)
+    options.clock = std::make_shared<SqliteClock>(passed);
   return options;
 }
 
 Result<void> make_sqlite_bean(const std::string& name, const Config& config,
                               BuildContext& context) {
   if (Result<void> loaded = load_libraries("sqlite"); !loaded) return loaded.error();
-  SqliteOptions options = common_options(name, config.text("file"), config);
+  SqliteOptions options = common_options(name, config.text("file"), config, context);
   options.synchronous = config.text("synchronous");
   options.busy_timeout = config.duration("busyTimeout");
   options.readers = static_cast<size_t>(config.integer("readers"));
@@ -148,7 +153,7 @@ Result<std::shared_ptr<Database>> make_jdbc(const std::string& name, const std::
   const std::string_view sqlite = "jdbc:sqlite:";
   if (url.starts_with(sqlite)) {
     if (Result<void> loaded = load_libraries("sqlite"); !loaded) return loaded.error();
-    SqliteOptions options = common_options(name, url.substr(sqlite.size()), config);
+    SqliteOptions options = common_options(name, url.substr(sqlite.size()), config, context);
     return make_sqlite(std::move(options), context.io(), context.clock(), context.log());
   }
 #ifdef DROM_POSTGRES

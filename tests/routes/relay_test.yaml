@@ -21,7 +21,19 @@ inline: |
         uri: direct:states
         steps:
           - to: "sql:SELECT status, count(*) AS n FROM outbox_events GROUP BY status"
+  - route:
+      id: ages
+      from:
+        uri: direct:ages
+        steps:
+          - to: "sql:SELECT CAST(24 * (julianday('now') - julianday(created_at)) AS INTEGER) AS hours FROM outbox_events"
 tests:
+  - name: the clock of SQLite advances with the clock of the test
+    do:
+      - send: { to: direct:put, body: a1, headers: { key: a } }
+      - advance: 61m
+      - send: { to: direct:ages }
+        expect: { body: [{ hours: 1 }] }
   - name: events go out in order per key
     do:
       - send: { to: direct:put, body: a1, headers: { key: a } }

@@ -7,6 +7,7 @@
 #include <limits>
 
 #include "drom/base/json.hpp"
+#include "sql/sqlite/sqlite_clock.hpp"
 #include "sql/sqlite/sqlite_error.hpp"
 #include "sql/sqlite/sqlite_time.hpp"
 
@@ -127,7 +128,9 @@ Result<std::unique_ptr<SqliteConnection>> SqliteConnection::open(const SqliteOpt
   sqlite3* db = nullptr;
   const int flags =
       SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
-  const int code = sqlite3_open_v2(options.file.c_str(), &db, flags, nullptr);
+  self->clock_ = options.clock;
+  const char* const vfs = options.clock ? options.clock->vfs_name() : nullptr;
+  const int code = sqlite3_open_v2(options.file.c_str(), &db, flags, vfs);
   self->db_.reset(db);
   if (code != SQLITE_OK) {
     Error error = db ? sqlite_error(db) : sqlite_error(code, sqlite3_errstr(code));

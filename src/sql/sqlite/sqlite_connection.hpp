@@ -16,6 +16,8 @@ struct sqlite3_stmt;
 
 namespace drom::sql {
 
+class SqliteClock;
+
 struct SqliteOptions {
   std::string name;  // the bean's
   std::string file;  // a path, or ":memory:"
@@ -23,8 +25,9 @@ struct SqliteOptions {
   milliseconds busy_timeout{5000};      // for locks of other processes
   milliseconds acquire_timeout{10000};  // for the turn to write, within this process
   size_t readers = 2;
-  size_t statements_max = 256;  // prepared statements kept per connection
-  std::string init;             // a script run at open; may be empty
+  size_t statements_max = 256;               // prepared statements kept per connection
+  std::string init;                          // a script run at open; may be empty
+  std::shared_ptr<const SqliteClock> clock;  // null: the real time
 
   bool in_memory() const;
 };
@@ -70,6 +73,7 @@ class SqliteConnection {
   Result<Rows> run(Statement& statement, const List& params);
   Result<void> run_text(const char* sql);
 
+  std::shared_ptr<const SqliteClock> clock_;  // outlives db_
   std::unique_ptr<sqlite3, Closer> db_;
   StatementCache<Statement> statements_;  // finalized before db_ closes
 };
