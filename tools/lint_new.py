@@ -4,7 +4,7 @@
 clang-tidy checks C++, ruff checks Python, and mypy checks the programs in tools/. clang-format checks
 all C++. BUILD is a finished build of the tests: clang-tidy reads its precompiled headers.
 
-clang-tidy takes some 15 seconds a file, so tools/tidy_passed.txt records the contents that have passed.
+clang-tidy takes up to 15 seconds a file, so tools/tidy_passed.txt records the contents that have passed.
 This program updates the record; commit it with your change."""
 
 import hashlib
@@ -35,6 +35,16 @@ def passes(command: list[str], files: list[str]) -> bool:
     return result.returncode == 0
 
 
+def scope_plugin(build: Path) -> list[str]:
+    """The option that makes clang-tidy several times faster; none without clang's headers, which `./dev lint` installs."""
+    headers, source, plugin = Path("/usr/lib/llvm-19/include"), ROOT / "tools/tidy_scope.cpp", build / "tidy_scope.so"
+    if not (headers / "clang/AST").exists() or not (headers / "llvm").exists():
+        return []
+    if not plugin.exists() or plugin.stat().st_mtime < source.stat().st_mtime:
+        subprocess.run(["clang++-19", "-shared", "-fPIC", "-isystem", headers, source, "-o", plugin], check=True)
+    return [f"--load={plugin}"]
+
+
 def tidy(build: Path, files: list[str]) -> bool:
     """A header is checked with the sources that include it, or alone if none of `files` does."""
     compiled = {entry["file"] for entry in json.loads((build / "compile_commands.json").read_text())}
@@ -42,6 +52,7 @@ def tidy(build: Path, files: list[str]) -> bool:
     includes = {file: [header for header in texts if f'"{header.partition("/")[2]}"' in text] for file, text in texts.items()}
     included = {header for headers in includes.values() for header in headers}
     command = ["clang-tidy-19", "-p", str(build), "--quiet", "--line-filter=" + json.dumps([{"name": file} for file in files])]
+    command += scope_plugin(build)
     passed = RECORD.read_text().splitlines(keepends=True)
 
     def content(file: str) -> str:
