@@ -27,6 +27,16 @@ std::string folded_name(std::string_view text) {
   return out;
 }
 
+std::string dashed(std::string_view name) {
+  std::string out;
+  for (const char c : name) {
+    const bool capital = c >= 'A' && c <= 'Z';
+    if (capital) out += '-';
+    out += capital ? static_cast<char>(c + ('a' - 'A')) : c;
+  }
+  return out;
+}
+
 bool same_option(std::string_view a, std::string_view b) {
   const auto plain = [](std::string_view name) {
     std::string out(name);

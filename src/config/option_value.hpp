@@ -21,6 +21,8 @@ std::optional<int64_t> parse_milliseconds(std::string_view text, const OptionSpe
 const std::string* find_enum_value(const OptionSpec& spec, std::string_view text);
 // Without case, `-` and `_`.
 std::string folded_name(std::string_view text);
+// autoOffsetReset as auto-offset-reset.
+std::string dashed(std::string_view name);
 // Whether two texts name one option: autoOffsetReset, auto-offset-reset, autooffsetreset.
 bool same_option(std::string_view a, std::string_view b);
 // Items between commas, without blanks around them; empty ones are dropped.

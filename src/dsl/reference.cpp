@@ -7,6 +7,7 @@
 #include "drom/spi/route_specs.hpp"
 #include "dsl/coverage.hpp"
 #include "dsl/schema.hpp"
+#include "spi/around_specs.hpp"
 
 namespace drom {
 namespace {
@@ -76,6 +77,7 @@ std::vector<ReferenceEntry> reference_entries(const Registry& registry) {
                                dead_letter_channel_spec, no_error_handler_spec,
                                route_configuration_spec, rest_spec, rest_configuration_spec})
     out.push_back({ReferenceKind::route, spec(), {}});
+  for (const ConfigSpec& spec : around_specs()) out.push_back({ReferenceKind::route, spec, {}});
   for (const std::string& name : registry.format_names())
     out.push_back({ReferenceKind::format, registry.format(name)->spec(), {}});
   const Languages& languages = registry.languages();

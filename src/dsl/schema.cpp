@@ -3,6 +3,7 @@
 #include "drom/base/json.hpp"
 #include "drom/spi/route_specs.hpp"
 #include "dsl/schema_node.hpp"
+#include "spi/around_specs.hpp"
 
 namespace drom {
 namespace {
@@ -127,6 +128,7 @@ Value items(const Registry& registry, Definitions& definitions) {
                               reference("errorHandler"), false);
   out.set("route", with_property(std::move(route), "from", reference("from"), true));
   out.set("onException", reference("onException"));
+  for (const ConfigSpec& spec : around_specs()) out.set(spec.name, reference(spec.name));
   out.set("errorHandler", reference("errorHandler"));
   out.set("deadLetterChannel", reference("deadLetterChannel"));
   out.set("routeConfiguration", with_property(definitions.node(route_configuration_spec()),
@@ -178,7 +180,9 @@ std::string route_file_schema(const Registry& registry) {
                                         steps_of(reference("routeStep")), false));
   definitions.set("errorHandler", error_handler(definitions));
   definitions.set("steps", steps_of(definitions.set("step", single(steps))));
-  // onException is a step only directly below `from`.
+  // These are steps only directly below `from`.
+  for (const ConfigSpec& spec : around_specs())
+    steps.set(spec.name, definitions.set(spec.name, definitions.node(spec)));
   steps.set("onException", definitions.set("onException", definitions.node(on_exception_spec())));
   definitions.set("routeStep", single(std::move(steps)));
   definitions.set("endpoint", std::move(endpoint));

@@ -2,7 +2,9 @@
 
 #include "base/utf8.hpp"
 #include "config/yaml_tree.hpp"
+#include "dsl/yaml_arounds.hpp"
 #include "dsl/yaml_routes.hpp"
+#include "spi/around_specs.hpp"
 
 namespace drom {
 namespace {
@@ -31,6 +33,8 @@ void read_item(const YamlEntry& entry, bool steps_beside, ContextSpec& out, Yaml
     read_from_item(entry, steps_beside, out, context);
   } else if (name == "onException") {
     read_on_exception(entry, out.on_exceptions, context);
+  } else if (around_spec(name)) {
+    read_around(name, entry, out.arounds, context);
   } else if (name == "errorHandler") {
     read_error_handler(entry, out.error_handler, context);
   } else if (name == "deadLetterChannel") {
@@ -115,8 +119,11 @@ size_t errors_in(const Diagnostics& diagnostics) {
 }  // namespace
 
 std::vector<std::string> route_file_items() {
-  return {"route", "from", "routeConfiguration", "onException", "errorHandler", "deadLetterChannel",
-          "beans", "rest", "restConfiguration"};
+  return {"route",       "from",          "routeConfiguration",
+          "onException", "errorHandler",  "deadLetterChannel",
+          "beans",       "rest",          "restConfiguration",
+          "intercept",   "interceptFrom", "interceptSendToEndpoint",
+          "onCompletion"};
 }
 
 bool read_yaml(std::string_view text, const std::string& file, const Registry& registry,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "drom/spi/route_specs.hpp"
+#include "dsl/yaml_arounds.hpp"
 #include "dsl/yaml_node_reader.hpp"
 #include "dsl/yaml_steps.hpp"
 
@@ -29,6 +30,7 @@ void read_from(const YamlEntry& entry, RouteSpec& route, bool steps_elsewhere,
   route.from.where = entry.name_where;
   YamlNode node = entry.value;
   take_on_exceptions(node, route.on_exceptions, context);
+  take_arounds(node, route.arounds, context);
   read_node(spec, node, route.from, context);
   route.steps = std::move(route.from.steps);
   route.from.steps.clear();
@@ -166,7 +168,9 @@ void read_route_configuration(const YamlEntry& entry, ContextSpec& out, YamlCont
     }
   }
   without(std::move(node.options), "id", configuration.id);
-  for (StepSpec& clause : node.clauses) configuration.on_exceptions.push_back(std::move(clause));
+  for (StepSpec& clause : node.clauses)
+    (clause.name == "onException" ? configuration.on_exceptions : configuration.arounds)
+        .push_back(std::move(clause));
   out.configurations.push_back(std::move(configuration));
 }
 

@@ -13,7 +13,6 @@ struct Misplaced {
   std::string_view place;
 };
 constexpr Misplaced kMisplaced[] = {
-    {"onFallback", "inside `circuitBreaker:`"},
     {"from", "at the top level of the file, or in `route:`"},
     {"onException",
      "at the top level of the file, of the steps of a route, or in `routeConfiguration:`"},

@@ -3,6 +3,8 @@
 #include "drom/rt/body_stream.hpp"
 #include "drom/rt/unit_of_work.hpp"
 #include "model/header_nature.hpp"
+#include "observe/timed_producer.hpp"
+#include "spi/intercepted_producer.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -42,6 +44,29 @@ class DeferredSend final : public DeferredAction {
   Scope scope_;
   std::string target_;
 };
+
+// Takes the place of the target behind its interceptors.
+class Deferral final : public AsyncProcessor {
+ public:
+  Deferral(Producer& producer, const SendOptions& options, ProducerLease lease)
+      : producer_(producer), lease_(std::move(lease)) {
+    options_.pattern = options.pattern;
+    options_.target = options.target;
+  }
+  async<> run(Batch& batch, Scope& scope) override {
+    return send(batch.front(), producer_, options_, scope, lease_);
+  }
+
+ private:
+  Producer& producer_;
+  ProducerLease lease_;
+  SendOptions options_;
+};
+
+InterceptedProducer* as_intercepted(Producer& producer) {
+  auto* const timed = dynamic_cast<TimedProducer*>(&producer);
+  return dynamic_cast<InterceptedProducer*>(timed ? &timed->inner() : &producer);
+}
 
 bool deferred(const Exchange& exchange, const Producer& producer, const SendOptions& options) {
   return exchange.unit && may_wait(producer, options);
@@ -87,7 +112,10 @@ async<> send(Exchange& exchange, Producer& producer, const SendOptions& options,
   if (options.pattern) exchange.pattern = *options.pattern;
 
   const bool later = deferred(exchange, producer, options);
-  if (later) {
+  if (InterceptedProducer* const intercepted = later ? as_intercepted(producer) : nullptr) {
+    Deferral deferral(intercepted->target(), options, std::move(lease));
+    co_await intercepted->run_around(deferral, exchange, scope);
+  } else if (later) {
     exchange.unit->defer(std::make_unique<DeferredSend>(exchange.copy(), producer, scope,
                                                         options.target, std::move(lease)));
     // A deferred request is still a request.

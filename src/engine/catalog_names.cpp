@@ -66,7 +66,7 @@ constexpr std::string_view kComponents = R"(
 > use [toD]
   dynamic-router Dynamic Router
   dynamic-router-control Dynamic Router Control
-> use the step [saga] | use [transacted] with an [outbox], and a route that compensates
+>
   saga Saga
 > use [cron] | use [quartz] | use [timer] with `time` and `period`
   cron Cron
@@ -508,7 +508,7 @@ constexpr std::string_view kSteps = R"(
   aggregate Aggregate
 > use [sql] with ORDER BY
   resequence Resequence
-> use the redeliveryPolicy of the error handler, and [doTry] for a fallback
+>
   circuitBreaker Circuit Breaker
 > use [setVariable] to keep a value, and the language `variable` to get it back
   claimCheck Claim Check
@@ -535,7 +535,7 @@ constexpr std::string_view kSteps = R"(
   pollEnrich Poll Enrich
 > use [toD] or [multicast]
   recipientList Recipient List
-> use [transacted] with an [outbox], and a route that compensates
+>
   saga Saga
 > use [filter]
   sample Sample
@@ -546,7 +546,7 @@ constexpr std::string_view kSteps = R"(
   tokenizer Specialized tokenizer for AI applications
 > use the option `concurrentConsumers` of [seda]
   threads Threads
-> use [delay]
+>
   throttle Throttle
 > use [convertBodyTo], [marshal] or [unmarshal]
   transformDataType Transform Data Type
@@ -571,11 +571,10 @@ constexpr std::string_view kItems = R"(
   routeConfiguration Route Configuration
 > write its options at [marshal] and [unmarshal]
   dataFormats Data Formats
-> write the steps into the routes
+>
   intercept Intercept
   interceptFrom Intercept From
   interceptSendToEndpoint Intercept Send To Endpoint
-> write the steps at the end of the route, and those for errors into `onException`
   onCompletion On Completion
 > write the route out, with {{placeholders}} for what varies
   routeTemplate Route Template

@@ -1,17 +1,21 @@
 #include "engine/context.hpp"
 
+#include "engine/around/arounds.hpp"
+
 namespace drom {
 
 EngineContext::EngineContext(Services services, std::vector<std::string> stub_schemes)
     : s_(services),
       endpoints_(*this, s_.counters, std::move(stub_schemes)),
-      planner_(*this, s_.counters, s_.stop) {
+      planner_(*this, s_.counters, s_.stop),
+      arounds_(std::make_unique<Arounds>(*this)) {
   // Lets steps find the counters. The engine owns them.
   shared<Counters>(
       [this] { return std::shared_ptr<Counters>(std::shared_ptr<void>(), &s_.counters); });
 }
 
 EngineContext::~EngineContext() {
+  arounds_.reset();
   endpoints_.clear();
   while (!shared_.empty()) shared_.pop_back();
 }
@@ -29,8 +33,15 @@ void EngineContext::begin_unit(Unit unit) {
 Producer* EngineContext::producer(const std::string& uri, const std::vector<OptionText>& parameters,
                                   const Location& where) {
   Producer* const found = endpoints_.producer(uri, parameters, where);
-  if (found) joins(found->data_source(), where);
-  return found;
+  if (!found) return nullptr;
+  joins(found->data_source(), where);
+  return arounds_->wrap(*found, uri, parameters);
+}
+
+Result<DynamicTarget> EngineContext::dynamic_target(const std::string& uri, UriAuthor author) {
+  Result<DynamicTarget> target = endpoints_.dynamic_target(uri, author);
+  if (target) arounds_->wrap(*target, uri);
+  return target;
 }
 
 void EngineContext::joins(const std::string& data_source, const Location& where) {

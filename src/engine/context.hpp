@@ -9,6 +9,8 @@
 
 namespace drom {
 
+class Arounds;
+
 struct BuildPlace {
   std::string_view route_id = {};  // "" outside of routes; the route's runner owns the text
   bool bean = false;
@@ -53,6 +55,7 @@ class EngineContext final : public BuildContext {
   ~EngineContext() override;
 
   Planner& planner() { return planner_; }
+  Arounds& arounds() { return *arounds_; }
   EndpointTable& endpoints() { return endpoints_; }
   std::vector<Hook>& bean_starts() { return bean_starts_; }
   std::vector<Hook>& starts() { return starts_; }
@@ -78,9 +81,7 @@ class EngineContext final : public BuildContext {
   }
   Producer* producer(const std::string& uri, const std::vector<OptionText>& parameters,
                      const Location& where) override;
-  Result<DynamicTarget> dynamic_target(const std::string& uri, UriAuthor author) override {
-    return endpoints_.dynamic_target(uri, author);
-  }
+  Result<DynamicTarget> dynamic_target(const std::string& uri, UriAuthor author) override;
   void begin_unit(Unit unit) override;
   void end_unit() override { places_.pop_back(); }
   bool in_unit() const override { return place().unit != nullptr; }
@@ -99,6 +100,7 @@ class EngineContext final : public BuildContext {
   std::deque<std::pair<std::type_index, std::shared_ptr<void>>> shared_;  // addresses stay valid
   EndpointTable endpoints_;
   Planner planner_;
+  std::unique_ptr<Arounds> arounds_;
   std::vector<Hook> bean_starts_, starts_;
   std::vector<StopHook> stops_;
 };

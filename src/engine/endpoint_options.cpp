@@ -17,17 +17,6 @@ OptionText option_text(std::string name, std::string text, const Location& where
   return out;
 }
 
-// autoOffsetReset as auto-offset-reset.
-std::string dashed(std::string_view name) {
-  std::string out;
-  for (const char c : name) {
-    const bool capital = c >= 'A' && c <= 'Z';
-    if (capital) out += '-';
-    out += capital ? static_cast<char>(c + ('a' - 'A')) : c;
-  }
-  return out;
-}
-
 // A leading property placeholder can hold the whole URL.
 void complete_url(const std::string& scheme, const PropertySource& properties, OptionText& url) {
   Diagnostics ignored;

@@ -283,6 +283,7 @@ void Engine::add(ContextSpec more) {
   append(spec.configurations, more.configurations);
   append(spec.beans, more.beans);
   append(spec.on_exceptions, more.on_exceptions);
+  append(spec.arounds, more.arounds);
   if (!more.error_handler.name.empty()) spec.error_handler = std::move(more.error_handler);
   append(spec.rests, more.rests);
   if (!more.rest_configuration.name.empty()) {

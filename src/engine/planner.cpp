@@ -4,6 +4,7 @@
 
 #include "config/option_value.hpp"
 #include "drom/spi/route_specs.hpp"
+#include "engine/around/arounds.hpp"
 #include "engine/catalog.hpp"
 #include "engine/context.hpp"
 #include "engine/units.hpp"
@@ -108,8 +109,12 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
       }
     }
   }
-  std::unique_ptr<RoutePolicy> policy = build_policy(spec, context, counters);
-  std::unique_ptr<Pipeline> pipeline = build_pipeline(spec.steps);
+  const Configurations configurations = configurations_of(spec, context);
+  Arounds& arounds = context_.arounds();
+  arounds.begin_route(spec, from.text("uri"), context, configurations);
+  std::unique_ptr<RoutePolicy> policy = build_policy(spec, context, configurations, counters);
+  std::unique_ptr<Pipeline> pipeline = arounds.build_body(spec.steps);
+  out.runner->set_completions(arounds.end_route());
   out.runner->set_body(std::move(pipeline), std::move(policy));
   return out;
 }
@@ -143,12 +148,13 @@ std::vector<const RouteConfigurationSpec*> Planner::configurations_of(const Rout
 
 std::unique_ptr<RoutePolicy> Planner::build_policy(const RouteSpec& spec,
                                                    const ContextSpec& context,
+                                                   const Configurations& configurations,
                                                    RouteCounters& counters) {
   auto policy = std::make_unique<RoutePolicy>(stop_, counters);
   // The nearest error handler wins: the route's, a configuration's, the context's, Camel's default.
   const StepSpec* handler = &context.error_handler;
   std::vector<StepSpec> shared;
-  for (const RouteConfigurationSpec* configuration : configurations_of(spec, context)) {
+  for (const RouteConfigurationSpec* configuration : configurations) {
     if (!configuration->error_handler.name.empty()) handler = &configuration->error_handler;
     shared.insert(shared.end(), configuration->on_exceptions.begin(),
                   configuration->on_exceptions.end());
@@ -259,7 +265,7 @@ Step Planner::build_step(const StepSpec& spec) {
   if (problems.items().size() == before) context_.endpoints().check_dynamic_scheme(spec);
   step.id = std::move(id);
   step.where = spec.where;
-  return step;
+  return context_.arounds().wrap(std::move(step), spec);
 }
 
 // Builds the children of an invalid step, so that all errors are reported at once.

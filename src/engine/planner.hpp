@@ -31,12 +31,15 @@ class Planner {
   void add_route(RouteSpec route) { added_routes_.push_back(std::move(route)); }
 
  private:
+  using Configurations = std::vector<const RouteConfigurationSpec*>;
+
   void build_bean(const BeanSpec& spec);
   BuiltRoute build_route(const RouteSpec& spec, const ContextSpec& context);
   std::string name_route(const RouteSpec& spec, const ContextSpec& context);
   std::vector<const RouteConfigurationSpec*> configurations_of(const RouteSpec& spec,
                                                                const ContextSpec& context);
   std::unique_ptr<RoutePolicy> build_policy(const RouteSpec& spec, const ContextSpec& context,
+                                            const Configurations& configurations,
                                             RouteCounters& counters);
   bool build_error_handler(const StepSpec& spec, RoutePolicy& policy);
   void build_clauses(const std::vector<StepSpec>& specs, RoutePolicy& policy);

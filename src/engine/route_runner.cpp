@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "drom/rt/body_stream.hpp"
+#include "engine/around/on_completion.hpp"
 #include "rt/completions.hpp"
 
 namespace drom {
@@ -11,6 +12,16 @@ void RouteRunner::set_body(std::unique_ptr<Pipeline> pipeline,
                            std::unique_ptr<RoutePolicy> policy) {
   pipeline_ = std::move(pipeline);
   policy_ = std::move(policy);
+}
+
+bool RouteRunner::wants_original() const {
+  return (policy_ && policy_->wants_original()) ||
+         std::ranges::any_of(completions_, &OnCompletion::wants_original);
+}
+
+async<> RouteRunner::leave(Batch& batch, Scope& scope) {
+  for (Exchange& exchange : batch)
+    for (OnCompletion* const completion : completions_) co_await completion->leave(exchange, scope);
 }
 
 Scope RouteRunner::scope() {
@@ -40,6 +51,7 @@ async<> RouteRunner::run_batch(Batch& batch) {
   if (keeps_original_ && has_streams(batch)) co_await read_in(batch);
   begin(batch);
   co_await pipeline_->run(batch, inner);
+  if (!completions_.empty()) co_await leave(batch, inner);
   co_await Completions::run(batch);
   counters_.took.add(now() - began, batch.size());
   for (const Exchange& exchange : batch) report(exchange);
@@ -99,6 +111,7 @@ async<> RouteRunner::run(Exchange& exchange) {
     batch.front().original = std::make_shared<const Message>(batch.front().message);
   }
   co_await pipeline_->run(batch, inner);
+  if (!completions_.empty()) co_await leave(batch, inner);
   exchange = std::move(batch.front());
   // Ends the calling route too, as happens outside a transaction.
   if (exchange.unit && exchange.failed() && policy_ && policy_->deals_with(exchange, inner))

@@ -13,6 +13,8 @@
 
 namespace drom {
 
+class OnCompletion;
+
 class RouteRunner final : public RouteEntry {
  public:
   RouteRunner(std::string id, BuildContext& context, RouteCounters& counters)
@@ -23,10 +25,10 @@ class RouteRunner final : public RouteEntry {
   RouteCounters& counters() { return counters_; }
   // True if a polled batch can run as a whole: no step has side effects, or those that do request
   // batches (transacted with `batch`).
-  bool batchwise() const { return pipeline_->takes_batches(); }
+  bool batchwise() const { return completions_.empty() && pipeline_->takes_batches(); }
 
   // True if further exchanges can begin while earlier ones wait at the last step.
-  bool pipelines() const { return pipeline_->pipelines(); }
+  bool pipelines() const { return completions_.empty() && pipeline_->pipelines(); }
 
   // Runs the batch to its end, error handling included.
   async<> run_batch(Batch& batch);
@@ -45,7 +47,8 @@ class RouteRunner final : public RouteEntry {
 
   // Called once by the builder. `policy` is null for noErrorHandler.
   void set_body(std::unique_ptr<Pipeline> pipeline, std::unique_ptr<RoutePolicy> policy);
-  bool wants_original() const { return policy_ && policy_->wants_original(); }
+  void set_completions(std::vector<OnCompletion*> all) { completions_ = std::move(all); }
+  bool wants_original() const;
   // An error handler of this or of a called route wants the message as the first route got it.
   void keep_original() { keeps_original_ = true; }
 
@@ -53,6 +56,7 @@ class RouteRunner final : public RouteEntry {
   Scope scope();
   SteadyTime now() const { return context_.clock().steady(); }
   void begin(Batch& batch);
+  async<> leave(Batch& batch, Scope& scope);
   void report(const Exchange& exchange) const;
 
   std::string id_;
@@ -60,6 +64,7 @@ class RouteRunner final : public RouteEntry {
   RouteCounters& counters_;
   std::unique_ptr<Pipeline> pipeline_;
   std::unique_ptr<RoutePolicy> policy_;
+  std::vector<OnCompletion*> completions_;
   bool keeps_original_ = false;
 };
 

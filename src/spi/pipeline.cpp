@@ -7,6 +7,7 @@
 #include <span>
 
 #include "drom/rt/body_stream.hpp"
+#include "spi/left_to_caller.hpp"
 #include "spi/recall.hpp"
 
 namespace drom {
@@ -194,6 +195,7 @@ async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope) {
     place_errors(running, step, scope.route);
     for (size_t i = 0; policy && i < running.size(); ++i) {
       if (!running[i].failed() || running[i].error_exhausted) continue;
+      if (LeftToCaller::take(running[i])) continue;
       const Exchange* copy = before.empty() ? nullptr : &before[i];
       co_await policy->handle(running[i], copy, step, scope);
       waited = true;

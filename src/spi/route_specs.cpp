@@ -1,5 +1,6 @@
 #include "drom/spi/route_specs.hpp"
 
+#include "spi/around_specs.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -130,13 +131,14 @@ ConfigSpec route_spec() {
 ConfigSpec route_configuration_spec() {
   ConfigSpec spec =
       spec_named("routeConfiguration", "Route Configuration",
-                 "Error handling that several routes share. Without an id it applies to all "
-                 "routes, else to those that name it by routeConfigurationId.");
+                 "Error handling and interceptors that routes share. Without an id it applies to "
+                 "all routes, else to those that name it by routeConfigurationId.");
   spec.options = {option("precondition", OptionType::text,
                          "A simple predicate; false leaves the configuration out.")};
   ConfigSpec on_exception = on_exception_spec();
   on_exception.repeat = true;
   spec.clauses = {on_exception};
+  for (const ConfigSpec& around : around_specs()) spec.clauses.emplace_back(around).repeat = true;
   spec.example =
       "- routeConfiguration:\n    onException:\n      - onException:\n          exception: "
       "[java.io.IOException]\n"

@@ -1,6 +1,6 @@
 #include "spi/send_targets.hpp"
 
-#include "drom/spi/endpoint.hpp"
+#include "spi/intercepted_producer.hpp"
 
 namespace drom {
 
@@ -10,6 +10,9 @@ SendTargets& SendTargets::of(BuildContext& context) {
 
 void SendTargets::add(const std::string& name, Producer& producer, const Location& where,
                       Diagnostics& diagnostics) {
+  // A stored message has passed its interceptors.
+  if (auto* const intercepted = dynamic_cast<InterceptedProducer*>(&producer))
+    return add(name, intercepted->target(), where, diagnostics);
   const auto [at, is_new] = producers_.emplace(name, &producer);
   if (is_new || at->second == &producer || kept_.empty()) return;
   diagnostics.error("E0508", where,

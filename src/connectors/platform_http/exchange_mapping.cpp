@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/not_found.hpp"
+#include "base/refusal.hpp"
 #include "connectors/platform_http/partial.hpp"
 #include "drom/base/json.hpp"
 #include "model/header_nature.hpp"
@@ -159,6 +160,7 @@ struct Failure {
 // The client sees the error text only if its own data caused the error.
 Failure failure_of(const Error& error, bool own_data) {
   if (is_not_found(error)) return {404, "", false};
+  if (error.type == kThrottled) return {429, "too many requests, try again later", true};
   switch (error.kind) {
     case ErrorKind::data:
       if (!own_data || error.thrown) break;

@@ -1,0 +1,85 @@
+// saga:complete and saga:compensate end the saga that the exchange is part of.
+#include "drom/spi/build_context.hpp"
+#include "spi/saga_service.hpp"
+
+namespace drom {
+namespace {
+
+class SagaProducer final : public Producer {
+ public:
+  SagaProducer(std::string action, const Registry& registry)
+      : action_(std::move(action)), registry_(registry) {}
+
+  bool takes_streams() const override { return true; }
+  async<> run(Batch& batch, Scope&) override {
+    for (Exchange& exchange : batch) {
+      Result<void> ended = co_await end(exchange);
+      if (!ended) exchange.fail(std::move(ended.error()));
+    }
+  }
+
+ private:
+  async<Result<void>> end(const Exchange& exchange) {
+    Result<SagaPtr> saga = co_await saga_of(exchange, registry_);
+    if (!saga) co_return std::move(saga.error());
+    if (!*saga)
+      co_return saga_error(
+          "Current exchange is not bound to a saga context: cannot " + action_,
+          "send from inside a saga step; an id in a message counts only with joinId");
+    const SagaOutcome outcome =
+        action_ == "complete" ? SagaOutcome::complete : SagaOutcome::compensate;
+    co_return co_await (*saga)->end(outcome, exchange);
+  }
+
+  std::string action_;
+  const Registry& registry_;
+};
+
+class SagaEndpoint final : public Endpoint {
+ public:
+  SagaEndpoint(std::string action, const Registry& registry)
+      : action_(std::move(action)), registry_(registry) {}
+
+  std::string uri() const override { return "saga:" + action_; }
+  Result<std::unique_ptr<Producer>> make_producer() override {
+    return std::unique_ptr<Producer>(std::make_unique<SagaProducer>(action_, registry_));
+  }
+
+ private:
+  std::string action_;
+  const Registry& registry_;
+};
+
+ConfigSpec endpoint_spec() {
+  ConfigSpec spec;
+  spec.name = "saga";
+  spec.title = "Saga";
+  spec.doc =
+      "Ends the saga that the message is part of. A saga with completionMode MANUAL needs it.";
+  spec.syntax = "saga:action";
+  spec.produces = true;
+  spec.options = {{.name = "action",
+                   .type = OptionType::enumeration,
+                   .doc = "How the saga ends.",
+                   .example = "complete",
+                   .values = {"complete", "compensate"},
+                   .required = true,
+                   .path = true}};
+  spec.example =
+      "- route:\n    from:\n      uri: direct:paid\n      steps:\n"
+      "        - saga: {propagation: MANDATORY}\n        - to: saga:complete\n";
+  return spec;
+}
+
+Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildContext& context) {
+  return std::unique_ptr<Endpoint>(
+      std::make_unique<SagaEndpoint>(config.text("action"), context.registry()));
+}
+
+}  // namespace
+
+void register_saga_connector(Registry& registry) {
+  registry.add(ComponentInfo{.scheme = "saga", .spec = endpoint_spec, .make = make_endpoint});
+}
+
+}  // namespace drom

@@ -1,0 +1,274 @@
+// Saga: enlists a compensation and a completion, then runs its steps. The step that began the saga
+// ends it. A SagaService keeps the state and makes the calls.
+#include <algorithm>
+#include <array>
+
+#include "eip/memory_saga_service.hpp"
+#include "eip/rollback_mark.hpp"
+#include "spi/left_to_caller.hpp"
+#include "spi/saga_service.hpp"
+#include "spi/step_support.hpp"
+
+namespace drom {
+namespace {
+
+enum class Propagation : uint8_t {
+  required,
+  requires_new,
+  mandatory,
+  supports,
+  not_supported,
+  never
+};
+constexpr std::array kPropagations = {"REQUIRED", "REQUIRES_NEW",  "MANDATORY",
+                                      "SUPPORTS", "NOT_SUPPORTED", "NEVER"};
+
+struct Parts {
+  SagaStep step;
+  SagaService* service = nullptr;
+  Propagation propagation = Propagation::required;
+  bool manual = false;
+  std::vector<std::pair<std::string, ExpressionPtr>> options;
+  ExpressionPtr join_id;  // null: ids in messages are ignored
+  std::vector<std::string> join_routes;
+  std::unique_ptr<Pipeline> children;
+
+  bool begins() const {
+    return propagation == Propagation::required || propagation == Propagation::requires_new;
+  }
+  bool suspends() const {
+    return propagation == Propagation::requires_new || propagation == Propagation::not_supported;
+  }
+};
+
+// An error that a handler has handled has skipped the remaining actions, like any other error.
+bool went_wrong(const Exchange& exchange) {
+  if (exchange.flow != Flow::stopped) return exchange.failed();
+  return exchange.handled || exchange.properties.find(kRollbackAsked) != nullptr;
+}
+
+Error wrong_context(std::string what, std::string hint) {
+  Error out = saga_error(std::move(what), std::move(hint));
+  out.type = "org.apache.camel.CamelExchangeException";
+  return out;
+}
+
+class SagaBlock final : public AsyncProcessor {
+ public:
+  SagaBlock(Parts parts, const Registry& registry) : p_(std::move(parts)), registry_(registry) {}
+
+  async<> run(Batch& batch, Scope& scope) override {
+    if (p_.step.id.empty()) p_.step.id = scope.step;  // the planner names a step after it is made
+    for (Exchange& exchange : batch) {
+      Result<void> done = co_await run_block(exchange, scope);
+      // A redelivery of the block for an error of one child would repeat the other actions.
+      LeftToCaller::mark(exchange, scope);
+      if (!done) exchange.fail(std::move(done.error()));
+    }
+  }
+
+ private:
+  async<Result<void>> run_block(Exchange& exchange, Scope& scope) {
+    Result<SagaPtr> current = co_await saga_of(exchange, registry_);
+    const SagaPtr outer = current ? *current : nullptr;
+    Result<SagaPtr> chosen = co_await to_join(std::move(current), exchange, scope);
+    const bool owns = chosen && !*chosen && p_.begins();
+    if (owns) chosen = co_await p_.service->begin(p_.step, exchange);
+    if (!chosen) co_return std::move(chosen.error());
+    const SagaPtr saga = *chosen;
+
+    set_saga(exchange, saga);
+    Result<void> result;
+    if (saga) result = co_await enlist(*saga, exchange, scope);
+    if (result) co_await run_one(*p_.children, exchange, scope);
+    if (owns && (!result || (!p_.manual && went_wrong(exchange)))) {
+      // The exchange keeps the error that caused the compensation.
+      const Result<void> undone = co_await saga->end(SagaOutcome::compensate, exchange);
+      if (!undone) scope.log.warn(scope.route, "saga " + saga->id() + ": " + undone.error().what);
+    } else if (owns && !p_.manual) {
+      result = co_await saga->end(SagaOutcome::complete, exchange);
+    }
+    // The caller of a manual saga learns its id and can end it.
+    const bool stays = owns && p_.manual && !outer;
+    set_saga(exchange, stays && !saga->decided() ? saga : outer);
+    if (stays) exchange.message.headers.set(kSagaHeader, saga->id());
+    co_return result;
+  }
+
+  // Null: none.
+  async<Result<SagaPtr>> to_join(Result<SagaPtr> saga, const Exchange& exchange, Scope& scope) {
+    if (p_.suspends()) co_return SagaPtr();
+    if (p_.join_id) {
+      Result<Value> id = p_.join_id->evaluate(exchange, scope.eval());
+      if (!id) co_return std::move(id.error());
+      const std::string text = id->to_text();
+      if (!text.empty()) saga = co_await find_allowed(text);
+    }
+    if (saga && *saga && p_.propagation == Propagation::never)
+      co_return wrong_context("Route cannot handle exchanges that are joining a saga",
+                              "its propagation is NEVER");
+    if (saga && !*saga && p_.propagation == Propagation::mandatory)
+      co_return wrong_context(
+          "Exchange is not part of a saga",
+          "call this route inside a saga; an id in a message counts only with joinId");
+    co_return saga;
+  }
+
+  async<Result<SagaPtr>> find_allowed(std::string id) {
+    Result<SagaPtr> found = co_await p_.service->find(std::move(id));
+    if (!found || (*found && std::ranges::count(p_.join_routes, (*found)->route()) > 0))
+      co_return found;
+    co_return saga_error("joinId names no open saga that this step may join",
+                         "the saga has ended, or joinRoutes lacks the route that began it");
+  }
+
+  async<Result<void>> enlist(Saga& saga, const Exchange& exchange, Scope& scope) {
+    Object options;
+    for (const auto& [key, expression] : p_.options) {
+      Result<Value> value = expression->evaluate(exchange, scope.eval());
+      if (!value) co_return std::move(value.error());
+      if (!value->is_null()) options.set(key, std::move(*value));
+    }
+    co_return co_await saga.enlist(p_.step, std::move(options), exchange);
+  }
+
+  Parts p_;
+  const Registry& registry_;
+};
+
+ConfigSpec option_spec() {
+  ConfigSpec spec;
+  spec.name = "option";
+  spec.title = "Option";
+  spec.doc = "A value that is saved before the steps run, for the compensation and the completion.";
+  spec.options = {{.name = "key", .doc = "The header in which they get it.", .required = true},
+                  {.name = "expression",
+                   .type = OptionType::expression,
+                   .doc = "The value.",
+                   .required = true}};
+  spec.inline_expression = "expression";
+  spec.repeat = true;
+  return spec;
+}
+
+ConfigSpec saga_spec() {
+  using enum OptionType;
+  ConfigSpec spec;
+  spec.name = "saga";
+  spec.title = "Saga";
+  spec.doc =
+      "Groups actions that cannot share a transaction. If one fails, the compensations of all that "
+      "began are called in reverse order; otherwise their completions. Directly in a route, or "
+      "without `steps`, it includes the steps that follow it.";
+  spec.options = {
+      {.name = "compensation",
+       .doc = "The endpoint that undoes the steps.",
+       .example = "direct:refund"},
+      {.name = "completion",
+       .doc = "The endpoint that is called when the whole saga has succeeded."},
+      {.name = "propagation",
+       .type = enumeration,
+       .doc = "Whether the step joins the saga of the message, begins one, or runs without.",
+       .fallback = "REQUIRED",
+       .values = {kPropagations.begin(), kPropagations.end()}},
+      {.name = "completionMode",
+       .type = enumeration,
+       .doc = "MANUAL leaves the end to saga:complete, saga:compensate or the timeout.",
+       .fallback = "AUTO",
+       .values = {"AUTO", "MANUAL"}},
+      {.name = "timeout",
+       .type = duration,
+       .doc = "Compensates the saga if it has not ended this long after the step began.",
+       .minimum = 0,
+       .maximum = int64_t{3660} * 86'400'000},
+      {.name = "sagaService",
+       .type = reference,
+       .doc = "The bean that keeps the sagas; by default the only one, else one in memory."},
+      {.name = "joinId",
+       .type = expression,
+       .doc = "The id of a saga to join, from a message that came from outside."},
+      {.name = "joinRoutes",
+       .type = list,
+       .doc = "The routes whose sagas joinId may name; required with it."}};
+  spec.steps = StepsRule::optional;
+  spec.clauses = {option_spec()};
+  spec.example =
+      "- saga:\n    compensation: mock:refund\n    option:\n      - key: order\n"
+      "        simple: ${body}\n    steps:\n      - to: mock:charge\n";
+  return spec;
+}
+
+void check_combination(const Parts& parts, const Config& config, Diagnostics& problems) {
+  const auto refuse = [&](const std::string& name) {
+    problems.error("E0505", name == "option" ? config.where() : config.where(name),
+                   "'" + name + "' has no effect with propagation " + config.text("propagation"),
+                   "remove it, or use propagation REQUIRED");
+  };
+  const bool outside =
+      parts.propagation == Propagation::not_supported || parts.propagation == Propagation::never;
+  for (const char* name : {"compensation", "completion", "timeout"})
+    if (outside && config.has(name)) refuse(name);
+  if (outside && !parts.options.empty()) refuse("option");
+  if (parts.manual && (outside || parts.propagation == Propagation::supports))
+    refuse("completionMode");
+  if (parts.join_id && (outside || parts.suspends())) refuse("joinId");
+  if ((parts.join_id == nullptr) != parts.join_routes.empty())
+    problems.error("E0503", config.where(), "joinId and joinRoutes need each other",
+                   "list the routes whose sagas a message may join");
+}
+
+Result<SagaService*> service_of(const Config& config, BuildContext& context) {
+  if (context.registry().names<SagaService>().empty()) {
+    const BeanInfo bean = memory_saga_service_bean();
+    Result<void> made =
+        bean.make("memory", node_config(bean.spec(), {}, config.where(), context), context);
+    if (!made) return std::move(made.error());
+  }
+  return named_or_only<SagaService>(context.registry(), config.text("sagaService"), "saga service",
+                                    "sagaService");
+}
+
+Producer* target_of(const Config& config, std::string_view name, BuildContext& context) {
+  if (!config.has(name)) return nullptr;
+  context.begin_unit(BuildContext::Unit::none);
+  Producer* const producer = context.producer(config.text(name), {}, config.where(name));
+  context.end_unit();
+  return producer;
+}
+
+Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context) {
+  Parts parts;
+  parts.step.route = context.route_id();
+  parts.step.compensation = target_of(config, "compensation", context);
+  parts.step.completion = target_of(config, "completion", context);
+  if (config.has("timeout")) parts.step.timeout = config.duration("timeout");
+  parts.propagation = static_cast<Propagation>(
+      std::ranges::find(kPropagations, config.text("propagation")) - kPropagations.begin());
+  parts.manual = config.text("completionMode") == "MANUAL";
+  parts.join_id = config.expression("joinId");
+  parts.join_routes = config.list("joinRoutes");
+  for (const StepSpec& clause : spec.clauses) {
+    if (is_disabled(clause, context)) continue;
+    const Config option = clause_config(option_spec(), clause, context);
+    parts.options.emplace_back(option.text("key"), option.expression("expression"));
+  }
+  check_combination(parts, config, context.diagnostics());
+  parts.children = context.build_pipeline(spec.steps);
+  const Result<SagaService*> service = service_of(config, context);
+  if (!service) {
+    context.diagnostics().error("E0502", config.where("sagaService"), service.error().what,
+                                service.error().hint);
+    return Step();
+  }
+  parts.service = *service;
+  return Step(std::make_unique<SagaBlock>(std::move(parts), context.registry()));
+}
+
+}  // namespace
+
+void register_saga_step(Registry& registry) {
+  registry.add(StepInfo{"saga", saga_spec, make_saga, {.takes_rest = true}});
+  registry.add(memory_saga_service_bean());
+}
+
+}  // namespace drom

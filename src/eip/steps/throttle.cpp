@@ -1,0 +1,227 @@
+// Throttle: limits the messages per period, or the messages in progress, for each key. The decisions
+// are in machines/limiter.hpp.
+#include <unordered_map>
+
+#include "base/refusal.hpp"
+#include "eip/held_permits.hpp"
+#include "eip/step_samples.hpp"
+#include "rt/completions.hpp"
+#include "spi/step_support.hpp"
+
+namespace drom {
+namespace {
+
+constexpr size_t kKeyBytesMax = 1024;
+constexpr size_t kSweepMin = 64;
+constexpr milliseconds kSweepPause{100};
+
+class Throttle final : public AsyncProcessor {
+ public:
+  Throttle(const StepSpec& spec, const Config& config, BuildContext& context)
+      : limit_(config.expression("expression")),
+        key_(config.expression("correlationExpression")),
+        concurrent_(config.text("mode") == "ConcurrentRequests"),
+        period_(concurrent_ ? milliseconds(0) : config.duration("timePeriodMillis")),
+        rejects_(config.flag("rejectExecution")),
+        keys_max_(static_cast<size_t>(config.integer("maxKeys"))),
+        samples_(spec, context, [this](Samples& out, const Labels& labels) { read(out, labels); }) {
+  }
+
+  bool takes_streams() const override {
+    return !limit_->reads_body() && !(key_ && key_->reads_body());
+  }
+
+  async<> run(Batch& batch, Scope& scope) override {
+    for (Exchange& exchange : batch) {
+      Result<std::shared_ptr<Gate>> found = gate_for(exchange, scope);
+      if (!found) {
+        exchange.fail(std::move(found.error()));
+        continue;
+      }
+      Gate& gate = **found;
+      if (concurrent_) give_back(exchange);
+      if (!gate.try_enter()) {
+        if (rejects_) {
+          exchange.fail(reject(gate));
+          continue;
+        }
+        ++delayed_;
+        co_await gate.enter(milliseconds::max());
+      }
+      ++passed_;
+      if (concurrent_) hold(exchange, std::make_shared<Gate::Permit>(std::move(*found)));
+    }
+  }
+
+ private:
+  // nullopt: the limit stays as it is.
+  Result<std::optional<size_t>> limit_of(const Exchange& exchange, const EvalScope& eval) const {
+    Result<Value> value = limit_->evaluate(exchange, eval);
+    if (!value) return std::move(value.error());
+    if (value->is_null()) return std::optional<size_t>();
+    const std::optional<int64_t> limit = value->to_int();
+    if (limit && *limit >= 0) return std::optional(static_cast<size_t>(*limit));
+    return Error(ErrorKind::data, "the limit of the throttle is not a whole number of 0 or more",
+                 "check the value of its expression");
+  }
+
+  Result<std::string> key_of(const Exchange& exchange, const EvalScope& eval) const {
+    if (!key_) return std::string();
+    Result<Value> value = key_->evaluate(exchange, eval);
+    if (!value) return std::move(value.error());
+    std::string key = value->to_text();
+    if (!value->is_null() && key.size() <= kKeyBytesMax) return key;
+    return Error(ErrorKind::data,
+                 value->is_null() ? "the message has no key for the throttle"
+                                  : "the key for the throttle is longer than 1024 bytes",
+                 "check the value of correlationExpression");
+  }
+
+  Result<std::shared_ptr<Gate>> gate_for(const Exchange& exchange, const Scope& scope) {
+    Result<std::optional<size_t>> limit = limit_of(exchange, scope.eval());
+    if (!limit) return std::move(limit.error());
+    Result<std::string> key = key_of(exchange, scope.eval());
+    if (!key) return std::move(key.error());
+    if (const auto known = gates_.find(*key); known != gates_.end()) {
+      if (*limit) known->second->set_limit(**limit);
+      return known->second;
+    }
+    if (!*limit)
+      return Error(ErrorKind::data, "the limit of the throttle is null",
+                   "the first message of a key must bring a limit");
+    if (make_room(scope.clock.steady()))
+      return gates_[std::move(*key)] = std::make_shared<Gate>(scope.clock, **limit, period_);
+    ++rejected_;
+    return refusal(kThrottled, "the throttle has " + std::to_string(keys_max_) + " keys in use",
+                   "raise maxKeys");
+  }
+
+  // Forgets idle keys when their number has doubled. After a sweep that left the table nearly full,
+  // the next one waits, so that a flood of new keys cannot cause one sweep each.
+  bool make_room(SteadyTime now) {
+    if (gates_.size() >= sweep_at_ || (gates_.size() >= keys_max_ && now >= sweep_after_)) {
+      std::erase_if(gates_, [](const auto& entry) {
+        return entry.second.use_count() == 1 && entry.second->taken() == 0;
+      });
+      sweep_at_ = std::max(kSweepMin, 2 * gates_.size());
+      sweep_after_ = 2 * gates_.size() > keys_max_ ? now + kSweepPause : now;
+    }
+    return gates_.size() < keys_max_;
+  }
+
+  Error reject(Gate& gate) {
+    ++rejected_;
+    Error error =
+        refusal(kThrottled, "Exceeded the max throttle rate of " + std::to_string(gate.limit()));
+    if (concurrent_) return error;
+    error.what += " within " + std::to_string(period_.count()) + "ms";
+    error.retry_after = std::min(period_, gate.time_left());
+    return error;
+  }
+
+  void give_back(const Exchange& exchange) const {
+    const std::shared_ptr<HeldPermits> held = attached<HeldPermits>(exchange);
+    if (held && held->contains(this)) held->at(this)->release();
+  }
+
+  // An exchange that is dropped without its completions returns the permit with its attachments.
+  void hold(Exchange& exchange, const std::shared_ptr<Gate::Permit>& permit) const {
+    auto held = std::make_shared<HeldPermits>();
+    if (const std::shared_ptr<HeldPermits> earlier = attached<HeldPermits>(exchange)) {
+      *held = *earlier;
+      detach<HeldPermits>(exchange);
+    }
+    (*held)[this] = permit;
+    attach(exchange, std::move(held));
+    Completions::add(exchange,
+                     [weak = std::weak_ptr(permit)](Exchange&) { return release(weak.lock()); });
+  }
+
+  static async<> release(std::shared_ptr<Gate::Permit> permit) {
+    if (permit) permit->release();
+    co_return;
+  }
+
+  void read(Samples& out, const Labels& labels) const {
+    size_t taken = 0;
+    size_t waiting = 0;
+    for (const auto& [key, gate] : gates_) {
+      taken += gate->taken();
+      waiting += gate->waiting();
+    }
+    out.add(labels, {{"drom_throttle_passed_total", "Messages that got a permit.", passed_},
+                     {"drom_throttle_delayed_total", "Messages that had to wait.", delayed_},
+                     {"drom_throttle_rejected_total", "Messages that were refused.", rejected_},
+                     {"drom_throttle_permits", "Permits in use.", taken},
+                     {"drom_throttle_waiting", "Messages that wait for a permit.", waiting},
+                     {"drom_throttle_keys", "Keys that the throttle remembers.", gates_.size()}});
+  }
+
+  ExpressionPtr limit_;
+  ExpressionPtr key_;  // null: one limit for all
+  bool concurrent_;
+  milliseconds period_;
+  bool rejects_;
+  size_t keys_max_;
+  std::unordered_map<std::string, std::shared_ptr<Gate>> gates_;
+  size_t sweep_at_ = kSweepMin;
+  SteadyTime sweep_after_{};
+  uint64_t passed_ = 0, delayed_ = 0, rejected_ = 0;
+  StepSamples samples_;
+};
+
+ConfigSpec throttle_spec() {
+  using enum OptionType;
+  ConfigSpec spec;
+  spec.name = "throttle";
+  spec.title = "Throttle";
+  spec.doc =
+      "Limits how many messages pass in any period, or how many are in progress at once. The others "
+      "wait in the order of their arrival, or are rejected. The limit applies to one process.";
+  spec.options = {
+      {.name = "expression",
+       .type = expression,
+       .doc = "The limit, evaluated for each message; null keeps the previous one.",
+       .required = true},
+      {.name = "mode",
+       .type = enumeration,
+       .doc = "Counts messages per period, or messages from here until their exchange ends.",
+       .fallback = "TotalRequests",
+       .values = {"TotalRequests", "ConcurrentRequests"}},
+      {.name = "timePeriodMillis",
+       .type = duration,
+       .doc = "The period of TotalRequests.",
+       .fallback = "1000",
+       .minimum = 1,
+       .maximum = int64_t{366} * 86'400'000},
+      {.name = "correlationExpression", .type = expression, .doc = "Each value has its own limit."},
+      {.name = "rejectExecution",
+       .type = boolean,
+       .doc = "Fails a message above the limit; an HTTP caller gets 429 with Retry-After.",
+       .fallback = "false"},
+      {.name = "maxKeys",
+       .type = integer,
+       .doc = "How many keys can have permits in use; a message with a further key is rejected.",
+       .fallback = "100000",
+       .minimum = 1},
+      {.name = "asyncDelayed", .type = boolean, .doc = "Ignored: waiting blocks no thread."},
+      {.name = "callerRunsWhenRejected",
+       .type = boolean,
+       .doc = "Ignored: there is no thread pool."},
+      {.name = "executorService", .doc = "Ignored: there is no thread pool."}};
+  spec.inline_expression = "expression";
+  spec.example = "- throttle:\n    constant: 100\n    timePeriodMillis: 1m\n";
+  return spec;
+}
+
+Step make_throttle(const StepSpec& spec, const Config& config, BuildContext& context) {
+  return Step(std::make_unique<Throttle>(spec, config, context));
+}
+
+}  // namespace
+
+void register_throttle_step(Registry& registry) {
+  registry.add(StepInfo{"throttle", throttle_spec, make_throttle});
+}
+
+}  // namespace drom

@@ -1,0 +1,43 @@
+#include "spi/saga_service.hpp"
+
+#include "model/attachment.hpp"
+
+namespace drom {
+namespace {
+
+// Detached copies lose the attachment and keep this property. No source fills it from a message.
+constexpr std::string_view kSagaProperty = "CamelLongRunningAction";
+
+}  // namespace
+
+async<Result<SagaPtr>> saga_of(const Exchange& exchange, const Registry& registry) {
+  SagaPtr own = attached<Saga>(exchange);
+  const Value* const id = exchange.properties.find(kSagaProperty);
+  if (own || !id) co_return own;
+  for (const std::string& name : registry.names<SagaService>()) {
+    Result<SagaPtr> found = co_await registry.find<SagaService>(name)->find(id->to_text());
+    if (!found || *found) co_return found;
+  }
+  co_return saga_error("the saga of this message has ended",
+                       "keep it open with completionMode MANUAL, or use propagation REQUIRES_NEW");
+}
+
+void set_saga(Exchange& exchange, const SagaPtr& saga) {
+  detach<Saga>(exchange);
+  if (saga) {
+    attach(exchange, saga);
+    exchange.properties.set(kSagaProperty, saga->id());
+    exchange.message.headers.set(kSagaHeader, saga->id());
+  } else {
+    exchange.properties.erase(kSagaProperty);
+    exchange.message.headers.erase(kSagaHeader);
+  }
+}
+
+Error saga_error(std::string what, std::string hint) {
+  Error out(ErrorKind::rejected, std::move(what), std::move(hint));
+  out.type = "java.lang.IllegalStateException";
+  return out;
+}
+
+}  // namespace drom

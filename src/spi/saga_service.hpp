@@ -1,0 +1,53 @@
+// What the saga step and the saga endpoints need from the keeper of sagas. A service is a bean:
+// bind<SagaService>(name, ...). Calls get the exchange, so that a service can join its transaction.
+// Event loop thread only.
+#pragma once
+
+#include "drom/spi/registry.hpp"
+#include "machines/saga_progress.hpp"
+
+namespace drom {
+
+// Tells other systems the id. The engine never reads it.
+inline constexpr std::string_view kSagaHeader = "Long-Running-Action";
+
+// One saga step of a route. Owned by the plan.
+struct SagaStep {
+  std::string route;
+  std::string id;
+  Producer* compensation = nullptr;
+  Producer* completion = nullptr;
+  std::optional<milliseconds> timeout;  // the earliest deadline of all steps counts
+};
+
+class Saga {
+ public:
+  virtual ~Saga() = default;
+  virtual const std::string& id() const = 0;
+  virtual const std::string& route() const = 0;  // that began it
+  virtual bool decided() const = 0;
+  // Records a step before its action runs. Fails once the outcome is decided.
+  virtual async<Result<void>> enlist(const SagaStep& step, Object options, const Exchange& by) = 0;
+  // Decides the outcome; the calls that follow do not depend on the caller. Can be repeated. Fails
+  // if the other outcome was decided.
+  virtual async<Result<void>> end(SagaOutcome outcome, const Exchange& by) = 0;
+};
+using SagaPtr = std::shared_ptr<Saga>;
+
+class SagaService {
+ public:
+  virtual ~SagaService() = default;
+  virtual async<Result<SagaPtr>> begin(const SagaStep& step, const Exchange& by) = 0;
+  // Null: unknown or ended.
+  virtual async<Result<SagaPtr>> find(std::string id) = 0;
+};
+
+// The saga of an exchange; null if it has none. Fails if a copy (seda, wireTap) has outlived it.
+async<Result<SagaPtr>> saga_of(const Exchange& exchange, const Registry& registry);
+// Null takes the exchange out of its saga.
+void set_saga(Exchange& exchange, const SagaPtr& saga);
+
+// An IllegalStateException: the saga cannot do what was asked.
+Error saga_error(std::string what, std::string hint);
+
+}  // namespace drom
