@@ -4,6 +4,7 @@
 #include "connectors/log/throughput.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
+#include "spi/in_process.hpp"
 
 namespace drom {
 namespace {
@@ -187,6 +188,7 @@ Result<std::unique_ptr<Endpoint>> make_log(const Config& config, BuildContext& c
 }  // namespace
 
 void register_log_connector(Registry& registry) {
+  InProcess::mark(registry, "log");
   ComponentInfo info;
   info.scheme = "log";
   info.spec = log_spec;

@@ -1,5 +1,6 @@
 #include "connectors/mock/mock.hpp"
 #include "drom/spi/build_context.hpp"
+#include "spi/in_process.hpp"
 
 namespace drom {
 namespace {
@@ -100,6 +101,7 @@ Result<std::unique_ptr<Endpoint>> make_mock(const Config& config, BuildContext& 
 
 void register_mock_connector(Registry& registry) {
   registry.bind<Mocks>("mocks", std::make_shared<Mocks>());
+  InProcess::mark(registry, "mock");
   ComponentInfo info;
   info.scheme = "mock";
   info.spec = mock_spec;

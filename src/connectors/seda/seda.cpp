@@ -3,6 +3,7 @@
 #include "connectors/seda/seda_endpoint.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
+#include "spi/in_process.hpp"
 
 namespace drom {
 namespace {
@@ -180,6 +181,7 @@ Result<std::unique_ptr<Endpoint>> make_seda(const Config& config, BuildContext& 
 }  // namespace
 
 void register_seda_connector(Registry& registry) {
+  InProcess::mark(registry, "seda");
   ComponentInfo info;
   info.scheme = "seda";
   info.spec = seda_spec;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <type_traits>
 
+#include "eip/written_targets.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -75,6 +76,7 @@ class Name {
 struct Assignment {
   Name name;
   ExpressionPtr value;
+  std::shared_ptr<WrittenTargets> targets;
   bool reads_body() const { return value->reads_body() || !name.fixed(); }
 };
 
@@ -82,6 +84,7 @@ template <class Target>
 void assign(const Assignment& assignment, Exchange& exchange, const EvalScope& scope) {
   Result<Value> value = assignment.value->evaluate(exchange, scope);
   if (!value) return exchange.fail(std::move(value.error()));
+  if (assignment.targets) WrittenTargets::note(exchange, assignment.targets);
   if (assignment.name.fixed())
     return Target::put(exchange, assignment.name.text(), std::move(*value));
   Result<std::string> name = assignment.name.compute(exchange, scope);
@@ -192,17 +195,18 @@ ConfigSpec set_headers_spec() {
   return spec;
 }
 
-Assignment read(const Config& config, bool named, BuildContext& context) {
+Assignment read(const StepSpec& spec, const Config& config, bool named, BuildContext& context) {
   Assignment out;
   if (named) out.name = Name(config.text("name"), config.where("name"), context);
   out.value = config.expression("expression");
+  out.targets = WrittenTargets::of(spec, config, context);
   return out;
 }
 
 template <class Target, bool kNamed>
-Step make_set(const StepSpec&, const Config& config, BuildContext& context) {
+Step make_set(const StepSpec& spec, const Config& config, BuildContext& context) {
   if constexpr (std::is_same_v<Target, ToHeader>) check_steering(config, context);
-  Assignment assignment = read(config, kNamed, context);
+  Assignment assignment = read(spec, config, kNamed, context);
   if (!assignment.value) return Step();
   return Step(std::make_unique<SetValue<Target>>(std::move(assignment)));
 }
@@ -224,7 +228,7 @@ Step make_set_headers(const StepSpec& spec, const Config&, BuildContext& context
     if (is_disabled(clause, context)) continue;
     const Config config = clause_config(clause_spec, clause, context);
     check_steering(config, context);
-    assignments.push_back(read(config, true, context));
+    assignments.push_back(read(clause, config, true, context));
     if (!assignments.back().value) return Step();
   }
   return Step(std::make_unique<SetHeaders>(std::move(assignments)));
