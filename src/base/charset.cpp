@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "base/text_decoder.hpp"
 #include "base/utf8.hpp"
 
 namespace drom {
@@ -49,7 +50,7 @@ class Converter {
   bool known() const { return reinterpret_cast<intptr_t>(handle_) != -1; }
 
   // False at the first byte of `in` that cannot be converted; `in` then begins with it.
-  bool convert(std::string_view& in, std::string& out) {
+  bool convert(std::string_view& in, std::string& out, bool flushes = true) {
     std::string piece(std::max<size_t>(in.size() * 2, 64), '\0');
     auto* from = const_cast<char*>(in.data());  // NOLINT: iconv does not write there
     size_t left = in.size();
@@ -65,7 +66,7 @@ class Converter {
         in.remove_prefix(in.size() - left);
         return false;
       }
-      if (last) return true;
+      if (last || !flushes) return true;
       last = true;
     }
   }
@@ -130,6 +131,69 @@ Result<std::string> encode_text(std::string_view text, std::string_view charset)
                "the character set " + std::string(charset) + " has no '" +
                    std::string(rest.substr(0, length)) + "'",
                "choose UTF-8, or replace the character first");
+}
+
+class TextDecoder::State {
+ public:
+  explicit State(std::string charset) : charset_(std::move(charset)) {}
+
+  Result<void> add(std::string_view chunk, std::string& out) {
+    const bool last = chunk.empty();
+    bytes_ += chunk;
+    if (!chosen_) {
+      if (!last && bytes_.size() < kCharacterBytesMax) return {};
+      if (Result<void> chosen = choose(); !chosen) return chosen;
+    }
+    const size_t begin = out.size();
+    std::string_view rest = bytes_;
+    if (!converter_) {
+      out += rest.substr(0, find_invalid_utf8(rest));
+      rest.remove_prefix(out.size() - begin);
+    } else if (converter_->convert(rest, out, last)) {
+      rest = {};
+    }
+    if (out.size() > begin && !std::exchange(begun_, true) &&
+        std::string_view(out).substr(begin).starts_with(kByteOrderMark))
+      out.erase(begin, kByteOrderMark.size());
+    bytes_.erase(0, bytes_.size() - rest.size());
+    if (bytes_.size() < (last ? 1 : kCharacterBytesMax)) return {};
+    return Error(ErrorKind::data, "the text is not " + charset_, kHint);
+  }
+
+ private:
+  static constexpr size_t kCharacterBytesMax = 4;
+  static constexpr const char* kHint =
+      "name its charset in the option `charset` of the source, or in the Content-Type";
+
+  Result<void> choose() {
+    chosen_ = true;
+    const bool marked = bytes_.starts_with("\xFF\xFE") || bytes_.starts_with("\xFE\xFF");
+    const auto zeros = [&](size_t at) {
+      return bytes_.size() > 3 && !bytes_[at] && !bytes_[at + 2];
+    };
+    if (charset_.empty() && (zeros(0) || zeros(1)))
+      return Error(ErrorKind::data, "the text looks like UTF-16 without a byte order mark", kHint);
+    if (charset_.empty()) charset_ = marked ? "UTF-16" : "UTF-8";
+    if (lower(charset_) == "utf-16" && zeros(1)) charset_ += "LE";
+    if (is_utf8_charset(charset_)) return {};
+    if (!is_known_charset(charset_)) return unknown(charset_);
+    converter_.emplace("UTF-8", with_byte_order(bytes_, charset_));
+    return {};
+  }
+
+  std::string charset_;
+  std::optional<Converter> converter_;  // none for UTF-8
+  std::string bytes_;                   // the beginning of a character
+  bool chosen_ = false;
+  bool begun_ = false;
+};
+
+TextDecoder::TextDecoder(std::string charset)
+    : state_(std::make_unique<State>(std::move(charset))) {}
+TextDecoder::~TextDecoder() = default;
+
+Result<void> TextDecoder::add(std::string_view chunk, std::string& out) {
+  return state_->add(chunk, out);
 }
 
 }  // namespace drom

@@ -1,6 +1,7 @@
 #include "base/utf8.hpp"
 
 #include <algorithm>
+#include <cstring>
 
 namespace drom {
 namespace {
@@ -26,7 +27,10 @@ size_t sequence_length(std::string_view text, size_t at) {
 
 size_t find_invalid_utf8(std::string_view text) {
   for (size_t at = 0; at < text.size();) {
-    const size_t length = sequence_length(text, at);
+    constexpr uint64_t kHighBits = 0x8080808080808080;
+    uint64_t word = kHighBits;
+    if (text.size() - at >= sizeof word) std::memcpy(&word, text.data() + at, sizeof word);
+    const size_t length = (word & kHighBits) == 0 ? sizeof word : sequence_length(text, at);
     if (length == 0) return at;
     at += length;
   }

@@ -74,9 +74,7 @@ Expr jsonpath(std::string path) { return Expr("jsonpath", std::move(path)); }
 Expr header(std::string name) { return Expr("header", std::move(name)); }
 Expr exchange_property(std::string name) { return Expr("exchangeProperty", std::move(name)); }
 Expr variable(std::string name) { return Expr("variable", std::move(name)); }
-Expr body() {
-  return Expr([](const Exchange& exchange) { return exchange.message.body; });
-}
+Expr body() { return simple("${body}"); }
 
 StepSpec& Steps::add(std::string name, Here here) {
   steps_->push_back(make_spec(std::move(name), here));

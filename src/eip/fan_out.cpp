@@ -1,149 +1,224 @@
 #include "eip/fan_out.hpp"
 
-#include <map>
-
 #include "drom/rt/body_stream.hpp"
+#include "drom/rt/unit_of_work.hpp"
 #include "rt/completions.hpp"
 #include "rt/run_all.hpp"
+#include "rt/wait_list.hpp"
+#include "spi/background_work.hpp"
+#include "spi/recall.hpp"
 
 namespace drom {
 namespace {
 
-constexpr std::string_view kCorrelation = "CamelCorrelationId";
+constexpr size_t kUnmergedMax = 1000;   // replies that wait for a slower part before them
+constexpr size_t kAbandonedMax = 1000;  // beyond this, a step waits for its late parts
+constexpr size_t kPartsPerTurn = 4096;  // then other routes get the thread
 
-// Merges in the order of the parts, whatever the order of arrival.
-class Gathering {
+// One exchange in one step. Once the gathering has stopped, workers touch neither the source of the
+// parts nor the original exchange, so both can be gone.
+class Scatter {
  public:
-  Gathering(const FanOutOptions& options, bool stop_on_error)
-      : options_(options), stop_on_error_(stop_on_error) {}
-
-  void arrived(size_t index, Exchange&& part) {
-    if (ends(part)) stopped_ = true;
-    if (index != next_) {
-      waiting_.emplace(index, std::move(part));
-      return;
-    }
-    take(std::move(part));
-    ++next_;
-    while (!waiting_.empty() && waiting_.begin()->first == next_) {
-      take(std::move(waiting_.begin()->second));
-      waiting_.erase(waiting_.begin());
-      ++next_;
-    }
+  Scatter(FanOut& step, const Exchange& original, PartSource& parts, const Scope& scope)
+      : step_(step),
+        parts_(parts),
+        scope_(scope),
+        unit_(original.unit),
+        outer_(attached<Recall>(original)),
+        gathering_(step.rules, unit_ != nullptr, parts.size(),
+                   step.rules.by_name ? parts.names() : std::vector<std::string>()),
+        workers_(std::clamp<size_t>(parts.size().value_or(step.at_once), 1, step.at_once)) {
+    if (timed() || (workers_ > 1 && step.rules.stop_on_exception))
+      recall_ = std::make_shared<Recall>(Recall{std::nullopt, outer_});
   }
-  bool stopped() const { return stopped_; }
 
-  // When all parts that were started have arrived.
+  // After a failure only a waiting caller gains by an early end. A source would redeliver the
+  // message while parts of this attempt still run.
+  bool may_abandon(const Exchange& original) const {
+    return recall_ && !unit_ && original.transaction == 0 && parts_.size() &&
+           step_.abandoned < kAbandonedMax &&
+           (timed() || original.pattern == ExchangePattern::in_out);
+  }
+
+  async<> run_all_parts() {
+    if (workers_ == 1 && !timed()) return work();
+    std::vector<async<>> all;
+    if (timed()) all.push_back(watch());
+    for (size_t i = 0; i < workers_; ++i) all.push_back(work());
+    return run_all(std::move(all));
+  }
+
+  static async<> run_until_decided(std::shared_ptr<Scatter> self, bool has_caller) {
+    struct Leave {  // also when the exchange is cancelled
+      Scatter& scatter;
+      ~Leave() { scatter.abandon(); }
+    };
+    const Leave leave{*self};
+    self->step_.background->tasks.spawn("branches", in_background(self));
+    while (!self->ended_ && !self->late_ && !(has_caller && self->recalled()))
+      co_await self->decided_.wait(self->scope_.clock, milliseconds::max());
+  }
+
   void finish(Exchange& original) {
-    DROM_ASSERT(waiting_.empty());
-    if (error_) {
-      original.fail(std::move(*error_));
-      original.error_exhausted = exhausted_;
-    } else if (merged_ && merged_->failed()) {
-      original.fail(std::move(*merged_->error));
-      original.error_exhausted = merged_->error_exhausted;
-    } else if (merged_ && (ended_early_ || !options_.merge.keeps_original)) {
-      copy_results(original, *merged_);
-      original.stop_like(*merged_);
-    }
-    if (handled_ && options_.shares_unit_of_work && !original.failed()) original.stop_handled();
+    gathering_.finish(original);
+    if (timed()) original.properties.set("CamelTimedOut", late_);
   }
 
  private:
-  // True if no later part must start. With stopOnException a part that stopped early also ends the
-  // step, as in Camel.
-  bool ends(const Exchange& part) const {
-    if (part.failed()) return stop_on_error_;
-    return options_.stop_on_exception && part.flow == Flow::stopped;
-  }
+  bool timed() const { return step_.timeout.count() > 0; }
+  bool recalled() const { return recall_ && recall_->reason; }
 
-  void take(Exchange&& part) {
-    if (error_ || ended_early_) return;
-    handled_ = handled_ || (part.flow == Flow::stopped && part.handled);
-    if (!part.failed() && ends(part)) {
-      ended_early_ = true;
-      merged_ = std::move(part);
-      return;
+  static async<> in_background(std::shared_ptr<Scatter> self) {
+    try {
+      co_await self->run_all_parts();
+    } catch (const std::exception& e) {
+      self->gathering_.fail(
+          Error(ErrorKind::cancelled, std::string("the branches were interrupted: ") + e.what()));
     }
-    if (part.failed() && stop_on_error_) return end(std::move(*part.error), part.error_exhausted);
-    if (options_.merge.keeps_original && !part.failed()) return;  // only errors are merged
-    Result<Exchange> merged = merge(*options_.merge.strategy, std::move(merged_), std::move(part));
-    if (!merged) return end(std::move(merged.error()), false);
-    merged_ = std::move(*merged);
-  }
-  void end(Error error, bool exhausted) {
-    error_ = std::make_unique<Error>(std::move(error));
-    exhausted_ = exhausted;
-    stopped_ = true;
+    self->ended_ = true;
+    if (self->abandoned_) --self->step_.abandoned;
+    self->decided_.ring_all();
   }
 
-  // A part's split properties must not overwrite those of the original, which can be a part too.
-  static bool is_of_part(std::string_view property) {
-    return property.starts_with("CamelSplit") || property == kCorrelation;
+  void abandon() {
+    if (ended_) return;
+    abandoned_ = true;
+    ++step_.abandoned;
+    if (recalled()) return;
+    gathering_.fail(Error(ErrorKind::cancelled, "the exchange was cancelled"));
+    recall();
   }
 
-  static void copy_results(Exchange& original, Exchange& merged) {
-    original.message = std::move(merged.message);
-    for (auto& [name, value] : merged.properties)
-      if (!is_of_part(name)) original.properties.set(name, value);
-    for (auto& [name, value] : merged.variables) original.variables.set(name, value);
+  void recall() {
+    recall_->reason = Error(ErrorKind::cancelled,
+                            "'" + std::string(scope_.step) + "' has ended without this branch");
+    progress_.ring_all();
+    decided_.ring_all();
   }
 
-  const FanOutOptions& options_;
-  const bool stop_on_error_;
-  std::map<size_t, Exchange> waiting_;
-  std::optional<Exchange> merged_;
-  std::unique_ptr<Error> error_;  // ended the step
-  bool exhausted_ = false;
-  bool ended_early_ = false;  // by the part in `merged_`
-  bool handled_ = false;      // an error of some part
-  size_t next_ = 0;
-  bool stopped_ = false;
-};
+  async<> watch() {
+    if (workers_ == 0) co_return;
+    const SteadyTime deadline = scope_.clock.steady() + step_.timeout;
+    while (workers_ > 0 && scope_.clock.steady() < deadline) {
+      const auto left = std::chrono::ceil<milliseconds>(deadline - scope_.clock.steady());
+      co_await decided_.wait(scope_.clock, left);
+    }
+    if (workers_ > 0 && !abandoned_) time_out();
+  }
 
-// Processes parts until none are left. Workers can share `parts` and `gathering`: they run on one
-// thread and do not suspend between taking a part and numbering it.
-async<> work(PartSource& parts, const Value& whole, size_t& taken, Gathering& gathering,
-             bool shares_unit_of_work, Scope& route_scope) {
-  Scope scope = route_scope;
-  Batch batch;
-  while (!gathering.stopped()) {
-    std::optional<Part> part = parts.next();
-    if (!part) co_return;
-    const size_t index = taken++;
-    Exchange& exchange = part->exchange;
-    exchange.completions = nullptr;
-    exchange.properties.set(kCorrelation, whole);
+  void time_out() {
+    late_ = true;
+    const std::string what = "'" + std::string(scope_.step) + "' reached its timeout of " +
+                             to_string(step_.timeout) + " with " + gathering_.progress();
+    if (step_.fails_on_timeout || unit_) {
+      gathering_.fail(Error(ErrorKind::timeout, what, "raise `timeout`"));
+    } else {
+      scope_.log.warn(scope_.route, what);
+      gathering_.close();
+    }
+    recall();
+  }
+
+  // An enclosing step has given up on the whole, so no further part must start.
+  void obey_outer_recall() {
+    for (const Recall* one = outer_.get(); one; one = one->outer.get())
+      if (one->reason) return gathering_.fail(*one->reason, true);
+  }
+
+  async<> fill() {
+    filling_ = true;
+    Result<void> filled = co_await parts_.fill();
+    filling_ = false;
+    if (!filled) gathering_.fail(std::move(filled.error()));
+    progress_.ring_all();
+  }
+
+  void begin(Exchange& part) const {
+    part.completions = nullptr;
     // A part's original message is the part itself, not the whole.
-    if (exchange.original && !shares_unit_of_work)
-      exchange.original = std::make_shared<const Message>(exchange.message);
-    batch.push_back(std::move(exchange));
-    co_await part->children->run(batch, scope);
-    if (batch.front().completions) co_await Completions::run(batch);
-    if (has_streams(batch)) co_await read_in(batch);  // to be merged
-    gathering.arrived(index, std::move(batch.front()));
-    batch.clear();
+    if (part.original && !step_.rules.shares_unit_of_work)
+      part.original = std::make_shared<const Message>(part.message);
+    if (recall_) attach(part, recall_);
   }
-}
+
+  void end(size_t index, Exchange& part) {
+    const bool failed = part.failed();
+    // Half of a branch must not commit, even if the step's error is caught.
+    if (failed && unit_ && recalled()) unit_->mark_rollback_only();
+    obey_outer_recall();
+    gathering_.arrived(index, part);
+    if (failed && recall_ && !recalled() && step_.rules.stop_on_exception) recall();
+    if (!progress_.empty()) progress_.ring_all();
+  }
+
+  // Workers run on one thread and do not suspend between taking a part and numbering it.
+  async<> work() {
+    Scope scope = scope_;
+    Batch batch(1);
+    while (!gathering_.stopped()) {
+      if (filling_ || gathering_.unmerged() >= kUnmergedMax) {
+        co_await progress_.wait(scope.clock, milliseconds::max());
+        continue;
+      }
+      if (!parts_.ready()) {
+        co_await fill();
+        continue;
+      }
+      AsyncProcessor* const children = parts_.next(batch.front());
+      if (!children) break;
+      const size_t index = taken_++;
+      begin(batch.front());
+      if (step_.prepare) co_await run_one(*step_.prepare, batch.front(), scope);
+      if (batch.front().running()) co_await children->run(batch, scope);
+      if (batch.front().completions) co_await Completions::run(batch);
+      if (batch.front().message.stream) co_await read_in(batch);  // to be merged
+      end(index, batch.front());
+      if ((index + 1) % kPartsPerTurn == 0) co_await scope.clock.sleep(milliseconds(0));
+    }
+    if (--workers_ == 0) decided_.ring_all();
+  }
+
+  FanOut& step_;
+  PartSource& parts_;
+  const Scope scope_;
+  UnitOfWork* const unit_;
+  std::shared_ptr<Recall> outer_;
+  std::shared_ptr<Recall> recall_;  // null: parts always run to their end
+  Gathering gathering_;
+  size_t workers_;  // that have not ended
+  size_t taken_ = 0;
+  WaitList progress_;
+  WaitList decided_;
+  bool filling_ = false;
+  bool late_ = false;
+  bool ended_ = false;  // the background task
+  bool abandoned_ = false;
+};
 
 }  // namespace
 
-async<> fan_out(Exchange& original, PartSource& parts, const FanOutOptions& options, Scope& scope) {
-  const bool in_transaction = original.unit != nullptr;
-  Gathering gathering(options, options.stop_on_exception || in_transaction);
-  const Value whole(std::string(scope.env.instance()) + "-" + std::to_string(original.serial));
-  size_t taken = 0;
-  const size_t at_once =
-      options.parallel && !in_transaction ? std::min(parts.size(), kParallelMax) : 1;
-  if (at_once > 1) {
-    std::vector<async<>> workers;
-    for (size_t i = 0; i < at_once; ++i)
-      workers.push_back(work(parts, whole, taken, gathering, options.shares_unit_of_work, scope));
-    co_await run_all(std::move(workers));
+async<> FanOut::run(Exchange& original, PartSource& parts, Scope& scope) {
+  const auto scatter = std::make_shared<Scatter>(*this, original, parts, scope);
+  if (scatter->may_abandon(original)) {
+    co_await Scatter::run_until_decided(scatter, original.pattern == ExchangePattern::in_out);
   } else {
-    co_await work(parts, whole, taken, gathering, options.shares_unit_of_work, scope);
+    co_await scatter->run_all_parts();
   }
-  gathering.finish(original);
+  scatter->finish(original);
+}
+
+Exchange correlated_copy(const Exchange& original, const EvalEnv& env) {
+  Exchange out = original.copy();
+  out.properties.set("CamelCorrelationId",
+                     std::string(env.instance()) + "-" + std::to_string(original.serial));
+  return out;
+}
+
+Exchange branch_copy(const Exchange& original, size_t index, size_t count, const EvalEnv& env) {
+  Exchange out = correlated_copy(original, env);
+  out.properties.set("CamelMulticastIndex", static_cast<int64_t>(index));
+  out.properties.set("CamelMulticastComplete", index + 1 == count);
+  return out;
 }
 
 }  // namespace drom

@@ -1,47 +1,56 @@
-// Shared by split and multicast: runs the parts of an exchange through child steps, sequentially or
-// concurrently, and merges the replies in part order. Event loop thread.
-// - Each part has its own error handling; an error that remains fails the whole step. Without
-//   stopOnException all other parts are tried first, and the latest error wins.
-// - In a transaction the first failure ends the step, because nothing could commit. The parts run
-//   sequentially because they share one connection.
-// - A part that stops, or whose error is handled, ends only itself. If its message is the result
-//   or the parts share their unit of work, the original exchange ends in the same way.
+// Shared by split, multicast and recipientList: runs the parts of an exchange through child steps,
+// sequentially or concurrently, and merges the replies in part order. Event loop thread.
+// - A timeout, or a failure with stopOnException, ends the other parts at their next step border.
+//   Their running steps can complete in the background.
+// - In a transaction nothing runs in the background, so no part outlives the unit of work. The
+//   database drivers let concurrent parts take turns on the unit's connection.
+// What a failed or stopped part means for the whole: gathering.hpp.
 #pragma once
 
-#include <optional>
-
 #include "drom/spi/processor.hpp"
-#include "eip/aggregation.hpp"
+#include "eip/gathering.hpp"
 
 namespace drom {
 
-// Limit on parts in flight with parallelProcessing; Camel's maximum pool size.
-inline constexpr size_t kParallelMax = 20;
-
-struct Part {
-  Exchange exchange;
-  AsyncProcessor* children = nullptr;
-};
+struct BackgroundWork;
 
 class PartSource {
  public:
   virtual ~PartSource() = default;
-  virtual size_t size() const = 0;
-  // nullopt at the end, after size() parts.
-  virtual std::optional<Part> next() = 0;
+  // nullopt for a source that reads its parts on demand.
+  virtual std::optional<size_t> size() const = 0;
+  // False: fill() must be awaited before next(). An error of fill() fails the step.
+  virtual bool ready() const { return true; }
+  virtual async<Result<void>> fill() { co_return Result<void>(); }
+  // Overwrites `part` and returns the steps to run it through; null at the end.
+  virtual AsyncProcessor* next(Exchange& part) = 0;
+  // One for each part, for MergeByName.
+  virtual std::vector<std::string> names() const { return {}; }
 };
 
-struct FanOutOptions {
-  MergeRule merge;
-  bool parallel = false;
-  bool stop_on_exception = false;
-  // If set, a handled error in one part also ends the original exchange, and useOriginalMessage
-  // restores the whole message.
-  bool shares_unit_of_work = false;
+struct FanOut {
+  enum class Parts : uint8_t { branches, pieces };
+
+  static void add_options(ConfigSpec& spec, Parts parts);
+  // nullopt after a problem was reported.
+  static std::optional<FanOut> make(const Config& config, Parts parts, BuildContext& context);
+
+  // `original` receives the merged message, properties and variables, or the error. On error its
+  // message stays as it was, unless the rules keep a failed result.
+  async<> run(Exchange& original, PartSource& parts, Scope& scope);
+
+  GatherRules rules;
+  size_t at_once = 1;
+  milliseconds timeout{0};  // 0: none
+  bool fails_on_timeout = false;
+  std::optional<Step> prepare;
+  BackgroundWork* background = nullptr;
+  size_t abandoned = 0;  // exchanges whose parts still run in the background
 };
 
-// Sends the parts through their children; `original` receives the merged message, properties and
-// variables, or the error. On error its message stays as it was.
-async<> fan_out(Exchange& original, PartSource& parts, const FanOutOptions& options, Scope& scope);
+// A copy of `original` that names it in CamelCorrelationId.
+Exchange correlated_copy(const Exchange& original, const EvalEnv& env);
+// The same for branch `index` of `count`.
+Exchange branch_copy(const Exchange& original, size_t index, size_t count, const EvalEnv& env);
 
 }  // namespace drom

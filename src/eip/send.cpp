@@ -77,6 +77,11 @@ bool needs_nothing(const Batch& batch, const Producer& producer, const SendOptio
 
 async<> send(Exchange& exchange, Producer& producer, const SendOptions& options, Scope& scope,
              ProducerLease lease) {
+  // A deferred send can be stored in a table, so it needs its body.
+  if (exchange.message.stream && deferred(exchange, producer, options)) {
+    Result<void> read = co_await read_in(exchange.message);
+    if (!read) co_return exchange.fail(std::move(read.error()));
+  }
   const ExchangePattern pattern = exchange.pattern;
   std::optional<Message> kept;
   if (!options.variable_receive.empty() || !options.variable_send.empty()) kept = exchange.message;

@@ -478,6 +478,7 @@ constexpr std::string_view kSteps = R"(
   log Logger
   marshal Marshal
   multicast Multicast
+  recipientList Recipient List
   pipeline Pipeline
   process Process
   removeHeader Remove Header
@@ -533,8 +534,6 @@ constexpr std::string_view kSteps = R"(
   poll Poll
 > for a file, use [to] with `file:DIR?operation=read&fileName=NAME`
   pollEnrich Poll Enrich
-> use [toD] or [multicast]
-  recipientList Recipient List
 > use [transacted] with an [outbox], and a route that compensates
   saga Saga
 > use [filter]
@@ -706,7 +705,6 @@ constexpr std::string_view kOptions = R"(
   restConfiguration dataFormatProperty enableNoContentResponse
   restConfiguration hostNameResolver inlineRoutes jsonDataFormat producerApiDoc producerComponent
   restConfiguration useXForwardHeaders validationLevels xmlDataFormat
-  split errorThreshold maxFailedRecords resumeStrategy watermarkExpression watermarkKey
   toD allowOptimisedComponents autoStartComponents
   wireTap allowOptimisedComponents autoStartComponents
   expression allowEasyPredicate allowSimple documentType endToken group groupDelimiter includeTokens
@@ -719,11 +717,8 @@ constexpr std::string_view kOptions = R"(
   json useDefaultObjectMapper useList
 > write the aggregation strategy as one C++ function
   * aggregationStrategyMethodAllowNull aggregationStrategyMethodName
-> leave it out: replies are merged in order
-  * parallelAggregate
-> give the endpoints inside a time limit
-  multicast timeout
-  split timeout
+> use [idempotentConsumer] inside the split to skip the parts that are done
+  split resumeStrategy watermarkExpression watermarkKey
 > leave it out: waiting blocks no thread
   * executorService executorServiceRef synchronous threadPool
 > leave it out: a failing dead letter endpoint gives the error back to the source

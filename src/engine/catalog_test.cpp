@@ -126,9 +126,9 @@ TEST_F(Catalog, CorrectsSpelling) {
 }
 
 TEST_F(Catalog, HasOptionsByWhatTakesThem) {
-  EXPECT_TRUE(find_option(Kind::option, "multicast", "timeout"));
+  EXPECT_TRUE(find_option(Kind::option, "split", "watermarkKey"));
   EXPECT_FALSE(find_option(Kind::option, "log", "timeout"));
-  EXPECT_FALSE(find_option(Kind::option, "multicast", "time"));
+  EXPECT_FALSE(find_option(Kind::option, "split", "watermark"));
   EXPECT_EQ(hint(registry, find_option(Kind::endpoint, "direct", "exchangePattern")),
             "write `pattern` at `to`");
   EXPECT_EQ(hint(registry, find_option(Kind::endpoint, "file", "sorter")), "use `sortBy`");

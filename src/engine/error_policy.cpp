@@ -7,6 +7,7 @@
 #include "base/to_number.hpp"
 #include "drom/rt/body_stream.hpp"
 #include "spi/exception_match.hpp"
+#include "spi/recall.hpp"
 #include "spi/trail.hpp"
 
 namespace drom {
@@ -199,6 +200,10 @@ async<> RoutePolicy::handle(Exchange& exchange, const Exchange* before, Step& st
     if (!slept) {
       exchange.fail(Error(ErrorKind::cancelled,
                           "stopped while waiting for a redelivery: " + exchange.error->what));
+      exchange.error_exhausted = true;
+      co_return;
+    }
+    if (Recall::reason_for(exchange)) {  // nobody waits for this branch any more
       exchange.error_exhausted = true;
       co_return;
     }

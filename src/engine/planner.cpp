@@ -8,6 +8,7 @@
 #include "engine/context.hpp"
 #include "engine/units.hpp"
 #include "spi/step_support.hpp"
+#include "spi/streaming.hpp"
 #include "spi/trail.hpp"
 #include "spi/unit_routes.hpp"
 
@@ -90,6 +91,8 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
   const auto make = [] { return std::make_shared<UnitRoutes>(); };
   if (has_unit(spec, context, context_.registry()))
     context_.shared<UnitRoutes>(make).ids.insert(id);
+  if (splits_streams(spec, context, context_.registry()))
+    StreamingRoutes::of(context_).ids.insert(id);
   Endpoint* source = out.uri.empty()
                          ? nullptr
                          : context_.endpoint(out.uri, spec.from.parameters, from.where("uri"));

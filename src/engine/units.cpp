@@ -5,19 +5,20 @@
 
 #include "engine/endpoint_options.hpp"
 #include "engine/uri.hpp"
+#include "spi/streaming.hpp"
 
 namespace drom {
 namespace {
 
 class Search {
  public:
-  Search(const ContextSpec& context, const Registry& registry)
-      : context_(context), registry_(registry) {}
+  using Wanted = std::function<bool(const StepSpec&)>;
+  Search(const ContextSpec& context, const Registry& registry, Wanted wanted)
+      : context_(context), registry_(registry), wanted_(std::move(wanted)) {}
 
   bool in(const std::vector<StepSpec>& steps) {
     return std::ranges::any_of(steps, [this](const StepSpec& step) {
-      const StepInfo* const info = registry_.step(step.name);
-      if ((info && info->traits.opens_unit) || in(step.steps) || in(step.clauses)) return true;
+      if (wanted_(step) || in(step.steps) || in(step.clauses)) return true;
       const std::string uri = channel_of(step);
       return !uri.empty() && seen_.emplace(uri).second && behind(uri);
     });
@@ -42,13 +43,22 @@ class Search {
 
   const ContextSpec& context_;
   const Registry& registry_;
+  Wanted wanted_;
   std::set<std::string, std::less<>> seen_;
 };
 
 }  // namespace
 
 bool has_unit(const RouteSpec& route, const ContextSpec& context, const Registry& registry) {
-  return Search(context, registry).in(route.steps);
+  const auto opens_unit = [&](const StepSpec& step) {
+    const StepInfo* const info = registry.step(step.name);
+    return info && info->traits.opens_unit;
+  };
+  return Search(context, registry, opens_unit).in(route.steps);
+}
+
+bool splits_streams(const RouteSpec& route, const ContextSpec& context, const Registry& registry) {
+  return Search(context, registry, is_streaming_split).in(route.steps);
 }
 
 }  // namespace drom

@@ -175,6 +175,7 @@ class Exception final : public Node {
     const Error* error = current_error(frame.exchange);
     return Operand(error ? read_(*error) : Value());
   }
+  bool reads_body() const override { return false; }
 
  private:
   Value (*read_)(const Error&);

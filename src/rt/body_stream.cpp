@@ -1,6 +1,7 @@
 #include "drom/rt/body_stream.hpp"
 
 #include "model/typed_body.hpp"
+#include "rt/loadable_stream.hpp"
 
 namespace drom {
 
@@ -18,12 +19,27 @@ async<Result<std::string>> next_block(BodyStream& stream, size_t bytes) {
   co_return block;
 }
 
+void replace_stream(Message& message, std::string bytes) {
+  const bool described = message.has_its_own_body();
+  message.stream.reset();
+  message.body =
+      received_body(Bytes(std::move(bytes)), described ? message.headers.text("Content-Type") : "");
+  if (described) message.described = BodyMark(message.body, nullptr);
+}
+
 async<Result<void>> read_in(Message& message) {
   if (!message.stream) co_return Result<void>();
   const std::shared_ptr<BodyStream> stream = message.stream;
   if (!stream->rewind())
     co_return Error(ErrorKind::data, "the body is a stream that has been read already",
                     "leave out disableStreamCache or useStreaming to keep the body in memory");
+  if (auto* const loadable = dynamic_cast<LoadableStream*>(stream.get())) {
+    Result<Value> body = co_await loadable->load();
+    if (!body) co_return std::move(body.error());
+    message.stream.reset();
+    message.body = std::move(*body);
+    co_return Result<void>();
+  }
   std::string whole;
   while (true) {
     Result<std::string> piece = co_await stream->next();
@@ -35,11 +51,7 @@ async<Result<void>> read_in(Message& message) {
                       "steps between two streaming endpoints may look at headers only");
     whole += *piece;
   }
-  const bool described = message.has_its_own_body();
-  message.stream.reset();
-  message.body =
-      received_body(Bytes(std::move(whole)), described ? message.headers.text("Content-Type") : "");
-  if (described) message.described = BodyMark(message.body, nullptr);
+  replace_stream(message, std::move(whole));
   co_return Result<void>();
 }
 

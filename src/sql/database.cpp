@@ -58,7 +58,7 @@ async<Result<Transaction*>> join(UnitOfWork& unit, Database& database) {
   if (*joined) co_return static_cast<Transaction*>(*joined);
   // begin() does not suspend (it connects at the first statement), so parallel branches of one
   // exchange cannot both come here.
-  Result<std::unique_ptr<Transaction>> begun = co_await database.begin();
+  Result<std::unique_ptr<Transaction>> begun = co_await database.begin_isolated(unit.isolation);
   if (!begun) co_return begun.error();
   Transaction* const transaction = begun->get();
   unit.enlist(&database, database.name(), std::move(*begun), database.sends());

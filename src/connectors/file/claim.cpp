@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "connectors/file/scan.hpp"
+#include "rt/loadable_stream.hpp"
 
 namespace drom::file {
 namespace {
@@ -152,6 +153,15 @@ Claimed claim(const ClaimJob& job) {
   }
   Result<Place> now = place_of(out.at);
   if (!now) return failure(now.error(), marker);
+  if (job.streams && std::cmp_greater(out.info.size, std::min(job.body_max, kStreamedFromBytes))) {
+    // read_file() reports why a file cannot be opened.
+    if (Result<OpenFile> opened = open_file(*out.at.directory, out.at.name)) {
+      if (job.charset.empty()) out.content.guessed = guess_charset(*opened);
+      out.opened = std::move(*opened);
+      out.state = Claimed::State::ready;
+      return out;
+    }
+  }
   Result<std::string> body = read_file(*now, job.body_max);
   if (body) return with_content(std::move(out), std::move(*body), job.charset);
   if (body.error().kind == ErrorKind::data) {

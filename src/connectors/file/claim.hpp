@@ -7,6 +7,7 @@
 #include <string>
 
 #include "connectors/file/file_text.hpp"
+#include "connectors/file/streamed_file.hpp"
 #include "rt/files/directory.hpp"
 #include "rt/files/file_name.hpp"
 
@@ -41,7 +42,8 @@ struct ClaimJob {
   std::optional<Spot> move_first;  // preMove
   ReadLock lock = ReadLock::marker_file;
   size_t body_max = 0;
-  std::string charset;  // "": see read_body
+  std::string charset;   // "": see read_body
+  bool streams = false;  // a large file is opened, not read
 };
 
 struct Claimed {
@@ -53,8 +55,9 @@ struct Claimed {
   };
   State state = State::busy;
   ReadText content;
-  FileInfo info;  // as it was when it was read
-  Spot at;        // where it is now
+  std::optional<OpenFile> opened;  // replaces the body
+  FileInfo info;                   // as it was when it was read
+  Spot at;                         // where it is now
   std::shared_ptr<Marker> marker;
   std::optional<Error> error;
 };

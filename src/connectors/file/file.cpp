@@ -4,6 +4,7 @@
 #include "connectors/file/lanes.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
+#include "spi/streaming.hpp"
 
 namespace drom {
 namespace {
@@ -11,14 +12,16 @@ namespace {
 class FileEndpoint final : public Endpoint {
  public:
   FileEndpoint(file::ConsumerOptions consumer, file::ProducerOptions producer,
-               std::shared_ptr<Lane> lane, file::Services services)
+               std::shared_ptr<Lane> lane, file::Services services, BuildContext& context)
       : consumer_(std::move(consumer)),
         producer_(std::move(producer)),
         lane_(std::move(lane)),
-        services_(services) {}
+        services_(services),
+        context_(context) {}
 
   std::string uri() const override { return consumer_.uri; }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
+    consumer_.streams = StreamingRoutes::of(context_).ids.contains(context_.route_id());
     return file::make_consumer(consumer_, services_);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
@@ -31,6 +34,7 @@ class FileEndpoint final : public Endpoint {
   file::ProducerOptions producer_;
   std::shared_ptr<Lane> lane_;
   file::Services services_;
+  BuildContext& context_;
 };
 
 Result<std::unique_ptr<Endpoint>> make_file(const Config& config, BuildContext& context) {
@@ -42,7 +46,7 @@ Result<std::unique_ptr<Endpoint>> make_file(const Config& config, BuildContext& 
   std::shared_ptr<Lane> lane = context.shared<file::Lanes>(make_lanes).lane(consumer->path);
   const file::Services services{context.shard(), *lane};
   return std::unique_ptr<Endpoint>(std::make_unique<FileEndpoint>(
-      std::move(*consumer), std::move(*producer), std::move(lane), services));
+      std::move(*consumer), std::move(*producer), std::move(lane), services, context));
 }
 
 }  // namespace

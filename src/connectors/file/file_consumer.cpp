@@ -297,6 +297,7 @@ async<Result<Batch>> FileConsumer::take(std::vector<InFlight> files) {
     job.lock = o_.lock;
     job.body_max = o_.body_max;
     job.charset = o_.charset;
+    job.streams = o_.streams;
     jobs.push_back(std::move(job));
     wanted.push_back(std::move(file));
   }
@@ -338,6 +339,9 @@ Exchange FileConsumer::deliver(InFlight file, Claimed claimed) {
   if (o_.flatten) exchange.message.headers.set("CamelFileName", base_of(file.origin.name));
   exchange.delivery = ++deliveries_;
   exchange.message.body = std::move(claimed.content.body);
+  if (claimed.opened)
+    exchange.message.stream = stream_file(std::move(*claimed.opened), s_.lane,
+                                          {o_.charset, claimed.content.guessed, o_.body_max});
   exchange.properties.set("CamelBatchIndex", Value(taken_++));
   exchange.properties.set("CamelBatchSize", Value(found_));
   exchange.properties.set("CamelBatchComplete", Value(false));

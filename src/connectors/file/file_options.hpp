@@ -32,6 +32,7 @@ struct ConsumerOptions : CommonOptions {
   ScanRules scan;
   ExpressionPtr file_name;  // only this file
   size_t body_max = 0;
+  bool streams = false;  // the route leads to a streaming split
   bool noop = false;
   bool remove = false;
   Target move;

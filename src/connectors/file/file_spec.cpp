@@ -176,9 +176,10 @@ void add_locking(std::vector<OptionSpec>& out) {
 }
 
 void add_content(std::vector<OptionSpec>& out) {
-  out.push_back(number("maxBodySize", OptionType::size,
-                       "Larger files are not read: their exchange fails with kind data.", "64MB",
-                       "1GB", 1));
+  out.push_back(
+      number("maxBodySize", OptionType::size,
+             "Larger files fail with kind data, unless only a streaming split reads them.", "64MB",
+             "1GB", 1));
   out.push_back(flag("idempotent", "Whether a file that was handled once is not read again."));
   out.push_back(
       expression("idempotentKey",

@@ -4,6 +4,7 @@
 // runs, also after `stop`.
 #include "spi/exception_match.hpp"
 #include "spi/step_support.hpp"
+#include "spi/streaming.hpp"
 #include "spi/trail.hpp"
 
 namespace drom {
@@ -27,9 +28,11 @@ class DoTry final : public AsyncProcessor {
     std::unique_ptr<Pipeline> attempt;
     std::vector<Catch> catches;
     std::unique_ptr<Pipeline> finally;  // null: none
+    bool streams = false;
   };
   explicit DoTry(Parts parts) : parts_(std::move(parts)) {}
 
+  bool takes_streams() const override { return parts_.streams; }
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
       Scope inner = scope;
@@ -162,6 +165,8 @@ Step make_do_try(const StepSpec& spec, const Config&, BuildContext& context) {
     context.diagnostics().error("E0503", spec.where, "doTry has neither doCatch nor doFinally",
                                 "add `doCatch:` with the exceptions to take");
   if (!complete) return Step();
+  const auto reads_body = [](const Catch& one) { return one.when && one.when->reads_body(); };
+  parts.streams = has_streaming_split(spec) && std::ranges::none_of(parts.catches, reads_body);
   return Step(std::make_unique<DoTry>(std::move(parts)));
 }
 

@@ -16,6 +16,7 @@
 #include "rt/completions.hpp"
 #include "rt/failpoint.hpp"
 #include "spi/step_support.hpp"
+#include "spi/streaming.hpp"
 
 namespace drom {
 namespace {
@@ -31,6 +32,7 @@ class IdempotentConsumer final : public AsyncProcessor {
     bool skip_duplicate = true;
     bool remove_on_failure = true;
     bool completion_eager = false;
+    bool streams = false;
   };
   // `skipped` counts duplicates and outlives the step.
   IdempotentConsumer(Options options, IdempotentRepository& repository,
@@ -40,6 +42,7 @@ class IdempotentConsumer final : public AsyncProcessor {
         children_(std::move(children)),
         skipped_(skipped) {}
 
+  bool takes_streams() const override { return options_.streams && !options_.key->reads_body(); }
   bool takes_batches() const override {
     return options_.eager && options_.skip_duplicate && repository_.transactional() &&
            children_->takes_batches();
@@ -264,6 +267,7 @@ Step make_idempotent_consumer(const StepSpec& spec, const Config& config, BuildC
   options.skip_duplicate = config.flag("skipDuplicate");
   options.remove_on_failure = config.flag("removeOnFailure");
   options.completion_eager = config.flag("completionEager");
+  options.streams = has_streaming_split(spec);
 
   const std::string_view name = bean_name(config.text("idempotentRepository"));
   auto* const repository = context.registry().find<IdempotentRepository>(name);

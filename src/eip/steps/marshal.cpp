@@ -1,5 +1,6 @@
 // marshal and unmarshal: write and read the body in one of the registered data formats. Plain.
 #include "drom/spi/data_format.hpp"
+#include "eip/lazy_rows.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -32,8 +33,13 @@ class Unmarshal final : public Processor {
  public:
   Unmarshal(FormatPtr format, bool allow_null)
       : format_(std::move(format)), allow_null_(allow_null) {}
+  bool takes_streams() const override { return LazyRows::cutter_of(*format_) != nullptr; }
   void run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
+      if (exchange.message.stream) {
+        exchange.message.stream = std::make_shared<LazyRows>(exchange.message, *format_);
+        continue;
+      }
       Value& body = exchange.message.body;
       if (!body.is_text() && !body.is_bytes() && !body.is_null() && !std::exchange(told_, true))
         scope.log.warn(scope.route, "unmarshal has read nothing: the body is a value already (" +

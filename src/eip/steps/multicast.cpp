@@ -7,42 +7,44 @@
 namespace drom {
 namespace {
 
-using Branches = std::vector<std::unique_ptr<Pipeline>>;
+struct Branches {
+  std::vector<std::unique_ptr<Pipeline>> steps;
+  std::vector<std::string> names;
+};
 
 class Copies final : public PartSource {
  public:
-  Copies(const Exchange& original, const Branches& branches)
-      : original_(original), branches_(branches) {}
-  size_t size() const override { return branches_.size(); }
-  std::optional<Part> next() override {
-    if (next_ == branches_.size()) return std::nullopt;
-    Part part{original_.copy(), branches_[next_].get()};
-    part.exchange.properties.set("CamelMulticastIndex", static_cast<int64_t>(next_));
-    ++next_;
-    part.exchange.properties.set("CamelMulticastComplete", next_ == branches_.size());
-    return part;
+  Copies(const Exchange& original, const Branches& branches, const EvalEnv& env)
+      : original_(original), branches_(branches), env_(env) {}
+  std::optional<size_t> size() const override { return branches_.steps.size(); }
+  std::vector<std::string> names() const override { return branches_.names; }
+  AsyncProcessor* next(Exchange& part) override {
+    if (next_ == branches_.steps.size()) return nullptr;
+    part = branch_copy(original_, next_, branches_.steps.size(), env_);
+    return branches_.steps[next_++].get();
   }
 
  private:
   const Exchange& original_;
   const Branches& branches_;
+  const EvalEnv& env_;
   size_t next_ = 0;
 };
 
 class Multicast final : public AsyncProcessor {
  public:
-  Multicast(Branches branches, FanOutOptions options)
-      : branches_(std::move(branches)), options_(std::move(options)) {}
+  Multicast(Branches branches, FanOut fan_out)
+      : branches_(std::move(branches)), fan_out_(std::move(fan_out)) {}
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
-      Copies copies(exchange, branches_);
-      co_await fan_out(exchange, copies, options_, scope);
+      Copies copies(exchange, branches_, scope.env);
+      co_await fan_out_.run(exchange, copies, scope);
     }
   }
 
  private:
   Branches branches_;
-  FanOutOptions options_;
+  FanOut fan_out_;
 };
 
 ConfigSpec multicast_spec() {
@@ -54,22 +56,7 @@ ConfigSpec multicast_spec() {
       "default by keeping the last. A branch that fails fails the whole step after the others had "
       "their turn; with stopOnException, or inside a transaction, the first failure ends it. Put "
       "several steps of one branch into `pipeline`.";
-  spec.options = {
-      option("aggregationStrategy", OptionType::reference,
-             "How replies are merged: a registered strategy, or one of Camel's by class name."),
-      option("parallelProcessing", OptionType::boolean,
-             "Runs up to 20 branches at once; the replies are still merged in the order written.",
-             "false"),
-      option("stopOnException", OptionType::boolean,
-             "Ends at the first branch that fails, without starting the others.", "false"),
-      option("streaming", OptionType::boolean,
-             "Accepted for Camel's sake; replies are always merged in the order written.", "false"),
-      option("shareUnitOfWork", OptionType::boolean,
-             "The branches answer for the whole: when an error handler has dealt with the error of "
-             "one branch, the message behind the step ends as well, and useOriginalMessage brings "
-             "back the whole.",
-             "false"),
-  };
+  FanOut::add_options(spec, FanOut::Parts::branches);
   spec.steps = StepsRule::required;
   spec.example =
       "- multicast:\n    parallelProcessing: true\n    steps:\n      - to: \"direct:stock\"\n"
@@ -78,20 +65,22 @@ ConfigSpec multicast_spec() {
 }
 
 Step make_multicast(const StepSpec& spec, const Config& config, BuildContext& context) {
-  FanOutOptions options;
-  options.parallel = config.flag("parallelProcessing");
-  options.stop_on_exception = config.flag("stopOnException");
-  options.shares_unit_of_work = config.flag("shareUnitOfWork");
-  options.merge = merge_rule(config, use_latest(), context);
+  std::optional<FanOut> fan_out = FanOut::make(config, FanOut::Parts::branches, context);
+  const bool by_name = fan_out && fan_out->rules.by_name;
   Branches branches;
-  bool complete = options.merge.strategy != nullptr;
+  bool complete = fan_out.has_value();
   for (const StepSpec& child : spec.steps) {
+    if (by_name && is_disabled(child, context)) continue;
     const std::vector<StepSpec> branch = {child};
-    branches.push_back(context.build_pipeline(branch));
-    complete = complete && branches.back();
+    branches.steps.push_back(context.build_pipeline(branch));
+    branches.names.emplace_back(child.text("id"));
+    complete = complete && branches.steps.back();
   }
-  if (!complete) return Step();
-  return Step(std::make_unique<Multicast>(std::move(branches), std::move(options)));
+  const Result<void> named = by_name ? MergeByName::check(branches.names) : Result<void>();
+  if (!named)
+    context.diagnostics().error("E0505", spec.where, named.error().what, named.error().hint);
+  if (!complete || !named) return Step();
+  return Step(std::make_unique<Multicast>(std::move(branches), std::move(*fan_out)));
 }
 
 }  // namespace

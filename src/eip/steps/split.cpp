@@ -4,142 +4,146 @@
 // CamelSplitSize (streaming: only the last) and CamelSplitComplete; the original gets
 // CamelSplitSize. Error rules and transactions: fan_out.hpp.
 #include "eip/fan_out.hpp"
+#include "eip/lazy_rows.hpp"
+#include "eip/split_pieces.hpp"
+#include "eip/written_targets.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
 namespace {
 
-bool is_blank(std::string_view text) {
-  return text.find_first_not_of(" \t\r\n") == std::string_view::npos;
-}
-
-// A map gives its entries, for ${body.key} and ${body.value}.
-Value entries_of(const Object& map) {
-  List out;
-  for (const auto& [name, value] : map) {
-    Object entry;
-    entry.set("key", name);
-    entry.set("value", value);
-    out.emplace_back(std::move(entry));
-  }
-  return Value(std::move(out));
-}
-
-// Splits a value lazily. Owns the value; each piece is an independent value.
-class Pieces {
- public:
-  // An empty delimiter never cuts.
-  Pieces(Value value, std::string_view delimiter)
-      : value_(value.is_object() ? entries_of(*value.as_object()) : std::move(value)),
-        delimiter_(delimiter) {
-    list_ = value_.as_list();
-    cuts_text_ = value_.is_text() || value_.is_bytes();
-    if (cuts_text_ && !is_blank(value_.letters())) left_ = value_.letters();
-  }
-  Pieces(const Pieces&) = delete;
-  Pieces& operator=(const Pieces&) = delete;
-
-  size_t count() const {
-    if (list_) return list_->size();
-    if (!cuts_text_) return value_.is_null() ? 0 : 1;
-    if (is_blank(value_.letters())) return 0;
-    if (delimiter_.empty()) return 1;
-    size_t out = 0;
-    for (std::string_view rest = value_.letters(); !rest.empty(); ++out) cut(rest);
-    return out;
-  }
-  // Call at most count() times.
-  Value next() {
-    if (list_) return (*list_)[taken_++];
-    if (!cuts_text_) return value_;
-    if (delimiter_.empty()) return value_;
-    return Value(cut(left_));
-  }
-
- private:
-  // A delimiter at the end of the text ends the last piece and starts no other.
-  std::string_view cut(std::string_view& rest) const {
-    const size_t at = rest.find(delimiter_);
-    const std::string_view piece = rest.substr(0, at);
-    rest.remove_prefix(at == std::string_view::npos ? rest.size() : at + delimiter_.size());
-    return piece;
-  }
-
-  Value value_;
-  std::string_view delimiter_;
-  const List* list_ = nullptr;
-  bool cuts_text_ = false;
-  std::string_view left_;
-  size_t taken_ = 0;
+struct SplitOptions {
+  ExpressionPtr expression;
+  bool of_body = false;   // the expression is ${body}
+  std::string delimiter;  // empty: texts stay whole
+  bool single = false;    // lists and maps stay whole too
+  bool streaming = false;
+  size_t group = 0;
+  std::unique_ptr<Pipeline> children;
 };
 
 class SplitParts final : public PartSource {
  public:
-  SplitParts(const Exchange& original, Pieces& pieces, AsyncProcessor& children, bool streaming)
-      : original_(original),
-        pieces_(pieces),
-        children_(children),
-        size_(pieces.count()),
-        streaming_(streaming) {}
+  SplitParts(Exchange& original, SplitPieces& pieces, const SplitOptions& options,
+             const EvalEnv& env)
+      : pieces_(pieces), options_(options), per_part_(std::max<size_t>(options.group, 1)) {
+    if (pieces.size()) size_ = (*pieces.size() + per_part_ - 1) / per_part_;
+    Value body = std::exchange(original.message.body, Value());  // can be large
+    bare_ = correlated_copy(original, env);
+    original.message.body = std::move(body);
+    bare_.message.stream = nullptr;
+    bare_.message.described = BodyMark();
+    std::swap(headers_, bare_.message.headers);
+    std::swap(properties_, bare_.properties);
+    properties_.erase("CamelSplitIndex");  // of a split around this one
+    properties_.erase("CamelSplitSize");
+    properties_.set("CamelSplitComplete", false);
+    if (!options.streaming) properties_.set("CamelSplitSize", count());
+    properties_.append("CamelSplitIndex", 0);
+  }
 
-  size_t size() const override { return size_; }
+  int64_t count() const { return static_cast<int64_t>(size_.value_or(next_)); }
 
-  std::optional<Part> next() override {
-    if (next_ == size_) return std::nullopt;
-    Part part{original_.copy(), &children_};
-    part.exchange.message.body = pieces_.next();
-    Properties& properties = part.exchange.properties;
-    properties.set("CamelSplitIndex", static_cast<int64_t>(next_));
-    ++next_;
-    const bool last = next_ == size_;
-    properties.set("CamelSplitComplete", last);
-    if (last || !streaming_)
-      properties.set("CamelSplitSize", static_cast<int64_t>(size_));
-    else
-      properties.erase("CamelSplitSize");  // of a split around this one
-    return part;
+  std::optional<size_t> size() const override { return size_; }
+  bool ready() const override { return pieces_.ready(per_part_); }
+  async<Result<void>> fill() override { return pieces_.fill(); }
+
+  AsyncProcessor* next(Exchange& part) override {
+    if (pieces_.empty()) return nullptr;
+    renew(part);
+    part.message.body = options_.group > 0 ? take_group() : pieces_.take();
+    std::prev(part.properties.end())->second = static_cast<int64_t>(next_++);
+    if (pieces_.done()) {
+      part.properties.set("CamelSplitComplete", true);
+      part.properties.set("CamelSplitSize", count());
+    }
+    return options_.children.get();
   }
 
  private:
-  const Exchange& original_;
-  Pieces& pieces_;
-  AsyncProcessor& children_;
-  const size_t size_;
-  const bool streaming_;
+  // Assigning to the headers and properties of the previous part allocates nothing.
+  void renew(Exchange& part) const {
+    Headers headers = std::move(part.message.headers);
+    Properties properties = std::move(part.properties);
+    headers = headers_;
+    properties = properties_;
+    part = bare_.copy();
+    part.message.headers = std::move(headers);
+    part.properties = std::move(properties);
+  }
+
+  Value take_group() {
+    List group;
+    while (group.size() < per_part_ && !pieces_.empty()) group.push_back(pieces_.take());
+    return group;
+  }
+
+  SplitPieces& pieces_;
+  const SplitOptions& options_;
+  const size_t per_part_;
+  std::optional<size_t> size_;
+  Exchange bare_;  // without body, headers and properties
+  Headers headers_;
+  Properties properties_;  // the last is CamelSplitIndex
   size_t next_ = 0;
 };
 
 class Split final : public AsyncProcessor {
  public:
-  struct Options {
-    ExpressionPtr expression;
-    std::string delimiter;
-    bool streaming = false;
-    FanOutOptions fan_out;
-  };
-  Split(Options options, std::unique_ptr<Pipeline> children)
-      : options_(std::move(options)), children_(std::move(children)) {}
+  Split(SplitOptions options, FanOut fan_out)
+      : options_(std::move(options)), fan_out_(std::move(fan_out)) {}
+
+  bool takes_streams() const override { return options_.streaming; }
 
   async<> run(Batch& batch, Scope& scope) override {
     const EvalScope eval = scope.eval();
     for (Exchange& exchange : batch) {
-      Result<Value> value = options_.expression->evaluate(exchange, eval);
-      if (!value) {
-        exchange.fail(std::move(value.error()));
+      Result<std::unique_ptr<SplitPieces>> pieces = co_await open(exchange, eval);
+      if (!pieces) {
+        exchange.fail(std::move(pieces.error()));
         continue;
       }
-      Pieces pieces(std::move(*value), options_.delimiter);
-      SplitParts parts(exchange, pieces, *children_, options_.streaming);
-      co_await fan_out(exchange, parts, options_.fan_out, scope);
+      SplitParts parts(exchange, **pieces, options_, scope.env);
+      co_await fan_out_.run(exchange, parts, scope);
       // Each part keeps the counts of its own split.
       if (!exchange.properties.find("CamelSplitIndex"))
-        exchange.properties.set("CamelSplitSize", static_cast<int64_t>(parts.size()));
+        exchange.properties.set("CamelSplitSize", parts.count());
     }
   }
 
  private:
-  Options options_;
-  std::unique_ptr<Pipeline> children_;
+  // Null: the expression is evaluated over the whole body.
+  Result<std::unique_ptr<TextCutter>> cutter(const Exchange& exchange,
+                                             const EvalScope& eval) const {
+    using Cutter = std::unique_ptr<TextCutter>;
+    BodyStream* const stream = exchange.message.stream.get();
+    if (!options_.streaming || options_.single) return Cutter();
+    if (stream ? !stream->rewind() : exchange.message.body.raw().size() < kStreamedFromBytes)
+      return Cutter();
+    if (const auto* rows = dynamic_cast<const LazyRows*>(stream))
+      return options_.of_body ? rows->cutter() : Cutter();
+    if (stream && options_.of_body && !options_.delimiter.empty())
+      return delimiter_cutter(options_.delimiter);
+    const auto* const cutting = dynamic_cast<const CuttingExpression*>(options_.expression.get());
+    return cutting ? cutting->cutter(exchange, eval) : Cutter();
+  }
+
+  async<Result<std::unique_ptr<SplitPieces>>> open(Exchange& exchange, const EvalScope& eval) {
+    Result<std::unique_ptr<TextCutter>> lazy = cutter(exchange, eval);
+    if (!lazy) co_return std::move(lazy.error());
+    if (*lazy) co_return pieces_of(exchange.message, std::move(*lazy));
+    if (exchange.message.stream) {
+      Result<void> read = co_await read_in(exchange.message);
+      if (!read) co_return std::move(read.error());
+    }
+    Result<Value> value = options_.expression->evaluate(exchange, eval);
+    if (!value) co_return std::move(value.error());
+    if (options_.single && !value->is_null()) *value = List(1, *value);
+    co_return pieces_of(std::move(*value), options_.delimiter);
+  }
+
+  SplitOptions options_;
+  FanOut fan_out_;
 };
 
 ConfigSpec split_spec() {
@@ -152,32 +156,33 @@ ConfigSpec split_spec() {
       "fails fails the whole step after the others had their turn; with stopOnException, or inside "
       "a transaction, the first failure ends it. Parts carry the properties CamelSplitIndex, "
       "CamelSplitSize and CamelSplitComplete.";
-  OptionSpec delimiter = option("delimiter", OptionType::text,
-                                "Where texts are cut, literally; `false` leaves texts whole.", ",");
+  OptionSpec delimiter = option(
+      "delimiter", OptionType::text,
+      "Where texts are cut, literally; `false` leaves texts whole, `single` also lists and maps.",
+      ",");
   delimiter.example = ";";
   spec.options = {
       required_option("expression", OptionType::expression,
                       "What is split: a list gives its elements, a map its entries (`${body.key}`, "
                       "`${body.value}`), a text is cut at the delimiter."),
       std::move(delimiter),
-      option("aggregationStrategy", OptionType::reference,
-             "How the parts become one message: a registered strategy, or one of Camel's by class "
-             "name."),
-      option("streaming", OptionType::boolean,
-             "Sets CamelSplitSize on the last part only, as Camel does; parts are always cut on "
-             "demand.",
-             "false"),
-      option("parallelProcessing", OptionType::boolean,
-             "Up to 20 parts are on their way at once; replies are still merged in order.",
-             "false"),
-      option("stopOnException", OptionType::boolean,
-             "Ends at the first part that fails, without starting the others.", "false"),
-      option("shareUnitOfWork", OptionType::boolean,
-             "The parts answer for the whole: when an error handler has dealt with the error of "
-             "one part, the message behind the step ends as well, and useOriginalMessage brings "
-             "back the whole.",
-             "false"),
+      {.name = "group",
+       .type = OptionType::integer,
+       .doc = "Each part is a list of up to this many elements. 0: no lists.",
+       .fallback = "0",
+       .minimum = 0},
+      {.name = "maxFailedRecords",
+       .type = OptionType::integer,
+       .doc = "The step ends and fails when this many parts have failed. Fewer failures are only "
+              "counted, in the property CamelSplitResult. 0: off.",
+       .fallback = "0",
+       .minimum = 0},
+      {.name = "errorThreshold",
+       .type = OptionType::number,
+       .doc = "As maxFailedRecords, for the share of failures among the parts so far, up to 1.",
+       .fallback = "0"},
   };
+  FanOut::add_options(spec, FanOut::Parts::pieces);
   spec.inline_expression = "expression";
   spec.steps = StepsRule::optional;
   spec.example =
@@ -185,19 +190,37 @@ ConfigSpec split_spec() {
   return spec;
 }
 
+bool read_failure_limits(const Config& config, GatherRules& rules, Diagnostics& diagnostics) {
+  rules.failures_max = static_cast<size_t>(config.integer("maxFailedRecords"));
+  rules.failure_share_max = config.number("errorThreshold");
+  if (rules.failure_share_max < 0 || rules.failure_share_max > 1) {
+    diagnostics.error("E0505", config.where("errorThreshold"),
+                      "errorThreshold must be between 0 and 1", "write 0.05 for 5 %");
+    return false;
+  }
+  if (!rules.counts_failures() || !rules.stop_on_exception) return true;
+  diagnostics.error("E0505", config.where("stopOnException"),
+                    "stopOnException contradicts maxFailedRecords and errorThreshold",
+                    "remove one of them");
+  return false;
+}
+
 Step make_split(const StepSpec& spec, const Config& config, BuildContext& context) {
-  Split::Options options;
+  SplitOptions options;
   options.expression = config.expression("expression");
+  const std::optional<std::string> text = simple_text(spec, context);
+  options.of_body = text == "${body}" || text == "${in.body}";
   options.delimiter = config.text("delimiter");
+  options.single = iequals(options.delimiter, "single");
   if (options.delimiter == "false") options.delimiter.clear();
   options.streaming = config.flag("streaming");
-  options.fan_out.parallel = config.flag("parallelProcessing");
-  options.fan_out.stop_on_exception = config.flag("stopOnException");
-  options.fan_out.shares_unit_of_work = config.flag("shareUnitOfWork");
-  options.fan_out.merge = merge_rule(config, use_original(), context);
-  std::unique_ptr<Pipeline> children = context.build_pipeline(spec.steps);
-  if (!children || !options.expression || !options.fan_out.merge.strategy) return Step();
-  return Step(std::make_unique<Split>(std::move(options), std::move(children)));
+  options.group = static_cast<size_t>(config.integer("group"));
+  std::optional<FanOut> fan_out = FanOut::make(config, FanOut::Parts::pieces, context);
+  options.children = context.build_pipeline(spec.steps);
+  if (!options.children || !options.expression || !fan_out ||
+      !read_failure_limits(config, fan_out->rules, context.diagnostics()))
+    return Step();
+  return Step(std::make_unique<Split>(std::move(options), std::move(*fan_out)));
 }
 
 }  // namespace

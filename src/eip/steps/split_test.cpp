@@ -2,6 +2,7 @@
 
 #include "drom/base/json.hpp"
 #include "drom/spi/aggregation_strategy.hpp"
+#include "support/pieces.hpp"
 
 namespace drom {
 namespace {
@@ -189,12 +190,67 @@ TEST_F(Split, NamesTheNearestStrategyForAnUnknownOne) {
   EXPECT_NE(problem.find("totals"), std::string::npos);
 }
 
+TEST_F(Split, ReadsAStreamOnDemandAndKeepsAShortOneAsTheBody) {
+  const auto stream = std::make_shared<Pieces>(std::vector<std::string>{"a,b,\xC3", "\xBC,", "d"});
+  std::vector<size_t> reads;
+  StepSpec spec = noting_split(simple("${body}")).set("streaming", "true");
+  spec.steps.push_back(call([&](Exchange&) { reads.push_back(stream->reads); }));
+  const Exchange out = run(spec, streamed(stream));
+  EXPECT_EQ(notes,
+            (std::vector<std::string>{"a 0/- false", "b 1/- false", "ü 2/- false", "d 3/4 true"}));
+  EXPECT_EQ(reads, (std::vector<size_t>{1, 2, 4, 4}));
+  EXPECT_EQ(out.message.body.to_text(), "a,b,ü,d");
+}
+
+TEST_F(Split, NeverCallsABrokenStreamComplete) {
+  const auto stream = std::make_shared<Pieces>(std::vector<std::string>{"a,b,hal"});
+  stream->failure = Error(ErrorKind::not_connected, "cut off");
+  const Exchange out =
+      run(noting_split(simple("${body}")).set("streaming", "true"), streamed(stream));
+  EXPECT_EQ(notes, (std::vector<std::string>{"a 0/- false", "b 1/- false"}));
+  ASSERT_TRUE(out.failed());
+  EXPECT_EQ(out.error->what, "cut off");
+}
+
+TEST_F(Split, LimitsTheRepliesThatWaitForASlowPart) {
+  StepSpec spec = noting_split(simple("${body}")).set("parallelProcessing", "true");
+  spec.steps.insert(spec.steps.begin(), step("delay").set("expression", simple("${body}")));
+  List parts(1500, Value(0));
+  parts.front() = 9;
+  run(spec, exchange_of(std::move(parts)));
+  ASSERT_EQ(notes.size(), 1500U);
+  EXPECT_EQ(notes[1000], "9 0/1500 false");
+}
+
+TEST_F(Split, PreparesEachPart) {
+  harness.registry().bind_processor("mark", [](Exchange& e) { e.message.body.text() += "!"; });
+  run(noting_split(simple("${body}")).set("onPrepare", "#mark"), exchange_of("a,b"));
+  EXPECT_EQ(notes, (std::vector<std::string>{"a! 0/2 false", "b! 1/2 true"}));
+}
+
+TEST_F(Split, RefusesOptionsThatCannotWork) {
+  for (const auto& [name, value] : {std::pair{"timeout", "1s"},
+                                    {"failOnTimeout", "true"},
+                                    {"maxDegreeOfParallelism", "2"},
+                                    {"errorThreshold", "5"},
+                                    {"maxFailedRecords", "1"}}) {
+    harness.problems = {};
+    StepSpec spec = noting_split(simple("${body}")).set("stopOnException", "true");
+    EXPECT_NE(problem_of(spec.set(name, value)).find(name), std::string::npos) << name;
+  }
+}
+
 class Multicast : public EipTest {};
 
 TEST_F(Multicast, GivesEachBranchItsOwnCopyAndKeepsTheLastReply) {
   const Exchange out = run(step("multicast", {append("1"), append("2")}), exchange_of("x"));
   EXPECT_EQ(out.message.body, Value("x2"));
   EXPECT_EQ(*out.properties.find("CamelMulticastIndex"), Value(1));
+}
+
+TEST_F(Multicast, NeedsANameForEachBranchToMergeByName) {
+  StepSpec spec = step("multicast", {append("1")}).set("aggregationStrategy", "MergeByName");
+  EXPECT_NE(problem_of(spec).find("branch 1 has no name"), std::string::npos);
 }
 
 TEST_F(Multicast, TriesAllBranchesThenFailsAndKeepsTheMessage) {

@@ -7,12 +7,15 @@
 //     fails rather than pretending.
 //   - A held-back send that fails after the commit fails the exchange too; the commit stands.
 #include <algorithm>
+#include <array>
 #include <iterator>
 #include <set>
 
 #include "drom/rt/unit_of_work.hpp"
 #include "eip/rollback_mark.hpp"
+#include "eip/unit_deadline.hpp"
 #include "spi/step_support.hpp"
+#include "spi/streaming.hpp"
 
 namespace drom {
 namespace {
@@ -52,9 +55,20 @@ class InUnit {
 
 class Transacted final : public AsyncProcessor {
  public:
-  Transacted(Propagation propagation, size_t batch_max, std::unique_ptr<Pipeline> children)
-      : propagation_(propagation), batch_max_(batch_max), children_(std::move(children)) {}
+  struct Options {
+    Propagation propagation;
+    Isolation isolation;
+    size_t batch_max;
+    bool streams;
+  };
+  Transacted(Options options, std::unique_ptr<AsyncProcessor> children)
+      : propagation_(options.propagation),
+        isolation_(options.isolation),
+        batch_max_(options.batch_max),
+        streams_(options.streams),
+        children_(std::move(children)) {}
 
+  bool takes_streams() const override { return streams_; }
   bool takes_batches() const override { return batch_max_ > 1; }
 
   async<> run(Batch& batch, Scope& scope) override {
@@ -89,6 +103,7 @@ class Transacted final : public AsyncProcessor {
 
   async<bool> commit_together(Batch& batch, Scope& scope) {
     UnitOfWork unit;
+    unit.isolation = isolation_;
     const InUnit guard(batch, unit);
     Scope inner = scope;
     inner.errors = nullptr;
@@ -131,6 +146,10 @@ class Transacted final : public AsyncProcessor {
                           "put it inside a transacted block, or use PROPAGATION_REQUIRED"));
     } else if (propagation_ == Propagation::requires_new || !inside) {
       co_await run_in_new(exchange, scope);
+    } else if (isolation_ > exchange.unit->isolation) {
+      exchange.fail(Error(ErrorKind::config,
+                          "this block asks for more isolation than the transaction that it joins",
+                          "set `isolation` on the outer block, or use PROPAGATION_REQUIRES_NEW"));
     } else {
       co_await run_joined(exchange, scope);
     }
@@ -151,6 +170,7 @@ class Transacted final : public AsyncProcessor {
 
   async<> run_in_new(Exchange& exchange, Scope& scope) {
     UnitOfWork unit;
+    unit.isolation = isolation_;
     const OnExchange guard(exchange, &unit);
     Scope inner = scope;
     inner.errors = nullptr;
@@ -172,8 +192,10 @@ class Transacted final : public AsyncProcessor {
   }
 
   Propagation propagation_;
+  Isolation isolation_;
   size_t batch_max_;
-  std::unique_ptr<Pipeline> children_;
+  bool streams_;
+  std::unique_ptr<AsyncProcessor> children_;
 };
 
 struct PropagationName {
@@ -191,6 +213,15 @@ constexpr PropagationName kNames[] = {
     {"suppress", Propagation::suppress},
     {"mandatory", Propagation::mandatory},
 };
+
+// In the order of Isolation.
+constexpr std::array kIsolations = {"DEFAULT", "READ_COMMITTED", "REPEATABLE_READ", "SERIALIZABLE"};
+
+Isolation isolation_of(std::string_view name) {
+  for (size_t i = 0; i < kIsolations.size(); ++i)
+    if (iequals(name, kIsolations[i])) return static_cast<Isolation>(i);
+  return Isolation::server_default;
+}
 
 ConfigSpec transacted_spec() {
   ConfigSpec spec;
@@ -218,6 +249,20 @@ ConfigSpec transacted_spec() {
   batch.maximum = 10'000;
   spec.options.push_back(std::move(ref));
   spec.options.push_back(std::move(batch));
+  spec.options.push_back(
+      {.name = "timeout",
+       .type = OptionType::duration,
+       .doc = "Rolls back when the steps of one attempt take longer. The block then fails with "
+              "`timeout`, as soon as the running step has ended. 0: no limit.",
+       .fallback = "0",
+       .minimum = 0});
+  spec.options.push_back(
+      {.name = "isolation",
+       .type = OptionType::enumeration,
+       .doc =
+           "The isolation level. A conflict fails with `transient`. SQLite is always serializable.",
+       .fallback = "DEFAULT",
+       .values = {kIsolations.begin(), kIsolations.end()}});
   spec.steps = StepsRule::optional;
   spec.example =
       "- transacted:\n    steps:\n      - to: \"sql:insert into orders(id) values "
@@ -253,7 +298,17 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
           "E0506", config.where("batch"), "these steps cannot share a transaction in batches",
           "batch is for steps of the transaction only: sql, outbox, idempotentConsumer, and steps "
           "that only change the message");
-    return Step(std::make_unique<Transacted>(entry.propagation, batch, std::move(children)));
+    if (entry.propagation == Propagation::suppress &&
+        (config.given("timeout") || config.given("isolation")))
+      context.diagnostics().error("E0505", config.where("ref"),
+                                  "this block runs without a transaction",
+                                  "remove `timeout` and `isolation`");
+    const Transacted::Options options{.propagation = entry.propagation,
+                                      .isolation = isolation_of(config.text("isolation")),
+                                      .batch_max = batch,
+                                      .streams = has_streaming_split(spec)};
+    return Step(std::make_unique<Transacted>(
+        options, with_deadline(std::move(children), config.duration("timeout"))));
   }
   context.diagnostics().error("E0502", config.where("ref"),
                               "no transaction policy '" + std::string(ref) + "'",

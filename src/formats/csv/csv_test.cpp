@@ -92,6 +92,18 @@ TEST_F(Csv, ReadsColumnsByItsOptions) {
   EXPECT_EQ(make("header=id")->marshal(rows)->to_text(), "id\r\n1\r\n");
 }
 
+TEST_F(Csv, SkipsATitleThatCannotBeData) {
+  for (const char* text :
+       {"Stock\n\na,b\n1,2", "Stock;\nMay;\na;b\n1;2", "Stock, May\r\n\r\na;b\r\n1;2"})
+    EXPECT_EQ(read(text, "useMaps"), "[{'a':'1','b':'2'}]") << text;
+  EXPECT_EQ(read("Stock\na,b", "skipTitle"), "[['a','b']]");
+  EXPECT_EQ(read("a\nb", "skipTitle"), "[['a'],['b']]");
+  for (const std::string& result :
+       {read("name\nDoe, J\nRoe, K", "useMaps"), read("a,\n1,2\n3,4", "useMaps"),
+        read("Stock,\na,b", "useMaps&skipTitle=false")})
+    EXPECT_EQ(result, "line 2: the row has 2 fields, the header has 1");
+}
+
 TEST_F(Csv, CapturesTheHeaderOfEachMessage) {
   StepSpec spec;
   spec.name = "unmarshal";
@@ -140,7 +152,7 @@ TEST_F(Csv, ReportsWrongOptionsAtLoadTime) {
     EXPECT_FALSE(make(options)) << options;
     EXPECT_TRUE(std::exchange(harness.problems, {}).has_errors()) << options;
   }
-  EXPECT_TRUE(make("lazyLoad"));
+  EXPECT_TRUE(make("lazyLoad&captureHeaderRecord"));
   EXPECT_EQ(harness.problems.items().at(0).severity, Severity::warning);
 }
 

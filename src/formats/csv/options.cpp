@@ -69,6 +69,12 @@ class OptionReader {
     if (config_.text("delimiter") == "auto") out.guesses = "\t;,|";
     if (out.maps && out.header.empty() && !config_.given("delimiter") && !config_.given("format"))
       out.guesses = ",;\t|";
+    // In these cases a title would be an error otherwise.
+    if (out.maps && out.header.empty() && !out.ignores_extra_fields && !out.dialect.unnamed_columns)
+      out.title = Title::evident;
+    if (config_.given("skipTitle"))
+      out.title = config_.flag("skipTitle") ? Title::any : Title::none;
+    out.lazy = config_.flag("lazyLoad") && !out.captures_header;
     check(out);
     return failed_ ? std::nullopt : std::optional(std::move(out));
   }
@@ -121,10 +127,10 @@ class OptionReader {
     for (const std::string& name : options.header)
       if (!names.insert(name).second)
         wrong("header", "has " + in_quotes(name) + " twice", "rename one");
-    if (config_.flag("lazyLoad"))
-      diagnostics_.warning("E0303", config_.where("lazyLoad"),
-                           "lazyLoad of csv is not supported yet: all rows are read at once",
-                           "remove it; maxResultSize limits the memory");
+    if (config_.flag("lazyLoad") && !options.lazy)
+      diagnostics_.warning("E0203", config_.where("lazyLoad"),
+                           "with captureHeaderRecord all rows are read at once",
+                           "remove captureHeaderRecord; useMaps gives each row the names");
   }
 
   void flag(std::string_view name, bool& out) const {
@@ -196,6 +202,10 @@ std::vector<OptionSpec> option_specs() {
        .doc = "Unmarshal skips this many lines first, such as a title.",
        .fallback = "0",
        .minimum = 0},
+      switch_option(
+          "skipTitle",
+          "Unmarshal skips the rows above the first with several filled fields. Default: for useMaps, if an empty row or empty fields set them apart.",
+          ""),
       switch_option("ignoreEmptyLines",
                     "Unmarshal skips empty lines; with useMaps also rows of only delimiters.",
                     "true"),
@@ -218,7 +228,9 @@ std::vector<OptionSpec> option_specs() {
                     "Marshal puts ' in front of a text that a spreadsheet would run. The database "
                     "dialects turn this off.",
                     "true"),
-      switch_option("lazyLoad", "Gives a warning: all rows are read at once."),
+      switch_option(
+          "lazyLoad",
+          "Unmarshal leaves a large file or an HTTP stream to a streaming split of ${body}, which reads it row by row."),
       {.name = "maxResultSize",
        .type = size,
        .doc = "A message fails if its rows or its text need more memory.",

@@ -28,12 +28,17 @@ struct Dialect {
   bool escapes_formulas = true;
 };
 
+// Which titles above the table are skipped.
+enum class Title : uint8_t { none, evident, any };
+
 struct Options {
   Dialect dialect;
   std::string guesses;  // delimiters to try, the preferred one first; empty: that of the dialect
   std::vector<std::string> header;
   size_t skip_lines = 0;
   size_t bytes_max = 0;
+  Title title = Title::none;
+  bool lazy = false;
   bool maps = false;
   bool skips_header = false;
   bool captures_header = false;

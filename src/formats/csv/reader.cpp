@@ -1,59 +1,17 @@
 #include "formats/csv/reader.hpp"
 
 #include "config/option_value.hpp"
-#include "model/body_text.hpp"
 
 namespace drom::csv {
 namespace {
 
 constexpr size_t kFieldsMax = 100'000;  // in one row
-constexpr size_t kSampleRows = 20;
 
 }  // namespace
 
-Reader::Reader(std::string_view text, const Options& options)
-    : text_(text), dialect_(options.dialect) {
-  for (size_t i = 0; i < options.skip_lines && at_ < text_.size(); ++i) skip_line();
-  if (!options.guesses.empty()) guess_delimiter(options.guesses);
-}
-
-void Reader::guess_delimiter(std::string_view candidates) {
-  const std::string_view first_line = text_.substr(at_, text_.find_first_of("\r\n", at_) - at_);
-  size_t best = 0;
-  for (const char candidate : candidates) {
-    // Files for Excel name their delimiter.
-    if (first_line == std::string("sep=") + candidate) {
-      dialect_.delimiter = candidate;
-      return skip_line();
-    }
-    Reader trial = *this;
-    trial.dialect_.delimiter = candidate;
-    trial.dialect_.skips_empty_lines = true;
-    const size_t rows = trial.count_regular_rows();
-    if (rows > best) dialect_.delimiter = candidate;
-    best = std::max(best, rows);
-  }
-}
-
-// How many rows of a sample are as wide as the first with several fields. Single fields above that
-// row count as a title only if a regular table follows; otherwise the text has one column.
-size_t Reader::count_regular_rows() {
-  List row;
-  size_t width = 1;
-  size_t regular = 0;
-  size_t irregular = 0;
-  bool has_title = false;
-  for (size_t i = 0; i < kSampleRows; ++i) {
-    const Result<bool> more = next(row);
-    if (!more || !*more) break;
-    if (width == 1) width = row.size();
-    if (width == 1) {
-      has_title = true;
-    } else {
-      ++(row.size() == width ? regular : irregular);
-    }
-  }
-  return has_title && (regular < 2 || irregular > 0) ? 0 : regular;
+Reader::Reader(const TextWindow& window, const Dialect& dialect)
+    : window_(window), text_(window.text), dialect_(dialect) {
+  if (!window.last) text_ = text_.substr(0, text_.find_last_of("\r\n") + 1);
 }
 
 Result<bool> Reader::next(List& row) {
@@ -63,6 +21,18 @@ Result<bool> Reader::next(List& row) {
     skip_line();
   if (at_ == text_.size()) return false;
   row_start_ = at_;
+  Result<void> read = read_fields(row);
+  // The last line end of the window was quoted or escaped.
+  if (at_end() && !window_.last) {
+    at_ = row_start_;
+    return false;
+  }
+  if (!read) return std::move(read.error());
+  skip_line();
+  return true;
+}
+
+Result<void> Reader::read_fields(List& row) {
   while (true) {
     if (row.size() == kFieldsMax)
       return row_error("the row has more than " + std::to_string(kFieldsMax) + " fields",
@@ -79,12 +49,11 @@ Result<bool> Reader::next(List& row) {
     if (at_line_end()) break;
     at_ += dialect_.delimiter.size();
   }
-  skip_line();
-  return true;
+  return {};
 }
 
 Error Reader::row_error(const std::string& what, std::string hint) const {
-  return error_in_line(text_, row_start_, what, std::move(hint));
+  return window_.error(row_start_, what, std::move(hint));
 }
 
 bool Reader::at_line_end() const {
@@ -123,8 +92,8 @@ Result<Value> Reader::quoted_field() {
   std::string out;
   while (true) {
     if (at_ == text_.size())
-      return error_in_line(
-          text_, start, "a quoted field is not closed",
+      return window_.error(
+          start, "a quoted field is not closed",
           "check whether the text is complete; quoteDisabled reads quotes as text");
     if (take_escaped(out)) continue;
     const char c = text_[at_++];
@@ -136,7 +105,7 @@ Result<Value> Reader::quoted_field() {
   }
   skip_spaces();
   if (!at_field_end())
-    return error_in_line(text_, start, "a quoted field has text behind its closing quote",
+    return window_.error(start, "a quoted field has text behind its closing quote",
                          "double a quote inside of a field, and check that the delimiter is " +
                              in_quotes(dialect_.delimiter));
   if (dialect_.trims) out = std::string(trimmed(out));
@@ -148,7 +117,8 @@ Result<Value> Reader::quoted_field() {
 
 Value Reader::plain_field() {
   const size_t start = at_;
-  std::string out;
+  while (!at_field_end() && text_[at_] != dialect_.escape) ++at_;
+  std::string out(text_.substr(start, at_ - start));
   while (!at_field_end())
     if (!take_escaped(out)) out += text_[at_++];
   const bool has_escapes = out.size() != at_ - start;

@@ -1,35 +1,36 @@
 // Reads CSV text row by row, in one pass. Errors are ErrorKind::data and name the line. The text
-// must outlive the reader; a copy reads on independently.
+// and the dialect must outlive the reader; a copy reads on independently.
 #pragma once
 
-#include "drom/base/value.hpp"
 #include "formats/csv/options.hpp"
+#include "model/text_cutter.hpp"
 
 namespace drom::csv {
 
 class Reader {
  public:
-  // Skips `skip_lines` and settles the delimiter.
-  Reader(std::string_view text, const Options& options);
+  Reader(const TextWindow& window, const Dialect& dialect);
 
-  // Replaces `row`. False at the end of the text.
+  size_t used() const { return at_; }
+  bool at_end() const { return at_ == text_.size(); }
+  void skip_line();
+  // Replaces `row`. False if the window has no further complete row.
   Result<bool> next(List& row);
   // An error about the row that was read last.
   Error row_error(const std::string& what, std::string hint) const;
 
  private:
-  void guess_delimiter(std::string_view candidates);
-  size_t count_regular_rows();
+  Result<void> read_fields(List& row);
   bool at_line_end() const;
   bool at_field_end() const;
-  void skip_line();
   void skip_spaces();
   bool take_escaped(std::string& out);
   Result<Value> quoted_field();
   Value plain_field();
 
-  std::string_view text_;
-  Dialect dialect_;
+  TextWindow window_;
+  std::string_view text_;  // the complete lines of the window
+  const Dialect& dialect_;
   size_t at_ = 0;
   size_t row_start_ = 0;
 };

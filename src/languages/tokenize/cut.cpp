@@ -4,7 +4,6 @@
 #include <cstring>
 
 #include "config/option_value.hpp"
-#include "model/body_text.hpp"
 
 namespace drom::tokenize {
 namespace {
@@ -32,31 +31,134 @@ std::optional<std::string> literal_of(std::string_view pattern) {
   return out;
 }
 
-Result<void> cut_at_matches(std::string_view text, const expr::Regex& regex, Parts& parts) {
-  const Result<std::vector<std::string>> pieces = regex.split(text, -1);
-  if (!pieces) return pieces.error();
-  for (const std::string& piece : *pieces) {
-    if (piece.empty() && (&piece == &pieces->front() || &piece == &pieces->back())) continue;
-    if (Result<void> added = parts.add(piece); !added) return added;
+// True for a sequence of characters and classes with quantifiers, such as \s*[,;]\s*.
+bool is_local(std::string_view pattern) {
+  bool in_class = false;
+  const auto among = [](char c, std::string_view set) {
+    return set.find(c) != std::string_view::npos;
+  };
+  for (size_t i = 0; i < pattern.size(); ++i) {
+    const char c = pattern[i];
+    if (c == '\\' && ++i < pattern.size()) {
+      if (std::isalnum(static_cast<unsigned char>(pattern[i])) && !among(pattern[i], "dfhnrRstwW"))
+        return false;
+    } else if (among(c, "[]")) {
+      in_class = c == '[';
+    } else if (!in_class && among(c, "(|.^$")) {
+      return false;
+    }
   }
-  return {};
+  return true;
 }
+
+class AtSeparator final : public Cutter {
+ public:
+  AtSeparator(Separator separator, Grouping grouping)
+      : Cutter(std::move(grouping)), separator_(std::move(separator)) {}
+
+ private:
+  Result<size_t> scan(const TextWindow& window) override {
+    if (separator_.regex) return scan_matches(window);
+    const std::string_view text = window.text;
+    size_t at = 0;
+    while (at < text.size()) {
+      const size_t end = next_end(text, at);
+      if (end == text.size() && !window.last) break;
+      std::string_view part = text.substr(at, end - at);
+      if (separator_.takes_return && end < text.size() && part.ends_with('\r'))
+        part.remove_suffix(1);
+      if (Result<void> added = found(part); !added) return added.error();
+      at = end + separator_.text.size();
+    }
+    return std::min(at, text.size());
+  }
+
+  size_t next_end(std::string_view text, size_t at) const {
+    if (!separator_.lone_return) return locate(text, separator_.text, at);
+    while (at < text.size() && text[at] != '\n' && text[at] != '\r') ++at;
+    return text.substr(at).starts_with("\r\n") ? at + 1 : at;
+  }
+
+  // The last match of a window can go on in the next one, so it stays unconsumed.
+  Result<size_t> scan_matches(const TextWindow& window) {
+    Result<std::vector<std::string>> pieces = separator_.regex->split(window.text, -1);
+    if (pieces && !window.last && pieces->size() > 1)
+      pieces = separator_.regex->split(window.text, std::ssize(*pieces) - 1);
+    if (!pieces) return pieces.error();
+    const size_t left = window.last ? 0 : pieces->back().size();
+    if (!window.last || pieces->back().empty()) pieces->pop_back();
+    for (const std::string& piece : *pieces)
+      if (Result<void> added = found(piece); !added) return added.error();
+    return window.text.size() - left;
+  }
+
+  Result<void> found(std::string_view part) {
+    if (std::exchange(first_, false) && part.empty()) return {};
+    return add(part);
+  }
+
+  Separator separator_;
+  bool first_ = true;
+};
+
+class BetweenTokens final : public Cutter {
+ public:
+  BetweenTokens(Pair pair, Grouping grouping)
+      : Cutter(std::move(grouping)), pair_(std::move(pair)) {}
+
+ private:
+  Result<size_t> scan(const TextWindow& window) override {
+    const std::string_view text = window.text;
+    size_t behind = 0;
+    for (size_t at = 0; (at = locate(text, pair_.start, behind)) < text.size();) {
+      const size_t inner = at + pair_.start.size();
+      const size_t end = locate(text, pair_.end, inner);
+      if (end == text.size() && !window.last) return at;
+      if (end == text.size())
+        return window.error(at,
+                            in_quotes(pair_.start) + " is not closed by " + in_quotes(pair_.end),
+                            "check whether the text is complete");
+      behind = end + pair_.end.size();
+      const std::string_view part =
+          pair_.included ? text.substr(at, behind - at) : text.substr(inner, end - inner);
+      if (Result<void> added = add(part); !added) return added.error();
+    }
+    // The window can end within a start token.
+    return text.size() - std::min(text.size() - behind, pair_.start.size());
+  }
+
+  Pair pair_;
+};
 
 }  // namespace
 
-Result<void> Parts::add(std::string_view part) {
-  if (std::exchange(options_.skip_first, false)) return {};
-  const bool starts_group = count_++ % options_.group == 0;
-  bytes_ += part.size() + (starts_group ? sizeof(Value) : options_.joint.size());
-  if (bytes_ > options_.bytes_max)
-    return Error(ErrorKind::data,
-                 "the parts need more than " + std::to_string(options_.bytes_max) + " bytes",
-                 "raise maxResultSize of tokenize");
-  if (starts_group) {
-    groups_.emplace_back(part);
-  } else {
-    groups_.back().text().append(options_.joint).append(part);
+Result<size_t> Cutter::cut(const TextWindow& window, List& out) {
+  out_ = &out;
+  bytes_ = group_.size();
+  Result<size_t> used = scan(window);
+  if (used && window.last && count_ > 0) out.emplace_back(std::exchange(group_, {}));
+  return used;
+}
+
+Result<void> Cutter::check_size(size_t bytes) const {
+  if (bytes <= grouping_.bytes_max) return {};
+  return Error(ErrorKind::data,
+               "the parts need more than " + std::to_string(grouping_.bytes_max) + " bytes",
+               "raise maxResultSize of tokenize");
+}
+
+Result<void> Cutter::add(std::string_view part) {
+  if (std::exchange(grouping_.skip_first, false)) return {};
+  bytes_ += part.size() + (count_ == 0 ? sizeof(Value) : grouping_.joint.size());
+  if (bytes_ > grouping_.bytes_max) return check_size(bytes_);
+  if (grouping_.group == 1) {
+    out_->emplace_back(part);
+    return {};
   }
+  if (count_ > 0) group_ += grouping_.joint;
+  group_ += part;
+  count_ = (count_ + 1) % grouping_.group;
+  if (count_ == 0) out_->emplace_back(std::exchange(group_, {}));
   return {};
 }
 
@@ -81,43 +183,25 @@ Result<Separator> read_separator(std::string_view token, bool is_regex) {
   if (const auto literal = literal_of(plain)) return Separator{.text = *literal};
   if (plain == "\r?\n" || plain == "\r\n|\n" || plain == "\n|\r\n")
     return Separator{.text = "\n", .takes_return = true};
+  for (const char* any : {"\r\n|\r|\n", "\r\n|\n|\r", "\r?\n|\r", "\r\n?|\n"})
+    if (plain == any) return Separator{.text = "\n", .takes_return = true, .lone_return = true};
   const Result<expr::Regex> regex = expr::Regex::compile(token);
-  if (!is_regex) {
-    if (!regex || token.size() == 1) return Separator{.text = plain};
-    const Result<bool> matches_nothing = regex->matches_all("");
-    if (matches_nothing && *matches_nothing) return Separator{.text = plain};
-  }
+  if (!is_regex && (!regex || token.size() == 1)) return Separator{.text = plain};
   if (!regex) return regex.error();
-  return Separator{.text = plain, .regex = *regex};
+  const Result<bool> empty = regex->matches_all("");
+  const bool matches_nothing = empty && *empty;
+  if (!is_regex && matches_nothing) return Separator{.text = plain};
+  return Separator{.text = plain == "\\R" ? "\n" : plain,
+                   .regex = *regex,
+                   .needs_whole_text = matches_nothing || !is_local(token)};
 }
 
-Result<void> cut_at(std::string_view text, const Separator& separator, Parts& parts) {
-  if (separator.regex) return cut_at_matches(text, *separator.regex, parts);
-  for (size_t at = 0, end = 0; at < text.size(); at = end + separator.text.size()) {
-    end = locate(text, separator.text, at);
-    std::string_view part = text.substr(at, end - at);
-    if (separator.takes_return && end < text.size() && part.ends_with('\r')) part.remove_suffix(1);
-    if (at == 0 && part.empty()) continue;
-    if (Result<void> added = parts.add(part); !added) return added;
-  }
-  return {};
+std::unique_ptr<TextCutter> cut_at(Separator separator, Grouping grouping) {
+  return std::make_unique<AtSeparator>(std::move(separator), std::move(grouping));
 }
 
-Result<void> cut_between(std::string_view text, const Pair& pair, Parts& parts) {
-  for (size_t at = locate(text, pair.start, 0); at < text.size();) {
-    const size_t inner = at + pair.start.size();
-    const size_t end = locate(text, pair.end, inner);
-    if (end == text.size())
-      return error_in_line(text, at,
-                           in_quotes(pair.start) + " is not closed by " + in_quotes(pair.end),
-                           "check whether the text is complete");
-    const size_t behind = end + pair.end.size();
-    const std::string_view part =
-        pair.included ? text.substr(at, behind - at) : text.substr(inner, end - inner);
-    if (Result<void> added = parts.add(part); !added) return added;
-    at = locate(text, pair.start, behind);
-  }
-  return {};
+std::unique_ptr<TextCutter> cut_between(Pair pair, Grouping grouping) {
+  return std::make_unique<BetweenTokens>(std::move(pair), std::move(grouping));
 }
 
 }  // namespace drom::tokenize

@@ -1,9 +1,9 @@
 // Finds elements by scanning tags. Entities and DTDs are never resolved.
+#include <deque>
 #include <set>
 
 #include "config/option_value.hpp"
 #include "languages/tokenize/cut.hpp"
-#include "model/body_text.hpp"
 
 namespace drom::tokenize {
 namespace {
@@ -16,6 +16,7 @@ size_t markup_size(std::string_view text) {
   constexpr std::pair<std::string_view, std::string_view> kOpaque[] = {
       {"<!--", "-->"}, {"<![CDATA[", "]]>"}, {"<?", "?>"}};
   for (const auto& [start, end] : kOpaque) {
+    if (start.starts_with(text)) return 0;
     if (!text.starts_with(start)) continue;
     const size_t at = text.find(end, start.size());
     return at == kNone ? 0 : at + end.size();
@@ -61,64 +62,101 @@ std::vector<Namespace> namespaces_of(std::string_view tag) {
   return out;
 }
 
-class Scanner {
+class Scanner final : public Cutter {
  public:
-  Scanner(std::string_view text, std::string_view name, std::string_view parent, Parts& parts)
-      : text_(text), name_(name_of(name)), parent_(name_of(parent)), parts_(parts) {}
-
-  Result<void> run() {
-    for (size_t at = 0, size = 0; (at = text_.find('<', at)) != kNone; at += size) {
-      size = markup_size(text_.substr(at));
-      if (size == 0) return broken(at, "a tag, comment or CDATA section is not closed");
-      const std::string_view tag = text_.substr(at, size);
-      if (tag[1] == '!' || tag[1] == '?') continue;
-      if (tag[1] != '/') open(tag, at);
-      if (open_.size() > kDepthMax)
-        return broken(at, "elements are nested deeper than " + std::to_string(kDepthMax));
-      if (tag[1] != '/' && !tag.ends_with("/>")) continue;
-      if (Result<void> closed = close(tag, at); !closed) return closed;
-    }
-    if (open_.empty()) return {};
-    return broken(open_.back().at,
-                  "the element " + in_quotes(open_.back().name) + " is not closed");
-  }
+  Scanner(std::string_view name, std::string_view parent, Grouping grouping)
+      : Cutter(std::move(grouping)),
+        name_(name_of(name)),
+        parent_(name_of(parent)),
+        reads_head_(parent_ == "*") {}
 
  private:
   struct Element {
-    std::string_view tag;
-    std::string_view name;
-    size_t at;
+    std::string tag;  // empty inside of a part
+    std::string name;
+    size_t at;        // in the window that opened it
+    size_t line = 0;  // set at the end of that window
   };
   struct Parent {
     size_t depth;
     std::vector<Namespace> namespaces;
   };
 
+  Result<size_t> scan(const TextWindow& window) override {
+    window_ = window;
+    kept_to_ = 0;
+    const std::string_view text = window.text;
+    size_t at = 0;
+    for (size_t size = 0; (at = text.find('<', at)) != kNone; at += size) {
+      size = markup_size(text.substr(at));
+      if (size == 0 && !window.last) break;
+      if (size == 0) return broken(at, "a tag, comment or CDATA section is not closed");
+      const std::string_view tag = text.substr(at, size);
+      if (tag[1] == '!' || tag[1] == '?') continue;
+      if (tag[1] != '/') open(tag, at);
+      if (open_.size() > kDepthMax)
+        return broken(at, "elements are nested deeper than " + std::to_string(kDepthMax));
+      if (tag[1] != '/' && !tag.ends_with("/>")) continue;
+      if (Result<void> closed = close(tag, at); !closed) return closed.error();
+    }
+    return leave_window(std::min(at, text.size()));
+  }
+
+  Result<size_t> leave_window(size_t used) {
+    keep_to(used);
+    size_t bytes = kept_.size();
+    TextWindow rest = window_;
+    for (size_t at = 0; Element & element : open_) {
+      bytes += element.tag.size() + element.name.size();
+      if (element.line > 0) continue;
+      rest = rest.from(element.at - std::exchange(at, element.at));
+      element.line = rest.line;
+    }
+    if (Result<void> fits = check_size(bytes); !fits) return fits.error();
+    if (!window_.last || open_.empty()) return used;
+    window_.line = open_.back().line;
+    return broken(0, "the element " + in_quotes(open_.back().name) + " is not closed");
+  }
+
   Error broken(size_t at, const std::string& what) const {
-    return error_in_line(text_, at, what, "tokenize with `xml` needs complete, well-formed XML");
+    return window_.error(at, what, "tokenize with `xml` needs complete, well-formed XML");
+  }
+
+  void keep_to(size_t end) {
+    if (part_depth_ != kNone || reads_head_) kept_ += window_.text.substr(kept_to_, end - kept_to_);
+    kept_to_ = end;
   }
 
   void open(std::string_view tag, size_t at) {
     const std::string_view name = name_of(tag);
-    if (part_depth_ == kNone && matches(name, name_)) part_depth_ = open_.size();
-    if (part_depth_ == kNone && matches(name, parent_))
-      parents_.push_back({open_.size(), namespaces_of(tag)});
-    open_.push_back({tag, name, at});
+    const size_t depth = open_.size();
+    open_.push_back({std::string(part_depth_ == kNone ? tag : ""), std::string(name), at});
+    if (part_depth_ != kNone) return;
+    if (matches(name, name_)) {
+      keep_to(at);
+      part_depth_ = depth;
+      if (!std::exchange(reads_head_, false)) return;
+      head_ = std::exchange(kept_, {});
+      head_depth_ = depth;
+    } else if (matches(name, parent_)) {
+      parents_.push_back({depth, namespaces_of(open_.back().tag)});
+    }
   }
 
   Result<void> close(std::string_view tag, size_t at) {
     if (open_.empty() || open_.back().name != name_of(tag))
       return broken(at,
                     "the end tag " + in_quotes(name_of(tag)) + " does not match the open element");
-    const Element element = open_.back();
+    const std::string start = std::move(open_.back().tag);
     open_.pop_back();
     if (!parents_.empty() && parents_.back().depth == open_.size()) parents_.pop_back();
     if (open_.size() < head_depth_) head_.reset();
     if (open_.size() != part_depth_) return {};
+    keep_to(at + tag.size());
     part_depth_ = kNone;
-    const std::string_view part = text_.substr(element.at, at + tag.size() - element.at);
-    if (parent_ == "*") return parts_.add(wrapped(part, element.at));
-    return parents_.empty() ? parts_.add(part) : parts_.add(with_namespaces(part, element.tag));
+    const std::string part = std::exchange(kept_, {});
+    if (parent_ == "*") return add(wrapped(part));
+    return parents_.empty() ? add(part) : add(with_namespaces(part, start));
   }
 
   std::string with_namespaces(std::string_view part, std::string_view tag) const {
@@ -133,11 +171,7 @@ class Scanner {
 
   // The first part and its siblings get all text in front of the first part. Parts elsewhere get
   // the start tags of their own ancestors.
-  std::string wrapped(std::string_view part, size_t at) {
-    if (!std::exchange(wrapped_any_, true)) {
-      head_ = text_.substr(0, at);
-      head_depth_ = open_.size();
-    }
+  std::string wrapped(std::string_view part) const {
     std::string out(head_.value_or(""));
     for (size_t i = head_ ? head_depth_ : 0; i < open_.size(); ++i) out += open_[i].tag;
     out += part;
@@ -145,21 +179,23 @@ class Scanner {
     return out;
   }
 
-  std::string_view text_, name_, parent_;
-  Parts& parts_;
-  std::vector<Element> open_;
+  std::string name_, parent_;
+  TextWindow window_;
+  std::deque<Element> open_;     // parents_ point into the tags
   std::vector<Parent> parents_;  // the open elements called parent_
   size_t part_depth_ = kNone;    // of the part that is being read
-  bool wrapped_any_ = false;
-  std::optional<std::string_view> head_;
+  std::string kept_;             // the part or the head so far
+  size_t kept_to_ = 0;
+  bool reads_head_;
+  std::optional<std::string> head_;
   size_t head_depth_ = 0;
 };
 
 }  // namespace
 
-Result<void> cut_elements(std::string_view text, std::string_view name, std::string_view parent,
-                          Parts& parts) {
-  return Scanner(text, name, parent, parts).run();
+std::unique_ptr<TextCutter> cut_elements(std::string_view name, std::string_view parent,
+                                         Grouping grouping) {
+  return std::make_unique<Scanner>(name, parent, std::move(grouping));
 }
 
 }  // namespace drom::tokenize

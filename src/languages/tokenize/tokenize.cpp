@@ -4,6 +4,7 @@
 #include "drom/spi/registry.hpp"
 #include "languages/tokenize/cut.hpp"
 #include "model/body_text.hpp"
+#include "spi/streaming.hpp"
 
 namespace drom {
 namespace tokenize {
@@ -90,47 +91,59 @@ struct Settings {
   size_t bytes_max = 0;
 };
 
-class Tokenize final : public Expression {
+class Tokenize final : public Expression, public CuttingExpression {
  public:
   explicit Tokenize(Settings settings) : settings_(std::move(settings)) {}
 
   Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const override {
-    const Result<Value> token = settings_.token->evaluate(exchange, scope);
-    const Result<Value> end = settings_.end_token->evaluate(exchange, scope);
-    const Result<Value> group = settings_.group->evaluate(exchange, scope);
+    const Result<std::unique_ptr<TextCutter>> made = make_cutter(exchange, scope);
+    if (!made) return made.error();
     const Result<Value> source =
         settings_.source ? settings_.source->evaluate(exchange, scope) : Value();
-    for (const Result<Value>* value : {&token, &end, &group, &source})
-      if (!value->ok()) return value->error();
+    if (!source) return source.error();
     if (settings_.source && source->is_null())
       return Error(ErrorKind::data,
                    "the source " + in_quotes(settings_.source_name) + " of tokenize is not set");
-    const Result<size_t> size = group_size(group->to_text());
-    if (!size) return size.error();
     std::string buffer;
     const Result<std::string_view> text =
         text_to_parse(settings_.source ? *source : exchange.message.body, buffer);
     if (!text) return text.error();
-    return cut(*text, token->to_text(), end->to_text(), *size);
+    List parts;
+    const Result<size_t> done = (*made)->cut({.text = *text}, parts);
+    if (!done) return done.error();
+    return Value(std::move(parts));
+  }
+
+  Result<std::unique_ptr<TextCutter>> cutter(const Exchange& exchange,
+                                             const EvalScope& scope) const override {
+    if (settings_.source || (settings_.separator && settings_.separator->needs_whole_text) ||
+        settings_.token->reads_body() || settings_.end_token->reads_body() ||
+        settings_.group->reads_body())
+      return std::unique_ptr<TextCutter>();
+    return make_cutter(exchange, scope);
   }
 
  private:
-  Result<Value> cut(std::string_view text, const std::string& token, const std::string& end,
-                    size_t group) const {
-    if (token.empty() || (settings_.pair && end.empty()))
+  Result<std::unique_ptr<TextCutter>> make_cutter(const Exchange& exchange,
+                                                  const EvalScope& scope) const {
+    const Result<Value> token = settings_.token->evaluate(exchange, scope);
+    const Result<Value> end = settings_.end_token->evaluate(exchange, scope);
+    const Result<Value> group = settings_.group->evaluate(exchange, scope);
+    for (const Result<Value>* value : {&token, &end, &group})
+      if (!value->ok()) return value->error();
+    const Result<size_t> size = group_size(group->to_text());
+    if (!size) return size.error();
+    Pair tokens{token->to_text(), end->to_text(), settings_.include_tokens};
+    if (tokens.start.empty() || (settings_.pair && tokens.end.empty()))
       return Error(ErrorKind::data, "a token of tokenize is empty for this message");
-    const Separator separator = settings_.separator.value_or(Separator{.text = token});
-    const std::string joint = settings_.joint.value_or(settings_.xml ? "" : separator.text);
-    Parts parts({.skip_first = settings_.skip_first,
-                 .group = group,
-                 .joint = joint,
-                 .bytes_max = settings_.bytes_max});
-    const Result<void> done = settings_.xml ? cut_elements(text, token, settings_.parent, parts)
-                              : settings_.pair
-                                  ? cut_between(text, {token, end, settings_.include_tokens}, parts)
-                                  : cut_at(text, separator, parts);
-    if (!done) return done.error();
-    return Value(parts.take());
+    Separator separator = settings_.separator.value_or(Separator{.text = tokens.start});
+    Grouping grouping{.skip_first = settings_.skip_first,
+                      .group = *size,
+                      .joint = settings_.joint.value_or(settings_.xml ? "" : separator.text),
+                      .bytes_max = settings_.bytes_max};
+    if (settings_.xml) return cut_elements(tokens.start, settings_.parent, std::move(grouping));
+    if (settings_.pair) return cut_between(std::move(tokens), std::move(grouping));
+    return cut_at(std::move(separator), std::move(grouping));
   }
 
   Settings settings_;

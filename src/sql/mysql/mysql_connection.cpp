@@ -7,6 +7,7 @@
 #include <cerrno>
 
 #include "rt/failpoint.hpp"
+#include "sql/isolation.hpp"
 #include "sql/mysql/mysql_error.hpp"
 #include "sql/mysql/mysql_values.hpp"
 
@@ -98,6 +99,13 @@ Result<void> MysqlConnection::run_text(const std::string& sql) {
   if (const Metadata rows{mysql_store_result(handle_.get())}; !rows && mysql_errno(handle_.get()))
     return failure();
   return {};
+}
+
+Result<void> MysqlConnection::begin(Isolation level) {
+  // Without SESSION the level holds for the next transaction only.
+  if (level != Isolation::server_default)
+    if (Result<void> set = run_text("SET TRANSACTION" + isolation_clause(level)); !set) return set;
+  return run_text("START TRANSACTION");
 }
 
 Result<void> MysqlConnection::commit() {

@@ -51,7 +51,7 @@ class MysqlConnection {
   // After an error of kind not_connected the outcome is unknown. Check usable() after any error.
   Result<Rows> execute(const Command& command);
   Result<void> script(const std::string& text);
-  Result<void> begin() { return run_text("START TRANSACTION"); }
+  Result<void> begin(Isolation level = Isolation::server_default);
   Result<void> commit();
 
   // As last reported by the server.

@@ -20,7 +20,7 @@ void unknown_outcome(Error& error) {
 
 Result<std::vector<Rows>> attempt(MysqlConnection& connection, const MysqlTrip& trip) {
   if (trip.begin) {
-    if (Result<void> begun = connection.begin(); !begun) return begun.error();
+    if (Result<void> begun = connection.begin(trip.isolation); !begun) return begun.error();
   } else if (!trip.alone && !connection.in_transaction()) {
     return ended();
   }

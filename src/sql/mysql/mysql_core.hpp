@@ -79,6 +79,7 @@ async<Result<MysqlLease>> acquire(std::shared_ptr<MysqlCore> core);
 struct MysqlTrip {
   std::vector<Command> commands;
   bool begin = false;
+  Isolation isolation = Isolation::server_default;  // with `begin`
   bool commit = false;
   bool alone = false;  // one statement outside any transaction
 
@@ -93,6 +94,7 @@ Result<void> make_ready(MysqlWorker& worker, const MysqlOptions& options);
 
 Error mysql_closed(const MysqlOptions& options);
 
-std::unique_ptr<Transaction> make_mysql_transaction(std::shared_ptr<MysqlCore> core);
+std::unique_ptr<Transaction> make_mysql_transaction(std::shared_ptr<MysqlCore> core,
+                                                    Isolation level);
 
 }  // namespace drom::sql

@@ -7,7 +7,8 @@ namespace {
 // leaves the rollback to the lane.
 class MysqlTransaction final : public Transaction {
  public:
-  explicit MysqlTransaction(std::shared_ptr<MysqlCore> core) : core_(std::move(core)) {}
+  MysqlTransaction(std::shared_ptr<MysqlCore> core, Isolation level)
+      : core_(std::move(core)), isolation_(level) {}
   ~MysqlTransaction() override {
     if (lease_) lease_.abandon();
   }
@@ -27,7 +28,8 @@ class MysqlTransaction final : public Transaction {
       }
       lease_ = std::move(*lease);
     }
-    const MysqlTrip trip(std::move(commands), begin, false);
+    MysqlTrip trip(std::move(commands), begin, false);
+    trip.isolation = isolation_;
     MysqlWorker& worker = *lease_;
     const MysqlOptions& options = core->options;
     const auto work = [&worker, &options, &trip] { return run_trip(worker, options, trip); };
@@ -74,6 +76,7 @@ class MysqlTransaction final : public Transaction {
 
  private:
   std::shared_ptr<MysqlCore> core_;
+  Isolation isolation_;
   // Serializes parallel branches of one exchange. The running call has its own deadline.
   Turnstile calls_{1};
   MysqlLease lease_;
@@ -83,8 +86,9 @@ class MysqlTransaction final : public Transaction {
 
 }  // namespace
 
-std::unique_ptr<Transaction> make_mysql_transaction(std::shared_ptr<MysqlCore> core) {
-  return std::make_unique<MysqlTransaction>(std::move(core));
+std::unique_ptr<Transaction> make_mysql_transaction(std::shared_ptr<MysqlCore> core,
+                                                    Isolation level) {
+  return std::make_unique<MysqlTransaction>(std::move(core), level);
 }
 
 }  // namespace drom::sql

@@ -60,6 +60,7 @@ async<Result<PgHandle>> pg_dial(const PostgresOptions& options, FdWatcher& watch
 struct PgTrip {
   std::vector<Command> commands;
   bool begin = false;
+  Isolation isolation = Isolation::server_default;  // with `begin`
   bool commit = false;
 
   PgTrip(std::vector<Command> c, bool b, bool e) : commands(std::move(c)), begin(b), commit(e) {}

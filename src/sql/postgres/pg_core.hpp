@@ -81,7 +81,7 @@ class PgLease {
 
 async<Result<PgLease>> acquire(std::shared_ptr<PgCore> core);
 
-std::unique_ptr<Transaction> make_pg_transaction(std::shared_ptr<PgCore> core);
+std::unique_ptr<Transaction> make_pg_transaction(std::shared_ptr<PgCore> core, Isolation level);
 
 // Makes sure that notifications of `channel` are listened to.
 void listen_to(const std::shared_ptr<PgCore>& core, const std::string& channel);

@@ -3,6 +3,7 @@
 // before the values are encoded.
 #include <algorithm>
 
+#include "sql/isolation.hpp"
 #include "sql/postgres/pg_core.hpp"
 #include "sql/postgres/pg_error.hpp"
 #include "sql/postgres/pg_types.hpp"
@@ -216,7 +217,7 @@ Result<void> PgConnection::check(const std::vector<Command>& commands) {
 }
 
 bool PgConnection::send(const PgTrip& trip) {
-  if (trip.begin && !send_text("BEGIN")) return false;
+  if (trip.begin && !send_text(("BEGIN" + isolation_clause(trip.isolation)).c_str())) return false;
   for (const Command& command : trip.commands) {
     const Prepared& prepared = *find(command);
     const size_t count = command.params.size();

@@ -7,7 +7,8 @@ namespace {
 // unfinished, or cancelled in a statement, it closes the connection and the server rolls back.
 class PgTransaction final : public Transaction {
  public:
-  explicit PgTransaction(std::shared_ptr<PgCore> core) : core_(std::move(core)) {}
+  PgTransaction(std::shared_ptr<PgCore> core, Isolation level)
+      : core_(std::move(core)), isolation_(level) {}
 
   async<Result<std::vector<Rows>>> execute_all(std::vector<Command> commands) override {
     const std::shared_ptr<PgCore> core = core_;
@@ -24,7 +25,8 @@ class PgTransaction final : public Transaction {
       }
       connection_ = std::move(*lease);
     }
-    const PgTrip trip(std::move(commands), begin, false);
+    PgTrip trip(std::move(commands), begin, false);
+    trip.isolation = isolation_;
     Result<std::vector<Rows>> rows = co_await connection_->run(trip);
     if (rows && !connection_->in_transaction()) {
       Error ended(ErrorKind::rejected, "a statement has ended the transaction",
@@ -72,6 +74,7 @@ class PgTransaction final : public Transaction {
   }
 
   std::shared_ptr<PgCore> core_;
+  Isolation isolation_;
   // Serializes parallel branches of one exchange. The running call has its own deadline.
   Turnstile calls_{1};
   PgLease connection_;
@@ -81,8 +84,8 @@ class PgTransaction final : public Transaction {
 
 }  // namespace
 
-std::unique_ptr<Transaction> make_pg_transaction(std::shared_ptr<PgCore> core) {
-  return std::make_unique<PgTransaction>(std::move(core));
+std::unique_ptr<Transaction> make_pg_transaction(std::shared_ptr<PgCore> core, Isolation level) {
+  return std::make_unique<PgTransaction>(std::move(core), level);
 }
 
 }  // namespace drom::sql

@@ -103,8 +103,11 @@ class PostgresDatabase final : public Database {
   }
 
   async<Result<std::unique_ptr<Transaction>>> begin() override {
+    return begin_isolated(Isolation::server_default);
+  }
+  async<Result<std::unique_ptr<Transaction>>> begin_isolated(Isolation level) override {
     if (!core_->opened) co_return pg_closed(core_->options);
-    co_return make_pg_transaction(core_);
+    co_return make_pg_transaction(core_, level);
   }
 
   void signal(std::string_view channel) override {

@@ -141,6 +141,8 @@ class SqliteDatabase final : public Database {
     co_return done;
   }
 
+  // With one writer at a time, every transaction is serializable.
+  async<Result<std::unique_ptr<Transaction>>> begin_isolated(Isolation) override { return begin(); }
   async<Result<std::unique_ptr<Transaction>>> begin() override {
     if (!core_->opened) co_return sqlite_closed(core_->options);
     co_return make_sqlite_transaction(core_);

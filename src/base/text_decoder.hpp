@@ -1,0 +1,25 @@
+// decode_text() for bytes that arrive in chunks; implemented in charset.cpp. Any one thread.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "drom/base/error.hpp"
+
+namespace drom {
+
+class TextDecoder {
+ public:
+  // Without `charset` the bytes are UTF-8, or UTF-16 with a byte order mark.
+  explicit TextDecoder(std::string charset);
+  ~TextDecoder();
+
+  // Appends whole characters to `out`, also those before an error. An empty chunk is the end.
+  Result<void> add(std::string_view chunk, std::string& out);
+
+ private:
+  class State;
+  std::unique_ptr<State> state_;
+};
+
+}  // namespace drom

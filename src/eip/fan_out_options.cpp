@@ -1,0 +1,105 @@
+// The options that split, multicast and recipientList share.
+#include "eip/fan_out.hpp"
+#include "eip/named_function.hpp"
+#include "spi/background_work.hpp"
+
+namespace drom {
+namespace {
+
+constexpr size_t kParallelDefault = 20;  // the size of Camel's thread pool
+
+OptionSpec switch_option(std::string name, std::string doc) {
+  return option(std::move(name), OptionType::boolean, std::move(doc), "false");
+}
+
+bool check(const Config& config, BuildContext& context) {
+  const auto needs = [&](const std::string& option, const std::string& other) {
+    context.diagnostics().error("E0505", config.where(option),
+                                "'" + option + "' has no effect without " + other,
+                                "set " + other + ", or remove '" + option + "'");
+    return false;
+  };
+  const bool timed = config.duration("timeout").count() > 0;
+  if (config.flag("failOnTimeout") && !timed) return needs("failOnTimeout", "timeout");
+  if (config.flag("parallelProcessing")) return true;
+  if (config.integer("maxDegreeOfParallelism") > 1)
+    return needs("maxDegreeOfParallelism", "parallelProcessing");
+  return !timed || needs("timeout", "parallelProcessing");
+}
+
+}  // namespace
+
+void FanOut::add_options(ConfigSpec& spec, Parts parts) {
+  const bool branches = parts == Parts::branches;
+  const std::string part = branches ? "branch" : "part";
+  const std::string many = branches ? "branches" : "parts";
+  spec.options.insert(
+      spec.options.end(),
+      {{.name = "aggregationStrategy",
+        .type = OptionType::reference,
+        .doc =
+            std::string("How replies are merged: a registered strategy, or one of Camel's by "
+                        "class name.") +
+            (branches ? " MergeByName makes one JSON object with a field for each branch." : "")},
+       switch_option("parallelProcessing",
+                     "Runs several " + many + " at once; replies are still merged in order."),
+       {.name = "maxDegreeOfParallelism",
+        .type = OptionType::integer,
+        .doc = "How many " + many + " of one message run at once. 0 means 20.",
+        .fallback = "0",
+        .minimum = 0,
+        .maximum = 10'000},
+       {.name = "timeout",
+        .type = OptionType::duration,
+        .doc = "The time for all " + many +
+               " together, with parallelProcessing. Then the replies so far are merged, and the "
+               "rest is cancelled. 0: no limit.",
+        .fallback = "0",
+        .minimum = 0},
+       switch_option("failOnTimeout",
+                     "The timeout fails the step. In a transaction it always does."),
+       switch_option("stopOnException",
+                     "Ends at the first " + part + " that fails, and cancels the others."),
+       {.name = "onPrepare",
+        .type = OptionType::reference,
+        .doc = "A registered C++ function that changes the message of each " + part + " first."},
+       switch_option("shareUnitOfWork",
+                     "When an error handler has dealt with the error of one " + part +
+                         ", the message behind the step ends as well, and useOriginalMessage "
+                         "brings back the whole."),
+       switch_option("streaming",
+                     branches ? "Has no effect: replies are always merged in order."
+                              : "Reads a file or an HTTP stream part by part, in constant memory. "
+                                "Only the last part has CamelSplitSize."),
+       switch_option("parallelAggregate", "Has no effect: it tunes Java threads."),
+       switch_option("synchronous", "Has no effect: it tunes Java threads.")});
+  spec.foreign.push_back({"executorService", "use parallelProcessing and maxDegreeOfParallelism"});
+}
+
+std::optional<FanOut> FanOut::make(const Config& config, Parts parts, BuildContext& context) {
+  FanOut out;
+  const bool branches = parts == Parts::branches;
+  const std::string_view strategy = bean_name(config.text("aggregationStrategy"));
+  out.rules.by_name = branches && iequals(strategy, "MergeByName") &&
+                      !context.registry().find<AggregationStrategy>(strategy);
+  out.rules.merge = out.rules.by_name
+                        ? use_original()
+                        : merge_rule(config, branches ? use_latest() : use_original(), context);
+  out.rules.stop_on_exception = config.flag("stopOnException");
+  out.rules.shares_unit_of_work = config.flag("shareUnitOfWork");
+  const auto degree = static_cast<size_t>(config.integer("maxDegreeOfParallelism"));
+  if (config.flag("parallelProcessing")) out.at_once = degree > 0 ? degree : kParallelDefault;
+  out.timeout = config.duration("timeout");
+  out.fails_on_timeout = config.flag("failOnTimeout");
+  out.background = &BackgroundWork::of(context);
+  if (config.has("onPrepare")) {
+    const ProcessFunction* const function = named_function(config, "onPrepare", context);
+    if (!function) return std::nullopt;
+    out.prepare = make_process_step(*function);
+    out.prepare->id = "onPrepare";
+  }
+  if (!check(config, context) || !out.rules.merge.strategy) return std::nullopt;
+  return out;
+}
+
+}  // namespace drom

@@ -1,0 +1,49 @@
+// A stream that `unmarshal` has marked as rows of a format. A streaming split cuts it on demand.
+// A step that reads the body gets all rows, and an endpoint that forwards streams gets the bytes.
+// Event loop thread.
+#pragma once
+
+#include "drom/spi/data_format.hpp"
+#include "model/typed_body.hpp"
+#include "rt/loadable_stream.hpp"
+#include "spi/streaming.hpp"
+
+namespace drom {
+
+// The charset of the stream of `message`; "" if it is unknown.
+inline std::string stream_charset(const Message& message) {
+  if (const auto* own = dynamic_cast<const LoadableStream*>(message.stream.get()))
+    return own->charset();
+  if (!message.has_its_own_body()) return {};
+  return type_parameter(message.headers.text("Content-Type"), "charset");
+}
+
+class LazyRows final : public LoadableStream {
+ public:
+  static std::unique_ptr<TextCutter> cutter_of(const DataFormat& format) {
+    const auto* const cutting = dynamic_cast<const CuttingFormat*>(&format);
+    return cutting ? cutting->cutter() : nullptr;
+  }
+  // `source` has a stream; `format` has a cutter and outlives the exchange.
+  LazyRows(Message source, const DataFormat& format)
+      : source_(std::move(source)), format_(format) {}
+
+  std::unique_ptr<TextCutter> cutter() const { return cutter_of(format_); }
+
+  std::optional<uint64_t> size() const override { return source_.stream->size(); }
+  bool rewind() override { return source_.stream->rewind(); }
+  async<Result<std::string>> next() override { return source_.stream->next(); }
+  std::string charset() const override { return stream_charset(source_); }
+  async<Result<Value>> load() override {
+    Message whole = source_;
+    Result<void> read = co_await read_in(whole);
+    if (!read) co_return std::move(read.error());
+    co_return format_.unmarshal(whole.body);
+  }
+
+ private:
+  Message source_;
+  const DataFormat& format_;
+};
+
+}  // namespace drom

@@ -1,0 +1,16 @@
+// Finds the delimiter and the header row in the beginning of a CSV text. Pure functions.
+#pragma once
+
+#include "formats/csv/options.hpp"
+
+namespace drom::csv {
+
+// How much of the text is looked at.
+inline constexpr size_t kSampleBytes = 128 * 1024;
+
+// Sets the delimiter of `dialect` if it is to be guessed. Returns the number of bytes above the table.
+size_t find_layout(std::string_view text, const Options& options, Dialect& dialect);
+
+bool is_blank(const Value& field);
+
+}  // namespace drom::csv

@@ -1,0 +1,107 @@
+#include "formats/csv/table.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "config/option_value.hpp"
+#include "formats/csv/layout.hpp"
+
+namespace drom::csv {
+namespace {
+
+size_t memory_of(const Value& row) {
+  size_t out = 2 * sizeof(Value);
+  if (const List* const list = row.as_list())
+    for (const Value& field : *list) out += sizeof(Value) + field.raw().size();
+  if (const Object* const map = row.as_object())
+    for (const auto& [name, field] : *map)
+      out += sizeof(Object::Entry) + name.size() + field.raw().size();
+  return out;
+}
+
+}  // namespace
+
+Table::Table(const Options& options)
+    : options_(options),
+      dialect_(options.dialect),
+      names_(options.header),
+      lines_to_skip_(options.skip_lines),
+      reads_names_(names_.empty() && (options.maps || options.captures_header)),
+      at_header_(reads_names_ || options.skips_header) {}
+
+// Returns the number of bytes skipped.
+size_t Table::skip_preamble(const TextWindow& window) {
+  Reader reader(window, dialect_);
+  for (; lines_to_skip_ > 0 && !reader.at_end(); --lines_to_skip_) reader.skip_line();
+  const std::string_view rest = window.text.substr(reader.used());
+  const bool samples = !options_.guesses.empty() || options_.title != Title::none;
+  in_preamble_ = lines_to_skip_ > 0 || (samples && !window.last && rest.size() < kSampleBytes);
+  return reader.used() + (in_preamble_ ? 0 : find_layout(rest, options_, dialect_));
+}
+
+Result<size_t> Table::cut(const TextWindow& window, List& out) {
+  const size_t skipped = in_preamble_ ? skip_preamble(window) : 0;
+  if (in_preamble_) return skipped;
+  Reader reader(window.from(skipped), dialect_);
+  const bool skips_blank = options_.maps && dialect_.skips_empty_lines;
+  List fields;
+  for (size_t bytes = 0; bytes <= options_.bytes_max;) {
+    const Result<bool> more = reader.next(fields);
+    if (!more) return more.error();
+    if (!*more) return skipped + reader.used();
+    if (skips_blank && std::ranges::all_of(fields, is_blank)) continue;
+    if (std::exchange(at_header_, false)) {
+      if (!reads_names_) continue;
+      if (const Result<void> named = take_names(fields, reader); !named) return named.error();
+      continue;
+    }
+    Result<Value> row = options_.maps ? to_map(fields, reader) : Value(fields);
+    if (!row) return row.error();
+    bytes += memory_of(*row);
+    out.push_back(std::move(*row));
+  }
+  return reader.row_error(
+      "the rows need more than " + std::to_string(options_.bytes_max) + " bytes",
+      "raise maxResultSize of csv, or use lazyLoad and a streaming split");
+}
+
+Result<void> Table::take_names(List& fields, const Reader& reader) {
+  const bool unnamed = options_.dialect.unnamed_columns;
+  // Spreadsheets export empty columns on the right.
+  while (!unnamed && fields.size() > 1 && is_blank(fields.back())) fields.pop_back();
+  std::set<std::string_view> seen;
+  for (const Value& field : fields) {
+    const std::string_view name = field.raw();
+    if (name.empty() && !unnamed)
+      return reader.row_error("column " + std::to_string(names_.size() + 1) + " has no name",
+                              "set allowMissingColumnNames, or skipLines if this is a title");
+    if (name.empty()) {
+      last_unnamed_ = names_.size();
+    } else if (options_.maps && !seen.insert(name).second) {
+      return reader.row_error("two columns are called " + in_quotes(name),
+                              "name the columns with `header`, and set skipHeaderRecord");
+    }
+    names_.emplace_back(name);
+  }
+  return {};
+}
+
+Result<Value> Table::to_map(List& fields, const Reader& reader) const {
+  Object out;
+  out.reserve(std::min(fields.size(), names_.size()));
+  if (options_.ignores_case) out.ignore_case();
+  for (size_t i = 0; i < fields.size(); ++i) {
+    if (i < names_.size()) {
+      if (!names_[i].empty() || i == last_unnamed_) out.append(names_[i], std::move(fields[i]));
+    } else if (!options_.ignores_extra_fields && !trimmed(fields[i].raw()).empty()) {
+      return reader.row_error(
+          "the row has " + std::to_string(fields.size()) + " fields, the header has " +
+              std::to_string(names_.size()),
+          "check `delimiter` and the quotes; skipTitle or skipLines skip a title above the header; "
+          "ignoreExtraFields drops the rest of a row");
+    }
+  }
+  return Value(std::move(out));
+}
+
+}  // namespace drom::csv
