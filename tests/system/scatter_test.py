@@ -13,7 +13,7 @@ EXAMPLES = Path(__file__).resolve().parents[2] / "examples"
 SERVICES = ["profile", "orders", "invoices", "tickets", "points", "offers"]
 STREAMS = """
 - from:
-    uri: platform-http:/lines?useStreaming=true
+    uri: platform-http:/lines?useStreaming=true&maxBodySize=20MB
     steps:
       - to: direct:lines
       - setBody: {simple: "${exchangeProperty.CamelSplitSize}"}
