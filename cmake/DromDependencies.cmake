@@ -41,11 +41,12 @@ if(DROM_POSTGRES)
   list(APPEND DROM_LINK_LIBRARIES PostgreSQL::PostgreSQL)
 endif()
 # A part of the product that is switched off where its library is not installed.
+# Further arguments are folders below /usr/include that can have the header.
 function(drom_optional option header library debian without)
   if(NOT ${option})
     return()
   endif()
-  find_path(${option}_INCLUDE ${header})
+  find_path(${option}_INCLUDE ${header} PATH_SUFFIXES ${ARGN})
   find_library(${option}_LIBRARY ${library})
   if(${option}_INCLUDE AND ${option}_LIBRARY)
     set(DROM_LINK_LIBRARIES ${DROM_LINK_LIBRARIES} ${library} PARENT_SCOPE)
@@ -60,6 +61,7 @@ if(DROM_MYSQL)
   drom_lazy(mysql ${DROM_MYSQL_LIBRARY})
 endif()
 drom_optional(DROM_BROTLI brotli/decode.h brotlidec libbrotli-dev "HTTP bodies in the coding br are refused")
+drom_optional(DROM_XML libxml/parser.h xml2 libxml2-dev "the plugins for XML are left out" libxml2)
 # Users of the library must compile with these too: the library carries Asio's own code.
 set(DROM_PUBLIC_DEFINITIONS
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED BOOST_BEAST_SEPARATE_COMPILATION)

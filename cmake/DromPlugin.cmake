@@ -4,6 +4,8 @@
 # drom_connector(NAME ...), drom_format(NAME ...), drom_language(NAME ...):
 #   LIBRARY lib header   the plugin is left out where these are missing, or with -DDROM_NAME=OFF;
 #                        the program loads lib on first use, if the plugin uses none of its variables
+#   INCLUDE folder       where that header is below /usr/include; only this plugin searches it
+#   USES layer           an optional layer (xml) whose library several plugins share; left out without it
 #   PACKAGES ...         Debian packages of that library; ./dev reads this line
 #   HEADERS prefix...    message headers that are dropped on input and never sent
 #   CAMEL Prefix=ours... Camel's names of these headers, for expressions
@@ -13,20 +15,31 @@
 
 add_library(drom_switches INTERFACE)  # DROM_NAME=1 for each plugin with a library, for the benchmarks
 
+# drom_uses(TARGET PART SWITCH): TARGET calls the library that drom_optional(SWITCH ...) found.
+function(drom_uses target part switch)
+  target_include_directories(${target} SYSTEM PRIVATE ${${switch}_INCLUDE})
+  drom_lazy(${part} ${${switch}_LIBRARY})
+endfunction()
+
 function(_drom_plugin kind name)
-  cmake_parse_arguments(arg "" "" "LIBRARY;PACKAGES;HEADERS;CAMEL;SERVERS" ${ARGN})
+  cmake_parse_arguments(arg "" "INCLUDE;USES" "LIBRARY;PACKAGES;HEADERS;CAMEL;SERVERS" ${ARGN})
   set_property(GLOBAL APPEND PROPERTY DROM_HEADERS ${arg_HEADERS})
   set_property(GLOBAL APPEND PROPERTY DROM_CAMEL ${arg_CAMEL})
+  string(TOUPPER DROM_${arg_USES} layer)
+  if(arg_USES AND NOT ${layer})
+    return()
+  endif()
+  set(library)
   if(arg_LIBRARY)
     list(POP_FRONT arg_LIBRARY library header)
     string(TOUPPER DROM_${name} switch)
     option(${switch} "The ${kind} ${name} (lib${library}, where it is installed)" ON)
-    drom_optional(${switch} ${header} ${library} "${arg_PACKAGES}" "the ${kind} ${name} is left out")
+    drom_optional(${switch} ${header} ${library} "${arg_PACKAGES}" "the ${kind} ${name} is left out"
+      ${arg_INCLUDE})
     if(NOT ${switch})
       return()
     endif()
     target_link_libraries(drom PUBLIC ${library})
-    drom_lazy(${name} ${${switch}_LIBRARY})
     target_compile_definitions(drom_switches INTERFACE ${switch}=1)
   endif()
   set(test ${name})
@@ -34,6 +47,12 @@ function(_drom_plugin kind name)
     set(test ${name}_${kind})
   endif()
   drom_folder(drom_${kind}_${name} ${CMAKE_CURRENT_SOURCE_DIR} ${test})
+  if(library)
+    drom_uses(drom_${kind}_${name} ${name} ${switch})
+  endif()
+  if(arg_USES)
+    drom_uses(drom_${kind}_${name} ${name} ${layer})
+  endif()
   target_sources(drom PRIVATE $<TARGET_OBJECTS:drom_${kind}_${name}>)
   set_property(GLOBAL APPEND PROPERTY DROM_PLUGINS ${name}_${kind})
   set_property(GLOBAL APPEND PROPERTY DROM_PLUGIN_FOLDERS ${CMAKE_CURRENT_SOURCE_DIR})

@@ -6,7 +6,7 @@ from collections.abc import Collection, Iterator
 from lint_text import LITERAL, line_of
 
 # Lowest first: a layer includes only itself and layers before it.
-MIDDLE = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe",
+MIDDLE = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe", "xml",
           "net/stream", "net/http/wire", "net/http/client", "net/http/server", "sql",
           "outbox/machine", "outbox/table", "outbox/operate", "outbox/relay",
           "eip", "eip/steps", "engine", "dsl"]

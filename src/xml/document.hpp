@@ -1,0 +1,44 @@
+// Parses untrusted XML with libxml2: no DTD, and so no entities, files or network. Any thread.
+//
+// A plugin declares `USES xml` and calls prepare() at load time. It must not use the library's
+// variables (xmlFree, xmlXPathNAN), which would load libxml2 at every start.
+#pragma once
+
+#include <libxml/tree.h>
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include "drom/base/value.hpp"
+
+namespace drom::xml {
+
+inline constexpr int kDepthMax = 256;
+inline constexpr size_t kNodesMax = 2'000'000;  // without texts; about 400 bytes each with them
+
+struct Free {
+  void operator()(xmlDoc* document) const;
+  void operator()(xmlChar* text) const;
+};
+using Document = std::unique_ptr<xmlDoc, Free>;
+using Text = std::unique_ptr<xmlChar, Free>;
+
+// Loads and initialises the library.
+Result<void> prepare();
+
+// Bytes without a known charset are decoded as their byte order mark or XML declaration says.
+// CDATA sections become text. Errors are of kind data and name line and column.
+Result<Document> parse(const Value& body, size_t nodes_max = kNodesMax);
+
+inline std::string_view view(const xmlChar* text) {
+  return text ? reinterpret_cast<const char*>(text) : "";
+}
+inline const xmlChar* chars(const std::string& text) {
+  return reinterpret_cast<const xmlChar*>(text.c_str());
+}
+
+// A message of the library as one short line.
+std::string one_line(const char* message);
+
+}  // namespace drom::xml
