@@ -17,6 +17,7 @@ cd "$work"
 # A file of each library whose code is inside the program.
 built_in=(/usr/include/{boost/version.hpp,yaml-cpp/yaml.h,spdlog/spdlog.h,fmt/format.h,CLI/CLI.hpp}
   "$libraries/libstdc++.so.6")
+[[ ! -e $libraries/libprotobuf.a ]] || built_in+=("$libraries/libprotobuf.a")
 
 # owner FILE: its package. dpkg knows some files by their path before /usr was merged.
 owner() {

@@ -7,7 +7,7 @@ from lint_text import LITERAL, line_of
 
 # Lowest first: a layer includes only itself and layers before it.
 MIDDLE = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe", "xml",
-          "net/stream", "net/http/wire", "net/http/client", "net/http/server", "sql",
+          "net/stream", "net/http/wire", "net/http/client", "net/http/server", "codec", "protobuf", "sql",
           "outbox/machine", "outbox/table", "outbox/operate", "outbox/relay",
           "eip", "eip/steps", "engine", "dsl"]
 PLUGINS = ["formats", "languages", "connectors", "rest"]

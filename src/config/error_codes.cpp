@@ -144,6 +144,8 @@ constexpr ErrorCode kCodes[] = {
     {"E0520", "text that looks like a parameter",
      "What stands in the quotes of a statement is text, also `:#name`; a variable of MySQL is null "
      "until it is set."},
+    {"E0550", "format is not checked",
+     "From draft 2019-09 on, and without `$schema`, the keyword `format` of a JSON Schema is only a note."},
 };
 
 }  // namespace

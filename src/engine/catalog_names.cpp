@@ -19,6 +19,9 @@ constexpr std::string_view kComponents = R"(
   file File
   http HTTP
   https HTTPS (Secure)
+  dataformat Data Format
+  json-validator JSON Schema Validator
+  validator Validator
   kafka Kafka
   log Log Data
   mock Mock
@@ -49,8 +52,6 @@ constexpr std::string_view kComponents = R"(
 = the step [bean]
   bean Bean
   class Class
-= the steps [marshal] and [unmarshal]
-  dataformat Data Format
 = the step [setBody] with the language
   language Language
 = `rest` at the top of the file to serve, [http] to call
@@ -171,9 +172,7 @@ constexpr std::string_view kComponents = R"(
   opentelemetry-metrics OpenTelemetry Metrics
 > use the step [validate] | use [choice] with `throwException`
   bean-validator Bean Validator
-  json-validator JSON Schema Validator
   schematron Schematron
-  validator Validator
 > use [setBody] with `simple`, or with `json` for documents
   chunk Chunk
   freemarker Freemarker
@@ -640,6 +639,18 @@ constexpr std::string_view kLanguages = R"(
 constexpr std::string_view kFormats = R"(
 >
   json JSON
+> Dromedary has it, but this build was made without it
+  avro Avro
+  base64 Base64
+  gzipDeflater GZip Deflater
+  jacksonXml Jackson XML
+  protobuf Protobuf
+  yaml YAML
+  zipDeflater Zip Deflater
+  zipFile Zip File
+> use [jacksonXml] | register a C++ function and call it by `process: {ref: name}`
+  groovyXml Groovy XML
+  jaxb JAXB
 = [json]
   fhirJson FHIR JSon
   groovyJson Groovy JSon
@@ -649,9 +660,7 @@ constexpr std::string_view kFormats = R"(
   univocityCsv uniVocity CSV
 > register a C++ function and call it by `process: {ref: name}`
   asn1 ASN.1 File
-  avro Avro
   barcode Barcode
-  base64 Base64
   beanio BeanIO
   bindy Bindy
   cbor CBOR
@@ -663,19 +672,14 @@ constexpr std::string_view kFormats = R"(
   flatpack Flatpack
   fory Fory
   grok Grok
-  groovyXml Groovy XML
-  gzipDeflater GZip Deflater
   hl7 HL7
   ical iCal
   iso8583 ISO-8583
-  jacksonXml Jackson XML
-  jaxb JAXB
   lzf LZF Deflate Compression
   mimeMultipart MIME Multipart
   parquetAvro Parquet File
   pgp PGP (Pretty Good Privacy Cryptographic)
   pqc PQC (Post-Quantum Cryptography)
-  protobuf Protobuf
   rss RSS
   smooks Smooks
   soap SOAP
@@ -687,9 +691,6 @@ constexpr std::string_view kFormats = R"(
   univocityFixed uniVocity Fixed Length
   univocityTsv uniVocity TSV
   xmlSecurity XML Security
-  yaml YAML
-  zipDeflater Zip Deflater
-  zipFile Zip File
 )";
 
 constexpr std::string_view kOptions = R"(
@@ -700,8 +701,6 @@ constexpr std::string_view kOptions = R"(
   * onRedeliveryRef retryWhileRef routePolicyRef shutdownRoute shutdownRunningTask
   * skipBindingOnErrorCode variableReceive variableSend
   bean beanType scope
-  json combineUnicodeSurrogates dateFormatPattern disableFeatures enableFeatures include
-  json maxStringLength timezone
   restConfiguration apiComponent apiHost apiVendorExtension bindingPackageScan componentProperty
   restConfiguration dataFormatProperty enableNoContentResponse
   restConfiguration hostNameResolver inlineRoutes jsonDataFormat producerApiDoc producerComponent
@@ -713,10 +712,6 @@ constexpr std::string_view kOptions = R"(
   expression inheritNamespaceTagName logNamespaces namespace nested option preCompile regex
   expression resultQName resultType saxon skipFirst source suppressExceptions threadSafety token
   expression unpackArray writeAsString xml
-> leave it out: there are no Java classes here
-  json allowJmsType allowUnmarshallType autoDiscoverObjectMapper autoDiscoverSchemaResolver
-  json collectionType jsonView moduleRefs namingStrategy objectMapper schemaResolver
-  json useDefaultObjectMapper useList
 > write the aggregation strategy as one C++ function
   * aggregationStrategyMethodAllowNull aggregationStrategyMethodName
 > leave it out: replies are merged in order

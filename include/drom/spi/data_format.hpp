@@ -13,6 +13,10 @@ class DataFormat {
  public:
   virtual ~DataFormat() = default;
   virtual Result<Value> marshal(const Value& body) const = 0;
+  // What marshal calls. Override it in a format that also reads or sets headers.
+  virtual Result<Value> marshal_with_headers(const Value& body, Headers&) const {
+    return marshal(body);
+  }
   virtual Result<Value> unmarshal(const Value& body) const = 0;
   // What the step calls. Override it in a format that also sets headers, on success only.
   virtual Result<Value> unmarshal_with_headers(const Value& body, Headers&) const {

@@ -1,5 +1,6 @@
 // marshal and unmarshal: write and read the body in one of the registered data formats. Plain.
 #include "drom/spi/data_format.hpp"
+#include "eip/through_variables.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -12,7 +13,8 @@ class Marshal final : public Processor {
   explicit Marshal(FormatPtr format) : format_(std::move(format)) {}
   void run(Batch& batch, Scope&) override {
     for (Exchange& exchange : batch) {
-      Result<Value> written = format_->marshal(exchange.message.body);
+      Result<Value> written =
+          format_->marshal_with_headers(exchange.message.body, exchange.message.headers);
       if (!written) {
         exchange.fail(std::move(written.error()));
         continue;
@@ -65,6 +67,7 @@ ConfigSpec marshal_spec() {
   spec.name = "marshal";
   spec.title = "Marshal";
   spec.doc = "Writes the body in a data format, so that it can be sent.";
+  add_body_variables(spec);
   spec.example = "- marshal:\n    json: {}\n";
   return spec;
 }
@@ -78,6 +81,7 @@ ConfigSpec unmarshal_spec() {
       "read fails with kind data, and the body keeps its original bytes.";
   spec.options = {
       option("allowNullBody", OptionType::boolean, "An empty body is no error.", "false")};
+  add_body_variables(spec);
   spec.example = "- unmarshal:\n    json: {}\n";
   return spec;
 }
@@ -99,14 +103,15 @@ FormatPtr make_format(const StepSpec& spec, BuildContext& context) {
   return format->make(clause_config(format->spec(), clause, context), context);
 }
 
-Step make_marshal(const StepSpec& spec, const Config&, BuildContext& context) {
+Step make_marshal(const StepSpec& spec, const Config& config, BuildContext& context) {
   FormatPtr format = make_format(spec, context);
-  return format ? Step(std::make_unique<Marshal>(std::move(format))) : Step();
+  return format ? through_variables(std::make_unique<Marshal>(std::move(format)), config) : Step();
 }
 Step make_unmarshal(const StepSpec& spec, const Config& config, BuildContext& context) {
   FormatPtr format = make_format(spec, context);
-  return format ? Step(std::make_unique<Unmarshal>(std::move(format), config.flag("allowNullBody")))
-                : Step();
+  if (!format) return {};
+  return through_variables(
+      std::make_unique<Unmarshal>(std::move(format), config.flag("allowNullBody")), config);
 }
 
 }  // namespace

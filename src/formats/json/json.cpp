@@ -1,10 +1,11 @@
 // JSON as a data format: value trees to text and back. Numbers keep their digits.
 #include <algorithm>
-#include <array>
 #include <cmath>
 
+#include "codec/jackson.hpp"
 #include "drom/base/json.hpp"
 #include "drom/spi/data_format.hpp"
+#include "model/body_text.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -23,33 +24,40 @@ bool all_finite(const Value& value) {
 
 class JsonFormat final : public DataFormat {
  public:
-  JsonFormat(bool pretty, bool set_content_type)
-      : pretty_(pretty), set_content_type_(set_content_type) {}
+  explicit JsonFormat(const codec::Jackson& options) : options_(options) {}
   Result<Value> marshal(const Value& body) const override {
     if (!all_finite(body))
       return Error(ErrorKind::data, "the body holds NaN or an infinity, which JSON cannot express");
-    return Value(pretty_ ? to_json_pretty(body) : to_json(body));
+    Value tree = options_.before_writing(body);
+    if (options_.wraps_root && !body.is_null()) {
+      Object root;
+      root.append(std::string(codec::java_name(body)), tree);
+      tree = std::move(root);
+    }
+    return Value(options_.pretty ? to_json_pretty(tree) : to_json(tree));
   }
   Result<Value> unmarshal(const Value& body) const override {
     if (!body.is_text() && !body.is_bytes()) return body;  // a tree already
-    Result<Value> read = read_json(body.letters());
+    Result<Value> read = parse(body.letters());
+    if (!read) {  // it can be UTF-16, as PowerShell writes it
+      std::string decoded;
+      if (text_to_parse(body, decoded) && !decoded.empty()) read = parse(decoded);
+    }
     if (!read && read.error().hint.empty() && !body.is_readable())
       read.error().hint = "it is no UTF-8: its sender must name the charset in the Content-Type";
-    return read;
+    return options_.after_reading(std::move(read));
   }
   std::string_view content_type() const override {
-    return set_content_type_ ? "application/json" : "";
+    return options_.sets_content_type ? "application/json" : "";
   }
 
  private:
-  bool pretty_;
-  bool set_content_type_;
-};
+  Result<Value> parse(std::string_view text) const {
+    return options_.strict ? parse_json(text) : read_json(text);
+  }
 
-// What a generic tree can stand for.
-constexpr std::array<std::string_view, 9> kTreeTypes = {"JsonNode",      "Map",        "HashMap",
-                                                        "LinkedHashMap", "List",       "ArrayList",
-                                                        "Object",        "JsonObject", "JsonArray"};
+  codec::Jackson options_;
+};
 
 ConfigSpec json_format_spec() {
   ConfigSpec spec;
@@ -63,32 +71,20 @@ ConfigSpec json_format_spec() {
                   {"Jackson", "jackson", "Gson", "gson", "Fastjson", "fastjson", "Johnzon",
                    "johnzon", "Jsonb", "jsonb"},
                   "Accepted for Camel's sake; there is one JSON library.", "Jackson"),
-      option("prettyPrint", OptionType::boolean, "Writes with line breaks and indentation.",
-             "false"),
-      option("contentTypeHeader", OptionType::boolean,
-             "Marshal sets the header Content-Type to application/json.", "true"),
-      option(
-          "unmarshalType", OptionType::text,
-          "Accepted when it is a generic type (JsonNode, Map, List); the result is a tree anyway."),
-      option("moduleClassNames", OptionType::text,
-             "Accepted for Camel's sake; there are no modules."),
+      {.name = "namingStrategy",
+       .doc = "Has no effect: as in Camel, the keys of maps stay as they are."},
+      codec::flag_option("combineUnicodeSurrogates", "Has no effect: emoji are never escaped.", ""),
   };
+  codec::Jackson::add_options(spec, "application/json");
+  spec.foreign.push_back({"schemaResolver", "send the message to json-validator to check it"});
   spec.scalar = "library";
   spec.example = "- marshal:\n    json: {prettyPrint: true}\n";
   return spec;
 }
 
 std::unique_ptr<DataFormat> make_json_format(const Config& config, BuildContext& context) {
-  const std::string& type = config.text("unmarshalType");
-  const std::string_view simple = std::string_view(type).substr(type.rfind('.') + 1);
-  if (!type.empty() &&
-      std::find(kTreeTypes.begin(), kTreeTypes.end(), simple) == kTreeTypes.end()) {
-    context.diagnostics().error(
-        "E0505", config.where("unmarshalType"), "JSON cannot be read into the class '" + type + "'",
-        "leave unmarshalType out: the body becomes a tree with the same fields");
-    return nullptr;
-  }
-  return std::make_unique<JsonFormat>(config.flag("prettyPrint"), config.flag("contentTypeHeader"));
+  const std::optional<codec::Jackson> options = codec::Jackson::read(config, context);
+  return options ? std::make_unique<JsonFormat>(*options) : nullptr;
 }
 
 }  // namespace

@@ -1,0 +1,225 @@
+#include <algorithm>
+#include <bit>
+
+#include "base/utf8.hpp"
+#include "codec/avro/schema.hpp"
+#include "codec/binary.hpp"
+#include "codec/walk.hpp"
+#include "config/option_value.hpp"
+#include "drom/base/json.hpp"
+
+namespace drom::avro {
+namespace {
+
+using codec::Walk;
+
+constexpr const char* kSchemaHint = "the schema must be the one that the data was written with";
+
+Value to_decimal(std::string number, size_t scale) {
+  const bool negative = !number.empty() && (number[0] & 0x80) != 0;
+  if (negative) negate(number);
+  std::string out;
+  while (!number.erase(0, number.find_first_not_of('\0')).empty() || out.size() <= scale) {
+    unsigned rest = 0;
+    for (char& byte : number) {
+      rest = rest << 8 | static_cast<uint8_t>(byte);
+      byte = static_cast<char>(rest / 10);
+      rest %= 10;
+    }
+    out += static_cast<char>('0' + rest);
+  }
+  if (scale > 0) out.insert(scale, ".");
+  if (negative) out += '-';
+  std::ranges::reverse(out);
+  return Decimal{std::move(out)};
+}
+
+// A time outside the years 1 to 9999 stays a number.
+Value with_logical(int64_t number, Logical logical) {
+  if (logical == Logical::none) return number;
+  const int64_t unit = logical == Logical::date     ? 86'400'000'000
+                       : logical == Logical::millis ? 1000
+                                                    : 1;
+  if (number < -62'135'596'800'000'000 / unit || number >= 253'402'300'800'000'000 / unit)
+    return number;
+  const WallTime time{microseconds(number * unit)};
+  return logical == Logical::date ? Value(to_iso8601(time).substr(0, 10)) : Value(time);
+}
+
+class Reader {
+ public:
+  Reader(std::string_view bytes, Walk& walk) : rest_(bytes), walk_(walk) {}
+
+  Value datum(const Type& type) {
+    if (!walk_.ok()) return {};
+    switch (type.kind) {
+      case Kind::null: return {};
+      case Kind::boolean: return walk_.integer(static_cast<int64_t>(little_endian(1)), 0, 1) == 1;
+      case Kind::int32:
+        return with_logical(walk_.integer(number(), INT32_MIN, INT32_MAX), type.logical);
+      case Kind::int64: return with_logical(number(), type.logical);
+      case Kind::float32:
+        return codec::widened(std::bit_cast<float>(static_cast<uint32_t>(little_endian(4))));
+      case Kind::float64: return std::bit_cast<double>(little_endian(8));
+      case Kind::bytes: return binary(take(number()), type);
+      case Kind::fixed: return binary(take(type.size), type);
+      case Kind::string: return text();
+      case Kind::record: return record(type);
+      case Kind::enumeration: {
+        const Field* const symbol = one_of(type.fields);
+        return symbol && walk_.spend(symbol->name.size()) ? Value(symbol->name) : Value();
+      }
+      case Kind::choice: {
+        const Type* const* const branch = one_of(type.parts);
+        return branch ? datum(**branch) : Value();
+      }
+      case Kind::array: {
+        List out;
+        while (const uint64_t count = block()) items(*type.parts[0], count, out);
+        return out;
+      }
+      case Kind::map: return map(*type.parts[0]);
+    }
+    return {};
+  }
+
+  Result<Value> container(size_t bytes_max) {
+    Type bytes;
+    bytes.kind = Kind::bytes;
+    const Value header = map(bytes);
+    const std::string_view marker = take(kMarkerSize);
+    const Value* const json = header.as_object()->find("avro.schema");
+    const Value* const packing = header.as_object()->find("avro.codec");
+    const std::string_view method = packing ? packing->raw() : "null";
+    if (method != "null" && method != "deflate")
+      walk_.fail("the codec " + in_quotes(method) + " is not supported",
+                 "write the file with deflate");
+    if (!json) walk_.fail("the file has no schema");
+    if (!walk_.ok()) return walk_.result({});
+    const Result<Value> document = parse_json(json->raw());
+    const Result<Schema> schema = document ? parse_schema(*document) : document.error();
+    if (!schema) return schema.error();
+    List out;
+    while (!rest_.empty() && walk_.ok()) {
+      const int64_t count = number();
+      Result<std::string> data = std::string(take(number()));
+      if (take(kMarkerSize) != marker) walk_.fail("a block does not end with the file's marker");
+      if (method == "deflate" && walk_.ok())
+        data = codec::decompress(*data, codec::Framing::none, bytes_max);
+      if (!data) return data.error();
+      Reader inner(*data, walk_);
+      inner.items(*schema->types[0], count, out);
+      inner.finish();
+    }
+    return walk_.result(std::move(out));
+  }
+
+  void finish() {
+    if (!rest_.empty())
+      walk_.fail(std::to_string(rest_.size()) + " bytes follow the value", kSchemaHint);
+  }
+
+ private:
+  std::string_view take(uint64_t size) {
+    if (size > rest_.size()) walk_.fail("the data ends too early", kSchemaHint);
+    if (!walk_.ok() || !walk_.spend(size)) return {};
+    return std::exchange(rest_, rest_.substr(size)).substr(0, size);
+  }
+  uint64_t little_endian(size_t size) {
+    const std::string_view bytes = take(size);
+    uint64_t out = 0;
+    for (size_t i = bytes.size(); i-- > 0;) out = out << 8 | static_cast<uint8_t>(bytes[i]);
+    return out;
+  }
+  int64_t number() {
+    uint64_t bits = 0;
+    for (int shift = 0;; shift += 7) {
+      const uint64_t byte = little_endian(1);
+      if (shift == 63 && byte > 1) walk_.fail("a number has more than 64 bits", kSchemaHint);
+      if (!walk_.ok()) return 0;
+      bits |= (byte & 0x7F) << shift;
+      if (byte < 0x80) return static_cast<int64_t>((bits >> 1) ^ -(bits & 1));
+    }
+  }
+  std::string_view text() {
+    const std::string_view out = take(number());
+    if (find_invalid_utf8(out) != std::string::npos)
+      walk_.fail("the text is not UTF-8", kSchemaHint);
+    return out;
+  }
+  Value binary(std::string_view bytes, const Type& type) {
+    constexpr size_t kDecimalBytesMax = 512;
+    if (type.logical != Logical::decimal) return Bytes(std::string(bytes));
+    if (bytes.size() > kDecimalBytesMax) walk_.fail("the decimal is too long", kSchemaHint);
+    // The square stands for the time of the conversion.
+    if (!walk_.spend(type.scale + bytes.size() * bytes.size())) return {};
+    return to_decimal(std::string(bytes), type.scale);
+  }
+  template <class T>
+  const T* one_of(const std::vector<T>& choices) {
+    const int64_t index = number();
+    if (index >= 0 && index < std::ssize(choices)) return &choices[index];
+    walk_.fail("the type has no alternative " + std::to_string(index), kSchemaHint);
+    return nullptr;
+  }
+
+  // The number of items. A negative one is followed by the block's size.
+  uint64_t block() {
+    const int64_t count = number();
+    if (count >= 0) return count;
+    number();
+    return -static_cast<uint64_t>(count);
+  }
+  void items(const Type& type, uint64_t count, List& out) {
+    // Items can take no bytes at all, so a false count must fail before it fills the memory.
+    if (count > rest_.size()) walk_.spend(std::min<uint64_t>(count, UINT32_MAX) * 1024);
+    for (; count > 0 && walk_.ok(); --count) {
+      const Walk::Level level(walk_, out.size());
+      out.push_back(datum(type));
+    }
+  }
+  Value map(const Type& type) {
+    codec::ObjectBuilder out;
+    while (uint64_t count = block()) {
+      for (; count > 0 && walk_.ok(); --count) {
+        const std::string_view key = text();
+        const Walk::Level level(walk_, key);
+        out.slot(key).first = datum(type);
+      }
+    }
+    return out.take();
+  }
+  Value record(const Type& type) {
+    Object out;
+    out.reserve(type.fields.size());
+    for (const Field& field : type.fields) {
+      const Walk::Level level(walk_, field.name);
+      if (!walk_.ok()) break;
+      out.append(field.name, datum(*field.type));
+    }
+    return out;
+  }
+
+  std::string_view rest_;
+  Walk& walk_;
+};
+
+}  // namespace
+
+Result<Value> read_datum(const Schema& schema, std::string_view bytes, size_t bytes_max) {
+  Walk walk("invalid Avro", bytes_max);
+  Reader reader(bytes, walk);
+  Value out = reader.datum(*schema.types[0]);
+  reader.finish();
+  return walk.result(std::move(out));
+}
+
+Result<Value> read_container(std::string_view bytes, size_t bytes_max) {
+  if (!bytes.starts_with(kMagic))
+    return Error(ErrorKind::data, "the body is not an Avro container file",
+                 "a single datum needs `schema` without `container`");
+  Walk walk("invalid Avro file", bytes_max);
+  return Reader(bytes.substr(kMagic.size()), walk).container(bytes_max);
+}
+
+}  // namespace drom::avro

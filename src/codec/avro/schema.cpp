@@ -1,0 +1,147 @@
+#include "codec/avro/schema.hpp"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <set>
+
+#include "codec/walk.hpp"
+#include "config/option_value.hpp"
+#include "drom/base/json.hpp"
+
+namespace drom::avro {
+namespace {
+
+using codec::Walk;
+
+constexpr std::array<std::string_view, 13> kKinds = {
+    "null",   "boolean", "int",  "long",  "float", "double", "bytes",
+    "string", "record",  "enum", "fixed", "array", "map"};
+constexpr int64_t kPrecisionMax = 1000;  // converting a decimal takes quadratic time
+
+Value member(const Value& node, std::string_view name) {
+  const Value* const found = node.is_object() ? node.as_object()->find(name) : nullptr;
+  return found ? *found : Value();
+}
+
+std::string full_name(const std::string& name, const std::string& space) {
+  return space.empty() || name.find('.') != std::string::npos ? name : space + "." + name;
+}
+
+class Parser {
+ public:
+  Result<Schema> parse(const Value& document) {
+    type(document, "");
+    if (!walk_.ok()) return walk_.result({}).error();
+    schema_.json = to_json(document);
+    return std::move(schema_);
+  }
+
+ private:
+  const Type* type(const Value& node, const std::string& space) {
+    Type& out = *schema_.types.emplace_back(std::make_unique<Type>());
+    if (!walk_.spend(sizeof(Type) + space.size())) return &out;
+    if (node.is_list()) return choice(out, *node.as_list(), space);
+    out.name = node.is_object() ? text(node, "type") : walk_.text(node);
+    out.kind = static_cast<Kind>(std::ranges::find(kKinds, out.name) - kKinds.begin());
+    if (out.name == "error") out.kind = Kind::record;
+    if (out.kind == Kind::choice || (out.kind > Kind::string && !node.is_object())) {
+      for (const std::string& name : {full_name(out.name, space), out.name})
+        if (named_.contains(name)) return named_[name];
+      walk_.fail("unknown type " + in_quotes(out.name), "define a type before its first use");
+    } else if (out.kind == Kind::array || out.kind == Kind::map) {
+      out.parts.push_back(type_at(node, out.kind == Kind::array ? "items" : "values", space));
+    } else if (out.kind > Kind::string) {
+      define(out, node, space);
+    }
+    read_logical(out, node);
+    return &out;
+  }
+
+  const Type* choice(Type& out, const List& branches, const std::string& space) {
+    out.kind = Kind::choice;
+    for (const Value& branch : branches) {
+      const Walk::Level level(walk_, out.parts.size());
+      if (branch.is_list()) walk_.fail("a union cannot contain a union");
+      if (!walk_.ok()) break;
+      out.parts.push_back(type(branch, space));
+      if (out.name.size() < 200)
+        out.name += (out.name.empty() ? "" : " or ") + out.parts.back()->name;
+    }
+    return &out;
+  }
+
+  void define(Type& out, const Value& node, const std::string& outer) {
+    const Value own = member(node, "namespace");
+    out.name = full_name(text(node, "name"), own.is_null() ? outer : own.to_text());
+    if (!named_.emplace(out.name, &out).second)
+      walk_.fail(in_quotes(out.name) + " is defined twice");
+    if (out.kind == Kind::fixed) {
+      out.size = integer(node, "size", 0, INT32_MAX);
+      return;
+    }
+    const size_t dot = out.name.rfind('.');
+    const std::string space = out.name.substr(0, dot == std::string::npos ? 0 : dot);
+    const bool is_record = out.kind == Kind::record;
+    const char* const key = is_record ? "fields" : "symbols";
+    const Walk::Level list_level(walk_, key);
+    const Value items = member(node, key);
+    if (!items.is_list()) return walk_.expected("a list", items);
+    std::set<std::string> names;
+    for (const Value& item : *items.as_list()) {
+      const Walk::Level level(walk_, out.fields.size());
+      Field field{.name = is_record ? text(item, "name") : walk_.text(item)};
+      if (!names.insert(field.name).second) walk_.fail(in_quotes(field.name) + " is defined twice");
+      if (!walk_.ok()) return;
+      if (is_record) {
+        field.type = type_at(item, "type", space);
+        if (const Value* const fallback = item.as_object()->find("default"))
+          field.fallback = *fallback;
+      }
+      out.fields.push_back(std::move(field));
+    }
+  }
+
+  // Any other logical type counts as its underlying type, as the specification says.
+  void read_logical(Type& out, const Value& node) {
+    const std::string name = member(node, "logicalType").to_text();
+    if (name == "date" && out.kind == Kind::int32) out.logical = Logical::date;
+    if (name == "timestamp-millis" && out.kind == Kind::int64) out.logical = Logical::millis;
+    if (name == "timestamp-micros" && out.kind == Kind::int64) out.logical = Logical::micros;
+    if (name != "decimal" || (out.kind != Kind::bytes && out.kind != Kind::fixed)) return;
+    out.logical = Logical::decimal;
+    out.precision = integer(node, "precision", 1, kPrecisionMax);
+    if (!member(node, "scale").is_null()) out.scale = integer(node, "scale", 0, out.precision);
+  }
+
+  const Type* type_at(const Value& node, std::string_view key, const std::string& space) {
+    const Walk::Level level(walk_, key);
+    return type(member(node, key), space);
+  }
+  std::string text(const Value& node, std::string_view key) {
+    const Walk::Level level(walk_, key);
+    return walk_.text(member(node, key));
+  }
+  int64_t integer(const Value& node, std::string_view key, int64_t least, int64_t most) {
+    const Walk::Level level(walk_, key);
+    return walk_.integer(member(node, key), least, most);
+  }
+
+  Walk walk_{"invalid Avro schema", size_t{64} << 20};
+  Schema schema_;
+  std::map<std::string, const Type*> named_;
+};
+
+}  // namespace
+
+Result<Schema> parse_schema(const Value& document) { return Parser().parse(document); }
+
+void negate(std::string& number) {
+  unsigned carry = 1;
+  for (size_t i = number.size(); i-- > 0; carry >>= 8) {
+    carry += static_cast<uint8_t>(~number[i]);
+    number[i] = static_cast<char>(carry);
+  }
+}
+
+}  // namespace drom::avro

@@ -1,0 +1,112 @@
+#include "codec/binary.hpp"
+
+#define ZLIB_CONST
+#include <zlib.h>
+
+#include "base/base64.hpp"
+
+namespace drom::codec {
+namespace {
+
+int window_of(Framing framing) {
+  return framing == Framing::gzip   ? MAX_WBITS + 16
+         : framing == Framing::zlib ? MAX_WBITS
+                                    : -MAX_WBITS;
+}
+
+}  // namespace
+
+Result<std::string_view> bytes_of(const Value& body, std::string_view format) {
+  if (body.is_text() || body.is_bytes()) return body.raw();
+  return Error(ErrorKind::data,
+               std::string(format) + " needs text or bytes, but the body is " +
+                   std::string(to_string(body.kind())),
+               body.is_null() ? "" : "marshal it first, for example with json");
+}
+
+Result<Value> unpacked(Result<std::string> bytes) {
+  if (!bytes) return bytes.error();
+  return Value(Bytes::received(Bytes(std::move(*bytes))));
+}
+
+Result<std::string> read_base64(std::string_view text) {
+  std::string letters;
+  letters.reserve(text.size() + 2);
+  bool padded = false;
+  for (size_t i = 0; i < text.size(); ++i) {
+    const char c = text[i] == '-' ? '+' : text[i] == '_' ? '/' : text[i];
+    const bool is_letter =
+        (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '/' && c <= '9') || c == '+';
+    if (is_letter && !padded) {
+      letters += c;
+    } else if (c == '=') {
+      padded = true;
+    } else if (c != '\n' && c != '\r' && c != ' ' && c != '\t') {
+      return Error(ErrorKind::data,
+                   "invalid base64: byte " + std::to_string(i) +
+                       (is_letter ? " follows the padding" : " is not in its alphabet"));
+    }
+  }
+  if (letters.size() % 4 == 1)
+    return Error(ErrorKind::data, "invalid base64: it ends inside a byte");
+  letters.append((4 - letters.size() % 4) % 4, '=');
+  return decode_base64(letters).value_or("");
+}
+
+Result<std::string> compress(std::string_view bytes, Framing framing, int level) {
+  if (bytes.size() > INT32_MAX) return Error(ErrorKind::data, "cannot compress more than 2 GiB");
+  z_stream stream{};
+  if (deflateInit2(&stream, level, Z_DEFLATED, window_of(framing), 8, Z_DEFAULT_STRATEGY) != Z_OK)
+    return Error(ErrorKind::transient, "no memory to compress");
+  gz_header header{};
+  header.os = 255;  // unknown, as Java writes it
+  if (framing == Framing::gzip) deflateSetHeader(&stream, &header);
+  // zlib reports the end only if room is left.
+  std::string out(deflateBound(&stream, bytes.size()) + 16, '\0');
+  stream.next_in = reinterpret_cast<const Bytef*>(bytes.data());
+  stream.avail_in = static_cast<uInt>(bytes.size());
+  stream.next_out = reinterpret_cast<Bytef*>(out.data());
+  stream.avail_out = static_cast<uInt>(out.size());
+  const int result = deflate(&stream, Z_FINISH);
+  out.resize(stream.total_out);
+  out.shrink_to_fit();
+  deflateEnd(&stream);
+  if (result != Z_STREAM_END) return Error(ErrorKind::bug, "zlib has not finished compressing");
+  return out;
+}
+
+Result<std::string> decompress(std::string_view bytes, Framing framing, size_t bytes_max) {
+  if (bytes.size() > UINT32_MAX) return Error(ErrorKind::data, "cannot unpack more than 4 GiB");
+  z_stream stream{};
+  if (inflateInit2(&stream, window_of(framing)) != Z_OK)
+    return Error(ErrorKind::transient, "no memory to unpack");
+  const std::unique_ptr<z_stream, int (*)(z_stream*)> owner(&stream, inflateEnd);
+  stream.next_in = reinterpret_cast<const Bytef*>(bytes.data());
+  stream.avail_in = static_cast<uInt>(bytes.size());
+  const std::string subject = framing == Framing::gzip ? "the gzip data " : "the deflate data ";
+  std::string out;
+  for (char block[16 * 1024];;) {
+    stream.next_out = reinterpret_cast<Bytef*>(block);
+    stream.avail_out = sizeof block;
+    const int result = inflate(&stream, Z_NO_FLUSH);
+    const size_t count = sizeof block - stream.avail_out;
+    if (count > bytes_max - out.size())
+      return Error(ErrorKind::data,
+                   subject + "unpacks to more than " + std::to_string(bytes_max) + " bytes",
+                   framing == Framing::none ? "" : "raise maxDecompressedSize");
+    out.append(block, count);
+    if (result == Z_OK) continue;
+    const size_t used = bytes.size() - stream.avail_in;
+    if (result != Z_STREAM_END)
+      return Error(ErrorKind::data,
+                   subject + "is invalid at byte " + std::to_string(used) + ": " +
+                       (stream.msg ? stream.msg : "it ends too early"),
+                   bytes.starts_with("PK") ? "it looks like a zip archive: use zipFile" : "");
+    // Python's Avro writers leave a part of a checksum behind a block, and tar pads with zeros.
+    if (framing == Framing::none || bytes.find_first_not_of('\0', used) == std::string_view::npos)
+      return out;
+    inflateReset(&stream);  // a further member
+  }
+}
+
+}  // namespace drom::codec

@@ -1,0 +1,27 @@
+// JSON Schema, drafts 4 to 2020-12. A keyword that cannot be checked is an error of load().
+// A schema is immutable; any thread.
+#pragma once
+
+#include <filesystem>
+#include <memory>
+#include <optional>
+
+#include "drom/base/value.hpp"
+
+namespace drom::json_schema {
+
+struct Compiled;
+
+class Schema {
+ public:
+  // `asserts_formats` unset: as the draft says. Errors are of kind config.
+  static Result<Schema> load(const std::filesystem::path& file,
+                             std::optional<bool> asserts_formats);
+  Result<void> validate(const Value& value) const;
+  bool skips_formats() const;  // it has a `format` that is only an annotation
+
+ private:
+  std::shared_ptr<const Compiled> compiled_;
+};
+
+}  // namespace drom::json_schema

@@ -1,0 +1,124 @@
+#include "codec/options.hpp"
+
+#include <fstream>
+
+#include "drom/base/json.hpp"
+#include "model/body_text.hpp"
+
+namespace drom::codec {
+
+namespace fs = std::filesystem;
+
+OptionSpec flag_option(std::string name, std::string doc, std::string fallback) {
+  return {.name = std::move(name),
+          .type = OptionType::boolean,
+          .doc = std::move(doc),
+          .fallback = std::move(fallback)};
+}
+
+OptionSpec result_size_option() {
+  return {.name = "maxResultSize",
+          .type = OptionType::size,
+          .doc = "A message fails if its result needs more memory.",
+          .fallback = "512MB",
+          .minimum = 1};
+}
+
+OptionSpec decompressed_size_option() {
+  return {.name = "maxDecompressedSize",
+          .type = OptionType::size,
+          .doc = "A message fails if it unpacks to more.",
+          .fallback = "256MB",
+          .minimum = 1};
+}
+
+OptionSpec tree_type_option() {
+  return {
+      .name = "unmarshalType",
+      .doc =
+          "Accepted when it is a generic type (JsonNode, Map, List); the result is a tree anyway."};
+}
+
+void add_mapper_options(ConfigSpec& spec, const std::string& content_type) {
+  const std::string unused = "Has no effect: there are no Java classes.";
+  spec.options.push_back(
+      flag_option("contentTypeHeader",
+                  "Marshal sets the header Content-Type to " + content_type + ".", "true"));
+  spec.options.push_back(tree_type_option());
+  for (const char* name : {"moduleClassNames", "jsonView"})
+    spec.options.push_back({.name = name, .doc = unused});
+  for (const char* name : {"useDefaultObjectMapper", "autoDiscoverObjectMapper",
+                           "autoDiscoverSchemaResolver", "allowJmsType", "allowUnmarshallType"})
+    spec.options.push_back(flag_option(name, unused, ""));
+  for (const char* name : {"objectMapper", "xmlMapper", "moduleRefs"})
+    spec.foreign.push_back({name, "it names a Java object: set the options of the format instead"});
+  for (const char* name : {"timezone", "dateFormatPattern"})
+    spec.foreign.push_back(
+        {name, "times are written in ISO 8601 and UTC; ${date:...} gives other forms"});
+}
+
+bool check_tree_type(const Config& config, std::string_view option, BuildContext& context) {
+  const std::string& type = config.text(option);
+  const std::string_view simple = std::string_view(type).substr(type.rfind('.') + 1);
+  for (const char* generic :
+       {"", "JsonNode", "ObjectNode", "ArrayNode", "Map", "HashMap", "LinkedHashMap", "List",
+        "ArrayList", "LinkedList", "Collection", "Object", "JsonObject", "JsonArray"})
+    if (simple == generic) return true;
+  context.diagnostics().error(
+      "E0505", config.where(option), "the body cannot be read into the class '" + type + "'",
+      "leave " + std::string(option) + " out: the body becomes a tree with the same fields");
+  return false;
+}
+
+std::nullptr_t refuse(const Error& error, const Location& where, BuildContext& context) {
+  context.diagnostics().error("E0505", where, error.what, error.hint);
+  return nullptr;
+}
+
+Result<fs::path> find_schema(std::string_view name, const Location& where) {
+  const auto strip = [&](std::string_view prefix) {
+    const bool found = name.starts_with(prefix);
+    if (found) name.remove_prefix(prefix.size());
+    return found;
+  };
+  strip("resource:");
+  const bool is_file = strip("file://") || strip("file:");
+  if (strip("classpath:")) strip("/");
+  if (name.find("://") != std::string_view::npos)
+    return Error(ErrorKind::config, "schemas are not fetched from the network",
+                 "save the schema as a file beside the route");
+  const fs::path beside = (where.file ? fs::path(*where.file).parent_path() : fs::path()) / name;
+  std::error_code missing;
+  for (const fs::path& path : {is_file ? fs::path(name) : beside, beside, fs::path(name)})
+    if (fs::is_regular_file(path, missing)) return path;
+  return Error(ErrorKind::config, "there is no schema file '" + std::string(name) + "'",
+               "it is looked for beside the route file and in the working directory");
+}
+
+Result<std::string> read_schema(const Result<fs::path>& path) {
+  if (!path) return path.error();
+  const auto failure = [&](const std::string& why) {
+    return Error(ErrorKind::config, "cannot read the schema '" + path->string() + "': " + why);
+  };
+  std::error_code error;
+  const uintmax_t size = fs::file_size(*path, error);
+  if (error) return failure(error.message());
+  if (size > uintmax_t{16} << 20) return failure("it has more than 16 MiB");
+  std::string out(size, '\0');
+  if (!std::ifstream(*path, std::ios::binary).read(out.data(), std::ssize(out)))
+    return failure(std::generic_category().message(errno));
+  return out;
+}
+
+Result<Value> read_json_schema(const Result<fs::path>& path) {
+  Result<std::string> bytes = read_schema(path);
+  if (!bytes) return bytes.error();
+  const Value content = Bytes(std::move(*bytes));
+  std::string buffer;
+  const Result<std::string_view> text = text_to_parse(content, buffer);
+  Result<Value> document = text ? parse_json(*text) : text.error();
+  if (document) return document;
+  return Error(ErrorKind::config, path->string() + ": " + document.error().what);
+}
+
+}  // namespace drom::codec

@@ -1,0 +1,28 @@
+// Options and schema files that several data formats and validators share. Load time.
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "drom/spi/build_context.hpp"
+
+namespace drom::codec {
+
+OptionSpec flag_option(std::string name, std::string doc, std::string fallback = "false");
+OptionSpec result_size_option();        // maxResultSize
+OptionSpec decompressed_size_option();  // maxDecompressedSize
+OptionSpec tree_type_option();          // unmarshalType
+// Adds contentTypeHeader, unmarshalType and the options that configure Jackson's Java objects.
+void add_mapper_options(ConfigSpec& spec, const std::string& content_type);
+
+// Each of these reports the problem and returns false or null.
+bool check_tree_type(const Config& config, std::string_view option, BuildContext& context);
+std::nullptr_t refuse(const Error& error, const Location& where, BuildContext& context);
+
+// Finds `file:NAME` in the working directory, then beside the route file; `classpath:NAME` and a
+// bare name in the opposite order.
+Result<std::filesystem::path> find_schema(std::string_view name, const Location& where);
+Result<std::string> read_schema(const Result<std::filesystem::path>& path);
+Result<Value> read_json_schema(const Result<std::filesystem::path>& path);
+
+}  // namespace drom::codec

@@ -1,0 +1,105 @@
+// dataformat: the steps marshal and unmarshal as an endpoint.
+#include "codec/validator.hpp"
+#include "drom/spi/data_format.hpp"
+
+namespace drom {
+namespace {
+
+class Convert final : public Processor {
+ public:
+  Convert(std::unique_ptr<DataFormat> format, bool writes)
+      : format_(std::move(format)), writes_(writes) {}
+  void run(Batch& batch, Scope&) override {
+    for (Exchange& exchange : batch) {
+      if (Result<Value> body = convert(exchange.message)) {
+        exchange.message.body = std::move(*body);
+      } else {
+        exchange.fail(std::move(body.error()));
+      }
+    }
+  }
+
+ private:
+  Result<Value> convert(Message& message) const {
+    if (!writes_ && message.body.is_null())
+      return Error(ErrorKind::data, "there is no body to unmarshal");
+    if (!writes_) return format_->unmarshal_with_headers(message.body, message.headers);
+    Result<Value> out = format_->marshal_with_headers(message.body, message.headers);
+    if (out && !format_->content_type().empty())
+      message.headers.set("Content-Type", format_->content_type());
+    return out;
+  }
+
+  std::unique_ptr<DataFormat> format_;
+  bool writes_;
+};
+
+ConfigSpec dataformat_spec() {
+  ConfigSpec spec;
+  spec.name = "dataformat";
+  spec.title = "Data Format";
+  spec.doc = "Marshals or unmarshals the body. Further parameters are the options of the format.";
+  spec.syntax = "dataformat:name:operation";
+  spec.produces = true;
+  spec.free_parameters = true;
+  spec.options = {
+      {.name = "name",
+       .doc = "The data format.",
+       .example = "base64",
+       .required = true,
+       .path = true},
+      {.name = "operation",
+       .type = OptionType::enumeration,
+       .doc = "The direction.",
+       .example = "marshal",
+       .values = {"marshal", "unmarshal"},
+       .required = true,
+       .path = true},
+  };
+  spec.example =
+      "- route:\n    from:\n      uri: direct:encode\n      steps:\n        - to: dataformat:base64:marshal?lineLength=0\n";
+  return spec;
+}
+
+// Camel names these endpoints after the library.
+std::string format_name(const std::string& name) {
+  if (name == "jackson" || name == "gson" || name == "fastjson" || name == "jsonb") return "json";
+  return name == "snakeYaml" ? "yaml" : name;
+}
+
+Result<std::unique_ptr<Endpoint>> make_dataformat(const Config& config, BuildContext& context) {
+  const std::string& name = config.text("name");
+  const FormatInfo* const info = context.registry().format(format_name(name));
+  if (!info)
+    return Error(ErrorKind::config, "unknown data format '" + name + "'",
+                 did_you_mean(name, context.registry().format_names()));
+  std::vector<OptionText> options;
+  for (const auto& [key, text] : config.extra()) {
+    OptionText& written = options.emplace_back();
+    written.name = key;
+    written.text = text;
+    written.where = config.where();
+    written.data = true;  // its placeholders are resolved already
+  }
+  Diagnostics problems;
+  const Config own =
+      Config::validate(info->spec(), options, config.where(), context.properties(), problems);
+  if (problems.has_errors())
+    return Error(ErrorKind::config, problems.items().front().what, problems.items().front().hint);
+  std::unique_ptr<DataFormat> format = info->make(own, context);
+  if (!format)
+    return Error(ErrorKind::config, "the options of the data format " + name + " are wrong");
+  const std::string& operation = config.text("operation");
+  return codec::processor_endpoint(
+      "dataformat:" + name + ":" + operation,
+      std::make_unique<Convert>(std::move(format), operation == "marshal"));
+}
+
+}  // namespace
+
+void register_dataformat_connector(Registry& registry) {
+  registry.add(
+      ComponentInfo{.scheme = "dataformat", .spec = dataformat_spec, .make = make_dataformat});
+}
+
+}  // namespace drom

@@ -1,0 +1,1 @@
+drom_connector(json_validator)

@@ -1,0 +1,103 @@
+// Avro as a data format: one datum by a given schema, or a container file.
+#include "codec/avro/schema.hpp"
+#include "codec/binary.hpp"
+#include "codec/options.hpp"
+#include "config/option_value.hpp"
+#include "drom/base/json.hpp"
+#include "drom/spi/data_format.hpp"
+
+namespace drom {
+namespace {
+
+Error no_schema() {
+  return Error(ErrorKind::config, "avro needs a schema",
+               "set `schema` to an .avsc file; only unmarshal with `container: true` needs none");
+}
+
+class AvroFormat final : public DataFormat {
+ public:
+  AvroFormat(avro::Schema schema, const Config& config, Rng& rng)
+      : schema_(std::move(schema)),
+        rng_(rng),
+        container_(config.flag("container")),
+        sets_content_type_(config.flag("contentTypeHeader")),
+        bytes_max_(config.integer("maxResultSize")) {}
+
+  Result<Value> marshal(const Value& body) const override {
+    if (schema_.types.empty()) return no_schema();
+    if (!container_) return avro::write_datum(schema_, body, bytes_max_);
+    const std::string id = rng_.uuid();
+    return avro::write_container(schema_, body.is_list() ? *body.as_list() : List(1, body),
+                                 id.substr(id.size() - avro::kMarkerSize), bytes_max_);
+  }
+  Result<Value> unmarshal(const Value& body) const override {
+    const Result<std::string_view> bytes = codec::bytes_of(body, "avro");
+    if (!bytes) return bytes.error();
+    if (container_) return avro::read_container(*bytes, bytes_max_);
+    Result<Value> out = avro::read_datum(schema_, *bytes, bytes_max_);
+    if (!out && bytes->starts_with(avro::kMagic)) out.error().hint = "set container: true";
+    if (!out && bytes->starts_with(std::string(2, '\0')))
+      out.error().hint += "; it seems to begin with the prefix of a schema registry";
+    return out;
+  }
+  std::string_view content_type() const override {
+    return sets_content_type_ ? "application/avro" : "";
+  }
+
+ private:
+  avro::Schema schema_;
+  Rng& rng_;
+  bool container_;
+  bool sets_content_type_;
+  size_t bytes_max_;
+};
+
+ConfigSpec avro_spec() {
+  ConfigSpec spec;
+  spec.name = "avro";
+  spec.title = "Avro";
+  spec.doc = "Value trees to Avro's binary encoding and back, by a schema.";
+  spec.options = {
+      {.name = "schema",
+       .doc = "The schema file, or the schema itself as JSON text.",
+       .example = "order.avsc"},
+      codec::flag_option("container",
+                         "The body is an .avro file: a list of data with its own schema."),
+      {.name = "library",
+       .type = OptionType::enumeration,
+       .doc = "Has no effect: both write the same bytes.",
+       .values = {"Jackson", "ApacheAvro", "avroJackson"}},
+      codec::result_size_option(),
+  };
+  codec::add_mapper_options(spec, "application/avro");
+  for (const char* name : {"instanceClassName", "schemaResolver"})
+    spec.foreign.push_back({name, "set `schema` to the .avsc file"});
+  spec.example = "- unmarshal:\n    avro: {container: true}\n";
+  return spec;
+}
+
+Result<avro::Schema> load_schema(const Config& config) {
+  const std::string_view text = trimmed(config.text("schema"));
+  if (text.empty() && config.flag("container")) return avro::Schema();
+  if (text.empty()) return no_schema();
+  const Result<Value> document =
+      text.find_first_of("{[\"") == 0
+          ? parse_json(text)
+          : codec::read_json_schema(codec::find_schema(text, config.where()));
+  return document ? avro::parse_schema(*document) : document.error();
+}
+
+std::unique_ptr<DataFormat> make_avro(const Config& config, BuildContext& context) {
+  if (!codec::check_tree_type(config, "unmarshalType", context)) return nullptr;
+  Result<avro::Schema> schema = load_schema(config);
+  if (!schema) return codec::refuse(schema.error(), config.where("schema"), context);
+  return std::make_unique<AvroFormat>(std::move(*schema), config, context.rng());
+}
+
+}  // namespace
+
+void register_avro_format(Registry& registry) {
+  registry.add_format({.name = "avro", .spec = avro_spec, .make = make_avro});
+}
+
+}  // namespace drom

@@ -1,0 +1,3 @@
+drom_format(yaml
+  LIBRARY yaml yaml.h
+  PACKAGES libyaml-dev)

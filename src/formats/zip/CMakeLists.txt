@@ -1,0 +1,3 @@
+drom_format(zip
+  LIBRARY zip zip.h
+  PACKAGES libzip-dev)
