@@ -1,6 +1,5 @@
 #include "codec/binary.hpp"
 
-#define ZLIB_CONST
 #include <zlib.h>
 
 #include "base/base64.hpp"
@@ -12,6 +11,11 @@ int window_of(Framing framing) {
   return framing == Framing::gzip   ? MAX_WBITS + 16
          : framing == Framing::zlib ? MAX_WBITS
                                     : -MAX_WBITS;
+}
+
+void set_input(z_stream& stream, std::string_view bytes) {
+  stream.next_in = const_cast<Bytef*>(reinterpret_cast<const Bytef*>(bytes.data()));  // only read
+  stream.avail_in = static_cast<uInt>(bytes.size());
 }
 
 }  // namespace
@@ -63,8 +67,7 @@ Result<std::string> compress(std::string_view bytes, Framing framing, int level)
   if (framing == Framing::gzip) deflateSetHeader(&stream, &header);
   // zlib reports the end only if room is left.
   std::string out(deflateBound(&stream, bytes.size()) + 16, '\0');
-  stream.next_in = reinterpret_cast<const Bytef*>(bytes.data());
-  stream.avail_in = static_cast<uInt>(bytes.size());
+  set_input(stream, bytes);
   stream.next_out = reinterpret_cast<Bytef*>(out.data());
   stream.avail_out = static_cast<uInt>(out.size());
   const int result = deflate(&stream, Z_FINISH);
@@ -81,8 +84,7 @@ Result<std::string> decompress(std::string_view bytes, Framing framing, size_t b
   if (inflateInit2(&stream, window_of(framing)) != Z_OK)
     return Error(ErrorKind::transient, "no memory to unpack");
   const std::unique_ptr<z_stream, int (*)(z_stream*)> owner(&stream, inflateEnd);
-  stream.next_in = reinterpret_cast<const Bytef*>(bytes.data());
-  stream.avail_in = static_cast<uInt>(bytes.size());
+  set_input(stream, bytes);
   const std::string subject = framing == Framing::gzip ? "the gzip data " : "the deflate data ";
   std::string out;
   for (char block[16 * 1024];;) {

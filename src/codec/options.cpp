@@ -76,14 +76,15 @@ std::nullptr_t refuse(const Error& error, const Location& where, BuildContext& c
 }
 
 Result<fs::path> find_schema(std::string_view name, const Location& where) {
-  const auto strip = [&](std::string_view prefix) {
-    const bool found = name.starts_with(prefix);
-    if (found) name.remove_prefix(prefix.size());
-    return found;
+  const auto strip = [&](const std::string& scheme, std::string_view slashes) {
+    if (!name.starts_with(scheme + ":")) return false;
+    name.remove_prefix(scheme.size() + 1);
+    if (name.starts_with(slashes)) name.remove_prefix(slashes.size());
+    return true;
   };
-  strip("resource:");
-  const bool is_file = strip("file://") || strip("file:");
-  if (strip("classpath:")) strip("/");
+  strip("resource", "");
+  strip("classpath", "/");
+  const bool is_file = strip("file", "//");
   if (name.find("://") != std::string_view::npos)
     return Error(ErrorKind::config, "schemas are not fetched from the network",
                  "save the schema as a file beside the route");

@@ -44,17 +44,15 @@ ConfigSpec dataformat_spec() {
   spec.free_parameters = true;
   spec.options = {
       {.name = "name",
-       .doc = "The data format.",
-       .example = "base64",
+       .doc = "The data format, then :marshal or :unmarshal.",
+       .example = "base64:marshal",
        .required = true,
        .path = true},
       {.name = "operation",
        .type = OptionType::enumeration,
-       .doc = "The direction.",
+       .doc = "The direction, unless the path has it.",
        .example = "marshal",
-       .values = {"marshal", "unmarshal"},
-       .required = true,
-       .path = true},
+       .values = {"marshal", "unmarshal"}},
   };
   spec.example =
       "- route:\n    from:\n      uri: direct:encode\n      steps:\n        - to: dataformat:base64:marshal?lineLength=0\n";
@@ -68,7 +66,13 @@ std::string format_name(const std::string& name) {
 }
 
 Result<std::unique_ptr<Endpoint>> make_dataformat(const Config& config, BuildContext& context) {
-  const std::string& name = config.text("name");
+  const std::string& path = config.text("name");
+  const std::string name = path.substr(0, path.find(':'));
+  const std::string operation =
+      name == path ? config.text("operation") : path.substr(name.size() + 1);
+  if (operation != "marshal" && operation != "unmarshal")
+    return Error(ErrorKind::config, "the operation of dataformat is marshal or unmarshal",
+                 "write dataformat:" + name + ":marshal");
   const FormatInfo* const info = context.registry().format(format_name(name));
   if (!info)
     return Error(ErrorKind::config, "unknown data format '" + name + "'",
@@ -89,7 +93,6 @@ Result<std::unique_ptr<Endpoint>> make_dataformat(const Config& config, BuildCon
   std::unique_ptr<DataFormat> format = info->make(own, context);
   if (!format)
     return Error(ErrorKind::config, "the options of the data format " + name + " are wrong");
-  const std::string& operation = config.text("operation");
   return codec::processor_endpoint(
       "dataformat:" + name + ":" + operation,
       std::make_unique<Convert>(std::move(format), operation == "marshal"));

@@ -18,13 +18,13 @@ template <class T>
 using Owned = std::unique_ptr<T, void (*)(T*)>;
 
 // The parameter is const in newer versions of the library.
-constexpr xmlStructuredErrorFunc kCollect = [](void* findings, auto* error) {
+void collect(void* findings, auto* error) {
   // The library only warns about an import that it cannot read.
   if (error->level == XML_ERR_WARNING && error->code != XML_SCHEMAP_WARN_UNLOCATED_SCHEMA) return;
   std::string place = error->file ? std::string(error->file) + " " : "";
   if (error->line > 0) place += "line " + std::to_string(error->line) + ": ";
   static_cast<Findings*>(findings)->add(place + xml::one_line(error->message));
-};
+}
 
 xmlParserInput* load_local_file(const char* url, const char*, xmlParserCtxt* parser) {
   const std::string_view name = url ? url : "";
@@ -40,12 +40,12 @@ Result<std::shared_ptr<xmlSchema>> load_schema(const std::filesystem::path& path
   Findings findings;
   const xmlExternalEntityLoader previous = xmlGetExternalEntityLoader();
   xmlSetExternalEntityLoader(load_local_file);
-  xmlSetStructuredErrorFunc(&findings, kCollect);
+  xmlSetStructuredErrorFunc(&findings, collect);
   std::error_code ignored;  // an empty path fails below
   const Owned<xmlSchemaParserCtxt> parser(
       xmlSchemaNewParserCtxt(std::filesystem::absolute(path, ignored).c_str()),
       xmlSchemaFreeParserCtxt);
-  xmlSchemaSetParserStructuredErrors(parser.get(), kCollect, &findings);
+  xmlSchemaSetParserStructuredErrors(parser.get(), collect, &findings);
   std::shared_ptr<xmlSchema> schema(xmlSchemaParse(parser.get()), xmlSchemaFree);
   xmlSetStructuredErrorFunc(nullptr, nullptr);
   xmlSetExternalEntityLoader(previous);
@@ -61,7 +61,7 @@ Result<void> validate(xmlSchema* schema, const Value& value) {
   if (!document) return document.error();
   Findings findings;
   const Owned<xmlSchemaValidCtxt> run(xmlSchemaNewValidCtxt(schema), xmlSchemaFreeValidCtxt);
-  xmlSchemaSetValidStructuredErrors(run.get(), kCollect, &findings);
+  xmlSchemaSetValidStructuredErrors(run.get(), collect, &findings);
   if (xmlSchemaValidateDoc(run.get(), document->get()) == 0) return {};
   const std::string subject = "the XML does not match the schema";
   const Result<void> clean = findings.result(subject);

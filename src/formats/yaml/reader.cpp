@@ -182,6 +182,13 @@ class Reader {
 
 Result<Value> read_document(std::string_view text, const Options& options) {
   if (text.empty()) return Value();
+  size_t directives = 0;  // libyaml needs quadratic time for them
+  for (size_t at = text.find("%TAG"); at != std::string_view::npos;
+       at = text.find("%TAG", at + 1)) {
+    const bool in_line = at > 0 && text[at - 1] >= ' ' && text[at - 1] <= '~';
+    if (!in_line && ++directives > 100)
+      return error_in_line(text, at, "more than 100 %TAG directives", "");
+  }
   return Reader(text, options).read();
 }
 

@@ -68,6 +68,15 @@ bool can_be_plain(std::string_view text, bool in_flow) {
   return !in_flow || text.find_first_of(",?[]{}:") == kNone;
 }
 
+// In YAML 1.1 a number with an exponent needs a point and a sign: 1.0e+3.
+std::string number_text(const Value& number) {
+  std::string out = number.to_text();
+  const size_t e = out.find_first_of("eE");
+  if (e != kNone && out.find_first_of("+-", e) == kNone) out.insert(e + 1, "+");
+  if (e != kNone && !has(out, ".")) out.insert(e, ".0");
+  return out;
+}
+
 bool is_nested(const Value& value) { return value.is_list() || value.is_object(); }
 
 // A collection of one-line scalars is written in brackets.
@@ -150,7 +159,7 @@ class Writer {
     if (value.is_bytes()) return put("!!binary '" + encode_base64(value.raw()) + "'");
     if (const double* const real = value.as_real(); real && !std::isfinite(*real))
       return put(std::isnan(*real) ? ".NaN" : *real > 0 ? ".inf" : "-.inf");
-    put(value.to_text());
+    put(value.is_number() ? number_text(value) : value.to_text());
   }
 
   // `indent` is kNone for a key, which stays on one line.
