@@ -51,7 +51,7 @@ void add_mapper_options(ConfigSpec& spec, const std::string& content_type) {
                            "autoDiscoverSchemaResolver", "allowJmsType", "allowUnmarshallType"})
     spec.options.push_back(flag_option(name, unused, ""));
   for (const char* name : {"objectMapper", "xmlMapper", "moduleRefs"})
-    spec.foreign.push_back({name, "it names a Java object: set the options of the format instead"});
+    spec.foreign.push_back({name, "leave it out: there are no Java classes here"});
   for (const char* name : {"timezone", "dateFormatPattern"})
     spec.foreign.push_back(
         {name, "times are written in ISO 8601 and UTC; ${date:...} gives other forms"});

@@ -6,11 +6,11 @@
 
 namespace {
 
-struct Choice {
+struct Target {
   const char* name;
   const char* options;
 };
-constexpr Choice kChoices[] = {
+constexpr Target kTargets[] = {
     {"json", "include=NON_EMPTY"},
     {"jacksonXml", "prettyPrint=true"},
     {"yaml", "maxResultSize=4MB"},
@@ -30,13 +30,13 @@ constexpr Choice kChoices[] = {
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace drom;
   static drom::testing::Formats formats;
-  static std::unique_ptr<DataFormat> made[std::size(kChoices)];
+  static std::unique_ptr<DataFormat> made[std::size(kTargets)];
   if (size == 0) return 0;
-  const size_t index = static_cast<uint8_t>(data[0] - 'a') % std::size(kChoices);
-  const Choice& choice = kChoices[index];
-  if (!formats.has(choice.name)) return 0;
+  const size_t index = static_cast<uint8_t>(data[0] - 'a') % std::size(kTargets);
+  const Target& target = kTargets[index];
+  if (!formats.has(target.name)) return 0;
   std::unique_ptr<DataFormat>& format = made[index];
-  if (!format) format = formats.make(choice.name, choice.options);
+  if (!format) format = formats.make(target.name, target.options);
   DROM_ASSERT(format);
   const Result<Value> read =
       format->unmarshal(Bytes::received(Bytes(std::string(data + 1, data + size))));

@@ -60,7 +60,7 @@ ConfigSpec yaml_spec() {
 }
 
 std::unique_ptr<DataFormat> make_yaml(const Config& config, BuildContext& context) {
-  if (const Result<void> loaded = load_libraries("yaml"); !loaded && context.will_start())
+  if (const Result<void> loaded = load_libraries("yaml"); !loaded)
     return codec::refuse(loaded.error(), config.where(), context);
   if (!codec::check_tree_type(config, "unmarshalType", context)) return nullptr;
   return std::make_unique<YamlFormat>(config);

@@ -111,7 +111,7 @@ ConfigSpec zip_spec() {
 }
 
 std::unique_ptr<DataFormat> make_zip(const Config& config, BuildContext& context) {
-  if (const Result<void> loaded = load_libraries("zip"); !loaded && context.will_start())
+  if (const Result<void> loaded = load_libraries("zip"); !loaded)
     return codec::refuse(loaded.error(), config.where(), context);
   return std::make_unique<ZipFormat>(config, context);
 }
