@@ -46,9 +46,22 @@ size_t byte_of_character(std::string_view text, size_t character) {
   return at;
 }
 
+// The key of the nearest line above that is indented less.
+std::string_view parent_key(const SourceText& source, uint32_t number) {
+  constexpr uint32_t kLinesMax = 30;
+  const size_t own = source.line(number).find_first_not_of(" -");
+  for (uint32_t above = number - 1; above > 0 && number - above < kLinesMax; --above) {
+    const std::string_view line = source.line(above);
+    const size_t indent = line.find_first_not_of(" -");
+    if (indent < own) return line.substr(indent, line.find(':') - indent);
+  }
+  return {};
+}
+
 // "   14 |   topc: orders" and the caret below. Long lines are cut around the column.
-void append_line(std::string& out, std::string_view line, const Location& where) {
-  std::string text = printable(mask_secrets(line));
+void append_line(std::string& out, const SourceText& source, const Location& where) {
+  std::string text =
+      printable(mask_secrets(source.line(where.line), parent_key(source, where.line)));
   const size_t characters = count_characters(text);
   size_t column = where.column > 0 ? where.column - 1 : 0;
   if (column > characters) column = characters;
@@ -154,7 +167,7 @@ std::string Diagnostics::render() const {
     const auto source = sources_.find(file_of(item));
     if (source != sources_.end() && item.where.line > 0 && !item.secret) {
       const SourceText& text = texts.try_emplace(source->first, *source->second).first->second;
-      append_line(out, text.line(item.where.line), item.where);
+      append_line(out, text, item.where);
     }
     if (!item.hint.empty()) out += "  hint: " + printable(item.hint) + "\n";
   }

@@ -7,6 +7,18 @@ namespace {
 
 using testing::at;
 
+TEST(Diagnostics, ShowTheTokenOfTokenizeButNoOther) {
+  Diagnostics problems;
+  problems.add_source(
+      "r.yaml",
+      "- tokenize:\n    xml: true\n    token: one\n- a: {tokenize: {token: two}, token: hidden}\n- b:\n    token: hidden\n");
+  for (const int line : {3, 4, 6}) problems.error("E0201", at(line, 1), "wrong");
+  const std::string text = problems.render();
+  EXPECT_NE(text.find("token: one"), std::string::npos);
+  EXPECT_NE(text.find("token: two"), std::string::npos);
+  EXPECT_EQ(text.find("hidden"), std::string::npos);
+}
+
 TEST(Location, IsWrittenAsFarAsItIsKnown) {
   EXPECT_EQ(Location().text(), "");
   EXPECT_EQ(at(0, 0).text(), "r.yaml");

@@ -2,7 +2,61 @@
 
 #include <algorithm>
 
+#include "config/language_specs.hpp"
+#include "config/resource.hpp"
+#include "expr/host.hpp"
+
 namespace drom {
+namespace {
+
+class TableHost final : public expr::Host {
+ public:
+  TableHost(const Languages& languages, const Location& where, const PropertySource& properties,
+            Diagnostics& diagnostics)
+      : languages_(languages), where_(where), properties_(properties), diagnostics_(diagnostics) {}
+
+  ExpressionPtr compile(std::string_view language, std::string_view text,
+                        ExpressionError& error) override {
+    return languages_.compile({std::string(language), {}, where_, nullptr}, text,
+                              ExpressionUse::value, properties_, diagnostics_, error);
+  }
+  Result<std::string> load(std::string_view file) override {
+    Diagnostics problems;
+    std::string name = file.starts_with("classpath:") ? "resource:" : "resource:classpath:";
+    if (auto text = read_resource(name.append(file), where_, problems)) return std::move(*text);
+    return Error(ErrorKind::config, problems.items().front().what, problems.items().front().hint);
+  }
+  void uses_original_body() override {
+    if (expr::allows_original_message(properties_)) return;
+    diagnostics_.warning("E0207", where_,
+                         "${originalBody} is null unless the original message is kept",
+                         "set the property camel.main.allowUseOriginalMessage=true");
+  }
+
+ private:
+  const Languages& languages_;
+  const Location& where_;
+  const PropertySource& properties_;
+  Diagnostics& diagnostics_;
+};
+
+// An option of the type list is written once for each of its values.
+std::vector<OptionText> option_texts(const ExpressionSpec& written, const ConfigSpec& spec) {
+  std::vector<OptionText> out;
+  for (const auto& [name, value] : written.options) {
+    const auto known = std::ranges::find(spec.options, name, &OptionSpec::name);
+    const bool list = known != spec.options.end() && known->type == OptionType::list;
+    if (!list || out.empty() || out.back().name != name) out.emplace_back();
+    OptionText& option = out.back();
+    option.name = name;
+    option.where = written.where;
+    option.is_list = list;
+    (list ? option.values.emplace_back() : option.text) = value;
+  }
+  return out;
+}
+
+}  // namespace
 
 const Languages& Languages::builtin() {
   static const Languages languages;
@@ -20,18 +74,25 @@ const LanguageInfo* Languages::plugin(std::string_view name) const {
   return found == plugins_.end() ? nullptr : &found->second;
 }
 
-bool Languages::has(std::string_view name) const { return std::ranges::count(names_, name) > 0; }
+bool Languages::has(std::string_view name) const {
+  return name == "csimple" || name == "file" || std::ranges::count(names_, name) > 0;
+}
+
+std::string Languages::suggest(std::string_view wrong) const {
+  std::string out = did_you_mean(wrong, names_);
+  if (!out.empty()) return out;
+  for (const std::string& name : names_) out += (out.empty() ? "known: " : ", ") + name;
+  return out;
+}
+
+ConfigSpec Languages::spec(std::string_view name) const {
+  const LanguageInfo* const info = plugin(name);
+  return info ? info->spec() : builtin_language_spec(name);
+}
 
 ConfigSpec Languages::options(std::string_view name) const {
-  ConfigSpec out;
-  if (const LanguageInfo* const info = plugin(name)) {
-    out = info->spec();
-    std::erase_if(out.options, [&](const OptionSpec& option) { return option.name == out.scalar; });
-    return out;
-  }
-  out.name = name;
-  for (const std::string& option : expression_options(name))
-    out.options.push_back({.name = option});
+  ConfigSpec out = spec(name);
+  std::erase_if(out.options, [&](const OptionSpec& option) { return option.name == out.scalar; });
   return out;
 }
 
@@ -39,20 +100,14 @@ ExpressionPtr Languages::compile(const ExpressionSpec& written, std::string_view
                                  ExpressionUse use, const PropertySource& properties,
                                  Diagnostics& diagnostics, ExpressionError& error) const {
   const std::string& language = written.language;
-  if (!has(language) && language != "csimple" && language != "exchange-property") {
-    error = {"there is no expression language '" + language + "'", did_you_mean(language, names_)};
+  if (!has(language) && language != "exchange-property") {
+    error = {"there is no expression language '" + language + "'", suggest(language)};
     return nullptr;
   }
-  std::vector<OptionText> texts;
-  for (const auto& [name, value] : written.options) {
-    OptionText& option = texts.emplace_back();
-    option.name = name;
-    option.text = value;
-    option.where = written.where;
-  }
+  const ConfigSpec known = options(language);
   const size_t before = diagnostics.items().size();
-  const Config config =
-      Config::validate(options(language), texts, written.where, properties, diagnostics, *this);
+  const Config config = Config::validate(known, option_texts(written, known), written.where,
+                                         properties, diagnostics, *this);
   for (size_t i = before; i < diagnostics.items().size(); ++i)
     if (diagnostics.items()[i].severity == Severity::error) return nullptr;
   if (const LanguageInfo* const info = plugin(language)) {
@@ -61,9 +116,14 @@ ExpressionPtr Languages::compile(const ExpressionSpec& written, std::string_view
     return out;
   }
   ExpressionOptions resolved;
-  for (const OptionText& option : texts)
-    if (config.given(option.name)) resolved.emplace_back(option.name, config.text(option.name));
-  return compile_expression(language, text, use, resolved, error);
+  for (const OptionSpec& option : known.options) {
+    if (!config.given(option.name)) continue;
+    const bool flag = option.type == OptionType::boolean;
+    resolved.emplace_back(
+        option.name, flag ? Value(config.flag(option.name)).to_text() : config.text(option.name));
+  }
+  TableHost host(*this, written.where, properties, diagnostics);
+  return expr::compile_builtin(language, text, use, resolved, &host, error);
 }
 
 }  // namespace drom

@@ -59,16 +59,22 @@ bool in_web_query(std::string_view text, size_t at) {
   return text.substr(begin, at - begin).find("://") != std::string_view::npos;
 }
 
-void mask_named(std::string& text) {
+void mask_named(std::string& text, bool in_tokenize) {
   for (size_t at = 0; at < text.size();) {
     if (!is_name_char(text[at])) {
+      if (text[at] == '}' && !text.substr(at + 1, 1).starts_with('"')) in_tokenize = false;
       ++at;
       continue;
     }
     size_t end = at;
     while (end < text.size() && is_name_char(text[end])) ++end;
     const std::string_view name = std::string_view(text).substr(at, end - at);
-    if (is_secret_name(name) || (is_secret_parameter(name) && in_web_query(text, at))) {
+    const std::string_view behind = std::string_view(text).substr(end);
+    if (name == "tokenize" && behind.starts_with(": {")) in_tokenize = true;
+    const bool separator = in_tokenize && behind.starts_with(':') &&
+                           (name == "token" || name == "endToken" || name == "includeTokens");
+    if (!separator &&
+        (is_secret_name(name) || (is_secret_parameter(name) && in_web_query(text, at)))) {
       auto [from, to] = value_range(text, end);
       const size_t quote = from < to && (text[from] == '"' || text[from] == '\'') ? 1 : 0;
       if (from < to && !is_placeholder(std::string_view(text).substr(from + quote))) {
@@ -116,10 +122,12 @@ bool is_secret_name(std::string_view name) {
 
 bool is_secret_parameter(std::string_view name) { return name == "key" || is_secret_name(name); }
 
-std::string mask_secrets(std::string_view text) {
-  std::string out(text);
+std::string mask_secrets(std::string_view text) { return mask_secrets(text, {}); }
+
+std::string mask_secrets(std::string_view line, std::string_view parent) {
+  std::string out(line);
   mask_userinfo(out);
-  mask_named(out);
+  mask_named(out, parent == "tokenize");
   return out;
 }
 

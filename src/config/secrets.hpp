@@ -18,4 +18,7 @@ bool is_secret_parameter(std::string_view name);
 // readable.
 std::string mask_secrets(std::string_view text);
 
+// For a line of YAML below the key `parent`. The tokens of `tokenize` are separators, not secrets.
+std::string mask_secrets(std::string_view line, std::string_view parent);
+
 }  // namespace drom

@@ -80,8 +80,7 @@ std::vector<ReferenceEntry> reference_entries(const Registry& registry) {
     out.push_back({ReferenceKind::format, registry.format(name)->spec(), {}});
   const Languages& languages = registry.languages();
   for (const std::string& name : languages.names())
-    if (const LanguageInfo* const info = languages.plugin(name))
-      out.push_back({ReferenceKind::language, info->spec(), {}});
+    out.push_back({ReferenceKind::language, languages.spec(name), {}});
   for (ReferenceEntry& entry : out) entry.languages = languages.names();
   return out;
 }

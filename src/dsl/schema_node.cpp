@@ -113,6 +113,9 @@ Value language_schema(const ConfigSpec& spec) {
   if (spec.name == "json") return types({"object", "array", "string"});
   const Value text = types({"string", "number", "boolean"});
   Object properties = options(spec.options);
+  for (const OptionSpec& option : spec.options)
+    if (option.type == OptionType::list)
+      properties.set(option.name, types({"array", "object", "string"}));
   List with_text{requiring("expression")};
   if (!spec.scalar.empty() && spec.scalar != "expression") {
     properties.set(spec.scalar, text);

@@ -10,7 +10,7 @@ namespace drom {
 namespace {
 
 bool is_ours(std::string_view name, const YamlContext& context) {
-  return name == "csimple" || context.registry.languages().has(name);
+  return context.registry.languages().has(name);
 }
 
 bool trims(std::string_view language, const YamlContext& context) {
@@ -33,6 +33,21 @@ std::vector<std::string> names_of(const ConfigSpec& spec) {
   for (const OptionSpec& option : spec.options) out.push_back(option.name);
   out.insert(out.end(), {spec.scalar.empty() ? "expression" : spec.scalar, "trim", "id"});
   return out;
+}
+
+// Texts, a list of {key, value}, or a map. A pair becomes the text "key=value".
+void read_list_option(const YamlEntry& entry, ExpressionSpec& out, YamlContext& context) {
+  for (const YamlEntry& pair : entry.value.entries)
+    out.options.emplace_back(entry.name, pair.name + "=" + pair.value.text);
+  for (const YamlNode& item : entry.value.items) {
+    const YamlNode* const key = item.find("key");
+    const YamlNode* const value = item.find("value");
+    if (item.is_scalar() || (key && value))
+      out.options.emplace_back(entry.name,
+                               key && value ? key->text + "=" + value->text : item.text);
+    else
+      context.wrong_kind(item, "an item of '" + entry.name + "'", "{key: ..., value: ...}");
+  }
 }
 
 // The map form: the text and the options of the language.
@@ -61,7 +76,12 @@ std::optional<ExpressionSpec> read_map(const std::string& language, const YamlNo
       trim = entry.value.text != "false";
     } else if (entry.name == "language" || is_remark(entry.name)) {
       continue;
-    } else if (std::ranges::count(spec.options, entry.name, &OptionSpec::name)) {
+    } else if (const auto option = std::ranges::find(spec.options, entry.name, &OptionSpec::name);
+               option != spec.options.end()) {
+      if (option->type == OptionType::list && !entry.value.is_scalar()) {
+        read_list_option(entry, out, context);
+        continue;
+      }
       if (entry.value.is_list() || entry.value.is_map()) {
         context.wrong_kind(entry.value, "'" + entry.name + "' of " + language, "a text");
         return std::nullopt;

@@ -294,8 +294,7 @@ TEST_F(YamlReader, ReportsUnknownNames) {
             "E0303@4:9 the step 'aggregate' is known in Camel, not supported yet | use `sql` to "
             "collect rows, and a route that reads them together");
   EXPECT_EQ(step_problems("      - setBody: {groovy: x}\n"),
-            "E0303@4:19 the language 'groovy' is known in Camel, not supported yet | register a "
-            "C++ function and call it by `process: {ref: name}`");
+            "E0303@4:19 the language 'groovy' is known in Camel, not supported yet | use `lua`");
   EXPECT_EQ(step_problems("      - setBody: {expression: {simpel: x}}\n"),
             "E0307@4:32 unknown expression language 'simpel' | did you mean 'simple'?");
   EXPECT_EQ(step_problems("      - marshal: {asn1: {}}\n"),

@@ -2,6 +2,7 @@
 
 #include "drom/rt/body_stream.hpp"
 #include "drom/rt/unit_of_work.hpp"
+#include "expr/variables.hpp"
 #include "model/header_nature.hpp"
 #include "spi/step_support.hpp"
 
@@ -81,8 +82,7 @@ async<> send(Exchange& exchange, Producer& producer, const SendOptions& options,
   std::optional<Message> kept;
   if (!options.variable_receive.empty() || !options.variable_send.empty()) kept = exchange.message;
   if (!options.variable_send.empty()) {
-    const Value* const variable = exchange.variables.find(options.variable_send);
-    exchange.message.body = variable ? *variable : Value();
+    exchange.message.body = get_variable(exchange, scope.eval(), options.variable_send);
   }
   if (options.pattern) exchange.pattern = *options.pattern;
 

@@ -83,6 +83,7 @@ std::string nearest_name(const Registry& registry, Kind kind, std::string_view n
   std::vector<std::string> all = here;
   add_suggestions(kind, all);
   const std::string out = did_you_mean(name, all);
+  if (out.empty() && kind == Kind::language) return registry.languages().suggest(name);
   return out.empty() ? did_you_mean(name, here) : out;
 }
 

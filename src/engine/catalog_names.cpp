@@ -603,23 +603,23 @@ constexpr std::string_view kLanguages = R"(
   exchangeProperty Exchange Property
   header Header
   jsonpath JSONPath
+  ref Ref
   simple Simple
   variable Variable
 = [simple]
   csimple CSimple
 = the language that it names
   language Language
-> use [jsonpath]
+> Dromedary has it, but this build was made without it
   jq JQ
-> use [json], a document whose texts are expressions
+  xpath XPath
+> use [jq] or [json] | use [json], a document whose texts are expressions
   datasonnet DataSonnet
 > use the step [bean]
   method Bean Method
-> write the expression out
-  ref Ref
 > use the option `delimiter` of [split]
   tokenize Tokenize
-> register a C++ function and call it by `process: {ref: name}`
+> use [lua] | register a C++ function and call it by `process: {ref: name}`
   groovy Groovy
   hl7terser HL7 Terser
   jactl Jactl
@@ -631,7 +631,7 @@ constexpr std::string_view kLanguages = R"(
   python Python
   spel SpEL
   wasm Wasm
-  xpath XPath
+> use [xpath] | register a C++ function and call it by `process: {ref: name}`
   xquery XQuery
 > use [tokenize] with `xml: true` | register a C++ function and call it by `process: {ref: name}`
   xtokenize XML Tokenize

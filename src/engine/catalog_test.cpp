@@ -93,8 +93,7 @@ TEST_F(Catalog, TellsWhatCamelHasFromWhatNobodyHas) {
             "E0303 the component 'jdbc' is known in Camel, not supported yet | "
             "write `sql`, with the statement behind `sql:`");
   EXPECT_EQ(text(unknown(registry, Kind::language, "groovy")),
-            "E0303 the language 'groovy' is known in Camel, not supported yet | "
-            "register a C++ function and call it by `process: {ref: name}`");
+            "E0303 the language 'groovy' is known in Camel, not supported yet | use `lua`");
   EXPECT_EQ(text(unknown(registry, Kind::component, "carrier-pigeon")),
             "E0401 unknown component 'carrier-pigeon' | ");
 }

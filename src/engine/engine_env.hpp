@@ -8,6 +8,7 @@
 
 #include "config/properties.hpp"
 #include "drom/engine/engine.hpp"
+#include "expr/variables.hpp"
 
 namespace drom {
 
@@ -17,7 +18,7 @@ class NoProperties final : public PropertySource {
   std::optional<std::string> environment(std::string_view) const override { return std::nullopt; }
 };
 
-class EngineEnv final : public EvalEnv {
+class EngineEnv final : public EvalEnv, public SharedVariables {
  public:
   EngineEnv(Clock& clock, Rng& rng, const PropertySource& properties, std::string instance)
       : clock_(clock), rng_(rng), properties_(properties), instance_(std::move(instance)) {}
@@ -30,6 +31,13 @@ class EngineEnv final : public EvalEnv {
     return resolved_property(properties_, key);
   }
   std::string_view instance() const override { return instance_; }
+  Properties* shared_variables() const override { return &values; }
+  std::string_view route_group(std::string_view route) const override {
+    const Value* const group = route_groups.find(route);
+    return group ? group->raw() : std::string_view();
+  }
+
+  mutable Object route_groups;  // by route id; filled by the planner
 
  private:
   Clock& clock_;

@@ -4,9 +4,12 @@
 
 #include "config/option_value.hpp"
 #include "drom/spi/route_specs.hpp"
+#include "eip/unbatched.hpp"
 #include "engine/catalog.hpp"
 #include "engine/context.hpp"
+#include "engine/engine_env.hpp"
 #include "engine/units.hpp"
+#include "expr/host.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trail.hpp"
 #include "spi/unit_routes.hpp"
@@ -38,7 +41,8 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
   const auto wants_original = [](const BuiltRoute& route) {
     return route.runner->wants_original();
   };
-  if (std::ranges::any_of(routes, wants_original))
+  if (std::ranges::any_of(routes, wants_original) ||
+      expr::allows_original_message(context_.properties()))
     for (const BuiltRoute& route : routes) route.runner->keep_original();
   return routes;
 }
@@ -87,6 +91,8 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
   out.auto_startup = options.flag("autoStartup");
   const Config from = clause_config(from_spec(), spec.from, context_);
   out.uri = from.text("uri");
+  if (const auto* const env = dynamic_cast<const EngineEnv*>(&context_.env()))
+    env->route_groups.set(id, options.text("group"));
   const auto make = [] { return std::make_shared<UnitRoutes>(); };
   if (has_unit(spec, context, context_.registry()))
     context_.shared<UnitRoutes>(make).ids.insert(id);
@@ -255,7 +261,7 @@ Step Planner::build_step(const StepSpec& spec) {
     build_children_for_errors(spec);
     return Step();
   }
-  Step step = info->make(spec, config, context_);
+  Step step = unbatched_if_sharing(spec, info->make(spec, config, context_));
   if (problems.items().size() == before) context_.endpoints().check_dynamic_scheme(spec);
   step.id = std::move(id);
   step.where = spec.where;

@@ -19,6 +19,7 @@ Scope RouteRunner::scope() {
 }
 
 void RouteRunner::begin(Batch& batch) {
+  for (Exchange& exchange : batch) exchange.from_route = &id_;
   // Clear redelivery headers that a step of the sending route has left.
   for (Exchange& exchange : batch)
     if (!exchange.message.headers.empty()) forget_redelivery(exchange);
@@ -88,6 +89,7 @@ async<> RouteRunner::recover(FailedSend& failed) {
 async<> RouteRunner::run(Exchange& exchange) {
   const SteadyTime began = now();
   ++counters_.received;
+  if (!exchange.from_route) exchange.from_route = &id_;
   Scope inner = scope();
   // Inside a unit of work an error must reach the transacted step: redelivery and handlers act
   // after the rollback, never inside the transaction.

@@ -162,7 +162,8 @@ class Chain final : public Node {
     for (size_t i = 1; i < links_.size() && value; ++i) {
       if (links_[i].null_safe && value->get().is_null()) break;
       const Value body = std::move(*value).take();
-      Frame inner(frame.exchange, frame.scope, body);
+      if (!frame.spend(weight_of(body))) return over_budget();
+      Frame inner(frame, body);
       Result<Operand> next = links_[i].node->evaluate(inner);
       // A borrowed result may point into the body that is destroyed here.
       if (next && next->borrowed()) next = Operand(Value(next->get()));

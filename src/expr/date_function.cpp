@@ -4,6 +4,7 @@
 #include "expr/references.hpp"
 #include "expr/scan.hpp"
 #include "expr/suggest.hpp"
+#include "expr/variables.hpp"
 
 namespace drom::expr {
 namespace {
@@ -84,8 +85,10 @@ Result<WallTime> source_time(const Frame& frame, const DateCommand& command) {
     case Source::created: return exchange.created;
     case Source::header:
       return time_in(find_named(exchange, NamedPlace::header, command.name), command.name);
-    case Source::variable:
-      return time_in(find_named(exchange, NamedPlace::variable, command.name), command.name);
+    case Source::variable: {
+      const Value value = get_variable(exchange, frame.scope, command.name);
+      return time_in(&value, command.name);
+    }
     case Source::property:
       return time_in(find_named(exchange, NamedPlace::property, command.name), command.name);
     case Source::file: break;

@@ -12,7 +12,9 @@ class CallNode final : public Node {
   CallNode(const Function& function, Nodes arguments)
       : function_(function), arguments_(std::move(arguments)) {}
   Result<Operand> evaluate(Frame& frame) const override {
-    return function_.run(Call(frame, arguments_));
+    Result<Operand> out = function_.run(Call(frame, arguments_));
+    if (out && !out->borrowed() && !frame.spend(weight_of(out->get()))) return over_budget();
+    return out;
   }
 
  private:
@@ -20,8 +22,9 @@ class CallNode final : public Node {
   Nodes arguments_;
 };
 
-std::span<const Function> (*const kTables[])() = {text_functions, list_functions, number_functions,
-                                                  exchange_functions};
+std::span<const Function> (*const kTables[])() = {text_functions,   list_functions,
+                                                  number_functions, exchange_functions,
+                                                  digest_functions, change_functions};
 
 constexpr std::string_view kOtherNames[] = {"body",
                                             "bodyAs",
@@ -44,6 +47,11 @@ constexpr std::string_view kOtherNames[] = {"body",
                                             "file",
                                             "jsonpath",
                                             "jq",
+                                            "xpath",
+                                            "simpleJsonpath",
+                                            "exchange",
+                                            "function",
+                                            "load",
                                             "convertTo"};
 
 Result<std::string> as_text(Result<Operand> value) {

@@ -31,18 +31,25 @@ class Call {
 
 inline constexpr uint8_t kAnyNumber = 255;
 
+// What an unquoted argument such as 007 or true is.
+enum class Words : uint8_t { typed, text };
+
 struct Function {
   std::string_view name;
   uint8_t arguments_min;
   uint8_t arguments_max;
   bool bare;  // may be written without parentheses
   Result<Operand> (*run)(const Call& call);
+  Words words = Words::typed;
+  Result<void> (*check)(const Nodes& arguments) = nullptr;  // at load time
 };
 
 std::span<const Function> text_functions();
 std::span<const Function> list_functions();
 std::span<const Function> number_functions();
 std::span<const Function> exchange_functions();
+std::span<const Function> digest_functions();
+std::span<const Function> change_functions();
 
 const Function* function_named(std::string_view name);
 // Every name that can follow `${`, for did-you-mean.

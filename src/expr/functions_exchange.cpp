@@ -1,3 +1,5 @@
+#include <unistd.h>
+
 #include <array>
 
 #include "expr/functions.hpp"
@@ -17,6 +19,47 @@ Result<Operand> or_null(std::string_view text) {
 }
 Result<Operand> route_id(const Call& c) { return or_null(c.frame().scope.route); }
 Result<Operand> step_id(const Call& c) { return or_null(c.frame().scope.step); }
+
+Result<Operand> from_route_id(const Call& c) {
+  const std::string* const first = c.frame().exchange.from_route;
+  return first ? or_null(*first) : route_id(c);
+}
+
+Result<Operand> route_group(const Call& c) {
+  return or_null(c.frame().scope.env.route_group(c.frame().scope.route));
+}
+
+// Like Camel with its history switched off: the first route and the current step.
+Result<Operand> message_history(const Call& c) {
+  const EvalScope& scope = c.frame().scope;
+  return Operand(from_route_id(c)->get().to_text() + " ... " + std::string(scope.route) + "/" +
+                 std::string(scope.step));
+}
+
+Result<Operand> original_body(const Call& c) {
+  const auto& original = c.frame().exchange.original;
+  return Operand::borrow(original ? &original->body : nullptr);
+}
+
+Result<Operand> camel_id(const Call& c) {
+  const EvalEnv& env = c.frame().scope.env;
+  return Operand(env.property("camel.main.name").value_or(std::string(env.instance())));
+}
+
+Result<Operand> host_name(const Call&) {
+  std::array<char, 256> name{};
+  return or_null(gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "");
+}
+
+// All routes run on one thread.
+Result<Operand> thread_name(const Call&) { return Operand("main"); }
+Result<Operand> thread_id(const Call&) { return Operand(1); }
+
+// A message has no attachments.
+template <class Empty>
+Result<Operand> attachments(const Call&) {
+  return Operand(Empty());
+}
 
 Result<Operand> pattern(const Call& c) {
   return Operand(Value(c.frame().exchange.pattern == ExchangePattern::in_out ? "InOut" : "InOnly"));
@@ -91,12 +134,25 @@ constexpr Function kFunctions[] = {
     {"id", 0, 0, true, exchange_id},
     {"routeId", 0, 0, true, route_id},
     {"stepId", 0, 0, true, step_id},
+    {"fromRouteId", 0, 0, true, from_route_id},
+    {"routeGroup", 0, 0, true, route_group},
+    {"messageHistory", 0, 1, true, message_history},
+    {"originalBody", 0, 0, true, original_body},
+    {"camelId", 0, 0, true, camel_id},
+    {"hostname", 0, 0, true, host_name},
+    {"hostName", 0, 0, true, host_name},
+    {"threadName", 0, 0, true, thread_name},
+    {"threadId", 0, 0, true, thread_id},
+    {"attachments", 0, 0, true, attachments<Object>},
+    {"attachmentsKeys", 0, 0, true, attachments<List>},
+    {"attachmentsSize", 0, 0, true, attachments<int>},
     {"exchangePattern", 0, 0, true, pattern},
     {"messageTimestamp", 0, 0, true, message_timestamp},
     {"bodyType", 0, 0, true, body_type},
     {"uuid", 0, 1, true, uuid},
     {"null", 0, 0, true, null},
     {"empty", 1, 1, false, empty},
+    {"newEmpty", 1, 1, false, empty},
     {"createEmpty", 1, 1, false, empty},
     {"val", 1, 1, false, val},
     {"iif", 3, 3, false, iif},

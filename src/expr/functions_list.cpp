@@ -165,6 +165,14 @@ Result<Operand> reverse(const Call& c) {
   return Operand(Value(std::move(*items)));
 }
 
+Result<Operand> shuffle(const Call& c) {
+  Result<List> items = all_items(c);
+  if (!items) return std::move(items.error());
+  for (size_t left = items->size(); left > 1; --left)
+    std::swap((*items)[left - 1], (*items)[c.frame().scope.env.random() % left]);
+  return Operand(Value(std::move(*items)));
+}
+
 // sort([value][, descending]): one argument `true` or 'true' is the direction, as in Camel.
 Result<Operand> sort(const Call& c) {
   const Value* const only = c.size() == 1 ? c.node(0).constant() : nullptr;
@@ -198,7 +206,8 @@ Result<Operand> filter(const Call& c) {
   if (!items) return items.error();
   List out;
   for (const Value& item : *items) {
-    Frame inner(c.frame().exchange, c.frame().scope, item);
+    Frame inner(c.frame(), item);
+    if (!inner.spend(sizeof item)) return over_budget();
     const Result<bool> keep = c.node(1).test(inner);
     if (!keep) return keep.error();
     if (*keep) out.push_back(item);
@@ -211,9 +220,11 @@ Result<Operand> for_each(const Call& c) {
   if (!items) return items.error();
   List out;
   for (const Value& item : *items) {
-    Frame inner(c.frame().exchange, c.frame().scope, item);
+    Frame inner(c.frame(), item);
+    if (!inner.spend(sizeof item)) return over_budget();
     Result<Operand> value = c.node(1).evaluate(inner);
     if (!value) return value;
+    inner.spend(weight_of(value->get()));
     if (!value->get().is_null()) out.push_back(std::move(*value).take());
   }
   return Operand(Value(std::move(out)));
@@ -250,6 +261,7 @@ constexpr Function kFunctions[] = {
     {"map", 0, kAnyNumber, false, map},
     {"distinct", 0, kAnyNumber, false, distinct},
     {"reverse", 0, kAnyNumber, false, reverse},
+    {"shuffle", 0, kAnyNumber, false, shuffle},
     {"sort", 0, 2, false, sort},
     {"filter", 2, 2, false, filter},
     {"forEach", 2, 2, false, for_each},

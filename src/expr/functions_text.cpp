@@ -92,6 +92,21 @@ Result<Operand> json_text(const Call& c) {
   return Operand(Value(to_json(value->get())));
 }
 
+Result<Operand> pretty_json_text(const Call& c) {
+  Result<Operand> value = c.value_or_body(0);
+  if (!value || value->get().is_null() || value->get().is_text()) return value;
+  return Operand(Value(to_json_pretty(value->get())));
+}
+
+// Quotes what JSON writes as a string. Unlike Camel, it escapes quotes inside the text.
+Result<Operand> safe_quote(const Call& c) {
+  Result<Operand> value = c.value_or_body(0);
+  if (!value || value->get().is_null() || value->get().is_number() || value->get().is_bool())
+    return value;
+  const std::string text = value->get().to_text();
+  return Operand(Value(to_json(has_quotes(text) ? text.substr(1, text.size() - 2) : text)));
+}
+
 // &quot; &apos; &empty; represent values that are hard to write in an argument.
 std::string plain_argument(std::string text) {
   for (const auto& [name, value] : {std::pair<std::string_view, std::string_view>{"&quot;", "\""},
@@ -255,6 +270,9 @@ constexpr Function kFunctions[] = {
     {"pretty", 1, 1, false, pretty},
     {"toJsonBody", 0, 0, true, json_text},
     {"toJson", 1, 1, false, json_text},
+    {"toPrettyJsonBody", 0, 0, true, pretty_json_text},
+    {"toPrettyJson", 1, 1, false, pretty_json_text},
+    {"safeQuote", 0, 1, false, safe_quote, Words::text},
     {"replace", 2, 3, false, replace},
     {"substring", 1, 3, false, substring},
     {"substringBefore", 1, 2, false, substring_before},

@@ -60,13 +60,13 @@ bool is_expression(std::string_view text) {
 
 class Compiler {
  public:
-  explicit Compiler(ExpressionError& error) : error_(error) {}
+  Compiler(ExpressionError& error, Host* host) : error_(error), host_(host) {}
 
   NodePtr compile(const Value& value, const std::string& path) {
     if (const Object* object = value.as_object()) return compile(*object, path);
     if (const List* list = value.as_list()) return compile(*list, path);
     if (!value.is_text() || !is_expression(value.raw())) return make_literal(value);
-    Parser parser(error_);
+    Parser parser(error_, host_);
     NodePtr node = parser.parse_value({value.raw(), 0});
     if (!node) {
       error_.what = "'" + path + "': " + error_.what;
@@ -104,11 +104,12 @@ class Compiler {
   }
 
   ExpressionError& error_;
+  Host* host_;
 };
 
 }  // namespace
 
-NodePtr compile_json(std::string_view text, ExpressionError& error) {
+NodePtr compile_json(std::string_view text, Host* host, ExpressionError& error) {
   const Result<Value> document = parse_json(text);
   if (!document) {
     error = {"this is no JSON: " + document.error().what,
@@ -117,7 +118,7 @@ NodePtr compile_json(std::string_view text, ExpressionError& error) {
              0};
     return nullptr;
   }
-  return Compiler(error).compile(*document, "");
+  return Compiler(error, host).compile(*document, "");
 }
 
 size_t find_glued_json(std::string_view text) {

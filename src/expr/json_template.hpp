@@ -4,12 +4,13 @@
 
 #include <string_view>
 
+#include "expr/host.hpp"
 #include "expr/node.hpp"
 
 namespace drom::expr {
 
 // Returns null and fills `error` on failure.
-NodePtr compile_json(std::string_view text, ExpressionError& error);
+NodePtr compile_json(std::string_view text, Host* host, ExpressionError& error);
 
 // Offset of a quoted expression in a JSON-like `simple` text, or npos. A quote in its value would
 // end the string and inject the rest as JSON.

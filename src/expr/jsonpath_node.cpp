@@ -91,17 +91,6 @@ class Language final : public Node {
   Settings settings_;
 };
 
-// header:name, variable:name, exchangeProperty:name; a name alone is a variable's.
-NodePtr source_of(std::string_view text) {
-  for (const auto& [prefix, place] :
-       {std::pair<std::string_view, NamedPlace>{"header:", NamedPlace::header},
-        {"exchangeProperty:", NamedPlace::property},
-        {"variable:", NamedPlace::variable}})
-    if (text.starts_with(prefix)) return make_named(place, std::string(text.substr(prefix.size())));
-  return text.empty() || text == "body" ? make_body()
-                                        : make_named(NamedPlace::variable, std::string(text));
-}
-
 bool read_flag(std::string_view text, bool& out, ExpressionError& error) {
   const std::optional<bool> flag = Value(text).to_bool();
   if (flag) out = *flag;
@@ -146,7 +135,7 @@ NodePtr compile_jsonpath(std::string_view text, ExpressionUse use, const Express
                                                       {"unpackArray", &settings.unpack}};
   for (const auto& [name, value] : options) {
     error.option = name;
-    if (name == "source") input = source_of(value);
+    if (name == "source") input = make_source(value);
     if (name == "option" && !read_jayway(value, settings, error)) return nullptr;
     for (const auto& [flag, target] : flags)
       if (flag == name && !read_flag(value, *target, error)) return nullptr;

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "drom/expr/expression.hpp"
+#include "expr/abilities.hpp"
 #include "expr/basic_nodes.hpp"
 #include "expr/functions.hpp"
 #include "expr/json_template.hpp"
@@ -33,7 +34,7 @@ using expr::Frame;
 using expr::NodePtr;
 using expr::Operand;
 
-class TreeExpression final : public Expression {
+class TreeExpression final : public Expression, public Script {
  public:
   explicit TreeExpression(NodePtr root) : root_(std::move(root)) {}
   Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const override {
@@ -47,6 +48,13 @@ class TreeExpression final : public Expression {
     return root_->test(frame);
   }
   bool reads_body() const override { return root_->reads_body(); }
+  Result<void> run(Exchange& exchange, const EvalScope& scope) const override {
+    expr::Changes changes{exchange};
+    Frame frame(exchange, scope, exchange.message.body);
+    frame.changes = &changes;
+    const Result<Operand> value = root_->evaluate(frame);
+    return value ? Result<void>() : value.error();
+  }
 
  private:
   NodePtr root_;
@@ -96,20 +104,27 @@ ExpressionPtr wrap(NodePtr node, ExpressionUse use) {
   return std::make_shared<TreeExpression>(std::move(node));
 }
 
-NodePtr compile_simple(std::string_view text, ExpressionUse use, ExpressionError& error) {
-  expr::Parser parser(error);
-  return use == ExpressionUse::predicate ? parser.parse_predicate({text, 0})
-                                         : parser.parse_value({text, 0});
+Result<Operand> trim_text(const expr::Call& call) {
+  Result<Operand> value = call.value(0);
+  if (!value || !value->get().is_readable()) return value;
+  return Operand(expr::Piece{value->get().letters()}.trimmed().text);
 }
+constexpr expr::Function kTrimResult{"trimResult", 1, 1, false, trim_text};
 
-// Applies the options `resultType` and `pretty`.
+// Applies the options that change the result.
 NodePtr with_result(NodePtr node, const ExpressionOptions& options, ExpressionError& error) {
   for (const auto& [name, value] : options) {
     if (!node) return nullptr;
-    if (name == "pretty" && iequals(value, "true")) {
+    if (name == "nested" && iequals(value, "true")) {
+      error = {"'nested' would run message data as an expression",
+               "keep the template in a file: resource:classpath:NAME", 0, name};
+      return nullptr;
+    }
+    if ((name == "pretty" || name == "trimResult") && iequals(value, "true")) {
       expr::Nodes argument;
       argument.push_back(std::move(node));
-      node = expr::make_call(*expr::function_named("pretty"), std::move(argument));
+      node = expr::make_call(name == "pretty" ? *expr::function_named(name) : kTrimResult,
+                             std::move(argument));
     }
     if (name != "resultType") continue;
     const auto type = expr::type_named(value);
@@ -147,13 +162,23 @@ ExpressionPtr compile_expression(std::string_view language, std::string_view tex
 ExpressionPtr compile_expression(std::string_view language, std::string_view text,
                                  ExpressionUse use, const ExpressionOptions& options,
                                  ExpressionError& error) {
+  return expr::compile_builtin(language, text, use, options, nullptr, error);
+}
+
+ExpressionPtr expr::compile_source(std::string_view source) {
+  return wrap(make_source(source), ExpressionUse::value);
+}
+
+ExpressionPtr expr::compile_builtin(std::string_view language, std::string_view text,
+                                    ExpressionUse use, const ExpressionOptions& options, Host* host,
+                                    ExpressionError& error) {
   NodePtr node;
-  if (language == "simple" || language == "csimple") {
-    node = compile_simple(text, use, error);
+  if (language == "simple" || language == "csimple" || language == "file") {
+    node = Parser(error, host).parse(text, use);
   } else if (language == "constant") {
     node = expr::make_literal(Value(text));
   } else if (language == "json") {
-    node = expr::compile_json(text, error);
+    node = expr::compile_json(text, host, error);
   } else if (language == "jsonpath") {
     node = expr::compile_jsonpath(text, use, options, error);
   } else if (language == "header") {
@@ -177,9 +202,10 @@ const std::vector<std::string>& expression_languages() {
 }
 
 std::vector<std::string> expression_options(std::string_view language) {
-  if (language == "constant") return {"resultType"};
-  if (language == "simple" || language == "csimple") return {"resultType", "pretty"};
-  if (language != "jsonpath") return {};
+  if (language == "json") return {};
+  if (language == "simple" || language == "csimple" || language == "file")
+    return {"pretty", "trimResult", "nested", "resultType"};
+  if (language != "jsonpath") return {"resultType"};
   return {"resultType",         "suppressExceptions", "source",      "allowSimple",
           "allowEasyPredicate", "writeAsString",      "unpackArray", "option"};
 }

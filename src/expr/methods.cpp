@@ -219,6 +219,41 @@ Result<Value> values(const Value& self, Arguments) {
   return Value(std::move(out));
 }
 
+Result<Value> lines(const Value& self, Arguments) {
+  const std::string text = self.to_text();
+  List out;
+  for (size_t at = 0; at < text.size();) {
+    const size_t end = std::min(text.find_first_of("\r\n", at), text.size());
+    out.emplace_back(text.substr(at, end - at));
+    at = end + (text.compare(end, 2, "\r\n") == 0 ? 2 : 1);
+  }
+  return Value(std::move(out));
+}
+
+Result<Value> as_list(const Value& self, Arguments) { return convert(self, TypeName::list); }
+
+// The names of the class that Camel would use for the value.
+Result<Value> java_class(const Value& self, Arguments) {
+  constexpr std::string_view kByKind[] = {"",
+                                          "java.lang.Boolean",
+                                          "java.lang.Integer",
+                                          "java.lang.Double",
+                                          "java.math.BigDecimal",
+                                          "java.lang.String",
+                                          "byte[]",
+                                          "java.util.Date",
+                                          "java.util.ArrayList",
+                                          "java.util.LinkedHashMap"};
+  const bool wide = self.is_int() && !std::in_range<int32_t>(*self.as_int());
+  const std::string_view name = wide ? "java.lang.Long" : kByKind[static_cast<size_t>(self.kind())];
+  Object out;
+  out.append("name", name);
+  out.append("simpleName", name.substr(name.rfind('.') + 1));
+  return Value(std::move(out));
+}
+Result<Value> name_of(const Value& self, Arguments) { return get(self, List{"name"}); }
+Result<Value> simple_name_of(const Value& self, Arguments) { return get(self, List{"simpleName"}); }
+
 constexpr Method kMethods[] = {
     {"length", 0, 0, length},
     {"size", 0, 0, length},
@@ -259,6 +294,14 @@ constexpr Method kMethods[] = {
     {"containsKey", 1, 1, contains_key},
     {"keySet", 0, 0, keys},
     {"values", 0, 0, values},
+    {"lines", 0, 0, lines, true},
+    {"count", 0, 0, length, true},
+    {"stream", 0, 0, as_list, true},
+    {"toList", 0, 0, as_list, true},
+    {"class", 0, 0, java_class, true},
+    {"getClass", 0, 0, java_class},
+    {"getName", 0, 0, name_of},
+    {"getSimpleName", 0, 0, simple_name_of},
 };
 
 }  // namespace

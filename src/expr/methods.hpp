@@ -16,6 +16,8 @@ struct Method {
   uint8_t arguments_max;
   // `self` is never null.
   Result<Value> (*call)(const Value& self, std::span<const Value> arguments);
+  // A common name of a field: `.count` of an object without that field is null, not this method.
+  bool like_a_field = false;
 };
 
 // Null when there is no method of that name.

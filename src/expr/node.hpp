@@ -38,16 +38,37 @@ class Operand {
   Value built_;
 };
 
+// The exchange of a script, and what was replaced in it: operands may still borrow from that.
+struct Changes {
+  Exchange& exchange;
+  std::vector<Headers> old_headers = {};
+  std::vector<Properties> old_variables = {};
+  List old_values = {};
+};
+
 // The inputs of one evaluation. `~>` gives its right side a frame with a different body.
 struct Frame {
-  Frame(const Exchange& e, const EvalScope& s, const Value& b) : exchange(e), scope(s), body(b) {}
+  Frame(const Exchange& e, const EvalScope& s, const Value& b)
+      : exchange(e), scope(s), body(b), root(*this) {}
+  Frame(Frame& outer, const Value& b)
+      : exchange(outer.exchange), scope(outer.scope), body(b), root(outer.root) {}
+
+  // Counts work, in bytes. False when the budget of the evaluation is used up.
+  bool spend(size_t work);
 
   const Exchange& exchange;
   const EvalScope& scope;
   const Value& body;
   // A JSON text body, parsed when a field of it is first asked for.
   std::optional<Value> parsed_body;
+  Frame& root;  // holds the following for the whole evaluation
+  size_t spent = 0;
+  Changes* changes = nullptr;  // null outside of a script
 };
+
+// The bytes of a value, without those of its elements.
+size_t weight_of(const Value& value);
+Error over_budget();
 
 class Node {
  public:

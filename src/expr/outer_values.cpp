@@ -1,5 +1,6 @@
 #include "expr/outer_values.hpp"
 
+#include "expr/references.hpp"
 #include "expr/text_case.hpp"
 
 namespace drom::expr {
@@ -121,6 +122,7 @@ constexpr FilePart kFileParts[] = {
     {"onlyname.noext.single", "CamelFileName", only_noext_single},
     {"parent", "CamelFilePath", folder},
     {"path", "CamelFilePath", whole},
+    {"absolute", "CamelFileAbsolute", nullptr},
     {"absolute.path", "CamelFileAbsolutePath", whole},
     {"length", "CamelFileLength", nullptr},
     {"size", "CamelFileLength", nullptr},
@@ -161,6 +163,8 @@ NodePtr make_file_part(std::string_view part) {
     if (known.part == part) return std::make_unique<File>(known);
   return nullptr;
 }
+
+NodePtr make_response_body() { return make_named(NamedPlace::property, "CamelHttpResponseBody"); }
 
 std::vector<std::string_view> file_parts() {
   std::vector<std::string_view> out;

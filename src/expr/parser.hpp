@@ -5,7 +5,10 @@
 #include <string>
 #include <string_view>
 
+#include <map>
 #include "drom/expr/expression.hpp"
+#include "expr/functions.hpp"
+#include "expr/host.hpp"
 #include "expr/node.hpp"
 #include "expr/path.hpp"
 #include "expr/scan.hpp"
@@ -14,7 +17,12 @@ namespace drom::expr {
 
 class Parser {
  public:
-  explicit Parser(ExpressionError& error) : error_(error) {}
+  using Functions = std::map<std::string, std::shared_ptr<const Node>>;
+
+  explicit Parser(ExpressionError& error, Host* host = nullptr) : error_(error), host_(host) {}
+
+  // A whole expression, which can begin with definitions (parser_init.cpp).
+  NodePtr parse(std::string_view text, ExpressionUse use);
 
   // A value: a lone function keeps its kind, everything else is a template that gives text.
   NodePtr parse_value(Piece piece);
@@ -45,13 +53,27 @@ class Parser {
   // parser_function.cpp: the text between `${` and `}`.
   NodePtr parse_function(Piece content);
   NodePtr parse_named(Piece content);
+  NodePtr parse_named(std::string_view name, Piece rest);
   NodePtr parse_reference(std::string_view name, Piece rest);
   NodePtr parse_conversion(std::string_view name, Piece rest);
   NodePtr parse_call(std::string_view name, Piece rest);
-  NodePtr parse_jsonpath(std::string_view function, Piece rest);
   NodePtr parse_prefixed(std::string_view name, Piece rest);
   NodePtr parse_date(std::string_view name, Piece rest);
   NodePtr unknown_function(std::string_view name, size_t offset);
+
+  // parser_language.cpp
+  NodePtr parse_query(std::string_view function, Piece rest);
+  NodePtr parse_foreign(std::string_view language, Piece text, NodePtr input);
+  NodePtr parse_load(Piece rest);
+
+  // parser_init.cpp
+  NodePtr parse_custom(Piece rest);
+
+  // parser_java.cpp
+  NodePtr parse_exchange(Piece rest);
+  NodePtr parse_message_as(Piece rest);
+  NodePtr parse_context(Piece rest);
+  NodePtr parse_constant(Piece written);
 
   // parser_path.cpp
   bool parse_path(Piece rest, Path& out);
@@ -59,7 +81,8 @@ class Parser {
   bool parse_member(Piece rest, size_t& size, Path& out);
   NodePtr parse_named_value(std::string_view kind, Piece rest);
   // "(a,b)" at the start of `rest`; the text after the parentheses goes to `tail`.
-  bool parse_arguments(std::string_view function, Piece rest, Nodes& out, Piece& tail);
+  bool parse_arguments(std::string_view function, Piece rest, Nodes& out, Piece& tail,
+                       Words words = Words::typed);
   bool take_parentheses(std::string_view function, Piece rest, Piece& inner, Piece& tail);
   NodePtr parse_argument(Piece piece);
   NodePtr with_path(NodePtr base, Piece rest);
@@ -74,6 +97,8 @@ class Parser {
   };
 
   ExpressionError& error_;
+  Host* host_;
+  Functions functions_;
   size_t depth_ = 0;
 };
 

@@ -3,7 +3,6 @@
 #include "expr/basic_nodes.hpp"
 #include "expr/date_function.hpp"
 #include "expr/functions.hpp"
-#include "expr/jsonpath_node.hpp"
 #include "expr/operators.hpp"
 #include "expr/outer_values.hpp"
 #include "expr/parser.hpp"
@@ -16,11 +15,14 @@ namespace {
 constexpr size_t kNone = std::string_view::npos;
 
 // Camel functions that depend on Java or on features that Dromedary lacks.
-constexpr std::string_view kUnsupported[] = {
-    "bean",        "ref",         "type",      "xpath",        "groovy",         "camelContext",
-    "camelId",     "exchange",    "messageAs", "hostname",     "threadId",       "threadName",
-    "attachments", "hash",        "load",      "originalBody", "messageHistory", "fromRouteId",
-    "routeGroup",  "logExchange", "setHeader", "setVariable",  "throwException"};
+constexpr std::pair<std::string_view, const char*> kUnsupported[] = {
+    {"bean", "use the step bean, or a named expression: ${ref:name}"},
+    {"groovy", "use the language lua"},
+    {"logExchange", "send to the component log with showAll=true"},
+    {"htmlClean", "register a C++ function"},
+    {"htmlDecode", "register a C++ function"},
+    {"htmlParse", "register a C++ function"},
+    {"a2a", "read the JSON with ${jq(...)}"}};
 
 // After these names, a colon starts free text in which operators are not recognised.
 bool has_free_text(std::string_view name) {
@@ -78,14 +80,25 @@ NodePtr Parser::parse_named(Piece content) {
   const Piece rest = content.sub(end);
   if (name.empty())
     return fail(content.offset, "'" + std::string(content.text.substr(0, 20)) + "' is no function");
+  return parse_named(name, rest);
+}
+
+NodePtr Parser::parse_named(std::string_view name, Piece rest) {
   if (name == "body" || name == "exception") return parse_reference(name, rest);
   if (name == "header" || name == "headers" || name == "variable" || name == "variables" ||
-      name == "exchangeProperty")
+      name == "exchangeProperty" || name == "exchangeProperties")
     return parse_named_value(name, rest);
   if (name == "bodyAs" || name == "mandatoryBodyAs" || name == "headerAs" || name == "variableAs" ||
       name == "convertTo")
     return parse_conversion(name, rest);
-  if (name == "jsonpath" || name == "jq") return parse_jsonpath(name, rest);
+  if (name == "jsonpath" || name == "simpleJsonpath" || name == "jq" || name == "xpath")
+    return parse_query(name, rest);
+  if (name == "exchange") return parse_exchange(rest);
+  if (name == "messageAs") return parse_message_as(rest);
+  if (name == "camelContext") return parse_context(rest);
+  if (name == "function") return parse_custom(rest);
+  if (name == "load") return parse_load(rest);
+  if (name == "originalBody" && host_) host_->uses_original_body();
   if (name == "date" || name == "date-with-timezone") return parse_date(name, rest);
   if (rest.text.starts_with(':') || name == "env" || name == "sysenv" || name == "sys")
     return parse_prefixed(name, rest);
@@ -94,8 +107,12 @@ NodePtr Parser::parse_named(Piece content) {
 
 NodePtr Parser::unknown_function(std::string_view name, size_t offset) {
   const std::string quoted = "'" + std::string(name) + "'";
-  for (const std::string_view known : kUnsupported)
-    if (known == name) return fail(offset, "Camel's function " + quoted + " is not supported");
+  for (const auto& [known, hint] : kUnsupported)
+    if (known == name)
+      return fail(offset, "Camel's function " + quoted + " is not supported", hint);
+  if (name.starts_with("attachment") || name == "setAttachment" || name == "clearAttachments")
+    return fail(offset, "Camel's function " + quoted + " is not supported",
+                "a message has no attachments; keep the data in a variable");
   return fail(offset, "there is no function " + quoted, suggest(name, function_names()));
 }
 
@@ -111,11 +128,6 @@ NodePtr Parser::parse_reference(std::string_view name, Piece rest) {
     if (NodePtr node = make_exception(rest.text.substr(0, dot)))
       return with_path(std::move(node), rest.sub(dot));
   }
-  // Fields of Camel's HttpOperationFailedException.
-  if (rest.text == ".statusCode" || rest.text == ".responseBody")
-    return fail(rest.offset, "the exception has no '" + std::string(rest.text) + "'",
-                "the answer of http: is in ${exchangeProperty.CamelHttpResponseCode} and "
-                "${exchangeProperty.CamelHttpResponseBody}");
   return fail(rest.offset, "the exception has no '" + std::string(rest.text) + "'",
               "use exception.message, exception.type, exception.kind or exception.stacktrace");
 }
@@ -155,7 +167,7 @@ NodePtr Parser::parse_call(std::string_view name, Piece rest) {
   Nodes arguments;
   Piece tail = rest;
   if (rest.text.starts_with('(')) {
-    if (!parse_arguments(name, rest, arguments, tail)) return nullptr;
+    if (!parse_arguments(name, rest, arguments, tail, function->words)) return nullptr;
   } else if (!function->bare) {
     return fail(rest.offset, "the function " + std::string(name) + " needs parentheses",
                 "write ${" + std::string(name) + "()}");
@@ -167,45 +179,14 @@ NodePtr Parser::parse_call(std::string_view name, Piece rest) {
     } else if (function->arguments_max != function->arguments_min) {
       count += " to " + std::to_string(function->arguments_max);
     }
-    return fail(rest.offset - name.size(), std::string(name) + "() takes " + count +
-                                               " arguments, not " +
-                                               std::to_string(arguments.size()));
+    return fail(rest.offset - std::min(rest.offset, name.size()),
+                std::string(name) + "() takes " + count + " arguments, not " +
+                    std::to_string(arguments.size()));
   }
+  if (const Result<void> fits = function->check ? function->check(arguments) : Result<void>();
+      !fits)
+    return fail(rest.offset, fits.error().what, fits.error().hint);
   return with_path(make_call(*function, std::move(arguments)), tail);
-}
-
-// jsonpath($.a) or jsonpath(header:name, $.a); of jq only paths such as .a.b[0].
-NodePtr Parser::parse_jsonpath(std::string_view function, Piece rest) {
-  Piece inner, tail;
-  if (!take_parentheses(function, rest, inner, tail)) return nullptr;
-  inner = inner.trimmed();
-  NodePtr input = make_body();
-  for (const auto& [prefix, place] :
-       {std::pair<std::string_view, NamedPlace>{"header:", NamedPlace::header},
-        {"variable:", NamedPlace::variable},
-        {"exchangeProperty:", NamedPlace::property}}) {
-    if (!inner.text.starts_with(prefix)) continue;
-    const size_t comma = inner.text.find(',');
-    if (comma == kNone) return fail(inner.offset, "the path is missing behind the input");
-    const Piece name = inner.sub(prefix.size(), comma - prefix.size()).trimmed();
-    input = make_named(place, std::string(name.text));
-    inner = inner.sub(comma + 1).trimmed();
-    break;
-  }
-  if (is_quoted(inner.text)) inner = inner.sub(1, inner.text.size() - 2);
-  const bool jq = function == "jq";
-  const std::string text =
-      jq ? (inner.text == "." ? "$" : "$" + std::string(inner.text)) : std::string(inner.text);
-  JsonPathError problem;
-  std::optional<JsonPath> path = JsonPath::parse(text, problem);
-  const bool plain_path = path && inner.text.starts_with('.') && path->definite() &&
-                          path->function == JsonFunction::none;
-  if (jq && !plain_path)
-    return fail(inner.offset, "only paths such as .order.items[0] of jq are supported",
-                "use jsonpath(...) for more");
-  if (!path)
-    return fail(inner.offset + problem.offset, std::move(problem.what), std::move(problem.hint));
-  return with_path(make_jsonpath(std::move(input), std::move(*path)), tail);
 }
 
 NodePtr Parser::parse_prefixed(std::string_view name, Piece rest) {
@@ -214,6 +195,8 @@ NodePtr Parser::parse_prefixed(std::string_view name, Piece rest) {
   const Piece value = rest.sub(1);
   if (value.empty()) return fail(value.offset, "the name is missing");
   if (name == "env" || name == "sysenv") return make_environment(std::string(value.text));
+  if (name == "type") return parse_constant(value);
+  if (name == "ref") return parse_foreign(name, value, make_body());
   if (name == "sys") return make_system_property(std::string(value.text));
   if (name == "propertiesExist") return make_property_exists(std::string(value.text));
   if (name == "properties") {

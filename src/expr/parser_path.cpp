@@ -1,6 +1,7 @@
 #include "base/to_number.hpp"
 #include "expr/basic_nodes.hpp"
 #include "expr/methods.hpp"
+#include "expr/operators.hpp"
 #include "expr/parser.hpp"
 #include "expr/references.hpp"
 #include "expr/suggest.hpp"
@@ -48,11 +49,22 @@ bool Parser::take_parentheses(std::string_view function, Piece rest, Piece& inne
   return true;
 }
 
-bool Parser::parse_arguments(std::string_view function, Piece rest, Nodes& out, Piece& tail) {
+bool Parser::parse_arguments(std::string_view function, Piece rest, Nodes& out, Piece& tail,
+                             Words words) {
   Piece inner;
   if (!take_parentheses(function, rest, inner, tail)) return false;
   for (const Piece argument : split_arguments(inner)) {
-    NodePtr node = parse_argument(argument);
+    size_t word = 0;
+    // Any operator makes a condition; as a text, it would always be true.
+    const bool tested =
+        out.size() == (function == "filter" ? 1 : 0) &&
+        (function == "filter" || function == "assert" || function == "iif" || function == "not");
+    const bool condition = tested && function_start(argument.text, 0) &&
+                           find_word(argument.text, operator_words(), word) != kNone;
+    const bool plain = words == Words::text && !is_quoted(argument.text);
+    NodePtr node = condition ? parse_predicate(argument)
+                   : plain   ? parse_value(argument)
+                             : parse_argument(argument);
     if (!node) return false;
     out.push_back(std::move(node));
   }

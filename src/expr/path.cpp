@@ -49,7 +49,8 @@ class Follower {
     if (step.kind == PathStep::Kind::method) return call(*step.method, step.arguments);
     const bool plain_text = holds_text(value_.get()) && !looks_like_json(value_->letters());
     if (plain_text) {
-      if (step.kind == PathStep::Kind::field && step.method)
+      if (step.kind == PathStep::Kind::field && step.method &&
+          (!step.method->like_a_field || step.name == "class"))
         return call(*step.method, step.arguments);
       return data_error("the text is no JSON, so it has no " + describe(step));
     }
@@ -59,7 +60,8 @@ class Follower {
       if (!parsed) return parsed;
       // `length` of a JSON text without such a field is the length of the text.
       const bool absent = parsed->get().is_object() && !parsed->get().as_object()->find(step.name);
-      if (step.kind == PathStep::Kind::field && step.method && absent) {
+      if (step.kind == PathStep::Kind::field && step.method && !step.method->like_a_field &&
+          absent) {
         value_ = std::move(document);
         return call(*step.method, step.arguments);
       }
@@ -84,8 +86,10 @@ class Follower {
     }
     // A field of that name wins over a method without parentheses.
     const Object* object = value_->as_object();
-    if (step.method && !(object && object->find(step.name)))
-      return call(*step.method, step.arguments);
+    const bool is_field =
+        step.method && (step.method->like_a_field ? object || step.name != "class"
+                                                  : object && object->find(step.name));
+    if (step.method && !is_field) return call(*step.method, step.arguments);
     return at_key(value_, step.name);
   }
 
@@ -106,6 +110,7 @@ class Follower {
     }
     Result<Value> out = method.call(value_.get(), arguments);
     if (!out) return std::move(out.error());
+    if (!frame_.spend(weight_of(*out))) return over_budget();
     return Operand(std::move(*out));
   }
 

@@ -2,10 +2,22 @@
 
 #include <algorithm>
 
+#include "expr/outer_values.hpp"
+#include "expr/scan.hpp"
+#include "expr/variables.hpp"
 #include "generated/header_names.hpp"
 
 namespace drom::expr {
 namespace {
+
+// Inside a loop a read counts as work, because the value may be searched for each item.
+Operand read_named(Frame& frame, NamedPlace place, std::string_view name) {
+  Operand out = place == NamedPlace::variable && is_shared_variable(name)
+                    ? Operand(get_variable(frame.exchange, frame.scope, name))
+                    : Operand::borrow(find_named(frame.exchange, place, name));
+  if (&frame != &frame.root) frame.spend(weight_of(out.get()) / 16);
+  return out;
+}
 
 class Body final : public Node {
  public:
@@ -15,9 +27,7 @@ class Body final : public Node {
 class Named final : public Node {
  public:
   Named(NamedPlace place, std::string name) : place_(place), name_(std::move(name)) {}
-  Result<Operand> evaluate(Frame& frame) const override {
-    return Operand::borrow(find_named(frame.exchange, place_, name_));
-  }
+  Result<Operand> evaluate(Frame& frame) const override { return read_named(frame, place_, name_); }
   bool reads_body() const override { return false; }
 
  private:
@@ -56,7 +66,7 @@ class ComputedName final : public Node {
   Result<Operand> evaluate(Frame& frame) const override {
     const Result<Operand> name = name_->evaluate(frame);
     if (!name) return name.error();
-    return Operand::borrow(find_named(frame.exchange, place_, name->get().to_text()));
+    return read_named(frame, place_, name->get().to_text());
   }
 
  private:
@@ -74,8 +84,9 @@ class DottedName final : public Node {
   }
   Result<Operand> evaluate(Frame& frame) const override {
     for (size_t used = names_.size(); used > 0; --used) {
-      const Value* found = find_named(frame.exchange, place_, names_[used - 1]);
-      if (found) return follow(frame, Operand::borrow(found), path_, used);
+      Operand found = read_named(frame, place_, names_[used - 1]);
+      if (found.borrowed() || !found->is_null())
+        return follow(frame, std::move(found), path_, used);
     }
     return Operand(Value());
   }
@@ -135,6 +146,7 @@ Value error_simple_type(const Error& e) {
 // Our errors are not chained: the first cause is the error itself.
 Value error_cause(const Error&) { return Value(); }
 Value error_kind(const Error& e) { return to_string(e.kind); }
+Value error_status(const Error& e) { return e.status == 0 ? Value() : Value(int{e.status}); }
 Value error_place(const Error& e) { return e.where; }
 Value error_hint(const Error& e) { return e.hint; }
 Value error_trace(const Error& e) {
@@ -159,6 +171,11 @@ constexpr ErrorPart kErrorParts[] = {
     {".cause.message", error_cause},
     {".localizedMessage", error_message},
     {".kind", error_kind},
+    {".statusCode", error_status},
+    {".getStatusCode()", error_status},
+    {".httpResponseCode", error_status},
+    {".getClass().getName()", error_type},
+    {".getClass().getSimpleName()", error_simple_type},
     {".where", error_place},
     {".hint", error_hint},
     {".stacktrace", error_trace},
@@ -212,11 +229,24 @@ NodePtr make_dotted_name(NamedPlace place, Path path) {
   return std::make_unique<DottedName>(place, std::move(path));
 }
 
+NodePtr make_source(std::string_view text) {
+  for (const auto& [prefix, place] :
+       {std::pair<std::string_view, NamedPlace>{"header:", NamedPlace::header},
+        {"exchangeProperty:", NamedPlace::property},
+        {"property:", NamedPlace::property},
+        {"variable:", NamedPlace::variable}})
+    if (text.starts_with(prefix))
+      return make_named(place, std::string(Piece{text}.sub(prefix.size()).trimmed().text));
+  return text.empty() || text == "body" ? make_body()
+                                        : make_named(NamedPlace::variable, std::string(text));
+}
+
 NodePtr make_all_named(NamedPlace place) { return std::make_unique<AllNamed>(place); }
 
 NodePtr make_exception(std::string_view written) {
   std::string part(written);
   std::erase(part, '?');  // each part may be absent
+  if (part == ".responseBody" || part == ".getResponseBody()") return make_response_body();
   for (const ErrorPart& known : kErrorParts)
     if (known.name == part) return std::make_unique<Exception>(known.read);
   return nullptr;

@@ -16,6 +16,8 @@ NodePtr make_named(NamedPlace place, std::string name);
 NodePtr make_computed_name(NamedPlace place, NodePtr name);
 // `a.b.c`: the longest name of "a.b.c", "a.b", "a" that exists, the rest is a path.
 NodePtr make_dotted_name(NamedPlace place, Path path);
+// The option `source`: the body, header:NAME, property:NAME or [variable:]NAME.
+NodePtr make_source(std::string_view text);
 // All headers, properties or variables as an object.
 NodePtr make_all_named(NamedPlace place);
 // `exception` and its parts; null when the part is unknown.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "drom/config/language.hpp"
 #include "drom/spi/route_specs.hpp"
 
 namespace drom {
@@ -83,7 +84,9 @@ Result<std::string> choose_bean(const std::vector<std::string>& names, std::stri
 ExpressionPtr compile_template(std::string_view text, const Location& where,
                                BuildContext& context) {
   ExpressionError error;
-  ExpressionPtr out = compile_expression("simple", text, ExpressionUse::value, error);
+  ExpressionPtr out = context.registry().languages().compile(
+      {"simple", {}, where, nullptr}, text, ExpressionUse::value, context.properties(),
+      context.diagnostics(), error);
   if (!out) context.diagnostics().error("E0501", where, error.what, error.hint);
   return out;
 }

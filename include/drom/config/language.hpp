@@ -2,6 +2,7 @@
 // registry owns the table. Filled at load time on one thread; read-only afterwards.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <string>
 #include <string_view>
@@ -17,8 +18,9 @@ struct LanguageInfo {
   // that option is another name for `expression`.
   ConfigSpec (*spec)() = nullptr;
   // `options` are validated and exclude the text. On failure returns null and fills `error`.
-  ExpressionPtr (*compile)(std::string_view text, ExpressionUse use, const Config& options,
-                           ExpressionError& error) = nullptr;
+  std::function<ExpressionPtr(std::string_view text, ExpressionUse use, const Config& options,
+                              ExpressionError& error)>
+      compile = nullptr;
   bool trims = true;  // the YAML reader removes white space around the text
 };
 
@@ -30,9 +32,12 @@ class Languages {
   void add(LanguageInfo info);
   // Null for built-in and unknown languages.
   const LanguageInfo* plugin(std::string_view name) const;
-  bool has(std::string_view name) const;
+  bool has(std::string_view name) const;  // also csimple and file, other names of simple
   const std::vector<std::string>& names() const { return names_; }  // sorted
-  // The options beside the text. For a built-in language they have only their names.
+  // The nearest name, else all names.
+  std::string suggest(std::string_view wrong) const;
+  ConfigSpec spec(std::string_view name) const;
+  // The options beside the text.
   ConfigSpec options(std::string_view name) const;
 
   // Compiles `text`, which is the text of `written` with placeholders resolved. Returns null after

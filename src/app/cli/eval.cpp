@@ -115,7 +115,7 @@ int eval(const EvalOptions& options) {
   register_builtin(registry);
   const Languages& languages = registry.languages();
   if (!languages.has(options.language)) {
-    const std::string hint = did_you_mean(options.language, languages.names());
+    const std::string hint = languages.suggest(options.language);
     complain("unknown language '" + options.language + (hint.empty() ? "'" : "' (" + hint + ")"));
     return kUsage;
   }
@@ -167,7 +167,7 @@ int eval(const EvalOptions& options) {
 void add_eval(CLI::App& app, int& exit_code) {
   auto* verb = app.add_subcommand("eval", "Evaluates one expression and prints the result as JSON");
   auto options = std::make_shared<EvalOptions>();
-  verb->add_option("--language", options->language, "simple, jsonpath, constant, header ...")
+  verb->add_option("--language", options->language, "simple, jsonpath, jq, xpath, lua ...")
       ->capture_default_str();
   verb->add_option("--option", options->language_options,
                    "An option of the language; may be repeated")

@@ -243,6 +243,7 @@ class HttpProducer final : public Producer {
     const int status = response.status;
     Error error = status_error(options_.uri, response, scope.clock.wall());
     error.type = "org.apache.camel.http.base.HttpOperationFailedException";
+    error.status = static_cast<uint16_t>(status);
     if (status >= 300 && status <= 399 && status != 304 && options_.redirects_max == 0)
       error.hint = "redirects are followed with followRedirects=true";
     if (status == 401) error.hint = "check the credentials: authUsername, authBearerToken, oauth2*";

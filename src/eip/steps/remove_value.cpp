@@ -1,25 +1,28 @@
 // Content Filter in its smallest form: removeHeader(s), removeProperty, removeProperties,
 // removeVariable. Plain steps; removing what is not there is fine.
 #include "expr/regex.hpp"
+#include "expr/variables.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
 namespace {
 
 struct FromHeaders {
-  static void erase(Exchange& exchange, std::string_view name) {
+  static void erase(Exchange& exchange, std::string_view name, Scope&) {
     exchange.message.headers.erase(name);
   }
 };
 struct FromProperties {
-  static void erase(Exchange& exchange, std::string_view name) { exchange.properties.erase(name); }
+  static void erase(Exchange& exchange, std::string_view name, Scope&) {
+    exchange.properties.erase(name);
+  }
 };
 struct FromVariables {
-  static void erase(Exchange& exchange, std::string_view name) {
+  static void erase(Exchange& exchange, std::string_view name, Scope& scope) {
     if (name == "*") {
       exchange.variables = {};
     } else {
-      exchange.variables.erase(name);
+      remove_variable(exchange, scope.eval(), name);
     }
   }
 };
@@ -28,8 +31,8 @@ template <class Target>
 class RemoveOne final : public Processor {
  public:
   explicit RemoveOne(std::string name) : name_(std::move(name)) {}
-  void run(Batch& batch, Scope&) override {
-    for (Exchange& exchange : batch) Target::erase(exchange, name_);
+  void run(Batch& batch, Scope& scope) override {
+    for (Exchange& exchange : batch) Target::erase(exchange, name_, scope);
   }
   bool takes_streams() const override { return true; }
 

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <type_traits>
 
+#include "expr/variables.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -30,24 +31,25 @@ void check_steering(const Config& config, BuildContext& context) {
 
 // Where a value goes. `name` is unused by the body.
 struct ToBody {
-  static void put(Exchange& exchange, std::string_view, Value value) {
+  static void put(Exchange& exchange, std::string_view, Value value, const EvalScope&) {
     exchange.message.body = std::move(value);
     exchange.message.stream.reset();
   }
 };
 struct ToHeader {
-  static void put(Exchange& exchange, std::string_view name, Value value) {
+  static void put(Exchange& exchange, std::string_view name, Value value, const EvalScope&) {
     exchange.message.headers.set(name, std::move(value));
   }
 };
 struct ToProperty {
-  static void put(Exchange& exchange, std::string_view name, Value value) {
+  static void put(Exchange& exchange, std::string_view name, Value value, const EvalScope&) {
     exchange.properties.set(name, std::move(value));
   }
 };
 struct ToVariable {
-  static void put(Exchange& exchange, std::string_view name, Value value) {
-    exchange.variables.set(name, std::move(value));
+  static void put(Exchange& exchange, std::string_view name, Value value, const EvalScope& scope) {
+    Result<void> set = set_variable(exchange, scope, name, std::move(value));
+    if (!set) exchange.fail(std::move(set.error()));
   }
 };
 
@@ -83,10 +85,10 @@ void assign(const Assignment& assignment, Exchange& exchange, const EvalScope& s
   Result<Value> value = assignment.value->evaluate(exchange, scope);
   if (!value) return exchange.fail(std::move(value.error()));
   if (assignment.name.fixed())
-    return Target::put(exchange, assignment.name.text(), std::move(*value));
+    return Target::put(exchange, assignment.name.text(), std::move(*value), scope);
   Result<std::string> name = assignment.name.compute(exchange, scope);
   if (!name) return exchange.fail(std::move(name.error()));
-  Target::put(exchange, *name, std::move(*value));
+  Target::put(exchange, *name, std::move(*value), scope);
 }
 
 template <class Target>
@@ -170,7 +172,7 @@ ConfigSpec set_variable_spec() {
   return value_spec(
       "setVariable", "Set Variable",
       "Sets an exchange variable: a place to keep a value beside the message while the "
-      "route goes on.",
+      "route goes on. With the prefix global:, route: or group:ID: the variable outlives the exchange.",
       true, "- setVariable:\n    name: original\n    simple: \"${body}\"\n");
 }
 
@@ -207,16 +209,6 @@ Step make_set(const StepSpec&, const Config& config, BuildContext& context) {
   return Step(std::make_unique<SetValue<Target>>(std::move(assignment)));
 }
 
-Step make_set_variable(const StepSpec& spec, const Config& config, BuildContext& context) {
-  const std::string& name = config.text("name");
-  if (name.starts_with("global:") || name.starts_with("route:"))
-    context.diagnostics().error(
-        "E0505", config.where("name"),
-        "variables live in the exchange; '" + name + "' names another place",
-        "write the name without the prefix");
-  return make_set<ToVariable, true>(spec, config, context);
-}
-
 Step make_set_headers(const StepSpec& spec, const Config&, BuildContext& context) {
   const ConfigSpec clause_spec = headers_clause();
   std::vector<Assignment> assignments;
@@ -238,7 +230,8 @@ void register_set_value_step(Registry& registry) {
   registry.add(StepInfo{"setHeader", set_header_spec, make_set<ToHeader, true>, {.pure = true}});
   registry.add(
       StepInfo{"setProperty", set_property_spec, make_set<ToProperty, true>, {.pure = true}});
-  registry.add(StepInfo{"setVariable", set_variable_spec, make_set_variable, {.pure = true}});
+  registry.add(
+      StepInfo{"setVariable", set_variable_spec, make_set<ToVariable, true>, {.pure = true}});
   registry.add(StepInfo{"setHeaders", set_headers_spec, make_set_headers, {.pure = true}});
 }
 

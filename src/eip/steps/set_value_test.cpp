@@ -64,11 +64,8 @@ TEST_F(SetValue, FailsOnlyTheExchangeWhoseExpressionFails) {
   EXPECT_TRUE(batch[2].running());
 }
 
-TEST_F(SetValue, RefusesVariablesOfOtherScopes) {
+TEST_F(SetValue, NeedsAnExpression) {
   EXPECT_NE(problem_of(step("setBody")).find("expression"), std::string::npos);
-  harness.problems = {};
-  harness.make_step(step("setVariable").set("name", "global:x").set("expression", constant("1")));
-  EXPECT_NE(harness.problems.render().find("E0505"), std::string::npos);
 }
 
 class RemoveValue : public EipTest {

@@ -4,6 +4,7 @@
 // CamelSplitSize (streaming: only the last) and CamelSplitComplete; the original gets
 // CamelSplitSize. Error rules and transactions: fan_out.hpp.
 #include "eip/fan_out.hpp"
+#include "expr/abilities.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -188,6 +189,7 @@ ConfigSpec split_spec() {
 Step make_split(const StepSpec& spec, const Config& config, BuildContext& context) {
   Split::Options options;
   options.expression = config.expression("expression");
+  if (!config.given("delimiter")) options.expression = keeping_results_whole(options.expression);
   options.delimiter = config.text("delimiter");
   if (options.delimiter == "false") options.delimiter.clear();
   options.streaming = config.flag("streaming");

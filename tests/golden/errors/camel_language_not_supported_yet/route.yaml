@@ -5,4 +5,4 @@
           groovy: "1 + 1"
       - setBody:
           expression:
-            xpath: /a/b
+            xquery: /a/b

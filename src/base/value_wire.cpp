@@ -1,0 +1,109 @@
+#include "base/value_wire.hpp"
+
+#include <bit>
+
+namespace drom {
+namespace {
+
+using Kind = Value::Kind;
+constexpr int kDepthMax = 1000;
+
+// Seven bits in a byte, lowest first.
+void put(std::string& out, uint64_t number) {
+  for (; number > 127; number >>= 7) out += static_cast<char>(number | 128);
+  out += static_cast<char>(number);
+}
+
+void put(std::string& out, std::string_view text) {
+  put(out, text.size());
+  out += text;
+}
+
+struct Reader {
+  std::string_view rest;
+  bool damaged = false;
+
+  uint64_t number() {
+    uint64_t out = 0;
+    for (int shift = 0; shift < 64 && !rest.empty(); shift += 7) {
+      const uint64_t byte = static_cast<uint8_t>(rest.front());
+      rest.remove_prefix(1);
+      out |= (byte & 127) << shift;
+      if (byte < 128) return out;
+    }
+    damaged = true;
+    return 0;
+  }
+  std::string text() {
+    const uint64_t size = number();
+    damaged |= size > rest.size();
+    std::string out(rest.substr(0, size));
+    rest.remove_prefix(out.size());
+    return out;
+  }
+  Value value(int depth) {
+    damaged |= depth > kDepthMax;
+    switch (static_cast<Kind>(number())) {
+      case Kind::null: return {};
+      case Kind::boolean: return number() != 0;
+      case Kind::integer: return static_cast<int64_t>(number());
+      case Kind::real: return std::bit_cast<double>(number());
+      case Kind::decimal: return Decimal{text()};
+      case Kind::text: return text();
+      case Kind::bytes: return number() ? Bytes::received(Bytes(text())) : Bytes(text());
+      case Kind::time: return WallTime(microseconds(static_cast<int64_t>(number())));
+      case Kind::list: {
+        List out;
+        for (uint64_t left = number(); left > 0 && !damaged; --left)
+          out.push_back(value(depth + 1));
+        return out;
+      }
+      case Kind::object: {
+        Object out;
+        for (uint64_t left = number(); left > 0 && !damaged; --left) {
+          std::string key = text();
+          out.append(std::move(key), value(depth + 1));
+        }
+        return out;
+      }
+    }
+    damaged = true;
+    return {};
+  }
+};
+
+}  // namespace
+
+void append_wire(std::string& out, const Value& value) {
+  if (value.is_bytes() && value.as_bytes()->encoded()) return append_wire(out, value.letters());
+  out += static_cast<char>(value.kind());
+  switch (value.kind()) {
+    case Kind::null: return;
+    case Kind::boolean: return put(out, *value.as_bool());
+    case Kind::integer: return put(out, *value.as_int());
+    case Kind::real: return put(out, std::bit_cast<uint64_t>(*value.as_real()));
+    case Kind::decimal: return put(out, value.as_decimal()->digits);
+    case Kind::bytes: put(out, value.as_bytes()->is_received()); [[fallthrough]];
+    case Kind::text: return put(out, value.raw());
+    case Kind::time: return put(out, value.as_time()->time_since_epoch().count());
+    case Kind::list:
+      put(out, value.as_list()->size());
+      for (const Value& item : *value.as_list()) append_wire(out, item);
+      return;
+    case Kind::object:
+      put(out, value.as_object()->size());
+      for (const auto& [key, item] : *value.as_object()) {
+        put(out, key);
+        append_wire(out, item);
+      }
+  }
+}
+
+std::optional<Value> read_wire(std::string_view bytes) {
+  Reader reader{bytes};
+  Value out = reader.value(0);
+  if (reader.damaged || !reader.rest.empty()) return std::nullopt;
+  return out;
+}
+
+}  // namespace drom

@@ -1,0 +1,40 @@
+#include "eip/unbatched.hpp"
+
+#include <algorithm>
+
+#include "expr/variables.hpp"
+
+namespace drom {
+namespace {
+
+class Unbatched final : public AsyncProcessor {
+ public:
+  explicit Unbatched(std::unique_ptr<Processor> inner) : inner_(std::move(inner)) {}
+  async<> run(Batch& batch, Scope& scope) override {
+    inner_->run(batch, scope);
+    co_return;
+  }
+  bool takes_streams() const override { return inner_->takes_streams(); }
+
+ private:
+  std::unique_ptr<Processor> inner_;
+};
+
+bool names_shared_variable(const StepSpec& spec) {
+  const auto shared = [](const OptionText& option) {
+    return option.name != "message" && is_shared_variable(option.text);
+  };
+  return std::ranges::any_of(spec.options, shared) ||
+         std::ranges::any_of(spec.clauses, names_shared_variable);
+}
+
+}  // namespace
+
+Step unbatched_if_sharing(const StepSpec& spec, Step step) {
+  // A script can compute the names that it writes.
+  if (step.plain && (spec.name == "script" || names_shared_variable(spec)))
+    step.waiting = std::make_unique<Unbatched>(std::move(step.plain));
+  return step;
+}
+
+}  // namespace drom

@@ -1,0 +1,13 @@
+// Plain steps normally take a whole batch each. After a step that writes a shared variable, every
+// message of the batch would then read the last message's value. Load time.
+#pragma once
+
+#include "drom/spi/processor.hpp"
+#include "drom/spi/route_spec.hpp"
+
+namespace drom {
+
+// Makes such a step a waiting one, so that its route runs message by message.
+Step unbatched_if_sharing(const StepSpec& spec, Step step);
+
+}  // namespace drom

@@ -1,0 +1,23 @@
+#include "expr/node.hpp"
+
+namespace drom::expr {
+
+size_t weight_of(const Value& value) {
+  if (const List* list = value.as_list()) return sizeof value * (1 + list->size());
+  if (const Object* object = value.as_object()) return sizeof value * (1 + object->size());
+  return sizeof value + value.raw().size();
+}
+
+bool Frame::spend(size_t work) {
+  constexpr size_t kWorkMax = size_t{256} << 20;
+  constexpr size_t kPassesMax = 64;  // over the body, so that linear work on a large one fits
+  root.spent += work;
+  return root.spent <= kWorkMax || root.spent <= kWorkMax + kPassesMax * weight_of(root.body);
+}
+
+Error over_budget() {
+  return data_error("the expression needs too many steps or too much memory for this message",
+                    "avoid a loop inside a loop, or split the message first");
+}
+
+}  // namespace drom::expr

@@ -1,0 +1,3 @@
+drom_language(jq
+  LIBRARY jq jq.h
+  PACKAGES libjq-dev)

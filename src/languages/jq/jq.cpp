@@ -1,0 +1,117 @@
+// The language `jq`: its options, and what runs in the engine.
+#include <algorithm>
+
+#include "config/language_specs.hpp"
+#include "drom/base/json.hpp"
+#include "drom/spi/registry.hpp"
+#include "expr/abilities.hpp"
+#include "expr/scan.hpp"
+#include "languages/jq/interpreter.hpp"
+#include "model/body_text.hpp"
+#include "spi/sandboxed_expression.hpp"
+
+namespace drom {
+namespace {
+
+ConfigSpec jq_spec() {
+  ConfigSpec spec;
+  spec.name = spec.title = "jq";
+  spec.doc =
+      "Selects from and reshapes JSON with a jq program. No output is null, and several outputs are a list. header(name), property(name) and variable(name) read the exchange.";
+  spec.scalar = "expression";
+  spec.options = {expression_text_option("The program.")};
+  SandboxedExpression::add_options(spec);
+  spec.example = "- setBody:\n    jq: \"{id, total: (.items | map(.price) | add)}\"\n";
+  return spec;
+}
+
+// The names of `.a.b`; empty for any other program.
+std::vector<std::string> plain_fields(std::string_view text) {
+  std::vector<std::string> out;
+  for (const char c : text) {
+    if (c == '.') {
+      out.emplace_back();
+    } else if (out.empty() || !expr::is_name_char(c) || c == '-') {
+      return {};
+    } else {
+      out.back() += c;
+    }
+  }
+  for (const std::string& name : out)
+    if (name.empty() || expr::is_digit(name[0])) return {};
+  return out;
+}
+
+Result<Value> to_document(Result<Value> input) {
+  if (input && input->is_null())
+    return Error(ErrorKind::data, "jq needs JSON, but the body is null");
+  if (!input || (!input->is_text() && !input->is_bytes())) return input;
+  std::string buffer;
+  const Result<std::string_view> text = text_to_parse(*input, buffer);
+  if (!text) return text.error();
+  return read_json(*text);
+}
+
+// As in Camel, a single output must be `true`.
+bool holds(const List& outputs) {
+  return std::ranges::any_of(outputs, [&](const Value& one) {
+    return one.is_bool() ? *one.as_bool() : outputs.size() > 1 && !one.is_null();
+  });
+}
+
+class Jq final : public SandboxedExpression, public Selection {
+ public:
+  using SandboxedExpression::SandboxedExpression;
+
+  bool configure(const Config& options, ExpressionError&) {
+    if (options.text("resultType").starts_with("com.fasterxml.jackson.databind."))
+      type_ = expr::TypeName::any;
+    fields_ = plain_fields(text_);
+    return true;
+  }
+
+  ExpressionPtr always_list() const override {
+    auto out = std::make_shared<Jq>(*this);
+    out->lists_ = type_ != expr::TypeName::text;
+    return out;
+  }
+
+ private:
+  Result<Value> compute(const Exchange& exchange, const EvalScope& scope) const override {
+    Result<Value> document = to_document(input(exchange, scope));
+    if (!document) return document;
+    const Value* const field = plain_field(*document);
+    Result<Value> outputs =
+        field ? Value(List{*field}) : call(std::move(*document), exchange, scope);
+    if (!outputs) return outputs;
+    if (use_ == ExpressionUse::predicate) return Value(holds(outputs->list()));
+    Value out = one_or_all(std::move(*outputs));
+    const bool wrap = lists_ || type_ == expr::TypeName::list;
+    if (wrap && !out.is_list() && !out.is_null()) return Value(List{std::move(out)});
+    return out;
+  }
+
+  // Spares the commonest programs the child process. Null: libjq decides.
+  const Value* plain_field(const Value& document) const {
+    const Value* at = &document;
+    for (const std::string& name : fields_) {
+      const Object* const object = at->as_object();
+      if (!object) return nullptr;
+      const auto found = std::ranges::find(*object, name, &Object::Entry::first);
+      if (found == object->end()) return nullptr;
+      at = &found->second;
+    }
+    return !fields_.empty() && (at->is_text() || at->is_int() || at->is_bool()) ? at : nullptr;
+  }
+
+  std::vector<std::string> fields_;
+  bool lists_ = false;
+};
+
+}  // namespace
+
+void register_jq_language(Registry& registry) {
+  registry.add_language(sandboxed_language<Jq>("jq", jq_spec, jq::make_interpreter()));
+}
+
+}  // namespace drom

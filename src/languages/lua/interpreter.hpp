@@ -1,0 +1,13 @@
+// Compiles and runs Lua, in the child process of a Sandbox. Each request gets a new Lua state, so
+// nothing passes from one message to the next.
+#pragma once
+
+#include "rt/sandbox.hpp"
+
+namespace drom::lua {
+
+// The settings of a request are its budget of steps; its input is true for the step `script`. The
+// result is a list: the returned value, then [place, name, value] for each change to the exchange.
+Sandbox::Serve make_interpreter();
+
+}  // namespace drom::lua

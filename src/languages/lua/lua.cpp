@@ -1,0 +1,104 @@
+// The language `lua`: its options, and what runs in the engine.
+#include <span>
+
+#include "config/language_specs.hpp"
+#include "drom/spi/registry.hpp"
+#include "expr/abilities.hpp"
+#include "expr/variables.hpp"
+#include "languages/lua/interpreter.hpp"
+#include "spi/sandboxed_expression.hpp"
+
+namespace drom {
+namespace {
+
+constexpr size_t kChangesMax = 1000;  // each one searches a list of names
+
+ConfigSpec lua_spec() {
+  ConfigSpec spec;
+  spec.name = "lua";
+  spec.title = "Lua";
+  spec.doc =
+      "Lua 5.4 without files, network or modules, for logic that Camel routes write in Groovy or JavaScript. It reads body, headers, properties and variables; in the step script it can change them.";
+  spec.scalar = "expression";
+  spec.options = {expression_text_option("An expression, or statements with `return`.")};
+  SandboxedExpression::add_options(spec);
+  spec.options.push_back({.name = "maxSteps",
+                          .type = OptionType::integer,
+                          .doc = "The Lua instructions of one evaluation.",
+                          .fallback = "20000000",
+                          .minimum = 1,
+                          .maximum = INT32_MAX});
+  spec.example = "- setHeader:\n    name: total\n    lua: body.price * body.count\n";
+  return spec;
+}
+
+// Null removes a name.
+Result<void> apply_change(const List& change, Exchange& exchange, const EvalScope& scope) {
+  const std::string_view place = change[0].raw(), name = change[1].raw();
+  Value value = change[2];
+  const auto put = [&](auto& names) {
+    if (!value.is_null()) return names.set(name, std::move(value));
+    names.erase(name);
+  };
+  if (place == "body") {
+    exchange.message.body = std::move(value);
+  } else if (place == "headers") {
+    put(exchange.message.headers);
+  } else if (is_shared_variable(name) && place == "variables") {
+    return set_variable(exchange, scope, name, std::move(value));
+  } else {
+    put(place == "variables" ? exchange.variables : exchange.properties);
+  }
+  return {};
+}
+
+class Lua final : public SandboxedExpression, public Script {
+ public:
+  using SandboxedExpression::SandboxedExpression;
+
+  bool configure(const Config& options, ExpressionError& error) {
+    settings_ = options.integer("maxSteps");
+    for (const auto& [name, text] : {std::pair{"exception", "${exception.message}"},
+                                     {"exchangeId", "${exchangeId}"},
+                                     {"routeId", "${routeId}"}})
+      extras_[name] = compile_expression("simple", text, ExpressionUse::value, error);
+    return true;
+  }
+
+  Result<void> run(Exchange& exchange, const EvalScope& scope) const override {
+    Result<Value> reply = call(true, exchange, scope);
+    if (!reply) return suppresses(reply.error()) ? Result<void>() : reply.error();
+    const std::span<Value> changes = std::span(reply->list()).subspan(1);
+    if (changes.size() > kChangesMax)
+      return Error(ErrorKind::data, "lua changes more than 1000 names",
+                   "put the data into one table");
+    // Removals come first: a header can return in another case.
+    for (const bool removals : {true, false})
+      for (const Value& change : changes) {
+        if (change.as_list()->back().is_null() != removals) continue;
+        if (Result<void> done = apply_change(*change.as_list(), exchange, scope); !done)
+          return done;
+      }
+    return {};
+  }
+
+ private:
+  Result<Value> compute(const Exchange& exchange, const EvalScope& scope) const override {
+    Result<Value> reply = call(false, exchange, scope);
+    if (!reply) return reply;
+    List& parts = reply->list();
+    if (parts.size() > 1)
+      return Error(ErrorKind::data, "lua cannot change " + parts[1].list()[0].to_text() + " here",
+                   "use the step script");
+    if (use_ == ExpressionUse::predicate) return Value(is_truthy(parts[0]));
+    return std::move(parts[0]);
+  }
+};
+
+}  // namespace
+
+void register_lua_language(Registry& registry) {
+  registry.add_language(sandboxed_language<Lua>("lua", lua_spec, lua::make_interpreter()));
+}
+
+}  // namespace drom

@@ -1,0 +1,148 @@
+#include "languages/lua/values.hpp"
+
+#include <cmath>
+#include <set>
+
+#include "base/utf8.hpp"
+#include "drom/base/json.hpp"
+
+namespace drom::lua {
+namespace {
+
+constexpr int kSlotsPerLevel = 8;
+
+Error cannot(const std::string& what, std::string hint = {}) {
+  return Error(ErrorKind::data, "lua: a message cannot hold " + what, std::move(hint));
+}
+
+void push_text(lua_State* state, std::string_view text) {
+  lua_pushlstring(state, text.data(), text.size());
+}
+
+void push_table(lua_State* state, const Value& value) {
+  lua_newtable(state);
+  lua_pushvalue(state, -1);
+  lua_pushlightuserdata(state, const_cast<Value*>(&value));
+  lua_rawset(state, LUA_REGISTRYINDEX);
+  if (const Object* object = value.as_object()) {
+    for (const auto& [key, item] : *object) {
+      push_text(state, key);
+      push(state, item);
+      lua_rawset(state, -3);
+    }
+    return;
+  }
+  lua_Integer index = 0;
+  for (const Value& item : *value.as_list()) {
+    // A nil would end the list; this is json.null.
+    item.is_null() ? lua_pushlightuserdata(state, nullptr) : push(state, item);
+    lua_rawseti(state, -2, ++index);
+  }
+}
+
+Result<Value> read_list(lua_State* state, size_t size, const List* before, size_t depth) {
+  List out;
+  for (size_t i = 0; i < size; ++i) {
+    if (lua_rawgeti(state, -1, static_cast<lua_Integer>(i) + 1) == LUA_TNIL)
+      return cannot("a table whose keys are neither all strings nor 1 to n",
+                    "use tostring(key), or json.null for a gap");
+    Result<Value> item = pop(state, before && i < before->size() ? &(*before)[i] : nullptr, depth);
+    if (!item) return item;
+    out.push_back(std::move(*item));
+  }
+  return Value(std::move(out));
+}
+
+Result<Value> read_table(lua_State* state, size_t depth) {
+  if (depth > kJsonDepthMax)
+    return cannot("a table that contains itself or nests deeper than 64 levels");
+  lua_pushvalue(state, -1);
+  lua_rawget(state, LUA_REGISTRYINDEX);
+  const auto* const origin = static_cast<const Value*>(lua_touserdata(state, -1));
+  lua_pop(state, 1);
+  std::set<std::string_view> names;
+  size_t size = 0;
+  for (lua_pushnil(state); lua_next(state, -2) != 0; lua_pop(state, 1), ++size)
+    if (lua_type(state, -2) == LUA_TSTRING) names.insert(text_at(state, -2));
+  const Object* const object = origin ? origin->as_object() : nullptr;
+  if (size > names.size() || (size == 0 && !object))
+    return read_list(state, size, origin ? origin->as_list() : nullptr, depth);
+  std::vector<std::pair<std::string_view, const Value*>> fields;
+  if (object)
+    for (const auto& [name, item] : *object)
+      if (names.erase(name) > 0 || item.is_null()) fields.emplace_back(name, &item);
+  for (const std::string_view name : names) fields.emplace_back(name, nullptr);
+  Object out;
+  for (const auto& [name, before] : fields) {
+    if (!before && find_invalid_utf8(name) != std::string_view::npos)
+      return cannot("a key that is not UTF-8");
+    push_text(state, name);
+    lua_rawget(state, -2);
+    Result<Value> item = pop(state, before, depth);
+    if (!item) return item;
+    out.append(std::string(name), std::move(*item));
+  }
+  return Value(std::move(out));
+}
+
+Result<Value> read(lua_State* state, const Value* before, size_t depth) {
+  if (before && !before->is_list() && !before->is_object()) {
+    push(state, *before);
+    const bool same =
+        lua_rawequal(state, -1, -2) && lua_isinteger(state, -1) == lua_isinteger(state, -2);
+    lua_pop(state, 1);
+    if (same) return *before;
+  }
+  switch (lua_type(state, -1)) {
+    case LUA_TNIL:
+    case LUA_TLIGHTUSERDATA: return Value();
+    case LUA_TBOOLEAN: return Value(lua_toboolean(state, -1) != 0);
+    case LUA_TNUMBER:
+      if (lua_isinteger(state, -1)) return Value(lua_tointeger(state, -1));
+      if (std::isfinite(lua_tonumber(state, -1))) return Value(lua_tonumber(state, -1));
+      return cannot("an infinite number or NaN", "look for a division by zero");
+    case LUA_TSTRING: {
+      const std::string_view text = text_at(state, -1);
+      return find_invalid_utf8(text) == std::string_view::npos ? Value(text)
+                                                               : Value(Bytes(std::string(text)));
+    }
+    case LUA_TTABLE: return read_table(state, depth + 1);
+    default: return cannot(std::string("a ") + luaL_typename(state, -1));
+  }
+}
+
+}  // namespace
+
+std::string_view text_at(lua_State* state, int index) {
+  size_t size = 0;
+  const char* const text =
+      lua_type(state, index) == LUA_TSTRING ? lua_tolstring(state, index, &size) : "";
+  return {text, size};
+}
+
+void push(lua_State* state, const Value& value) {
+  if (!lua_checkstack(state, kSlotsPerLevel)) std::abort();
+  if (value.is_null()) return lua_pushnil(state);
+  if (value.is_bool()) return lua_pushboolean(state, *value.as_bool());
+  if (value.is_int()) return lua_pushinteger(state, *value.as_int());
+  if (value.as_real()) return lua_pushnumber(state, *value.as_real());
+  if (value.is_list() || value.is_object()) return push_table(state, value);
+  if (value.is_text() || value.is_bytes())
+    return push_text(state, value.is_readable() ? value.letters() : value.raw());
+  const std::string text = value.to_text();
+  const bool fraction = value.is_number() && text.find_first_of(".eE") != std::string::npos;
+  if (const auto real = value.to_double(); real && fraction) return lua_pushnumber(state, *real);
+  if (const auto whole = value.to_int(); whole && value.is_number())
+    return lua_pushinteger(state, *whole);
+  push_text(state, text);  // a time, or an integer that a float would round
+}
+
+Result<Value> pop(lua_State* state, const Value* before, size_t depth) {
+  if (!lua_checkstack(state, kSlotsPerLevel)) std::abort();
+  const int top = lua_gettop(state);
+  Result<Value> out = read(state, before, depth);
+  lua_settop(state, top - 1);
+  return out;
+}
+
+}  // namespace drom::lua

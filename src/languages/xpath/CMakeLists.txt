@@ -1,0 +1,3 @@
+drom_language(xpath
+  USES xml
+  PACKAGES libxml2-dev)

@@ -1,0 +1,118 @@
+// The language `xpath`: its options, and what runs in the engine.
+#include "config/language_specs.hpp"
+#include "drom/spi/registry.hpp"
+#include "expr/abilities.hpp"
+#include "languages/xpath/evaluator.hpp"
+#include "spi/sandboxed_expression.hpp"
+#include "xml/document.hpp"
+
+namespace drom {
+namespace {
+
+constexpr size_t kNone = std::string::npos;
+
+ConfigSpec xpath_spec() {
+  ConfigSpec spec;
+  spec.name = "xpath";
+  spec.title = "XPath";
+  spec.doc =
+      "Selects from an XML document with XPath 1.0. An element is returned as XML and any other node as its text. No node is null, and several nodes are a list. A document with a DOCTYPE is refused.";
+  spec.scalar = "expression";
+  spec.options = {
+      expression_text_option("The path; $name reads a header, property or variable."),
+      {.name = "namespace",
+       .type = OptionType::list,
+       .doc = "The prefixes of the path: a list of {key, value}, a map, or PREFIX=URI."},
+      {.name = "resultQName",
+       .type = OptionType::enumeration,
+       .doc = "The XPath type of the result; NODE is the first node.",
+       .fallback = "NODESET",
+       .values = {"NODESET", "NODE", "STRING", "NUMBER", "BOOLEAN"}}};
+  SandboxedExpression::add_options(spec);
+  const char* const kIgnored = "Tunes Java's XML library; it has no effect here.";
+  spec.options.push_back({.name = "documentType", .doc = kIgnored});
+  for (const char* const name : {"logNamespaces", "preCompile", "threadSafety"})
+    spec.options.push_back({.name = name, .type = OptionType::boolean, .doc = kIgnored});
+  spec.options.push_back({.name = "saxon",
+                          .type = OptionType::boolean,
+                          .doc = "Must be false: only XPath 1.0 is available.",
+                          .fallback = "false"});
+  spec.example =
+      "- setHeader:\n    name: id\n    xpath: { expression: /order/@id, resultType: int }\n";
+  return spec;
+}
+
+std::string form_of(const Config& options) {
+  using enum expr::TypeName;
+  const std::string& name = options.text("resultType");
+  if (name.starts_with("org.w3c.dom.") && !name.ends_with("List")) return "NODE";
+  if (options.text("resultQName") != "NODESET") return options.text("resultQName");
+  const expr::TypeName type = expr::type_named(name).value_or(any);
+  if (type == text || type == time) return "STRING";
+  if (type == boolean) return "BOOLEAN";
+  return type == integer || type == real || type == decimal || type == number ? "NUMBER"
+                                                                              : "NODESET";
+}
+
+class XPath final : public SandboxedExpression, public Selection {
+ public:
+  using SandboxedExpression::SandboxedExpression;
+
+  bool configure(const Config& options, ExpressionError& error) {
+    Object namespaces;
+    for (const std::string& pair : options.list("namespace")) {
+      const size_t sign = pair.find('=');
+      if (sign == 0 || sign >= pair.size() - 1)
+        error = {"the namespace '" + pair + "' needs a prefix and a URI",
+                 "write {key: p, value: URI}, also for a default namespace"};
+      namespaces.set(pair.substr(0, sign), pair.substr(sign + 1));
+    }
+    settings_ = List{use_ == ExpressionUse::predicate ? "BOOLEAN" : form_of(options),
+                     std::move(namespaces)};
+    if (options.text("resultType").starts_with("org.w3c.dom.")) type_ = expr::TypeName::any;
+    if (options.flag("saxon"))
+      error = {"Saxon is not supported", "remove `saxon` and use XPath 1.0"};
+    if (const Result<void> loaded = xml::prepare(); !loaded)
+      error = {loaded.error().what, loaded.error().hint};
+    compile_arguments(":simple", error);
+    compile_arguments(":properties", error);
+    return error.what.empty();
+  }
+
+  ExpressionPtr always_list() const override {
+    auto out = std::make_shared<XPath>(*this);
+    out->lists_ = true;
+    return out;
+  }
+
+ private:
+  // Only quoted arguments are compiled, so that a document cannot supply one.
+  void compile_arguments(const std::string& function, ExpressionError& error) {
+    for (size_t at = text_.find(function); at != kNone; at = text_.find(function, at + 1)) {
+      const size_t quote = text_.find_first_not_of("( ", at + function.size());
+      if (quote == kNone || (text_[quote] != '\'' && text_[quote] != '"')) continue;
+      const std::string argument =
+          text_.substr(quote + 1, text_.find(text_[quote], quote + 1) - quote - 1);
+      extras_["function" + function + argument] = compile_expression(
+          "simple", function == ":simple" ? argument : "${properties:" + argument + "}",
+          ExpressionUse::value, error);
+    }
+  }
+
+  Result<Value> compute(const Exchange& exchange, const EvalScope& scope) const override {
+    Result<Value> out = input(exchange, scope);
+    if (out) out = call(std::move(*out), exchange, scope);
+    if (!out || lists_ || type_ == expr::TypeName::list) return out;
+    return one_or_all(std::move(*out));
+  }
+
+  bool lists_ = false;
+};
+
+}  // namespace
+
+void register_xpath_language(Registry& registry) {
+  registry.add_language(sandboxed_language<XPath>("xpath", xpath_spec, xpath::serve));
+}
+
+}  // namespace drom

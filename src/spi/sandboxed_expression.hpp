@@ -1,0 +1,70 @@
+// The engine's side of a language that runs in a Sandbox: the common options, the input, and the
+// answers to questions about the exchange. Immutable after prepare(); any thread.
+#pragma once
+
+#include "drom/config/language.hpp"
+#include "expr/convert.hpp"
+#include "rt/sandbox.hpp"
+
+namespace drom {
+
+// A request is [text, settings, input]. Without the input, the child only checks the text.
+class SandboxedExpression : public Expression {
+ public:
+  // Adds source, resultType, suppressExceptions and the budgets.
+  static void add_options(ConfigSpec& spec);
+
+  SandboxedExpression(std::shared_ptr<Sandbox> sandbox, std::string_view text, ExpressionUse use)
+      : text_(text), use_(use), sandbox_(std::move(sandbox)) {}
+
+  // Reads the common options, loads the library and checks the text. False after filling `error`.
+  bool prepare(std::string_view language, const Config& options, ExpressionError& error);
+
+  Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const final;
+  bool reads_body() const final;
+
+ protected:
+  virtual Result<Value> compute(const Exchange& exchange, const EvalScope& scope) const = 0;
+  // Subjects with a name: header, property, variable. Without: input, body, headers, properties,
+  // variables, now (in milliseconds), random. Others are those of `extras_`.
+  Result<Value> call(Value input, const Exchange& exchange, const EvalScope& scope) const;
+  Result<Value> input(const Exchange& exchange, const EvalScope& scope) const;
+  bool suppresses(const Error& error) const {
+    return suppress_ && error.type.empty() && !error.retryable();
+  }
+
+  std::string text_;
+  ExpressionUse use_;
+  Value settings_;
+  std::map<std::string, ExpressionPtr, std::less<>> extras_;
+  std::optional<expr::TypeName> type_;
+  std::string source_name_;
+
+ private:
+  Result<Value> answer(std::string_view subject, std::string_view name, const Exchange& exchange,
+                       const EvalScope& scope) const;
+
+  std::shared_ptr<Sandbox> sandbox_;
+  Sandbox::Limits limits_{};
+  ExpressionPtr source_;
+  bool suppress_ = false;
+};
+
+// Null for no result, the result itself for one, else the list.
+Value one_or_all(Value results);
+
+// The entry of a language whose expressions share one child process. `T` derives from
+// SandboxedExpression and has `bool configure(const Config&, ExpressionError&)`.
+template <class T>
+LanguageInfo sandboxed_language(const std::string& name, ConfigSpec (*spec)(),
+                                Sandbox::Serve serve) {
+  const auto sandbox = std::make_shared<Sandbox>(name, std::move(serve));
+  const auto compile = [=](std::string_view text, ExpressionUse use, const Config& options,
+                           ExpressionError& error) -> ExpressionPtr {
+    auto out = std::make_shared<T>(sandbox, text, use);
+    return out->configure(options, error) && out->prepare(name, options, error) ? out : nullptr;
+  };
+  return {.name = name, .spec = spec, .compile = compile};
+}
+
+}  // namespace drom
