@@ -1,5 +1,7 @@
 #include "eip/through_variables.hpp"
 
+#include "expr/variables.hpp"
+
 namespace drom {
 namespace {
 
@@ -14,16 +16,16 @@ class ThroughVariables final : public Processor {
     List bodies;
     for (Exchange& exchange : batch) {
       bodies.push_back(exchange.message.body);
-      if (input_.empty()) continue;
-      const Value* const variable = exchange.variables.find(input_);
-      exchange.message.body = variable ? *variable : Value();
+      if (!input_.empty()) exchange.message.body = get_variable(exchange, scope.eval(), input_);
     }
     step_->run(batch, scope);
     for (size_t i = 0; i < batch.size(); ++i) {
       Exchange& exchange = batch[i];
       if (output_.empty() && !exchange.failed()) continue;
       Value result = std::exchange(exchange.message.body, std::move(bodies[i]));
-      if (!exchange.failed()) exchange.variables.set(output_, std::move(result));
+      if (exchange.failed()) continue;
+      Result<void> stored = set_variable(exchange, scope.eval(), output_, std::move(result));
+      if (!stored) exchange.fail(std::move(stored.error()));
     }
   }
 

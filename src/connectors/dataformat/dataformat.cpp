@@ -91,8 +91,7 @@ Result<std::unique_ptr<Endpoint>> make_dataformat(const Config& config, BuildCon
   if (problems.has_errors())
     return Error(ErrorKind::config, problems.items().front().what, problems.items().front().hint);
   std::unique_ptr<DataFormat> format = info->make(own, context);
-  if (!format)
-    return Error(ErrorKind::config, "the options of the data format " + name + " are wrong");
+  if (!format) return Error(ErrorKind::config, "the data format " + name + " cannot be used");
   return codec::processor_endpoint(
       "dataformat:" + name + ":" + operation,
       std::make_unique<Convert>(std::move(format), operation == "marshal"));

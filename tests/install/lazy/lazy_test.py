@@ -6,6 +6,7 @@ import subprocess
 import sys
 import tempfile
 import unittest
+from ctypes.util import find_library
 from pathlib import Path
 
 PROGRAM, CALLER, LIBRARY = sys.argv[1:]
@@ -14,7 +15,9 @@ BEAN = "- beans: [{name: db, type: %s, properties: {%s}}]\n" + ROUTE % "log:a"
 USES = [  # the part, its library, a file that uses it
     ("kafka", "librdkafka.so.1", ROUTE % "kafka:a?brokers=localhost:1"),
     ("rabbitmq", "librabbitmq.so.4", ROUTE % "rabbitmq:a"),
-    ("validator", "libxml2.so.2", ROUTE % "validator:a.xsd"),
+    ("jacksonXml", "libxml2.so.2", ROUTE % "dataformat:jacksonXml:marshal"),
+    ("yaml", "libyaml-0.so.2", ROUTE % "dataformat:yaml:marshal"),
+    ("zipFile", find_library("zip") or "libzip.so", ROUTE % "dataformat:zipFile:marshal"),
     ("https", "libssl.so.3", ROUTE % "https://localhost:1/"),
     ("webhook", "libcrypto.so.3", ROUTE % "webhook:http://localhost:1/?secret=whsec_YWJj&allowPrivateAddresses=true"),
     ("drom.sqlite", "libsqlite3.so.0", BEAN % ("drom.sqlite", "file: a.db")),
