@@ -7,6 +7,8 @@
 #include "eip/lazy_rows.hpp"
 #include "eip/split_pieces.hpp"
 #include "eip/written_targets.hpp"
+#include "expr/abilities.hpp"
+#include "model/part_bytes.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -52,6 +54,7 @@ class SplitParts final : public PartSource {
     if (pieces_.empty()) return nullptr;
     renew(part);
     part.message.body = options_.group > 0 ? take_group() : pieces_.take();
+    set_part_headers(part.message.body, part.message.headers);
     std::prev(part.properties.end())->second = static_cast<int64_t>(next_++);
     if (pieces_.done()) {
       part.properties.set("CamelSplitComplete", true);
@@ -210,6 +213,7 @@ Step make_split(const StepSpec& spec, const Config& config, BuildContext& contex
   options.expression = config.expression("expression");
   const std::optional<std::string> text = simple_text(spec, context);
   options.of_body = text == "${body}" || text == "${in.body}";
+  if (!config.given("delimiter")) options.expression = keeping_results_whole(options.expression);
   options.delimiter = config.text("delimiter");
   options.single = iequals(options.delimiter, "single");
   if (options.delimiter == "false") options.delimiter.clear();
