@@ -178,9 +178,13 @@ class Docs(unittest.TestCase):
     def test_doc_write_replaces_reference_pages_and_nothing_else(self):
         with tempfile.TemporaryDirectory() as folder:
             pages, mine = Path(folder) / "pages", Path(folder) / "mine"
-            for _ in range(2):
-                self.assertEqual(drom("doc", "--write", str(pages)).returncode, 0)
-                (pages / "components" / "gone.md").write_text("of an older version")
+            self.assertEqual(drom("doc", "--write", str(pages)).returncode, 0)
+            names = ["components/gone.md", "components/mine.md", "notes.txt", "../outside.md"]
+            for name in names:
+                (pages / name).write_text("text")
+            (pages / "README.md").write_text("- [gone](components/gone.md): Old.\n- [x](components/../../outside.md): Mine.\n")
+            self.assertEqual(drom("doc", "--write", str(pages)).returncode, 0)
+            self.assertEqual([name for name in names if (pages / name).exists()], names[1:])
             mine.mkdir()
             (mine / "README.md").write_text("# My project\n")
             refused = drom("doc", "--write", str(mine))
@@ -189,7 +193,7 @@ class Docs(unittest.TestCase):
             self.assertEqual((mine / "README.md").read_text(), "# My project\n")
 
     def test_doc_of_a_name_of_camel_says_what_is_here(self):
-        for name, hint in {"quartz": "use `timer`", "scatter-gather": "use `multicast`", "outbx": "did you mean 'outbox'"}.items():
+        for name, hint in {"sftp": "use `file`", "scatter-gather": "use `multicast`", "outbx": "did you mean 'outbox'"}.items():
             with self.subTest(name):
                 answer = drom("doc", name)
                 self.assertEqual((answer.returncode, answer.stdout), (64, ""))

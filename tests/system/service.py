@@ -1,4 +1,5 @@
 """Starts a program of ours on a free port and an own data folder, and stops it: for the system tests in Python."""
+import atexit
 import http.client
 import json
 import os
@@ -33,7 +34,12 @@ class Service:
             self.process = subprocess.Popen(
                 command + ["-D", f"port={self.port}", "-D", f"data={data}"], stdout=log, stderr=log
             )
-        self._wait_until_listening()
+        atexit.register(self.kill)
+        try:
+            self._wait_until_listening()
+        except BaseException:
+            self.kill()
+            raise
 
     def _wait_until_listening(self):
         deadline = time.monotonic() + PATIENCE_S
@@ -76,7 +82,10 @@ class Service:
 
     def terminate(self):
         self.process.send_signal(signal.SIGTERM)
-        return self.process.wait(timeout=PATIENCE_S)
+        try:
+            return self.process.wait(timeout=PATIENCE_S)
+        finally:
+            self.kill()
 
     def kill(self):
         if self.process.poll() is None:

@@ -32,7 +32,24 @@ bool may_replace(const std::filesystem::path& folder) {
   return true;
 }
 
-// Writes the pages of docs/reference; files that no longer belong there are removed.
+// Removes the pages that the index of an earlier run lists as "- [NAME](KIND/NAME.md): ...".
+void remove_listed_pages(const std::filesystem::path& folder,
+                         const std::vector<ReferenceFile>& ours) {
+  std::ifstream index(folder / "README.md");
+  for (std::string line; std::getline(index, line);) {
+    const size_t begin = line.find("](");
+    const size_t end = line.find(".md): ", begin);
+    if (!line.starts_with("- [") || end == std::string::npos) continue;
+    const std::filesystem::path page = line.substr(begin + 2, end + 1 - begin);
+    const auto beside = [&](const ReferenceFile& file) {
+      return file.path.starts_with(page.parent_path().string() + "/");
+    };
+    std::error_code ignored;  // a page that stays does no harm
+    if (std::ranges::any_of(ours, beside)) std::filesystem::remove(folder / page, ignored);
+  }
+}
+
+// Writes the pages of docs/reference in place of earlier ones. Other files stay.
 int write_pages(const Registry& registry, const std::filesystem::path& folder) {
   namespace fs = std::filesystem;
   if (!may_replace(folder)) {
@@ -43,8 +60,9 @@ int write_pages(const Registry& registry, const std::filesystem::path& folder) {
     return kUsage;
   }
   std::error_code ec;
-  fs::remove_all(folder, ec);
-  for (const ReferenceFile& file : reference_files(registry)) {
+  const std::vector<ReferenceFile> files = reference_files(registry);
+  remove_listed_pages(folder, files);
+  for (const ReferenceFile& file : files) {
     const fs::path path = folder / file.path;
     fs::create_directories(path.parent_path(), ec);
     std::ofstream out(path, std::ios::binary);
@@ -89,7 +107,7 @@ void add_doc(CLI::App& app, int& exit_code) {
       ->type_name("DIR");
   verb->footer(
       "Examples:\n  drom doc\n  drom doc sql\n  drom doc idempotentConsumer\n"
-      "  drom doc quartz    what to use for a name of Camel that is not here\n\n"
+      "  drom doc sftp      what to use for a name of Camel that is not here\n\n"
       "Exit codes: 0, 64 no such name, or a folder with something else in it.");
   verb->callback([options, &exit_code] { exit_code = doc(*options); });
 }

@@ -51,6 +51,11 @@ std::string refusal_body(std::string_view reason) {
   return R"({"error":{"kind":"request","message":")" + std::string(reason) + R"("}})";
 }
 
+std::string with_limit(int status, std::string_view reason, const Route* route) {
+  if (status != 413 || !route) return std::string(reason);
+  return std::string(reason) + ": the limit is " + std::to_string(route->body_bytes_max) + " bytes";
+}
+
 Admission admit(const Request& request, const Router& router) {
   Admission out;
   if (request.method == Method::unknown) {

@@ -23,6 +23,8 @@ struct Verdict {
 };
 
 std::string refusal_body(std::string_view reason);  // JSON
+// Adds the limit of `route`, which can be null, to the reason of a 413.
+std::string with_limit(int status, std::string_view reason, const Route* route);
 
 struct Admission {
   std::shared_ptr<Route> route;

@@ -290,7 +290,7 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
   void refuse(int status, std::string_view reason, std::string_view lines = {}) {
     tell(*server_, peer_, reader_, std::to_string(status) + " " + std::string(reason));
     const std::string all = "Content-Type: application/json\r\n" + std::string(lines);
-    respond(status, all, Value(refusal_body(reason)), may_keep());
+    respond(status, all, Value(refusal_body(with_limit(status, reason, route_.get()))), may_keep());
   }
 
   void refuse_for_now(std::string_view reason) {
