@@ -16,6 +16,8 @@ HIGHEST_LIBRARY = "outbox/relay"
 PURE = {"machines": {"base", "machines"}, "outbox/machine": {"base", "machines", "outbox/machine"}}
 # A library can use the name of the connector that is built on it.
 OWN_NAMES = {"net": {"http"}, "sql": {"sql"}, "outbox": {"outbox"}}
+# Also words of the middle: keys of the schema, placeholders, options of polling sources.
+COMMON_WORDS = {"bean", "language", "scheduler"}
 NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language"}
 
 
@@ -56,7 +58,7 @@ def check_plugin_names(path: str, text: str, connectors: set[str]) -> Iterator[t
     layer = layer_of(path)
     if layer is None or layer not in MIDDLE or path in NAMING_FILES:
         return
-    names = "|".join(sorted(connectors - OWN_NAMES.get(layer.partition("/")[0], set())))
+    names = "|".join(sorted(connectors - COMMON_WORDS - OWN_NAMES.get(layer.partition("/")[0], set())))
     if not names:
         return
     named = re.compile(rf'"(?:(?:{names})[.:]|Camel(?:{names.title().replace("-", "")})(?![a-z]))')

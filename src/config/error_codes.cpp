@@ -120,6 +120,8 @@ constexpr ErrorCode kCodes[] = {
     {"E0411", "unknown routeConfiguration", "`routeConfigurationId` names no routeConfiguration."},
     {"E0413", "wrong delay pattern", "`delayPattern` is written like `5:1000;10:5000`."},
     // Errors reported by steps.
+    {"E0430", "expression in the arguments of a program",
+     "`exec` passes `args` as they are written. A message reaches the program only as its input."},
     {"E0501", "template cannot be read",
      "A text with `${...}` in it is no valid simple expression."},
     {"E0502", "unknown reference",

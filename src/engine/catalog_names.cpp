@@ -15,17 +15,25 @@ namespace {
 
 constexpr std::string_view kComponents = R"(
 > Dromedary has it, but this build was made without it
+  bean Bean
+  cron Cron
+  dataset Dataset
   direct Direct
+  exec Exec
   file File
   http HTTP
   https HTTPS (Secure)
   kafka Kafka
+  language Language
   log Log Data
   mock Mock
   platform-http Platform HTTP
+  quartz Quartz
+  scheduler Scheduler
   seda SEDA
   spring-rabbitmq Spring RabbitMQ
   sql SQL
+  stream Stream
   stub Stub
   timer Timer
 = [platform-http]
@@ -42,17 +50,12 @@ constexpr std::string_view kComponents = R"(
 = [sql], with the statement behind `sql:`
   jdbc JDBC
   spring-jdbc Spring JDBC
-= [timer]
-  scheduler Scheduler
 = [timer] with `repeatCount=1`
   once Once
 = the step [bean]
-  bean Bean
   class Class
 = the steps [marshal] and [unmarshal]
   dataformat Data Format
-= the step [setBody] with the language
-  language Language
 = `rest` at the top of the file to serve, [http] to call
   rest REST
   rest-api REST API
@@ -68,9 +71,6 @@ constexpr std::string_view kComponents = R"(
   dynamic-router-control Dynamic Router Control
 > use the step [saga] | use [transacted] with an [outbox], and a route that compensates
   saga Saga
-> use [cron] | use [quartz] | use [timer] with `time` and `period`
-  cron Cron
-  quartz Quartz
 > use [sftp] | use [file] in a folder that another program mounts or mirrors
   azure-files Azure Files
   ftp FTP
@@ -81,8 +81,6 @@ constexpr std::string_view kComponents = R"(
   smb SMB
 > use [file]
   file-watch File Watch
-> use [log] to print, [file] to read
-  stream Stream
 > use [amqp] | use [rabbitmq] or [kafka], which are other brokers | use [rabbitmq] | use [kafka]
   activemq ActiveMQ 5.x
   activemq6 ActiveMQ 6.x
@@ -160,7 +158,6 @@ constexpr std::string_view kComponents = R"(
   vertx Vert.x
 > use [mock], and `drom test`
   browse Browse
-  dataset Dataset
   dataset-test DataSet Test
   robotframework Robot Framework
 > see /metrics, which counts for every route
@@ -398,7 +395,6 @@ constexpr std::string_view kComponents = R"(
   crypto Crypto (JCE)
   dfdl DFDL
   djl Deep Java Library
-  exec Exec
   flatpack Flatpack
   fop FOP
   git Git
@@ -702,9 +698,8 @@ constexpr std::string_view kOptions = R"(
   bean beanType scope
   json combineUnicodeSurrogates dateFormatPattern disableFeatures enableFeatures include
   json maxStringLength timezone
-  restConfiguration apiComponent apiHost apiVendorExtension bindingPackageScan componentProperty
-  restConfiguration dataFormatProperty enableNoContentResponse
-  restConfiguration hostNameResolver inlineRoutes jsonDataFormat producerApiDoc producerComponent
+  restConfiguration apiComponent apiHost apiVendorExtension componentProperty
+  restConfiguration hostNameResolver producerApiDoc producerComponent
   restConfiguration useXForwardHeaders validationLevels xmlDataFormat
   split errorThreshold maxFailedRecords resumeStrategy watermarkExpression watermarkKey
   toD allowOptimisedComponents autoStartComponents
@@ -750,24 +745,16 @@ constexpr std::string_view kOptions = R"(
 constexpr std::string_view kEndpointOptions = R"(
 > leave it out: a source that fails is logged and tried again
   * bridgeErrorHandler exceptionHandler pollStrategy
-> leave it out: targets connect when they are used
-  * lazyStartProducer
 > leave it out: waiting blocks no thread
-  * scheduledExecutorService synchronous virtualThreadPerTask
-> write `pattern` at [to]
-  * exchangePattern
+  * scheduledExecutorService virtualThreadPerTask
 > use [removeHeaders] before the endpoint
   * headerFilterStrategy
 > write the unit behind the number: 5s, 2m
   * timeUnit
 > use `sortBy`
-  file preSort shuffle sorter
-> use `include` and `exclude`
-  file filter filterDirectory filterFile
-> write `includeHiddenFiles`
-  file includeHiddenDirs
-> write `tempPrefix`
-  file tempFileName
+  file shuffle sorter
+> use `filterFile`
+  file filter
 > use the block [transacted]
   sql transacted
 > leave it out: rows are maps
@@ -781,25 +768,21 @@ constexpr std::string_view kEndpointOptions = R"(
 >
   * backoffErrorThreshold backoffIdleThreshold backoffMultiplier browseLimit runLoggingLevel
   * scheduler schedulerProperties sendEmptyMessageWhenIdle useFixedDelay
-  file autoCreateStepwise bufferSize checksumFileAlgorithm checksumWriteFile
-  file copyAndDeleteOnRenameFail directoryMustExist eagerDeleteTargetFile eagerMaxMessagesPerPoll
-  file exclusiveReadLockStrategy extendedAttributes idempotentEager inProgressRepository
-  file jailStartingDirectory keepLastModified localWorkDirectory moveExistingFileStrategy
-  file onCompletionExceptionHandler probeContentType processStrategy readLockIdempotentReleaseAsync
-  file readLockIdempotentReleaseDelay readLockLoggingLevel readLockMarkerFile readLockRemoveOnCommit
-  file readLockRemoveOnRollback readLockTimeout renameUsingCopy repeatCount
-  file startingDirectoryMustExist startingDirectoryMustHaveAccess
-  log exchangeFormatter groupActiveOnly logMask marker showAllProperties showCachedStreams showFiles
-  log showFuture showRouteGroup showStackTrace showStreams sourceLocationLoggerName style
+  file autoCreateStepwise checksumFileAlgorithm checksumWriteFile exclusiveReadLockStrategy
+  file extendedAttributes inProgressRepository jailStartingDirectory localWorkDirectory
+  file moveExistingFileStrategy onCompletionExceptionHandler probeContentType processStrategy
+  file readLockIdempotentReleaseAsync readLockIdempotentReleaseDelay readLockMarkerFile
+  file readLockRemoveOnCommit readLockRemoveOnRollback startingDirectoryMustHaveAccess
+  log exchangeFormatter
   mock assertPeriod copyOnExchange failFast log reportGroup resultMinimumWaitTime resultWaitTime
   mock sleepForEmptyTest
   platform-http cookieDomain cookieHttpOnly cookieMaxAge cookiePath cookieSameSite cookieSecure
   platform-http fileNameExtWhitelist handleWriteResponseError oauthProfile platformHttpEngine
   platform-http useBodyHandler useCookieHandler
-  seda pollTimeout queue
+  seda queue
   rabbitmq args asyncConsumer messageConverter messageListenerContainerType
   rabbitmq messagePropertiesConverter noLocal usePublisherConnection
-  sql batchAutoCommitDisabled fetchSize parametersCount prepareStatementStrategy processingStrategy
+  sql batchAutoCommitDisabled prepareStatementStrategy processingStrategy
   sql templateOptions useMessageBodyForSql usePlaceholder
   timer pattern timer
 )";
@@ -871,11 +854,9 @@ constexpr std::string_view kOthers = R"(
 > use [saga] | use [transacted] with an [outbox], and a route that compensates
   courier MassTransit
   sagaStateMachine MassTransit
-> use [timer]
+> use [quartz] | use [timer]
   qtimer redb.Route
   quartz2 Camel 2
-> use [seda]
-  vm Camel 3
 > use [direct]
   direct-vm Camel 3
 > use [http]

@@ -77,12 +77,12 @@ TEST_F(Catalog, SaysWhatToUseForEachThingThatIsMissing) {
 
 TEST(CatalogAdvice, IsTheFirstThatTheRegistryHas) {
   Registry registry;
-  const std::optional<Entry> quartz = find(Kind::component, "quartz");
+  const std::optional<Entry> quartz = find(Kind::other, "quartz2");
   EXPECT_EQ(hint(registry, quartz), "");
   add_component(registry, "timer");
-  EXPECT_EQ(hint(registry, quartz), "use `timer` with `time` and `period`");
-  add_component(registry, "cron");
-  EXPECT_EQ(hint(registry, quartz), "use `cron`");
+  EXPECT_EQ(hint(registry, quartz), "use `timer`");
+  add_component(registry, "quartz");
+  EXPECT_EQ(hint(registry, quartz), "use `quartz`");
 }
 
 TEST_F(Catalog, TellsWhatCamelHasFromWhatNobodyHas) {
@@ -105,8 +105,8 @@ TEST_F(Catalog, KnowsWhatOtherProductsCallAThing) {
             "use `multicast` with an aggregationStrategy and parallelProcessing");
   EXPECT_EQ(text(unknown(registry, Kind::step, "beginTransaction")),
             "E0406 unknown step 'beginTransaction' | use the block `transacted`");
-  EXPECT_EQ(text(unknown(registry, Kind::component, "vm")),
-            "E0401 unknown component 'vm' | use `seda`");
+  EXPECT_EQ(text(unknown(registry, Kind::component, "direct-vm")),
+            "E0401 unknown component 'direct-vm' | use `direct`");
 }
 
 TEST_F(Catalog, KnowsTheCommonKamelets) {
@@ -129,8 +129,8 @@ TEST_F(Catalog, HasOptionsByWhatTakesThem) {
   EXPECT_TRUE(find_option(Kind::option, "multicast", "timeout"));
   EXPECT_FALSE(find_option(Kind::option, "log", "timeout"));
   EXPECT_FALSE(find_option(Kind::option, "multicast", "time"));
-  EXPECT_EQ(hint(registry, find_option(Kind::endpoint, "direct", "exchangePattern")),
-            "write `pattern` at `to`");
+  EXPECT_EQ(hint(registry, find_option(Kind::endpoint, "direct", "autoStartup")),
+            "use `autoStartup` of the route");
   EXPECT_EQ(hint(registry, find_option(Kind::endpoint, "file", "sorter")), "use `sortBy`");
   EXPECT_FALSE(find_option(Kind::endpoint, "direct", "sorter"));
 }

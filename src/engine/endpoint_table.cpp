@@ -2,9 +2,11 @@
 
 #include "base/lazy_library.hpp"
 #include "engine/catalog.hpp"
+#include "engine/common_options.hpp"
 #include "engine/context.hpp"
 #include "engine/endpoint_options.hpp"
 #include "engine/uri.hpp"
+#include "spi/endpoint_support.hpp"
 
 namespace drom {
 namespace {
@@ -53,6 +55,7 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
       stub ? stub_options(parts, parameters, real ? path_option(real->spec()) : "name", where)
            : endpoint_options(parts, parameters, *info, spec, context_.properties(), where);
   for (OptionText& option : options) option.data = option.data || data;
+  const CommonEndpointOptions common(options, spec);
   add_foreign_options(context_.registry(), info->scheme, options, spec);
   const size_t before = problems.items().size();
   const Config config = Config::validate(spec, options, where, context_.properties(), problems,
@@ -61,11 +64,18 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
     if (problems.items()[i].severity == Severity::error) return nullptr;
   const Result<void> loaded = load_libraries(info->scheme);
   Result<std::unique_ptr<Endpoint>> made = loaded ? info->make(config, context_) : loaded.error();
+  if (!made && made.error().type == kNeedsStub && !data &&
+      std::ranges::count(stub_schemes_, "*") > 0) {
+    stub_schemes_.push_back(parts.scheme);  // for this endpoint only
+    std::unique_ptr<Endpoint> stand_in = make_endpoint(uri, parameters, where);
+    stub_schemes_.pop_back();
+    return stand_in;
+  }
   if (!made) {
     problems.error("E0402", where, made.error().what, made.error().hint);
     return nullptr;
   }
-  return std::move(*made);
+  return common.apply(config, std::move(*made));
 }
 
 Endpoint* EndpointTable::endpoint(const std::string& uri, const std::vector<OptionText>& parameters,

@@ -89,6 +89,9 @@ class ModelReader {
     for (const char* clause : {"endpointProperty", "consumerProperty"})
       for (auto& pair : pairs(spec, node, clause))
         model_.endpoint_options.push_back(std::move(pair));
+    for (const auto& [key, value] :
+         known_pairs(spec, node, "dataFormatProperty", {"prettyPrint", "json.out.prettyPrint"}))
+      model_.pretty = iequals(value, "true");
     model_.cors_headers =
         known_pairs(spec, node, "corsHeaders",
                     {"Access-Control-Allow-Origin", "Access-Control-Allow-Methods",
@@ -187,7 +190,10 @@ class ModelReader {
     };
     out.consumes = text("consumes");
     out.produces = text("produces");
-    out.json = chosen("bindingMode").text("bindingMode") == "json";
+    const std::string& binding = chosen("bindingMode").text("bindingMode");
+    out.quotes_text = binding == "auto";
+    out.json = binding == "json" || binding == "auto";
+    out.no_content = chosen("enableNoContentResponse").flag("enableNoContentResponse");
     out.cors = chosen("enableCORS").flag("enableCORS");
     out.validate = chosen("clientRequestValidation").flag("clientRequestValidation");
     const Config& documented = out.options.given("apiDocs") ? out.options : service;

@@ -38,6 +38,8 @@ struct RestOperation {
   std::string consumes;
   std::string produces;
   bool json = false;  // bindingMode
+  bool quotes_text = false;
+  bool no_content = false;
   bool cors = false;
   bool validate = false;
   bool documented = true;
@@ -53,6 +55,7 @@ struct RestModel {
   std::string context_path;  // "" or "/api"
   std::string api_path;      // of the document, with context_path; "": none
   Pairs api_properties;
+  bool pretty = false;
   Pairs cors_headers;
   Pairs endpoint_options;  // for the source of every operation
   std::vector<RestOperation> operations;

@@ -1,6 +1,7 @@
 #include "rest/routes.hpp"
 
 #include "drom/base/json.hpp"
+#include "rest/answer.hpp"
 #include "rest/check.hpp"
 #include "rest/model.hpp"
 #include "rest/openapi.hpp"
@@ -75,6 +76,8 @@ RouteSpec operation_route(const RestModel& model, const RestOperation& operation
   for (const StepSpec& clause : spec.clauses)
     if (clause.name == "to") out.steps.push_back(clause);
   for (const StepSpec& step : spec.steps) out.steps.push_back(step);
+  if (ProcessFunction answer = make_rest_answer(model, operation))
+    out.steps.push_back(call(std::move(answer), spec.where));
   return out;
 }
 

@@ -166,12 +166,22 @@ void end_recalled(Batch& batch) {
   }
 }
 
+// A source with bridgeErrorHandler delivers its own error alone, as a failed exchange.
+bool is_bridged_error(const Batch& batch) {
+  return batch.size() == 1 && batch[0].failed() && !batch[0].error_exhausted &&
+         batch[0].properties.find("CamelErrorHandlerBridge");
+}
+
 // Asio throws when a cancelled coroutine awaits another one.
 async<> cancellation_point() { co_return; }
 
 // Runs each step over the running exchanges, then lets the error policy decide about each that
 // failed there. One coroutine runs all steps, so a plain step needs no frame.
 async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope) {
+  if (is_bridged_error(batch) && scope.errors && !steps.empty()) {
+    batch[0].error->where = scope.route;
+    co_await scope.errors->handle(batch[0], nullptr, steps.front(), scope);
+  }
   bool waited = true;
   for (Step& step : steps) {
     if (waited) end_recalled(batch);

@@ -1,5 +1,6 @@
 #include "drom/spi/route_specs.hpp"
 
+#include "spi/endpoint_support.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -56,19 +57,23 @@ ConfigSpec values_of(std::string name) {
 
 // Options allowed on both a service and its operations. The operation's value wins.
 std::vector<OptionSpec> shared_options(std::vector<OptionSpec> own) {
-  for (OptionSpec& spec : std::vector<OptionSpec>{
-           text("path", "The path; {names} become headers. Added to that of the service."),
-           text("consumes", "Media types of request bodies; others are answered with 415."),
-           text("produces",
-                "Media types of answers; who accepts none of them is answered with 406."),
-           one_of("bindingMode", "json reads request bodies as JSON before the route sees them.",
-                  "", {"off", "json"}),
-           flag("enableCORS", "Lets browsers call from other origins."),
-           flag("clientRequestValidation",
-                "Answers 400 to requests that lack a required parameter or body, or whose "
-                "parameter is none of the allowed values."),
-           flag("apiDocs", "False leaves it out of the OpenAPI document."),
-       })
+  for (
+      OptionSpec& spec : std::vector<OptionSpec>{
+          text("path", "The path; {names} become headers. Added to that of the service."),
+          text("consumes", "Media types of request bodies; others are answered with 415."),
+          text("produces",
+               "Media types of answers; who accepts none of them is answered with 406."),
+          one_of(
+              "bindingMode",
+              "json reads request bodies as JSON before the route sees them; auto also answers a JSON request with a text as a JSON string.",
+              "", {"off", "json", "auto"}),
+          flag("enableCORS", "Lets browsers call from other origins."),
+          flag("clientRequestValidation",
+               "Answers 400 to requests that lack a required parameter or body, or whose "
+               "parameter is none of the allowed values."),
+          flag("enableNoContentResponse", "Answers 204 instead of an empty list or object."),
+          flag("apiDocs", "False leaves it out of the OpenAPI document."),
+      })
     own.push_back(std::move(spec));
   return own;
 }
@@ -243,13 +248,20 @@ ConfigSpec rest_configuration_spec() {
               "/openapi"),
       text("apiContextRouteId", "The id of the route that serves the OpenAPI document.",
            "rest-openapi"),
-      one_of("bindingMode", "json reads request bodies as JSON before the route sees them.", "off",
-             {"off", "json"}),
+      one_of(
+          "bindingMode",
+          "json reads request bodies as JSON before the route sees them; auto also answers a JSON request with a text as a JSON string.",
+          "off", {"off", "json", "auto"}),
       flag("enableCORS", "Lets browsers call from other origins.", "false"),
       flag("clientRequestValidation",
            "Answers 400 to requests that lack a required parameter or body, or whose parameter is "
            "none of the allowed values.",
            "false"),
+      flag("enableNoContentResponse", "Answers 204 instead of an empty list or object.", "false"),
+      inert_option("inlineRoutes", OptionType::boolean,
+                   "an operation always calls its direct route"),
+      inert_option("bindingPackageScan", OptionType::text, "there are no Java classes"),
+      inert_option("jsonDataFormat", OptionType::text, "there is one JSON library"),
   };
   out.clauses = {
       pairs("apiProperty", "Something about the service for the OpenAPI document.",
@@ -257,6 +269,8 @@ ConfigSpec rest_configuration_spec() {
             "api.contact.email, api.contact.url, api.license.name or api.license.url."),
       pairs("endpointProperty", "An option of the HTTP server for every operation.",
             "An option of platform-http, such as maxBodySize."),
+      pairs("dataFormatProperty", "How bindingMode writes lists and objects.",
+            "prettyPrint or json.out.prettyPrint."),
       pairs("consumerProperty", "The same as endpointProperty.", "An option of platform-http."),
       pairs("corsHeaders", "A header of enableCORS with another value than its default.",
             "Access-Control-Allow-Origin, -Methods, -Headers or -Credentials, "

@@ -182,7 +182,8 @@ Result<std::unique_ptr<Endpoint>> make_controlbus(const Config& config, BuildCon
   const std::string hint = "write controlbus:route?routeId=ID&action=ACTION";
   const std::string& kind = config.text("command");
   if (kind.starts_with("language"))
-    return Error(ErrorKind::config, "controlbus:language would run the message body as code", hint);
+    return Error(ErrorKind::config, "controlbus:language would run the message body as code",
+                 hint + "; language: evaluates a script of the route");
   if (kind != "route")
     return Error(ErrorKind::config, "the command of controlbus is 'route', not '" + kind + "'",
                  hint);

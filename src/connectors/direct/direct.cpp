@@ -2,6 +2,7 @@
 
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
+#include "spi/endpoint_support.hpp"
 
 namespace drom {
 
@@ -204,6 +205,7 @@ ConfigSpec direct_spec() {
        .doc = "Whether a name that no route starts with is an error; else such messages pass by "
               "unchanged.",
        .fallback = "true"},
+      nothing_to_bridge(),
   };
   spec.example =
       "- route:\n"

@@ -3,6 +3,7 @@
 #include <unordered_set>
 
 #include "connectors/file/file_endpoint.hpp"
+#include "connectors/file/file_filter.hpp"
 #include "connectors/file/file_headers.hpp"
 
 namespace drom::file {
@@ -45,7 +46,10 @@ struct Seen {
 class FileConsumer final : public Consumer {
  public:
   FileConsumer(std::shared_ptr<const ConsumerOptions> options, Services services)
-      : options_(std::move(options)), o_(*options_), s_(services), alarm_(s_.clock.make_alarm()) {}
+      : options_(std::move(options)),
+        o_(*options_),
+        s_(services),
+        schedule_(o_.polling, s_.clock) {}
 
   ConsumerTraits traits() const override {
     ConsumerTraits traits;
@@ -55,19 +59,17 @@ class FileConsumer final : public Consumer {
   async<Result<void>> open() override;
   async<Result<Batch>> poll(size_t max) override;
   async<Result<void>> settle(std::vector<Receipt> receipts) override;
-  void stop() override {
-    stopped_ = true;
-    alarm_->ring();
-  }
+  void stop() override { schedule_.stop(); }
   async<> close() override {
     waiting_.clear();
     first_look_ = true;
+    schedule_.reset();
     co_return;
   }
 
  private:
   async<Result<DirectoryPtr>> open_outside(const Target* target);
-  async<> pause();
+  async<Result<Batch>> next_files(size_t max);
   async<Result<void>> look_around();
   bool may_take(const FileInfo& file, SteadyTime now);
   bool stands_still(const FileInfo& file, SteadyTime now);
@@ -92,7 +94,7 @@ class FileConsumer final : public Consumer {
   std::shared_ptr<const ConsumerOptions> options_;  // shared with work on the lane
   const ConsumerOptions& o_;
   Services s_;
-  std::unique_ptr<Alarm> alarm_;
+  PollSchedule schedule_;
   DirectoryPtr directory_;
   DirectoryPtr move_outside_, failed_outside_, pre_outside_;
   std::deque<FileInfo> waiting_;  // found, not yet taken
@@ -103,11 +105,10 @@ class FileConsumer final : public Consumer {
   std::vector<Unfinished> unfinished_;
   uint64_t deliveries_ = 0;
   bool first_look_ = true;
-  bool last_look_found_ = false;
+  bool told_filter_ = false;
   bool told_charset_ = false;
   int64_t found_ = 0;  // in the last scan
   int64_t taken_ = 0;  // of these
-  bool stopped_ = false;
 };
 
 async<Result<DirectoryPtr>> FileConsumer::open_outside(const Target* target) {
@@ -120,7 +121,7 @@ async<Result<DirectoryPtr>> FileConsumer::open_outside(const Target* target) {
 }
 
 async<Result<void>> FileConsumer::open() {
-  stopped_ = false;
+  schedule_.open();
   auto job = [path = o_.path, create = o_.auto_create] {
     return Directory::open(path, FolderRules{create});
   };
@@ -149,28 +150,25 @@ async<Result<void>> FileConsumer::open() {
   co_return Result<void>();
 }
 
-async<> FileConsumer::pause() {
-  const milliseconds pause = first_look_                     ? o_.initial_delay
-                             : o_.greedy && last_look_found_ ? milliseconds(0)
-                                                             : o_.delay;
-  const SteadyTime until = s_.clock.steady() + pause;
-  while (!stopped_) {
-    const auto left = std::chrono::ceil<milliseconds>(until - s_.clock.steady());
-    if (left <= milliseconds(0)) co_return;
-    co_await alarm_->wait(left);
-  }
+async<Result<Batch>> FileConsumer::poll(size_t max) {
+  Result<Batch> files = co_await next_files(max);
+  if (!files && files.error().kind == ErrorKind::not_connected) co_return files;
+  if (!files) co_return schedule_.failed(std::move(files.error()));
+  if (files->empty() && waiting_.empty()) co_return schedule_.nothing();
+  if (!files->empty()) schedule_.found();
+  co_return files;
 }
 
-async<Result<Batch>> FileConsumer::poll(size_t max) {
+async<Result<Batch>> FileConsumer::next_files(size_t max) {
   if (waiting_.empty()) {
-    co_await pause();
-    if (stopped_) co_return Batch();
+    const bool due = co_await schedule_.wait();
+    if (!due) co_return Batch();
     co_await finish_leftovers();
     Result<void> looked = co_await look_around();
     if (!looked) co_return looked.error();
   }
   std::vector<InFlight> files;
-  while (!waiting_.empty() && files.size() < max && !stopped_) {
+  while (!waiting_.empty() && files.size() < max && !schedule_.stopped()) {
     InFlight file;
     file.origin = Spot{directory_, waiting_.front().name};
     file.headers = headers_of(waiting_.front(), *directory_, o_.path);
@@ -179,6 +177,7 @@ async<Result<Batch>> FileConsumer::poll(size_t max) {
     if (!claimed && files.empty()) co_return claimed.error();
     if (!claimed) break;  // process the claimed files; a later scan finds this one
     if (*claimed) files.push_back(std::move(file));
+    if (taken_ + std::ssize(files) >= found_) waiting_.clear();
   }
   if (files.empty()) co_return Batch();
   Result<Batch> taken = co_await take(std::move(files));
@@ -205,6 +204,8 @@ async<Result<void>> FileConsumer::look_around() {
   if (first_look_ && scanned->truncated)
     warn("more than " + std::to_string(kScanMax) + " files; taking the first ones");
   first_look_ = false;
+  const Result<void> filtered = apply_filters(o_, *directory_, scope(), scanned->files);
+  if (!std::exchange(told_filter_, !filtered) && !filtered) warn(filtered.error().message());
 
   const SteadyTime now = s_.clock.steady();
   std::unordered_map<std::string, Seen> still_there;
@@ -214,13 +215,11 @@ async<Result<void>> FileConsumer::look_around() {
       if (const auto it = seen_.find(file.name); it != seen_.end())
         still_there.insert(seen_.extract(it));
     }
-    if (!ready) continue;
-    waiting_.push_back(std::move(file));
-    if (o_.max_messages_per_poll > 0 && waiting_.size() >= o_.max_messages_per_poll) break;
+    if (ready) waiting_.push_back(std::move(file));
   }
   seen_ = std::move(still_there);
-  last_look_found_ = !waiting_.empty();
-  found_ = static_cast<int64_t>(waiting_.size());
+  // Files that the idempotent repository knows must not use up the limit.
+  found_ = static_cast<int64_t>(std::min(waiting_.size(), o_.max_messages_per_poll));
   taken_ = 0;
   co_return Result<void>();
 }
@@ -405,6 +404,7 @@ async<Result<void>> FileConsumer::settle(std::vector<Receipt> receipts) {
   std::vector<Outcome> outcomes;
   std::vector<FinishJob> jobs;
   for (Receipt& receipt : receipts) {
+    if (receipt.exchange.delivery == 0) continue;  // made by the schedule
     const auto it = in_flight_.find(receipt.exchange.delivery);
     DROM_ASSERT(it != in_flight_.end());
     jobs.push_back(plan(it->second, receipt));

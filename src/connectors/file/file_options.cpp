@@ -1,6 +1,7 @@
 #include "connectors/file/file_options.hpp"
 
 #include <algorithm>
+#include <filesystem>
 #include <map>
 
 #include "base/charset.hpp"
@@ -191,14 +192,24 @@ Result<ConsumerOptions> consumer_options(const Config& config, BuildContext& con
   if (!out.charset.empty() && !is_known_charset(out.charset))
     return config_error("the charset '" + out.charset + "' is not known",
                         "write utf-8, iso-8859-1, windows-1252, utf-16le or another name of iconv");
-  out.delay = config.duration("delay");
-  out.initial_delay = config.duration("initialDelay");
-  out.greedy = config.flag("greedy");
-  out.max_messages_per_poll = static_cast<size_t>(config.integer("maxMessagesPerPoll"));
+  Result<PollOptions> polling = PollOptions::read(config);
+  if (!polling) return polling.error();
+  out.polling = std::move(*polling);
+  if (const int64_t max = config.integer("maxMessagesPerPoll"); max > 0)
+    out.max_messages_per_poll = static_cast<size_t>(max);
+  std::error_code missing;
+  if (config.flag("startingDirectoryMustExist") && !out.auto_create && context.will_start() &&
+      !std::filesystem::is_directory(out.path, missing))
+    return config_error("the directory '" + out.path + "' does not exist",
+                        "create it, or leave startingDirectoryMustExist out to wait for it");
+  out.file_filter = config.expression("filterFile");
+  out.folder_filter = config.expression("filterDirectory");
   out.scan.recursive = config.flag("recursive");
   out.scan.min_depth = config.integer("minDepth");
   out.scan.max_depth = config.integer("maxDepth");
   out.scan.hidden = config.flag("includeHiddenFiles");
+  out.scan.hidden_folders =
+      config.has("includeHiddenDirs") ? config.flag("includeHiddenDirs") : out.scan.hidden;
   out.body_max = static_cast<size_t>(config.integer("maxBodySize"));
   out.lock = lock_of(config.text("readLock"));
   out.check_interval = config.duration("readLockCheckInterval");
@@ -224,6 +235,10 @@ Result<ProducerOptions> producer_options(const Config& config) {
   read_common(config, out);
   out.exist = exist_of(config.text("fileExist"));
   out.temp_prefix = config.text("tempPrefix");
+  out.temp_name = config.expression("tempFileName");
+  out.keep_modified = config.flag("keepLastModified");
+  if (out.temp_name && out.exist == FileExist::append)
+    return config_error("fileExist=Append writes no temporary file", "leave tempFileName out");
   out.allow_null_body = config.flag("allowNullBody");
   Result<void> chars = read_append(config, out);
   if (!chars) return chars.error();

@@ -9,6 +9,7 @@
 #include "connectors/file/target.hpp"
 #include "drom/config/config.hpp"
 #include "drom/spi/idempotent_repository.hpp"
+#include "spi/poll_schedule.hpp"
 
 namespace drom {
 class BuildContext;
@@ -25,10 +26,9 @@ struct CommonOptions {
 };
 
 struct ConsumerOptions : CommonOptions {
-  milliseconds delay{500};
-  milliseconds initial_delay{1000};
-  bool greedy = false;
-  size_t max_messages_per_poll = 0;  // 0: no limit
+  PollOptions polling;
+  size_t max_messages_per_poll = SIZE_MAX;
+  ExpressionPtr file_filter, folder_filter;
   ScanRules scan;
   ExpressionPtr file_name;  // only this file
   size_t body_max = 0;
@@ -58,6 +58,8 @@ struct ProducerOptions : CommonOptions {
   FileExist exist = FileExist::override;
   std::optional<Target> move_existing;
   std::string temp_prefix;
+  ExpressionPtr temp_name;
+  bool keep_modified = false;
   DoneName done;
   std::optional<mode_t> mode;
   mode_t folder_mode = 0777;

@@ -1,3 +1,4 @@
+#include "base/moment.hpp"
 #include "connectors/file/file_endpoint.hpp"
 #include "connectors/file/file_headers.hpp"
 #include "connectors/file/file_text.hpp"
@@ -23,6 +24,15 @@ const Value* own_header(const Exchange& exchange, const char* name) {
   return nullptr;
 }
 
+// A number is always milliseconds here, because archives hold files of 1970.
+Result<WallTime> time_of(const Value& value) {
+  const std::optional<int64_t> ms = value.to_int();
+  if (ms && *ms > INT64_MIN / 2000 && *ms < INT64_MAX / 2000) return WallTime(milliseconds(*ms));
+  Result<WallTime> time = to_moment(value);
+  if (!time) time.error().what.insert(0, "CamelFileLastModified: ");
+  return time;
+}
+
 class FileProducer final : public Producer {
  public:
   FileProducer(std::shared_ptr<const ProducerOptions> options, Lane& lane)
@@ -31,6 +41,7 @@ class FileProducer final : public Producer {
   bool defers_in_transaction() const override { return options_->transacted; }
   bool takes_streams() const override {
     return options_->exist != FileExist::append && options_->charset.empty() &&
+           (!options_->temp_name || !options_->temp_name->reads_body()) &&
            (!options_->file_name || !options_->file_name->reads_body());
   }
 
@@ -190,10 +201,15 @@ class FileProducer final : public Producer {
       if (!content) co_return std::move(content.error());
       job.content = std::move(*content);
     }
-    if (options_->temp_prefix.empty()) {
-      job.temporary_base = temporary_name(scope.rng.uuid());
-    } else {
-      job.temporary_base = options_->temp_prefix + std::string(base_of(job.name));
+    Result<std::string> temporary = temporary_of(job.name, exchange, scope);
+    if (!temporary) co_return std::move(temporary.error());
+    job.temporary_name = std::move(*temporary);
+    const Value* const modified =
+        options_->keep_modified ? own_header(exchange, "CamelFileLastModified") : nullptr;
+    if (modified) {
+      Result<WallTime> time = time_of(*modified);
+      if (!time) co_return std::move(time.error());
+      job.modified = *time;
     }
     if (!options_->move_existing) co_return job;
     Result<Spot> spot = co_await old_goes_to(job.name, exchange, scope);
@@ -214,6 +230,23 @@ class FileProducer final : public Producer {
       name = given->to_text();
     }
     return name_below(name);
+  }
+
+  Result<std::string> temporary_of(const std::string& name, const Exchange& exchange,
+                                   Scope& scope) const {
+    const std::string base(base_of(name));
+    if (!options_->temp_name)
+      return options_->temp_prefix.empty() ? temporary_name(scope.rng.uuid())
+                                           : options_->temp_prefix + base;
+    Exchange probe = exchange.copy();
+    probe.message.headers.set(kName, base);
+    probe.message.headers.set("CamelFileNameOnly", base);
+    const Result<Value> value = options_->temp_name->evaluate(probe, scope.eval());
+    if (!value) return value.error();
+    Result<std::string> safe = safe_name(value->to_text());
+    if (!safe || *safe != base) return safe;
+    return Error(ErrorKind::rejected, "tempFileName gives the final name '" + base + "'",
+                 "write it like ${file:onlyname}.part");
   }
 
   // In moveExisting ${file:name}, ${file:modified} and the like are those of the existing file.

@@ -1,4 +1,5 @@
 #include "connectors/file/file_options.hpp"
+#include "spi/endpoint_support.hpp"
 
 namespace drom::file {
 namespace {
@@ -72,12 +73,10 @@ void add_common(std::vector<OptionSpec>& out) {
 }
 
 void add_polling(std::vector<OptionSpec>& out) {
-  out.push_back(number("delay", OptionType::duration, "Pause between two looks into the directory.",
-                       "500", "5s"));
-  out.push_back(
-      number("initialDelay", OptionType::duration, "Pause before the first look.", "1000", "0"));
-  out.push_back(
-      flag("greedy", "Whether the next look follows at once when the last one found files."));
+  PollOptions::declare(out);
+  out.push_back(flag(
+      "startingDirectoryMustExist",
+      "With autoCreate=false: whether a missing directory stops the start, instead of being waited for."));
   out.push_back(number("maxMessagesPerPoll", OptionType::integer,
                        "How many files are taken per look, in their order; 0 means all.", "0",
                        "100"));
@@ -123,6 +122,15 @@ void add_filters(std::vector<OptionSpec>& out) {
       flag("antFilterCaseSensitive", "Whether the Ant patterns see upper and lower case.", "true"));
   out.push_back(flag("includeHiddenFiles",
                      "Whether files and folders whose name starts with a dot are read too."));
+  out.push_back(flag("includeHiddenDirs", "The same for folders alone.", ""));
+  out.push_back({.name = "filterFile",
+                 .type = OptionType::predicate,
+                 .doc = "Only files for which this holds are read.",
+                 .example = "${file:size} > 0"});
+  out.push_back({.name = "filterDirectory",
+                 .type = OptionType::predicate,
+                 .doc = "With recursive: only folders for whose name this holds are read.",
+                 .example = "${file:onlyname} != 'old'"});
 }
 
 void add_outcome(std::vector<OptionSpec>& out) {
@@ -219,6 +227,13 @@ void add_producer(std::vector<OptionSpec>& out) {
   out.push_back(text(
       "tempPrefix", "Prefix of the name while the file is being written; without it a hidden name.",
       "uploading-"));
+  out.push_back(expression(
+      "tempFileName",
+      "The name while the file is being written, relative to its folder; ${file:onlyname} is its final name.",
+      "${file:onlyname}.part"));
+  out.push_back(flag(
+      "keepLastModified",
+      "Whether the file gets the time in the header CamelFileLastModified, which a file source sets."));
   out.push_back(text("appendChars",
                      "With fileExist=Append: written after each body; \\n is a line end.", "\\n"));
   out.push_back(text("chmod", "Permissions of written files, octal.", "640"));
@@ -237,6 +252,31 @@ void add_producer(std::vector<OptionSpec>& out) {
            "Whether a write inside a transacted block waits for the commit; false writes at "
            "once.",
            "true"));
+}
+
+void add_inert(std::vector<OptionSpec>& out) {
+  using Type = OptionType;
+  out.insert(out.end(),
+             {
+                 inert_option("bufferSize", Type::size, "the size of blocks is fixed"),
+                 inert_option("copyAndDeleteOnRenameFail", Type::boolean,
+                              "a move to another file system always copies"),
+                 inert_option("renameUsingCopy", Type::boolean,
+                              "a move to another file system always copies"),
+                 inert_option("directoryMustExist", Type::boolean,
+                              "a missing directory is always reported"),
+                 inert_option("eagerDeleteTargetFile", Type::boolean,
+                              "an existing file is replaced atomically"),
+                 inert_option("eagerMaxMessagesPerPoll", Type::boolean,
+                              "files are always sorted before the limit applies"),
+                 inert_option("preSort", Type::boolean,
+                              "files are always sorted before the limit applies"),
+                 inert_option("idempotentEager", Type::boolean,
+                              "the key is claimed first and freed after a failure"),
+                 inert_option("readLockTimeout", Type::duration,
+                              "a locked file is left for the next poll"),
+                 inert_option("readLockLoggingLevel", Type::text, "a locked file is not logged"),
+             });
 }
 
 }  // namespace
@@ -262,6 +302,7 @@ ConfigSpec file_spec() {
   add_locking(spec.options);
   add_content(spec.options);
   add_producer(spec.options);
+  add_inert(spec.options);
   spec.example =
       "- route:\n"
       "    from:\n"

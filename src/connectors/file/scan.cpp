@@ -53,7 +53,7 @@ class Walk {
 
  private:
   bool is_skipped(const std::string& full, std::string_view base) const {
-    if (!rules_.hidden && base.starts_with('.')) return true;
+    if (!rules_.hidden_folders && base.starts_with('.')) return true;
     for (const std::string& skipped : rules_.skipped_folders)
       if (full == skipped || full.ends_with("/" + skipped)) return true;
     return false;

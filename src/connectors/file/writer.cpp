@@ -16,6 +16,15 @@ Result<void> set_mode(int fd, const ProducerOptions& options, const std::string&
   return io_error(errno, "set the mode of", shown);
 }
 
+Result<void> set_time(int fd, const WriteJob& job, const std::string& shown) {
+  if (!job.modified) return {};
+  const auto second = std::chrono::floor<std::chrono::seconds>(*job.modified);
+  const timespec times[2] = {
+      {0, UTIME_OMIT},
+      {second.time_since_epoch().count(), nanoseconds(*job.modified - second).count()}};
+  return ::futimens(fd, times) == 0 ? Result<void>() : io_error(errno, "set the time of", shown);
+}
+
 Result<void> sync(int fd, const ProducerOptions& options, const std::string& shown) {
   return options.sync ? sync_file(fd, shown) : Result<void>();
 }
@@ -39,6 +48,7 @@ Result<void> append(const WriteJob& job, const Place& target) {
     return done;
   }
   done = set_mode(fd.get(), options, target.shown);
+  if (done) done = set_time(fd.get(), job, target.shown);
   if (done) done = sync(fd.get(), options, target.shown);
   if (done) done = sync(target.folder.get(), options, target.shown);
   return done;
@@ -86,19 +96,20 @@ Result<std::unique_ptr<NewFile>> NewFile::begin(WriteJob job) {
     if (*old && options.exist == FileExist::ignore) return out;
     if (*old) return exists(out->target_);
   }
-  Place temporary;
-  temporary.folder = Fd(::fcntl(out->target_.folder.get(), F_DUPFD_CLOEXEC, 0));
-  temporary.base = out->job_.temporary_base;
-  temporary.shown = out->target_.shown;
-  Result<Fd> opened = create_temporary(temporary);
+  Result<Place> temporary =
+      out->job_.directory->place(joined(folder_of(out->job_.name), out->job_.temporary_name),
+                                 FolderRules{options.auto_create, options.folder_mode});
+  if (!temporary) return temporary.error();
+  temporary->shown = out->target_.shown;
+  Result<Fd> opened = create_temporary(*temporary);
   if (!opened) return opened.error();
   out->fd_ = std::move(*opened);
-  out->temporary_ = std::move(temporary);
+  out->temporary_ = std::move(*temporary);
   return out;
 }
 
 NewFile::~NewFile() {
-  if (!temporary_.base.empty()) ::unlinkat(target_.folder.get(), temporary_.base.c_str(), 0);
+  if (!temporary_.base.empty()) ::unlinkat(temporary_.folder.get(), temporary_.base.c_str(), 0);
 }
 
 Result<void> NewFile::write(std::string_view bytes) {
@@ -109,6 +120,7 @@ Result<void> NewFile::settle() {
   const ProducerOptions& options = *job_.options;
   const bool keeps = options.exist == FileExist::fail || options.exist == FileExist::ignore;
   Result<void> done = set_mode(fd_.get(), options, target_.shown);
+  if (done) done = set_time(fd_.get(), job_, target_.shown);
   if (done) done = sync(fd_.get(), options, target_.shown);
   if (done && options.exist == FileExist::move) {
     Result<std::optional<FileInfo>> old = look(target_);

@@ -14,7 +14,8 @@ struct WriteJob {
   std::shared_ptr<const ProducerOptions> options;
   DirectoryPtr directory;
   std::string name;            // a safe_name
-  std::string temporary_base;  // of the file while it is being written
+  std::string temporary_name;  // while it is being written; relative to the folder of `name`
+  std::optional<WallTime> modified;
   Bytes content;
   std::optional<Spot> old_goes_to;  // fileExist=Move
 };

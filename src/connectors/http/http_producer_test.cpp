@@ -77,7 +77,7 @@ TEST_F(HttpProducer, ChoosesTheMethodAsCamelDoes) {
 }
 
 TEST_F(HttpProducer, SendsNoOptionOfCamelToTheServer) {
-  for (const char* name : {"authenticationPreemptive", "httpClient.soTimeout", "cookieStore"}) {
+  for (const char* name : {"sslContextParameters", "httpClient.soTimeout", "cookieStore"}) {
     const auto made =
         drom::testing::try_endpoint(harness, "http", {{"httpUri", "http://h/"}, {name, "1"}});
     ASSERT_FALSE(made.ok());

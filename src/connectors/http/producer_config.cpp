@@ -148,7 +148,8 @@ void read_client(const Config& config, ClientOptions& out) {
   out.connections.total = static_cast<size_t>(config.integer("maxTotalConnections"));
   out.lease_timeout = config.duration("connectionRequestTimeout");
   out.connect_timeout = config.duration("connectTimeout");
-  out.response_timeout = config.duration("responseTimeout");
+  const bool by_socket = config.has("soTimeout") && !config.given("responseTimeout");
+  out.response_timeout = config.duration(by_socket ? "soTimeout" : "responseTimeout");
   out.idle_timeout = config.duration("connectionTimeToLive");
   out.body_bytes_max = static_cast<uint64_t>(config.integer("maxResponseSize"));
 }

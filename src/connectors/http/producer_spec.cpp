@@ -1,4 +1,5 @@
 #include "connectors/http/producer_config.hpp"
+#include "spi/endpoint_support.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::http {
@@ -123,6 +124,7 @@ Options time_options() {
            "may take.",
            "10s"),
       wait("connectionRequestTimeout", "How long to wait for a free connection.", "10s"),
+      wait("soTimeout", "Stands for responseTimeout if that is not given.", ""),
       wait("responseTimeout",
            "How long sending and the whole answer may take, per attempt; for files and streams, "
            "each part of them.",
@@ -273,7 +275,6 @@ std::vector<ForeignOption> foreign_options() {
   const char* const tls = "say caFile, certificateFile and keyFile, which are PEM files";
   const char* const cookies = "cookies are not kept: set the header Cookie";
   std::vector<ForeignOption> out = {
-      {"authenticationPreemptive", "leave it out: credentials go with the first request"},
       {"cookieHandler", cookies},
       {"cookieStore", cookies},
       {"headerFilterStrategy", "say removeHeaders before, or skipRequestHeaders"},
@@ -284,11 +285,9 @@ std::vector<ForeignOption> foreign_options() {
       {"httpClient.soTimeout", "say responseTimeout"},
       {"httpConnection.connectTimeout", "say connectTimeout"},
       {"httpConnection.socketTimeout", "say responseTimeout"},
-      {"oauth2CacheTokens", "leave it out: tokens are kept until they expire"},
       {"proxyAuthHost", "say proxyHost"},
       {"proxyAuthMethod", "leave it out: it is Basic"},
       {"proxyAuthPort", "say proxyPort"},
-      {"soTimeout", "say responseTimeout"},
       {"sslContextParameters", tls},
       {"useGlobalSslContextParameters", tls},
       {"x509HostnameVerifier", "leave it out: the name is always verified"},
@@ -307,11 +306,12 @@ std::vector<ForeignOption> foreign_options() {
                                  "httpClientOptions",
                                  "httpConnectionOptions",
                                  "httpContext",
-                                 "lazyStartProducer",
+
                                  "logHttpActivity",
                                  "proxyAuthDomain",
                                  "proxyAuthNtHost",
                                  "proxyAuthScheme",
+
                                  "skipControlHeaders",
                                  "transferException",
                                  "useSystemProperties",
@@ -356,6 +356,10 @@ ConfigSpec producer_spec() {
   add(spec, multipart_options());
   add(spec, file_options());
   add(spec, bridge_options());
+  add(spec, {inert_option("authenticationPreemptive", OptionType::boolean,
+                          "credentials go with the first request"),
+             inert_option("oauth2CacheTokens", OptionType::boolean,
+                          "tokens are kept until they expire")});
   spec.example =
       "- to:\n"
       "    uri: https://shop.example.com/api/orders\n"

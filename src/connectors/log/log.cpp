@@ -4,6 +4,7 @@
 #include "connectors/log/throughput.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
+#include "spi/endpoint_support.hpp"
 
 namespace drom {
 namespace {
@@ -30,8 +31,7 @@ class LogProducer final : public Producer {
     }
     if (!log_.enabled(options_.level)) co_return;
     for (const Exchange& exchange : batch)
-      for (const std::string& line :
-           format_exchange(exchange, options_.format, scope.env.instance(), scope.route))
+      for (const std::string& line : format_exchange(exchange, options_.format, scope.eval()))
         log_.write(options_.level, options_.name, line);
   }
   async<> close() override {
@@ -77,6 +77,9 @@ constexpr Flag kFlags[] = {
      "Whether the exchange pattern (InOnly or InOut) is shown."},
     {"showRouteId", &LogFormat::show_route_id, "Whether the id of the route is shown."},
     {"showProperties", &LogFormat::show_properties, "Whether the exchange properties are shown."},
+    {"showAllProperties", &LogFormat::show_all_properties,
+     "Whether the properties are shown together with those of the engine."},
+    {"showRouteGroup", &LogFormat::show_route_group, "Whether the group of the route is shown."},
     {"showVariables", &LogFormat::show_variables, "Whether the variables are shown."},
     {"showHeaders", &LogFormat::show_headers, "Whether the headers are shown."},
     {"showBodyType", &LogFormat::show_body_type, "Whether the kind of the body is shown."},
@@ -88,6 +91,7 @@ constexpr Flag kFlags[] = {
     {"multiline", &LogFormat::multiline, "Whether every field gets a line of its own."},
     {"skipBodyLineSeparator", &LogFormat::skip_body_line_separator,
      "Whether line ends inside the body are left out."},
+    {"logMask", &LogFormat::mask_text, "Whether secrets are masked in a body of text too."},
     {"plain", &LogFormat::plain, "Whether only the body is written, without any decoration."},
 };
 
@@ -150,6 +154,24 @@ ConfigSpec log_spec() {
                           .fallback = "0",
                           .example = "5s",
                           .minimum = 0});
+  spec.options.insert(
+      spec.options.end(),
+      {
+          {.name = "style",
+           .type = OptionType::enumeration,
+           .doc = "Fields are separated by commas, by tabs, or by tabs with aligned values.",
+           .fallback = "Default",
+           .values = {"Default", "Tab", "Fixed"}},
+          inert_option("marker", OptionType::text, "the log has no markers"),
+          inert_option("groupActiveOnly", OptionType::boolean,
+                       "an interval without messages is not logged"),
+          inert_option("showStackTrace", OptionType::boolean, "errors have no stack"),
+          inert_option("sourceLocationLoggerName", OptionType::boolean,
+                       "the category is loggerName"),
+      });
+  for (const char* name : {"showStreams", "showCachedStreams", "showFiles", "showFuture"})
+    spec.options.push_back(
+        inert_option(name, OptionType::boolean, "showBody decides for all bodies"));
   spec.example =
       "- route:\n"
       "    from:\n"
@@ -168,6 +190,8 @@ Result<std::unique_ptr<Endpoint>> make_log(const Config& config, BuildContext& c
     if (name == config.text("level")) options.level = level;
   for (const Flag& flag : kFlags) options.format.*flag.field = config.flag(flag.name);
   options.format.max_chars = static_cast<size_t>(config.integer("maxChars"));
+  if (config.text("style") == "Tab") options.format.style = LogFormat::Style::tabs;
+  if (config.text("style") == "Fixed") options.format.style = LogFormat::Style::columns;
   const bool by_size = config.given("groupSize");
   const bool by_time = config.given("groupInterval");
   if (by_size && by_time)

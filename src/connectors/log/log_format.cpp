@@ -10,6 +10,7 @@ namespace drom {
 namespace {
 
 constexpr std::string_view kMask = "xxxxx";
+constexpr size_t kLabelWidth = 20;
 
 // Cuts at a character border, not inside a UTF-8 sequence.
 std::string shortened(std::string text, size_t max_chars) {
@@ -57,6 +58,25 @@ std::string name_values(const Entries& entries) {
   return out + "}";
 }
 
+std::string type_name(const Value& body) {
+  if (body.is_text()) return "String";
+  return body.is_bytes() ? "byte[]" : std::string(to_string(body.kind()));
+}
+
+// Masks name=value, "name": value and <name>value</name>.
+std::string masked_text(std::string_view raw) {
+  std::string text(raw);
+  for (size_t at = text.find('<'); at != std::string::npos;) {
+    const size_t end = text.find('>', at);
+    if (end == std::string::npos) break;
+    const std::string_view tag = raw.substr(at + 1, end - at - 1);
+    const bool secret = !tag.starts_with('/') && is_secret_name(tag.substr(0, tag.find(' ')));
+    at = text.find(secret ? "</" : "<", end);
+    for (size_t i = end + 1; secret && i < std::min(at, text.size()); ++i) text[i] = '*';
+  }
+  return mask_secrets(text);
+}
+
 std::string body_text(const Value& body, const LogFormat& format) {
   if (body.is_null()) return "[Body is null]";
   std::string out;
@@ -64,7 +84,7 @@ std::string body_text(const Value& body, const LogFormat& format) {
     // A large body is cut before it is copied.
     std::string_view raw = body.raw();
     if (format.max_chars > 0) raw = raw.substr(0, format.max_chars + 4);
-    out = raw;
+    out = format.mask_text ? masked_text(raw) : std::string(raw);
   } else {
     out = masked(body).to_text();
   }
@@ -76,26 +96,38 @@ std::string body_text(const Value& body, const LogFormat& format) {
 }  // namespace
 
 std::vector<std::string> format_exchange(const Exchange& exchange, const LogFormat& format,
-                                         std::string_view instance, std::string_view route) {
+                                         const EvalScope& scope) {
   if (format.plain) return {shortened(body_text(exchange.message.body, format), format.max_chars)};
   std::vector<std::string> fields;
   const auto add = [&](bool wanted, std::string_view label, auto text) {
-    if (wanted || format.show_all) fields.push_back(std::string(label) + ": " + text());
+    if (!wanted && !format.show_all) return;
+    std::string field(label);
+    if (format.style == LogFormat::Style::columns)
+      field.resize(kLabelWidth, ' ');
+    else
+      field += ": ";
+    fields.push_back(field + text());
   };
   const auto error_text = [](const std::unique_ptr<Error>& error) {
     return error ? std::string(to_string(error->kind)) + " " + error->message() : "null";
   };
   add(format.show_exchange_id, "Id",
-      [&] { return std::string(instance) + "-" + std::to_string(exchange.serial); });
+      [&] { return std::string(scope.env.instance()) + "-" + std::to_string(exchange.serial); });
   add(format.show_exchange_pattern, "ExchangePattern", [&] {
     return std::string(exchange.pattern == ExchangePattern::in_out ? "InOut" : "InOnly");
   });
-  add(format.show_route_id, "RouteId", [&] { return std::string(route); });
-  add(format.show_properties, "Properties", [&] { return name_values(exchange.properties); });
+  add(format.show_route_id, "RouteId", [&] { return std::string(scope.route); });
+  if (const std::string_view group = scope.env.route_group(scope.route); !group.empty())
+    add(format.show_route_group, "RouteGroup", [&] { return std::string(group); });
+  add(format.show_properties || format.show_all_properties, "Properties", [&] {
+    Properties all = exchange.properties;
+    if (format.show_all_properties && exchange.sent_to)
+      all.set("CamelToEndpoint", *exchange.sent_to);
+    return name_values(all);
+  });
   add(format.show_variables, "Variables", [&] { return name_values(exchange.variables); });
   add(format.show_headers, "Headers", [&] { return name_values(exchange.message.headers); });
-  add(format.show_body_type, "BodyType",
-      [&] { return std::string(to_string(exchange.message.body.kind())); });
+  add(format.show_body_type, "BodyType", [&] { return type_name(exchange.message.body); });
   add(format.show_body, "Body", [&] { return body_text(exchange.message.body, format); });
   if (exchange.error)
     add(format.show_exception, "Exception", [&] { return error_text(exchange.error); });
@@ -103,15 +135,17 @@ std::vector<std::string> format_exchange(const Exchange& exchange, const LogForm
     add(format.show_caught_exception, "CaughtException",
         [&] { return error_text(exchange.caught); });
 
+  const bool commas = format.style == LogFormat::Style::commas;
   if (format.multiline) {
     std::vector<std::string> lines{"Exchange["};
     for (std::string& field : fields)
-      lines.push_back(shortened("  " + std::move(field), format.max_chars));
+      lines.push_back(shortened((commas ? "  " : "\t") + std::move(field), format.max_chars));
     lines.emplace_back("]");
     return lines;
   }
   std::string line;
-  for (const std::string& field : fields) line += (line.empty() ? "" : ", ") + field;
+  for (const std::string& field : fields)
+    line += (!commas ? "\t" : line.empty() ? "" : ", ") + field;
   return {"Exchange[" + shortened(std::move(line), format.max_chars) + "]"};
 }
 

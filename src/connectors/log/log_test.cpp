@@ -39,7 +39,7 @@ class LogComponent : public ::testing::Test {
 };
 
 TEST_F(LogComponent, WritesBodyAndItsKindByDefault) {
-  EXPECT_EQ(line(with_body("hello")), "Exchange[BodyType: text, Body: hello]");
+  EXPECT_EQ(line(with_body("hello")), "Exchange[BodyType: String, Body: hello]");
   EXPECT_EQ(harness.captured.lines[0].level, LogLevel::info);
   EXPECT_EQ(harness.captured.lines[0].category, "orders");
   EXPECT_EQ(line(with_body(nullptr)), "Exchange[BodyType: null, Body: [Body is null]]");
@@ -53,12 +53,12 @@ TEST_F(LogComponent, ShowsWhatIsAskedFor) {
   exchange.properties.set("p", true);
   EXPECT_EQ(line(std::move(exchange), {{"showAll", "true"}}),
             "Exchange[Id: test-7, ExchangePattern: InOnly, RouteId: test, Properties: {p=true}, "
-            "Variables: {}, Headers: {a=one, b=2}, BodyType: text, Body: x]");
+            "Variables: {}, Headers: {a=one, b=2}, BodyType: String, Body: x]");
 }
 
 TEST_F(LogComponent, WritesOneLinePerFieldWithMultiline) {
   EXPECT_EQ(lines(with_body("x"), {{"multiline", "true"}}),
-            (std::vector<std::string>{"Exchange[", "  BodyType: text", "  Body: x", "]"}));
+            (std::vector<std::string>{"Exchange[", "  BodyType: String", "  Body: x", "]"}));
 }
 
 TEST_F(LogComponent, WritesTheBareBodyWhenPlain) {

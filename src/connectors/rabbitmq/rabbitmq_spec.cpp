@@ -103,8 +103,6 @@ ConfigSpec endpoint_spec() {
       {"bridgeErrorHandler",
        "leave it out: /health/ready and the log tell what the broker refuses"},
       {"exceptionHandler", "leave it out: /health/ready and the log tell what the broker refuses"},
-      {"exchangePattern", "write `pattern: InOnly` or `pattern: InOut` at the step"},
-      {"lazyStartProducer", "leave it out: a broker that is away does not stop the start"},
       {"maxConcurrentConsumers", "write concurrentConsumers=N"},
       {"maximumRetryAttempts", "give the route an errorHandler with maximumRedeliveries"},
       {"messageConverter", "write a marshal, unmarshal or convertBodyTo step"},

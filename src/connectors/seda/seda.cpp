@@ -3,6 +3,7 @@
 #include "connectors/seda/seda_endpoint.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
+#include "spi/endpoint_support.hpp"
 
 namespace drom {
 namespace {
@@ -120,6 +121,9 @@ ConfigSpec seda_spec() {
       flag("transacted",
            "Whether a send inside a transacted block waits for the commit; false sends at once.",
            "true"),
+      inert_option("pollTimeout", OptionType::duration, "a message wakes the receiving route"),
+      inert_option("browseLimit", OptionType::integer, "queues are not browsed"),
+      nothing_to_bridge(),
   };
   spec.example =
       "- route:\n"
@@ -143,9 +147,10 @@ WaitForReply wait_rule(const std::string& text) {
   return text == "Never" ? WaitForReply::never : WaitForReply::if_expected;
 }
 
-Result<std::unique_ptr<Endpoint>> make_seda(const Config& config, BuildContext& context) {
+Result<std::unique_ptr<Endpoint>> make_queue(std::string name, const Config& config,
+                                             BuildContext& context) {
   Options options;
-  options.name = config.text("name");
+  options.name = std::move(name);
   options.concurrent_consumers = static_cast<size_t>(config.integer("concurrentConsumers"));
   options.multiple_consumers = config.flag("multipleConsumers");
   options.purge_when_stopping = config.flag("purgeWhenStopping");
@@ -177,6 +182,25 @@ Result<std::unique_ptr<Endpoint>> make_seda(const Config& config, BuildContext& 
       std::make_unique<SedaEndpoint>(queue, std::move(options), context.clock()));
 }
 
+Result<std::unique_ptr<Endpoint>> make_seda(const Config& config, BuildContext& context) {
+  return make_queue(config.text("name"), config, context);
+}
+
+ConfigSpec vm_spec() {
+  ConfigSpec spec = seda_spec();
+  spec.name = "vm";
+  spec.title = "VM";
+  spec.doc =
+      "The queues of seda under their name in Camel 3. vm:NAME is the queue seda:vm:NAME, and reaches only routes of the same engine.";
+  spec.syntax = "vm:name";
+  spec.example = "- to: vm:work\n";
+  return spec;
+}
+
+Result<std::unique_ptr<Endpoint>> make_vm(const Config& config, BuildContext& context) {
+  return make_queue("vm:" + config.text("name"), config, context);
+}
+
 }  // namespace
 
 void register_seda_connector(Registry& registry) {
@@ -185,6 +209,7 @@ void register_seda_connector(Registry& registry) {
   info.spec = seda_spec;
   info.make = make_seda;
   registry.add(std::move(info));
+  registry.add(ComponentInfo{.scheme = "vm", .spec = vm_spec, .make = make_vm});
 }
 
 }  // namespace drom

@@ -7,6 +7,7 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "rt/files/text_file.hpp"
+#include "spi/endpoint_support.hpp"
 #include "sql/data_source.hpp"
 
 namespace drom {
@@ -93,23 +94,6 @@ std::vector<OptionSpec> producer_part() {
 
 std::vector<OptionSpec> consumer_part() {
   return {
-      {.name = "initialDelay",
-       .type = OptionType::duration,
-       .doc = "Time from the start to the first poll.",
-       .fallback = "1000",
-       .minimum = 0},
-      {.name = "delay",
-       .type = OptionType::duration,
-       .doc = "Time between two polls.",
-       .fallback = "500",
-       .minimum = 0},
-      flag("greedy", "Whether a poll that found rows is followed by the next one at once.",
-           "false"),
-      {.name = "repeatCount",
-       .type = OptionType::integer,
-       .doc = "How many polls in all; 0 means no end.",
-       .fallback = "0",
-       .minimum = 0},
       {.name = "maxMessagesPerPoll",
        .type = OptionType::integer,
        .doc = "How many rows of one poll are taken; 0 means all.",
@@ -154,6 +138,10 @@ ConfigSpec sql_spec() {
   spec.consumes = spec.produces = true;
   for (auto part : {common_part(), producer_part(), consumer_part()})
     for (OptionSpec& option : part) spec.options.push_back(std::move(option));
+  PollOptions::declare(spec.options);
+  spec.options.push_back(inert_option("fetchSize", OptionType::integer, "all rows are fetched"));
+  spec.options.push_back(inert_option("parametersCount", OptionType::integer,
+                                      "the parameters of the text are counted"));
   spec.example =
       "- route:\n"
       "    from:\n"
@@ -249,10 +237,9 @@ Result<std::unique_ptr<Endpoint>> make_sql(const Config& config, BuildContext& c
   if (options.needs_row && options.batch)
     return Error(ErrorKind::config, "failIfNoRow cannot be with batch",
                  "use split, with the statement in it");
-  options.initial_delay = config.duration("initialDelay");
-  options.delay = config.duration("delay");
-  options.greedy = config.flag("greedy");
-  options.repeat_count = config.integer("repeatCount");
+  Result<PollOptions> polling = PollOptions::read(config);
+  if (!polling) return std::move(polling.error());
+  options.polling = std::move(*polling);
   options.messages_per_poll_max = static_cast<size_t>(config.integer("maxMessagesPerPoll"));
   options.use_iterator = config.flag("useIterator");
   options.route_empty = config.flag("routeEmptyResultSet");

@@ -10,30 +10,26 @@ namespace {
 class SqlConsumer final : public Consumer {
  public:
   SqlConsumer(const SqlServices& services, const SqlOptions& options)
-      : s_(services), options_(options), alarm_(s_.clock.make_alarm()) {}
+      : s_(services), options_(options), schedule_(options.polling, s_.clock) {}
 
   // One at a time: onConsume of a row comes before the next row starts, and may end the batch.
   ConsumerTraits traits() const override { return {}; }
 
   async<Result<void>> open() override {
-    stopped_ = false;
-    if (!due_) due_ = s_.clock.steady() + options_.initial_delay;
+    schedule_.open();
     co_return Result<void>();
   }
 
   async<Result<Batch>> poll(size_t) override {
     Batch batch;
-    while (!stopped_ && rows_.empty()) {
-      const milliseconds left = time_left();
-      if (left.count() > 0) {
-        co_await alarm_->wait(left);
-        continue;
-      }
+    if (rows_.empty()) {
+      const bool due = co_await schedule_.wait();
+      if (!due) co_return batch;
       Result<void> queried = co_await query();
-      if (!queried) co_return std::move(queried.error());
-      if (rows_.empty()) co_return batch;  // an empty batch signals that the query works
+      if (!queried) co_return schedule_.failed(std::move(queried.error()));
+      if (rows_.empty()) co_return schedule_.nothing();  // also signals that the query works
     }
-    if (stopped_) co_return batch;
+    if (schedule_.stopped()) co_return batch;
     batch.push_back(next());
     co_return batch;
   }
@@ -41,15 +37,16 @@ class SqlConsumer final : public Consumer {
   async<Result<void>> settle(std::vector<Receipt> receipts) override {
     Result<void> out;
     for (Receipt& receipt : receipts) {
+      if (receipt.exchange.delivery == 0) co_return out;  // made by the schedule
       Result<void> consumed = co_await consume(receipt);
       if (!consumed && out.ok()) out = std::move(consumed);
       if (!out && options_.break_batch) {
         rows_.clear();
-        due_ = s_.clock.steady() + options_.delay;
+        schedule_.count_failure();
         co_return out;
       }
     }
-    if (rows_.empty() && options_.on_batch_complete && !stopped_) {
+    if (rows_.empty() && options_.on_batch_complete && !schedule_.stopped()) {
       const Value nothing;
       const Exchange empty;
       Result<int64_t> done = co_await execute(*options_.on_batch_complete, nothing, empty);
@@ -59,9 +56,8 @@ class SqlConsumer final : public Consumer {
   }
 
   void stop() override {
-    stopped_ = true;
     rows_.clear();
-    alarm_->ring();
+    schedule_.stop();
   }
   async<> close() override {
     rows_.clear();
@@ -69,26 +65,18 @@ class SqlConsumer final : public Consumer {
   }
 
  private:
-  milliseconds time_left() const {
-    if (options_.repeat_count > 0 && polls_ >= options_.repeat_count) return milliseconds::max();
-    return std::chrono::ceil<milliseconds>(*due_ - s_.clock.steady());
-  }
-
   async<Result<void>> query() {
-    ++polls_;
     const Value nothing;
     const Exchange empty;
     const EvalScope scope{s_.env, {}, {}};
     const SqlInput input{nothing, empty, scope, options_.separator};
     Result<sql::Command> command = bind_sql(options_.query, input);
-    due_ = s_.clock.steady() + options_.delay;
     if (!command) co_return std::move(command.error());
     Result<sql::Rows> rows = co_await s_.database.run(std::move(*command));
-    due_ = s_.clock.steady() + options_.delay;
     if (!rows) co_return std::move(rows.error());
     size_t count = rows->rows.size();
     if (options_.messages_per_poll_max > 0) count = std::min(count, options_.messages_per_poll_max);
-    if (options_.greedy && count > 0) due_ = s_.clock.steady();
+    if (count > 0) schedule_.found();
     total_ = index_ = 0;
     if (options_.use_iterator) {
       for (size_t i = 0; i < count; ++i) rows_.emplace_back(rows->object(i));
@@ -106,6 +94,7 @@ class SqlConsumer final : public Consumer {
     rows_.pop_front();
     Exchange exchange;
     exchange.message.body = current_;
+    exchange.delivery = 1;
     exchange.properties.set("CamelBatchIndex", static_cast<int64_t>(index_++));
     exchange.properties.set("CamelBatchSize", static_cast<int64_t>(total_));
     exchange.properties.set("CamelBatchComplete", rows_.empty());
@@ -139,14 +128,11 @@ class SqlConsumer final : public Consumer {
 
   SqlServices s_;
   SqlOptions options_;
-  std::unique_ptr<Alarm> alarm_;
+  PollSchedule schedule_;
   std::deque<Value> rows_;  // rows not yet passed to the route
   Value current_;           // the row in flight
   size_t index_ = 0;
   size_t total_ = 0;
-  int64_t polls_ = 0;
-  std::optional<SteadyTime> due_;
-  bool stopped_ = false;
 };
 
 }  // namespace

@@ -10,6 +10,7 @@
 #include "drom/rt/log.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/endpoint.hpp"
+#include "spi/poll_schedule.hpp"
 
 namespace drom::sqlc {
 
@@ -26,10 +27,7 @@ struct SqlOptions {
   std::string output_header;
   bool needs_row = false;
   // Consumer.
-  milliseconds initial_delay{1000};
-  milliseconds delay{500};
-  bool greedy = false;
-  int64_t repeat_count = 0;
+  PollOptions polling;
   size_t messages_per_poll_max = 0;
   bool use_iterator = true;
   bool route_empty = false;

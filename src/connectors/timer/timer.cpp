@@ -3,6 +3,7 @@
 #include "base/moment.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
+#include "spi/endpoint_support.hpp"
 
 namespace drom {
 namespace {
@@ -143,16 +144,17 @@ ConfigSpec timer_spec() {
        .path = true},
       {.name = "period",
        .type = OptionType::duration,
-       .doc = "Time between two ticks; 0 means a single tick.",
+       .doc = "Time between two ticks; 0 and -1 mean a single tick.",
        .fallback = "1000",
        .example = "30s",
-       .minimum = 0},
+       .minimum = -1},
       {.name = "delay",
        .type = OptionType::duration,
-       .doc = "Time from the start to the first tick; not used together with time.",
+       .doc =
+           "Time from the start to the first tick; not used together with time. -1 ticks at once and then every millisecond, whatever the period.",
        .fallback = "1000",
        .example = "0",
-       .minimum = 0},
+       .minimum = -1},
       {.name = "repeatCount",
        .type = OptionType::integer,
        .doc = "How many ticks in all; 0 means no end.",
@@ -181,6 +183,7 @@ ConfigSpec timer_spec() {
               "CamelTimerPeriod, CamelTimerTime and CamelTimerFiredTime, and the headers "
               "CamelTimerFiredTime and CamelMessageTimestamp.",
        .fallback = "false"},
+      nothing_to_bridge(),
   };
   spec.example =
       "- route:\n"
@@ -195,8 +198,9 @@ ConfigSpec timer_spec() {
 Result<std::unique_ptr<Endpoint>> make_timer(const Config& config, BuildContext& context) {
   TimerOptions options;
   options.name = config.text("timerName");
-  options.period = config.duration("period");
+  options.period = std::max(config.duration("period"), milliseconds(0));
   options.delay = config.duration("delay");
+  if (options.delay < milliseconds(0)) options.period = milliseconds(1);
   options.repeat_count = config.integer("repeatCount");
   options.fixed_rate = config.flag("fixedRate");
   options.include_metadata = config.flag("includeMetadata");

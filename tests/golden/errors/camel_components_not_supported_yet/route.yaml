@@ -1,5 +1,5 @@
 - from:
-    uri: quartz:report?cron=0+0+6+*+*+?
+    uri: file-watch:reports
     steps:
       - to: sftp:files.example.com/reports
       - to: "jdbc:shop"

@@ -5,5 +5,5 @@
       - scatterGather:
           steps:
             - retry: 3
-      - to: vm:orders
+      - to: direct-vm:orders
       - to: platform-http:/orders

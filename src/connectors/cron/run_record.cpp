@@ -1,0 +1,82 @@
+#include "connectors/cron/run_record.hpp"
+
+#include "sql/leases.hpp"
+
+namespace drom::cron {
+namespace {
+
+constexpr const char* kRow = " WHERE resource = $1{text} AND bucket = 0";
+constexpr const char* kOwn = "owner = $3{text}";
+
+int64_t token_of(WallTime time) {
+  return std::chrono::floor<milliseconds>(time.time_since_epoch()).count();
+}
+
+}  // namespace
+
+RunRecord::RunRecord(sql::Database& database, std::string resource, std::string owner)
+    : database_(database),
+      syntax_(sql::Syntax::of(database.dialect())),
+      resource_(std::move(resource)),
+      owner_(std::move(owner)) {}
+
+async<Result<void>> RunRecord::prepare(WallTime now) {
+  const std::string insert = syntax_.fill(
+      "INSERT INTO drom_lease (resource, bucket, owner, token, expires_at) "
+      "VALUES ($1{text}, 0, '', $2{bigint}, {now}) {conflict} bucket = 0",
+      {{"now", syntax_.now()}, {"conflict", syntax_.on_conflict("resource, bucket")}});
+  const List values = {resource_, token_of(now)};
+  Result<sql::Rows> inserted = co_await database_.execute(insert, values);
+  if (!inserted && inserted.error().refused()) {
+    // This fails if another process creates the table at the same time, so the insert decides.
+    Result<void> created = co_await database_.script(sql::lease_ddl(syntax_));
+    inserted = co_await database_.execute(insert, values);
+    if (!inserted && !created) co_return created;
+  }
+  if (!inserted) co_return std::move(inserted.error());
+  co_return Result<void>();
+}
+
+async<Result<RunRecord::Latest>> RunRecord::read() {
+  const std::string select =
+      syntax_.fill("SELECT token, CASE WHEN owner = '' THEN 0 WHEN " +
+                   syntax_.is_past("expires_at") + " THEN 2 ELSE 1 END FROM drom_lease" + kRow);
+  const List values(1, Value(resource_));
+  Result<sql::Rows> rows = co_await database_.execute(select, values);
+  if (!rows) co_return std::move(rows.error());
+  if (rows->rows.empty())
+    co_return Error(ErrorKind::not_connected,
+                    "the row of '" + resource_ + "' in drom_lease is gone");
+  Latest out;
+  out.time = WallTime(milliseconds(rows->rows[0][0].to_int().value_or(0)));
+  out.state = static_cast<State>(rows->rows[0][1].to_int().value_or(1));
+  co_return out;
+}
+
+async<Result<bool>> RunRecord::claim(Latest seen, WallTime time, milliseconds lease) {
+  return update("owner = $3{text}, token = $4{bigint}, expires_at = " + syntax_.after_ms("$5"),
+                seen.state == State::ended ? "owner = ''"
+                                           : "owner <> '' AND " + syntax_.is_past("expires_at"),
+                seen.time, {token_of(time), int64_t{lease.count()}});
+}
+
+async<Result<bool>> RunRecord::renew(WallTime time, milliseconds lease) {
+  return update("expires_at = " + syntax_.after_ms("$4"), kOwn, time,
+                List(1, Value(int64_t{lease.count()})));
+}
+
+async<Result<bool>> RunRecord::end(WallTime time) { return update("owner = ''", kOwn, time, {}); }
+
+// $1 resource, $2 the run that the row must hold, $3 owner, then `more`.
+async<Result<bool>> RunRecord::update(std::string change, std::string condition, WallTime time,
+                                      List more) {
+  const std::string text = syntax_.fill("UPDATE drom_lease SET " + change + kRow +
+                                        " AND token = $2{bigint} AND " + condition);
+  List values = {resource_, token_of(time), owner_};
+  values.insert(values.end(), more.begin(), more.end());
+  Result<sql::Rows> rows = co_await database_.execute(text, std::move(values));
+  if (!rows) co_return std::move(rows.error());
+  co_return rows->affected == 1;
+}
+
+}  // namespace drom::cron

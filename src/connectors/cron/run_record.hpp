@@ -1,0 +1,39 @@
+// The latest run of a schedule that several processes share: one row of drom_lease. Its token is
+// the scheduled time in milliseconds, and it has an owner until the run has ended. The database's
+// clock decides expiry. Event loop thread.
+#pragma once
+
+#include "sql/dialect/syntax.hpp"
+
+namespace drom::cron {
+
+class RunRecord {
+ public:
+  enum class State : uint8_t { ended, running, abandoned };
+  struct Latest {
+    WallTime time;
+    State state = State::ended;
+  };
+
+  // `database` outlives this object. `owner` is unique among all processes and their restarts.
+  RunRecord(sql::Database& database, std::string resource, std::string owner);
+
+  // Creates the table and the row if they are missing. A new schedule begins after `now`.
+  async<Result<void>> prepare(WallTime now);
+  // A missing row is not_connected: prepare() again.
+  async<Result<Latest>> read();
+  // Begins the run of `time`, or takes over an abandoned one. False if the row has changed since.
+  async<Result<bool>> claim(Latest seen, WallTime time, milliseconds lease);
+  // False if another process has taken the run over. A lease of 0 abandons it.
+  async<Result<bool>> renew(WallTime time, milliseconds lease);
+  async<Result<bool>> end(WallTime time);
+
+ private:
+  async<Result<bool>> update(std::string change, std::string condition, WallTime time, List more);
+
+  sql::Database& database_;
+  const sql::Syntax& syntax_;
+  std::string resource_, owner_;
+};
+
+}  // namespace drom::cron

@@ -1,0 +1,165 @@
+#include "connectors/exec/child.hpp"
+
+#include <fcntl.h>
+#include <spawn.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
+
+#include "rt/fd_watcher.hpp"
+#include "rt/files/posix.hpp"
+#include "rt/real_clock.hpp"
+
+namespace drom::exec {
+namespace {
+
+using file::Fd;
+using file::io_error;
+
+// Only standard output wakes the caller. The exit is polled for, because SIGCHLD belongs to the
+// application and containers often forbid pidfd_open.
+constexpr milliseconds kPauseMin{1}, kPauseMax{20};
+
+// This process keeps the writing end open too, so the reading end is ready only with data.
+struct Pipe {
+  bool open() {
+    int ends[2];
+    if (::pipe2(ends, O_CLOEXEC) != 0) return false;
+    reading = Fd(ends[0]);
+    writing = Fd(ends[1]);
+    return ::fcntl(ends[0], F_SETFL, O_NONBLOCK) == 0;
+  }
+  // False if `text` has grown beyond `max`.
+  bool drain(std::string& text, size_t max) const {
+    char block[16 * 1024];
+    while (text.size() <= max) {
+      const ssize_t got = ::read(reading.get(), block, sizeof block);
+      if (got <= 0) return true;
+      text.append(block, static_cast<size_t>(got));
+    }
+    return false;
+  }
+  Fd reading, writing;
+};
+
+std::vector<char*> pointers(const std::vector<std::string>& texts) {
+  std::vector<char*> out;
+  for (const std::string& text : texts) out.push_back(const_cast<char*>(text.c_str()));
+  out.push_back(nullptr);
+  return out;
+}
+
+class Child {
+ public:
+  Child() = default;
+  Child(const Child&) = delete;
+  Child& operator=(const Child&) = delete;
+  // The child is reaped only here, so its id cannot have passed to another process.
+  ~Child() {
+    if (pid_ <= 0) return;
+    ::kill(-pid_, SIGKILL);
+    while (::waitpid(pid_, nullptr, 0) < 0 && errno == EINTR) {
+    }
+  }
+
+  Result<void> start(const Command& command, std::string_view input) {
+    const std::string& program = command.arguments.front();
+    // A file in memory cannot fill up or break, whether the program reads it or not.
+    const Fd in(::memfd_create("input", MFD_CLOEXEC));
+    if (!in || !out.open() || !err.open()) return io_error(errno, "start", program);
+    if (Result<void> written = file::write_all(in.get(), input, program); !written) return written;
+    ::lseek(in.get(), 0, SEEK_SET);
+    const int code = spawn(command, in);
+    if (code == 0) return {};
+    Error error = io_error(code, "start", program);
+    error.kind = code == EAGAIN || code == ENOMEM ? ErrorKind::transient : ErrorKind::denied;
+    error.hint = "the program must be executable, a script needs #!, and workingDir must exist";
+    return error;
+  }
+
+  // si_pid is 0 while the program runs.
+  Result<siginfo_t> status() {
+    siginfo_t info{};
+    if (::waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED | WNOHANG | WNOWAIT) == 0)
+      return info;
+    pid_ = 0;
+    return Error(ErrorKind::denied, "the exit value of a program was lost",
+                 "this process must not ignore SIGCHLD or reap children that it did not start");
+  }
+
+  Pipe out, err;
+
+ private:
+  // Returns an errno value.
+  int spawn(const Command& command, const Fd& in) {
+    posix_spawn_file_actions_t files;
+    ::posix_spawn_file_actions_init(&files);
+    int code = 0;
+    int target = STDIN_FILENO;
+    for (const int fd : {in.get(), out.writing.get(), err.writing.get()})
+      if (code == 0) code = ::posix_spawn_file_actions_adddup2(&files, fd, target++);
+    if (code == 0) code = ::posix_spawn_file_actions_addclosefrom_np(&files, target);
+    if (code == 0 && !command.folder.empty())
+      code = ::posix_spawn_file_actions_addchdir_np(&files, command.folder.c_str());
+    posix_spawnattr_t settings;
+    ::posix_spawnattr_init(&settings);
+    sigset_t signals;
+    sigemptyset(&signals);
+    ::posix_spawnattr_setsigmask(&settings, &signals);
+    sigfillset(&signals);
+    ::posix_spawnattr_setsigdefault(&settings, &signals);
+    ::posix_spawnattr_setflags(&settings,
+                               POSIX_SPAWN_SETSID | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
+    const std::vector<char*> arguments = pointers(command.arguments);
+    if (code == 0)
+      code = ::posix_spawn(&pid_, arguments[0], &files, &settings, arguments.data(),
+                           pointers(command.environment).data());
+    if (code != 0) pid_ = 0;
+    ::posix_spawnattr_destroy(&settings);
+    ::posix_spawn_file_actions_destroy(&files);
+    return code;
+  }
+
+  pid_t pid_ = 0;
+};
+
+}  // namespace
+
+async<Result<Ended>> run_child(const Command& command, std::string_view input, Shard shard) {
+  const std::string& program = command.arguments.front();
+  Child child;
+  Result<void> started = child.start(command, input);
+  if (!started) co_return std::move(started.error());
+  FdWatcher watcher(shard.io);
+  watcher.assign(child.out.reading.get());
+  const Counted awaited(watcher.outside().answers);
+  const std::unique_ptr<Clock> clock = make_real_clock(shard.io);  // programs ignore virtual time
+  const SteadyTime deadline = clock->steady() + command.timeout;
+  const size_t max = command.output_bytes_max;
+  Ended ended;
+  for (milliseconds pause = kPauseMin;; pause = std::min(2 * pause, kPauseMax)) {
+    const Result<siginfo_t> status = child.status();  // first, so that no output follows the drain
+    if (!status) co_return status.error();
+    const size_t before = ended.out.size() + ended.err.size();
+    if (!child.out.drain(ended.out, max) || !child.err.drain(ended.err, max))
+      co_return Error(ErrorKind::rejected,
+                      program + " wrote more than " + std::to_string(max) + " bytes",
+                      "raise maxOutputSize");
+    if (status->si_pid != 0) {
+      ended.code = status->si_status;
+      if (status->si_code == CLD_EXITED) co_return ended;
+      co_return Error(ErrorKind::transient,
+                      program + " was ended by signal " + std::to_string(ended.code));
+    }
+    if (clock->steady() >= deadline)
+      co_return Error(ErrorKind::timeout,
+                      program + " was killed after " + to_string(command.timeout), "raise timeout");
+    if (ended.out.size() + ended.err.size() > before) pause = kPauseMin;
+    const FdWatcher::Event event = co_await watcher.wait(FdWatcher::Interest::read, pause);
+    if (event == FdWatcher::Event::broken) co_await clock->sleep(pause);
+  }
+}
+
+}  // namespace drom::exec

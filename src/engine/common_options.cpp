@@ -1,0 +1,117 @@
+#include "engine/common_options.hpp"
+
+#include <algorithm>
+
+#include "config/option_value.hpp"
+
+namespace drom {
+namespace {
+
+class PatternProducer final : public Producer {
+ public:
+  PatternProducer(std::unique_ptr<Producer> inner, ExchangePattern pattern)
+      : inner_(std::move(inner)), pattern_(pattern) {}
+
+  async<> run(Batch& batch, Scope& scope) override {
+    std::vector<ExchangePattern> before;
+    for (Exchange& exchange : batch) before.push_back(std::exchange(exchange.pattern, pattern_));
+    co_await inner_->run(batch, scope);
+    for (size_t i = 0; i < batch.size(); ++i) batch[i].pattern = before[i];
+  }
+  async<Result<void>> open() override { return inner_->open(); }
+  async<> close() override { return inner_->close(); }
+  std::string data_source() const override { return inner_->data_source(); }
+  bool defers_in_transaction() const override {
+    return in_only() && (inner_->defers_in_transaction() || inner_->defers_when_in_only());
+  }
+  bool defers_when_in_only() const override { return in_only() && inner_->defers_when_in_only(); }
+  bool takes_batches() const override { return inner_->takes_batches(); }
+  bool pipelines() const override { return in_only() && inner_->pipelines(); }
+  bool takes_streams() const override { return inner_->takes_streams(); }
+
+ private:
+  bool in_only() const { return pattern_ == ExchangePattern::in_only; }
+
+  std::unique_ptr<Producer> inner_;
+  ExchangePattern pattern_;
+};
+
+class InOutConsumer final : public Consumer {
+ public:
+  explicit InOutConsumer(std::unique_ptr<Consumer> inner) : inner_(std::move(inner)) {}
+
+  async<Result<Batch>> poll(size_t max) override {
+    Result<Batch> polled = co_await inner_->poll(max);
+    if (polled)
+      for (Exchange& exchange : *polled) exchange.pattern = ExchangePattern::in_out;
+    co_return polled;
+  }
+  ConsumerTraits traits() const override { return inner_->traits(); }
+  async<Result<void>> open() override { return inner_->open(); }
+  bool wants(const Exchange& exchange) const override { return inner_->wants(exchange); }
+  async<Result<void>> settle(std::vector<Receipt> receipts) override {
+    return inner_->settle(std::move(receipts));
+  }
+  void stop() override { inner_->stop(); }
+  async<> close() override { return inner_->close(); }
+
+ private:
+  std::unique_ptr<Consumer> inner_;
+};
+
+class PatternEndpoint final : public Endpoint {
+ public:
+  PatternEndpoint(std::unique_ptr<Endpoint> inner, ExchangePattern pattern)
+      : inner_(std::move(inner)), pattern_(pattern) {}
+
+  // As in Camel, a request stays a request, and an exchange of another route keeps its pattern.
+  Result<std::unique_ptr<Consumer>> make_consumer() override {
+    Result<std::unique_ptr<Consumer>> made = inner_->make_consumer();
+    if (made && pattern_ == ExchangePattern::in_out && !(*made)->traits().internal)
+      *made = std::make_unique<InOutConsumer>(std::move(*made));
+    return made;
+  }
+  Result<std::unique_ptr<Producer>> make_producer() override {
+    Result<std::unique_ptr<Producer>> made = inner_->make_producer();
+    if (made) *made = std::make_unique<PatternProducer>(std::move(*made), pattern_);
+    return made;
+  }
+  std::unique_ptr<InlineConsumer> make_inline_consumer() override {
+    return inner_->make_inline_consumer();
+  }
+  std::string uri() const override { return inner_->uri(); }
+  std::string source() const override { return inner_->source(); }
+  Result<void> verify() const override { return inner_->verify(); }
+
+ private:
+  std::unique_ptr<Endpoint> inner_;
+  ExchangePattern pattern_;
+};
+
+}  // namespace
+
+CommonEndpointOptions::CommonEndpointOptions(const std::vector<OptionText>& written,
+                                             ConfigSpec& spec) {
+  const auto add = [&](const OptionSpec& option) {
+    const auto same = [&](const auto& other) { return same_option(other.name, option.name); };
+    if (std::ranges::none_of(written, same) || std::ranges::any_of(spec.options, same))
+      return false;
+    spec.options.push_back(option);
+    return true;
+  };
+  pattern_ = add(
+      {.name = "exchangePattern", .type = OptionType::enumeration, .values = {"InOnly", "InOut"}});
+  // These have no effect: targets connect when they are used, and waiting blocks no thread.
+  add({.name = "lazyStartProducer", .type = OptionType::boolean});
+  if (!spec.free_parameters) add({.name = "synchronous", .type = OptionType::boolean});
+}
+
+std::unique_ptr<Endpoint> CommonEndpointOptions::apply(const Config& config,
+                                                       std::unique_ptr<Endpoint> endpoint) const {
+  if (!pattern_ || !config.has("exchangePattern")) return endpoint;
+  const bool in_out = config.text("exchangePattern") == "InOut";
+  return std::make_unique<PatternEndpoint>(
+      std::move(endpoint), in_out ? ExchangePattern::in_out : ExchangePattern::in_only);
+}
+
+}  // namespace drom
