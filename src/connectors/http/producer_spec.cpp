@@ -306,12 +306,10 @@ std::vector<ForeignOption> foreign_options() {
                                  "httpClientOptions",
                                  "httpConnectionOptions",
                                  "httpContext",
-
                                  "logHttpActivity",
                                  "proxyAuthDomain",
                                  "proxyAuthNtHost",
                                  "proxyAuthScheme",
-
                                  "skipControlHeaders",
                                  "transferException",
                                  "useSystemProperties",

@@ -14,7 +14,11 @@ Result<LineReader::Read> LineReader::read() {
   if (!fd_) {
     const int fd = standard ? ::fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
                             : ::open(rules_.path.c_str(), O_RDONLY | O_NONBLOCK | O_CLOEXEC);
-    if (fd < 0 && errno == ENOENT && rules_.follow) return out;
+    if (fd < 0 && errno == ENOENT) {
+      if (rules_.follow) return out;
+      return Error(ErrorKind::transient, "there is no file '" + rules_.path + "'",
+                   "correct fileName, or wait for it with scanStream=true");
+    }
     if (fd < 0) return file::io_error(errno, "read", shown);
     fd_ = file::Fd(fd);
   }
