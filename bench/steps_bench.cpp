@@ -99,5 +99,38 @@ void BM_RealSteps(benchmark::State& state) {
 }
 BENCHMARK(BM_RealSteps);
 
+async<> feed(benchmark::State& state, Producer& route, Batch& batch, Scope& scope) {
+  for (auto _ : state) co_await route.run(batch, scope);
+}
+
+// Groups of 100 with a timeout, over 1 and 1000 keys. Promise: a million messages a second.
+void BM_Aggregate(benchmark::State& state) {
+  App app;
+  int64_t grouped = 0;
+  const auto count = [&](Exchange& group) { grouped += std::ssize(*group.message.body.as_list()); };
+  app.routes()
+      .from("direct:x")
+      .aggregate(header("key"), "GroupedBody", [&](Steps& s) { s.process(count); })
+      .with("completionSize", "100")
+      .with("completionTimeout", "1m")
+      .with("forceCompletionOnStop", "true");
+  BuildContext& context = app.engine().context();
+  Producer* const route = app.build() ? context.producer("direct:x", {}, {}) : nullptr;
+  if (!route || !app.engine().start_now()) {
+    state.SkipWithError("the route does not start");
+    return;
+  }
+  Batch batch(1000);
+  for (int64_t i = 0; Exchange & exchange : batch) {
+    exchange.message.body = R"({"event":"click","page":"/index.html"})";
+    exchange.message.headers.set("key", "k" + std::to_string(i++ % state.range(0)));
+  }
+  Scope scope{context.clock(), context.log(), context.rng(), context.env(), "bench", {}, nullptr};
+  app.engine().run_now(feed(state, *route, batch, scope));
+  app.engine().stop_now();
+  state.SetItemsProcessed(grouped);
+}
+BENCHMARK(BM_Aggregate)->Arg(1)->Arg(1000);
+
 }  // namespace
 }  // namespace drom

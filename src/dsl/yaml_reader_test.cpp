@@ -290,9 +290,9 @@ TEST_F(YamlReader, ReportsUnknownNames) {
   EXPECT_EQ(step_problems("      - to: {uri: x, brokers: y}\n"),
             "E0201@4:22 unknown option 'brokers' for to | options of the endpoint stand under "
             "`parameters:`");
-  EXPECT_EQ(step_problems("      - aggregate: {}\n"),
-            "E0303@4:9 the step 'aggregate' is known in Camel, not supported yet | use `sql` to "
-            "collect rows, and a route that reads them together");
+  EXPECT_EQ(step_problems("      - pausable: {}\n"),
+            "E0303@4:9 the step 'pausable' is known in Camel, not supported yet | leave it out: "
+            "sources go on from where they were");
   EXPECT_EQ(step_problems("      - setBody: {groovy: x}\n"),
             "E0303@4:19 the language 'groovy' is known in Camel, not supported yet | register a "
             "C++ function and call it by `process: {ref: name}`");

@@ -497,6 +497,8 @@ constexpr std::string_view kSteps = R"(
   throwException Throw Exception
   to To
   toD To D
+  aggregate Aggregate
+  resequence Resequence
   transacted Transacted
   transform Transform
   unmarshal Unmarshal
@@ -504,10 +506,6 @@ constexpr std::string_view kSteps = R"(
   setVariables Set Variables
 = the option `pattern` of [to]
   setExchangePattern Set Exchange Pattern
-> use [sql] to collect rows, and a route that reads them together
-  aggregate Aggregate
-> use [sql] with ORDER BY
-  resequence Resequence
 > use the redeliveryPolicy of the error handler, and [doTry] for a fallback
   circuitBreaker Circuit Breaker
 > use [setVariable] to keep a value, and the language `variable` to get it back
@@ -834,7 +832,7 @@ constexpr std::string_view kOthers = R"(
   contentBasedRouter the EIP book
 > use [split]
   splitter the EIP book
-> use [aggregate] | use [sql] to collect rows, and a route that reads them together
+> use [aggregate]
   aggregator the EIP book
 > use [enrich] | use [to] with `variableReceive`, which keeps the message beside the reply
   contentEnricher the EIP book

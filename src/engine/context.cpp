@@ -29,7 +29,9 @@ void EngineContext::begin_unit(Unit unit) {
 Producer* EngineContext::producer(const std::string& uri, const std::vector<OptionText>& parameters,
                                   const Location& where) {
   Producer* const found = endpoints_.producer(uri, parameters, where);
-  if (found) joins(found->data_source(), where);
+  if (!found) return nullptr;
+  joins(found->data_source(), where);
+  Holders::current_route(*this).calls.insert(endpoint(uri, parameters, where)->source());
   return found;
 }
 

@@ -97,7 +97,7 @@ class Engine::Impl {
   ContextSpec spec;
   uint64_t serial = 0;
   BackgroundWork& background = BackgroundWork::of(*context);
-  RouteSet routes{loop_services(), background, options.shutdown_timeout};
+  RouteSet routes{loop_services(), background, Holders::of(*context), options.shutdown_timeout};
   std::unique_ptr<Alarm> stop_asked;
   // Set by run(): startup waits for the beans' servers and logs its completion.
   bool serving = false;

@@ -2,36 +2,22 @@
 // stopped route keeps its queue, its HTTP path and its position. Event loop thread only.
 #pragma once
 
-#include <algorithm>
-#include <deque>
-
 #include "drom/spi/endpoint.hpp"
 
 namespace drom {
 
 class LentConsumer final : public Consumer {
  public:
-  // `serial` is the engine's counter, from which the loop numbers each batch right after the poll.
-  LentConsumer(Consumer& consumer, const uint64_t& serial) : consumer_(consumer), serial_(serial) {}
+  explicit LentConsumer(Consumer& consumer) : consumer_(consumer) {}
 
   // A stopping loop works off an internal queue, which never ends while other routes fill it.
   // After this call the messages stay in the queue.
   void keep_queue() { keeps_queue_ = consumer_.traits().internal; }
-  // Whether the exchange, or the one that it is a copy of, came from a recent poll.
-  bool delivered(const Exchange& exchange) const {
-    return std::ranges::any_of(polls_, [&](const Serials& poll) {
-      return poll.first <= exchange.serial && exchange.serial <= poll.last;
-    });
-  }
 
   ConsumerTraits traits() const override { return consumer_.traits(); }
   async<Result<void>> open() override { return consumer_.open(); }
   async<Result<Batch>> poll(size_t max) override {
-    if (keeps_queue_) co_return Batch();
-    Result<Batch> polled = co_await consumer_.poll(max);
-    if (polled && !polled->empty()) polls_.push_back({serial_ + 1, serial_ + polled->size()});
-    if (polls_.size() > kPollsKept) polls_.pop_front();
-    co_return polled;
+    return keeps_queue_ ? nothing() : consumer_.poll(max);
   }
   bool wants(const Exchange& exchange) const override {
     return !keeps_queue_ && consumer_.wants(exchange);
@@ -53,14 +39,9 @@ class LentConsumer final : public Consumer {
   }
 
  private:
-  static constexpr size_t kPollsKept = 4096;
-  struct Serials {
-    uint64_t first, last;
-  };
+  static async<Result<Batch>> nothing() { co_return Batch(); }
 
   Consumer& consumer_;
-  const uint64_t& serial_;
-  std::deque<Serials> polls_;
   bool keeps_queue_ = false;
   std::vector<Receipt> released_;  // go back in one call, which keeps their order
 };

@@ -97,6 +97,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
     out.uri = source->uri();
     out.source = source->source();
     out.inline_consumer = source->make_inline_consumer();
+    if (out.inline_consumer) Holders::current_route(context_).channel = out.source;
     if (!out.inline_consumer) {
       Result<std::unique_ptr<Consumer>> consumer = source->make_consumer();
       if (consumer) {
@@ -109,6 +110,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
     }
   }
   std::unique_ptr<RoutePolicy> policy = build_policy(spec, context, counters);
+  Holders::current_route(context_).errors = policy.get();
   std::unique_ptr<Pipeline> pipeline = build_pipeline(spec.steps);
   out.runner->set_body(std::move(pipeline), std::move(policy));
   return out;
@@ -245,6 +247,7 @@ Step Planner::build_step(const StepSpec& spec) {
     return Step();
   }
   std::string id = name_step(spec);
+  if (spec.name == "split") Holders::current_route(context_).upstream.splits = true;
   const size_t before = problems.items().size();
   const Config config = clause_config(info->spec(), spec, context_);
   bool wrong = std::any_of(spec.options.begin(), spec.options.end(),

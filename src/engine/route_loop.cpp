@@ -7,6 +7,7 @@ namespace drom {
 namespace {
 
 constexpr size_t kWorkersMax = 256;
+constexpr size_t kPollsKept = 4096;
 constexpr size_t kPollsInWindow = 4;
 // Larger batches gain nothing: a batch should stay in the CPU cache between steps.
 constexpr size_t kTogetherMax = 256;
@@ -27,13 +28,20 @@ Receipt receipt_of(Exchange&& exchange) {
 }  // namespace
 
 RouteLoop::RouteLoop(LoopServices services, RouteRunner& runner, std::unique_ptr<Consumer> consumer,
-                     std::string uri)
+                     std::string uri, std::unique_ptr<HeldMessages> held)
     : s_(std::move(services)),
       runner_(runner),
       consumer_(std::move(consumer)),
       uri_(std::move(uri)),
       traits_(consumer_->traits()),
-      changed_(s_.clock.make_alarm()) {}
+      changed_(s_.clock.make_alarm()),
+      held_(std::move(held)) {}
+
+bool RouteLoop::delivered(const Exchange& exchange) const {
+  return std::ranges::any_of(polls_, [&](const Serials& poll) {
+    return poll.first <= exchange.serial && exchange.serial <= poll.last;
+  });
+}
 
 void RouteLoop::stop() {
   stopping_ = true;
@@ -54,16 +62,22 @@ async<> RouteLoop::run() {
                                    .together_max = kTogetherMax,
                                    .keyed = traits_.keyed,
                                    .pipelined = pipelined});
+  if (held_) {
+    ++workers_running_;
+    s_.tasks.spawn(runner_.id(), settle_held());
+  }
   while (!stopping_) {
     const bool opened = co_await open_consumer();
     if (!opened) continue;
     if (stopping_) consumer_->stop();  // open() has reset a stop() that arrived meanwhile
     co_await poll_until_stopped();
     while (in_flight() > 0) co_await changed_->wait(milliseconds::max());
+    if (held_) co_await return_held();
     co_await consumer_->close();
     if (!stopping_) co_await backoff();
   }
   closing_ = true;
+  if (held_) held_->wake();
   for (const auto& worker : workers_) worker->alarm->ring();
   while (workers_running_ > 0) co_await changed_->wait(milliseconds::max());
   done_ = true;
@@ -122,6 +136,9 @@ void RouteLoop::prepare(Batch& batch) {
     if (traits_.keyed) exchange.fix_order();
     if (exchange.created == WallTime()) exchange.created = now;
   }
+  polls_.push_back({batch.front().serial, batch.back().serial});
+  if (polls_.size() > kPollsKept) polls_.pop_front();
+  if (held_) held_->admit(batch);
   window_.polled(batch.size());
   runner_.counters().received += batch.size();
 }
@@ -130,7 +147,7 @@ async<> RouteLoop::poll_until_stopped() {
   while (true) {
     const bool together = runner_.batchwise();
     ExchangeTransactions* const transactions = s_.transactions ? s_.transactions->keeper : nullptr;
-    if (!window_.can_poll()) {
+    if (!window_.can_poll() || (held_ && held_->full() && !stopping_)) {
       co_await changed_->wait(milliseconds::max());
       continue;
     }
@@ -300,6 +317,8 @@ async<> RouteLoop::run_next_recovery() {
 // wants it, and during a stop unless a caller awaits the reply or the source is internal.
 bool RouteLoop::gives_back(const Exchange& exchange) const {
   if (!consumer_->wants(exchange)) return true;
+  if (const auto hold = held_ ? attached<AckHold>(exchange) : nullptr; hold && hold->error())
+    return true;
   return stopping_ && !traits_.internal && exchange.pattern == ExchangePattern::in_only;
 }
 
@@ -321,11 +340,34 @@ async<> RouteLoop::settle_pending() {
   settling_ = false;
 }
 
+// Groups end at any time, also while the loop waits in a poll.
+async<> RouteLoop::settle_held() {
+  while (true) {
+    co_await held_->wait();
+    if (closing_) break;
+    held_->review(in_flight() == 0 && !stopping_);
+    if (!held_->has_ready()) continue;
+    settling_held_ = true;
+    co_await settle(std::vector<Receipt>());
+    settling_held_ = false;
+    changed_->ring();
+  }
+  --workers_running_;
+  changed_->ring();
+}
+
+// A closed source delivers its unsettled messages again, so their copies must leave the groups.
+async<> RouteLoop::return_held() {
+  co_await held_->withdraw(stopping_);
+  while (held_->size() > 0 || settling_held_) co_await changed_->wait(milliseconds::max());
+}
+
 async<bool> RouteLoop::settle(std::vector<Receipt> receipts) {
   if (s_.transactions && s_.transactions->keeper) co_await s_.transactions->keeper->end(receipts);
   const size_t count = receipts.size();
   const bool done = std::ranges::all_of(
       receipts, [](const Receipt& receipt) { return receipt.outcome == Outcome::done; });
+  if (held_) co_await held_->swap(receipts);
   RouteCounters& counters = runner_.counters();
   for (const Receipt& receipt : receipts) {
     switch (receipt.outcome) {
@@ -334,7 +376,8 @@ async<bool> RouteLoop::settle(std::vector<Receipt> receipts) {
       case Outcome::released: ++counters.released; break;
     }
   }
-  Result<void> settled = co_await consumer_->settle(std::move(receipts));
+  Result<void> settled;
+  if (!receipts.empty()) settled = co_await consumer_->settle(std::move(receipts));
   if (!settled)
     s_.log.warn(runner_.id(),
                 "acknowledging to " + uri_ +

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "drom/spi/endpoint.hpp"
+#include "engine/held_messages.hpp"
 #include "engine/route_runner.hpp"
 #include "engine/share_limit.hpp"
 #include "machines/keyed_window.hpp"
@@ -35,7 +36,7 @@ struct LoopServices {
 class RouteLoop {
  public:
   RouteLoop(LoopServices services, RouteRunner& runner, std::unique_ptr<Consumer> consumer,
-            std::string uri);
+            std::string uri, std::unique_ptr<HeldMessages> held = nullptr);
 
   // Until stop() and everything in flight is settled; then the consumer is closed.
   async<> run();
@@ -44,8 +45,13 @@ class RouteLoop {
   bool internal() const { return consumer_->traits().internal; }
   size_t in_flight() const { return window_.in_flight(); }
   const std::string& route_id() const { return runner_.id(); }
+  // Whether the exchange, or the one that it is a copy of, came from a recent poll.
+  bool delivered(const Exchange& exchange) const;
 
  private:
+  struct Serials {
+    uint64_t first, last;
+  };
   struct Worker {
     std::unique_ptr<Alarm> alarm;
     bool idle = false;
@@ -68,6 +74,8 @@ class RouteLoop {
   void finish(Exchange&& exchange, Outcome outcome);
   async<bool> settle(std::vector<Receipt> receipts);  // true: all were done
   async<> settle_pending();
+  async<> settle_held();
+  async<> return_held();
   void wake_worker();
   void prepare(Batch& batch);
 
@@ -82,6 +90,9 @@ class RouteLoop {
   KeyedWindow<Exchange> window_;
   ShareLimit share_;
   std::unique_ptr<Alarm> changed_;  // something was settled
+  std::deque<Serials> polls_;
+  std::unique_ptr<HeldMessages> held_;  // null unless messages wait in groups
+  bool settling_held_ = false;
 
   // Worker pool.
   std::deque<RouteRunner::FailedSend> to_recover_;

@@ -43,6 +43,7 @@ void RouteSet::detach_inline() {
 }
 
 void RouteSet::start_loops() {
+  for (Holder* const step : holders_.steps) step->start();
   for (const auto& route : routes_) launch(*route);
   report_start();
 }
@@ -82,6 +83,7 @@ async<> RouteSet::run(Route& route) {
   } else {
     make_loop(route);
     co_await route.loop->run();
+    if (!s_.stop.stopping()) holders_.route_stopped(route.runner->id());
   }
   enter(route, Phase::idle);
   if (!s_.stop.stopping()) launch(route);
@@ -98,10 +100,12 @@ void RouteSet::make_loop(Route& route) {
     route.runner->counters().state = RouteState::stopped;
     route.loop->stop();
   };
-  auto lent = std::make_unique<LentConsumer>(*route.consumer, s_.serial);
+  auto lent = std::make_unique<LentConsumer>(*route.consumer);
   route.lent = lent.get();
-  route.loop =
-      std::make_unique<RouteLoop>(std::move(services), *route.runner, std::move(lent), route.uri);
+  std::unique_ptr<HeldMessages> held = HeldMessages::make(
+      {holders_, *route.consumer, s_.clock, s_.log, route.runner->id(), route.uri});
+  route.loop = std::make_unique<RouteLoop>(std::move(services), *route.runner, std::move(lent),
+                                           route.uri, std::move(held));
   if (!s_.stop.stopping()) route.runner->counters().state = RouteState::starting;
   enter(route, Phase::opening);
 }
@@ -158,6 +162,7 @@ void RouteSet::stop(std::string_view id, RouteStatus as) {
   } else if (route.phase == Phase::running) {
     route.phase = Phase::idle;
     route.inline_consumer->detach();
+    holders_.route_stopped(id);
   }
   changed_.ring_all();
   report_start();
@@ -166,7 +171,7 @@ void RouteSet::stop(std::string_view id, RouteStatus as) {
 async<Result<void>> RouteSet::wait(std::string_view id, const Exchange& caller) {
   const Route& route = *find(id);
   const auto waits_for_caller = [&](const auto& other) {
-    return other->phase == Phase::closing && other->lent->delivered(caller);
+    return other->phase == Phase::closing && other->loop->delivered(caller);
   };
   const SteadyTime deadline = s_.clock.steady() + route.delay + stop_timeout_;
   while (route.phase != Phase::idle && route.phase != Phase::running) {
@@ -206,7 +211,7 @@ async<bool> RouteSet::stop_loops(bool internal, SteadyTime deadline) {
 }
 
 uint64_t RouteSet::exchanges_ended() const {
-  uint64_t sum = 0;
+  uint64_t sum = holders_.groups_ended;
   for (const auto& route : routes_)
     sum += route->runner->counters().completed + route->runner->counters().failed;
   return sum;
@@ -229,11 +234,15 @@ async<bool> RouteSet::drain() {
       if (in_time && route->internal() && route->loop) launch(*route);
     const bool done = co_await stop_loops(true, deadline);
     in_time = in_time && done;
+    // Open groups end last, when nothing more can arrive.
+    if (in_time && exchanges_ended() == before)
+      in_time = co_await holders_.finish(nullptr, deadline);
     if (!in_time || exchanges_ended() == before) break;
     in_time = s_.clock.steady() < deadline;
   }
   for (const auto& route : routes_)
     if (route->internal() && route->phase == Phase::idle) co_await report_queue(*route);
+  co_await holders_.close();
   if (in_time) co_return true;
   const bool abandoned = report_abandoned();
   s_.stop.abandon();

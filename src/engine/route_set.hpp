@@ -14,8 +14,12 @@ namespace drom {
 class RouteSet final : public RouteControl {
  public:
   // `services.source_known` is called once, when all routes have tried to open their sources.
-  RouteSet(LoopServices services, BackgroundWork& background, milliseconds stop_timeout)
-      : s_(std::move(services)), background_(background), stop_timeout_(stop_timeout) {}
+  RouteSet(LoopServices services, BackgroundWork& background, Holders& holders,
+           milliseconds stop_timeout)
+      : s_(std::move(services)),
+        background_(background),
+        holders_(holders),
+        stop_timeout_(stop_timeout) {}
 
   void add(BuiltRoute built);
   RouteRunner* runner(std::string_view id) const;  // null: no such route
@@ -67,6 +71,7 @@ class RouteSet final : public RouteControl {
 
   LoopServices s_;
   BackgroundWork& background_;
+  Holders& holders_;
   milliseconds stop_timeout_;
   std::vector<std::unique_ptr<Route>> routes_;
   WaitList changed_;

@@ -195,6 +195,13 @@ bool PartitionWindow::settle(uint64_t handle, Fate fate, SteadyTime now, uint64_
   return true;
 }
 
+bool PartitionWindow::unblock(uint64_t handle) {
+  Slot* const slot = failing_ > 0 ? slot_of(handle) : nullptr;
+  if (!slot || slot->failing.erase(handle & kSequenceMask) == 0) return false;
+  --failing_;
+  return true;
+}
+
 void PartitionWindow::shrink(Slot& slot) {
   while (!slot.entries.empty() && slot.entries.front().state == State::done) {
     if (slot.base >= slot.log) slot.prefix = std::max(slot.prefix, slot.entries.front().offset + 1);

@@ -71,6 +71,8 @@ class PartitionWindow {
   void take(size_t max, SteadyTime now, std::vector<Taken>& out);
   // Returns false and changes nothing if the record is from an earlier assignment.
   bool settle(uint64_t handle, Fate fate, SteadyTime now, uint64_t dice);
+  // A retried record in flight stops blocking the later ones. False if it blocked none.
+  bool unblock(uint64_t handle);
   // True if the record belongs to the current assignment.
   bool current(uint64_t handle) const;
   // False if the record's partition was revoked or retired after take(), or an earlier record now

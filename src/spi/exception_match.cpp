@@ -88,6 +88,8 @@ constexpr std::array kClasses = {
     JavaClass{"ValidationException", "CamelExchangeException", kData, ErrorKind::data},
     JavaClass{"InvalidPayloadException", "CamelExchangeException", kData, ErrorKind::data},
     JavaClass{"ExchangeTimedOutException", "CamelExchangeException", kTimeout, ErrorKind::timeout},
+    JavaClass{"ClosedCorrelationKeyException", "CamelExchangeException", kNone},
+    JavaClass{"MessageRejectedException", "CamelExchangeException", kNone},
     JavaClass{"RollbackExchangeException", "CamelExchangeException", kNone},
     JavaClass{"RuntimeCamelException", "RuntimeException", kNone},
     JavaClass{"CamelExecutionException", "RuntimeCamelException", kNone},

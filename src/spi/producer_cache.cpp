@@ -2,6 +2,7 @@
 
 #include "rt/run_all.hpp"
 #include "rt/wait_list.hpp"
+#include "spi/holders.hpp"
 
 namespace drom {
 
@@ -13,6 +14,11 @@ struct ProducerCache::Entry {
 
   Producer* producer() const { return target.producer ? target.producer.get() : target.known; }
 };
+
+ProducerCache::ProducerCache(BuildContext& context, UriAuthor author, size_t size)
+    : context_(context), author_(author), size_(size) {
+  Holders::current_route(context).calls_any = true;
+}
 
 async<Result<ProducerLease>> ProducerCache::get(const std::string& uri) {
   const auto found = by_uri_.find(uri);

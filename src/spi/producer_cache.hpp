@@ -20,8 +20,7 @@ class ProducerCache {
   static constexpr size_t kSize = 1000;
 
   // More than `size` are open only while that many are in use.
-  ProducerCache(BuildContext& context, UriAuthor author, size_t size = kSize)
-      : context_(context), author_(author), size_(size) {}
+  ProducerCache(BuildContext& context, UriAuthor author, size_t size = kSize);
 
   async<Result<ProducerLease>> get(const std::string& uri);
   // All leases must have been released.

@@ -166,7 +166,20 @@ Claimed claim(const ClaimJob& job) {
   return failure(body.error(), marker);
 }
 
+namespace {
+
+bool has_changed(const Spot& spot, const FileInfo& before) {
+  const Result<Place> place = place_of(spot);
+  if (!place) return false;
+  const Result<std::optional<FileInfo>> now = look(*place);
+  return now && *now && ((*now)->size != before.size || (*now)->modified_ms != before.modified_ms);
+}
+
+}  // namespace
+
 Result<void> finish(const FinishJob& job) {
+  if (job.as_read && has_changed(job.at, *job.as_read))
+    return job.marker ? job.marker->release() : Result<void>();
   Result<void> done;
   if (job.action == FinishJob::Action::move) {
     done = move_spot(job.at, job.target, job.replace ? Existing::replace : Existing::refuse);

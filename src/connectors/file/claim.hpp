@@ -68,6 +68,8 @@ struct FinishJob {
   Spot target;  // for move
   bool replace = true;
   std::string done_file;  // to be deleted from the folder of `origin`; "" is none
+  // Set for a file that has waited in a group. If it was written again meanwhile, it stays.
+  std::optional<FileInfo> as_read;
   Spot origin;
   std::shared_ptr<Marker> marker;
 };

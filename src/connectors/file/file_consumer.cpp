@@ -4,12 +4,15 @@
 
 #include "connectors/file/file_endpoint.hpp"
 #include "connectors/file/file_headers.hpp"
+#include "spi/hold.hpp"
 
 namespace drom::file {
 namespace {
 
 // Files claimed and read in one worker thread call. Their contents are in memory together.
 constexpr size_t kPollMax = 16;
+// Files that can wait in groups. Each keeps two descriptors open for its lock.
+constexpr size_t kUnsettledMax = 128;
 // Failed files whose pause is remembered; forgetting one only means an earlier retry.
 constexpr size_t kRetriesMax = 10'000;
 
@@ -18,6 +21,7 @@ constexpr size_t kRetriesMax = 10'000;
 struct InFlight {
   Spot origin;
   Spot at;
+  FileInfo info;
   Headers headers;
   std::shared_ptr<Marker> marker;
   std::string key;    // idempotent key
@@ -48,9 +52,7 @@ class FileConsumer final : public Consumer {
       : options_(std::move(options)), o_(*options_), s_(services), alarm_(s_.clock.make_alarm()) {}
 
   ConsumerTraits traits() const override {
-    ConsumerTraits traits;
-    traits.poll_max = kPollMax;
-    return traits;
+    return {.poll_max = kPollMax, .unsettled_max = kUnsettledMax};
   }
   async<Result<void>> open() override;
   async<Result<Batch>> poll(size_t max) override;
@@ -331,6 +333,7 @@ async<Result<Batch>> FileConsumer::take(std::vector<InFlight> files) {
 
 Exchange FileConsumer::deliver(InFlight file, Claimed claimed) {
   file.at = std::move(claimed.at);
+  file.info = claimed.info;
   file.marker = std::move(claimed.marker);
   file.headers = headers_of(claimed.info, *directory_, o_.path);
   Exchange exchange;
@@ -358,6 +361,8 @@ FinishJob FileConsumer::plan(const InFlight& file, Receipt& receipt) const {
   job.at = file.at;
   job.origin = file.origin;
   job.marker = file.marker;
+  const auto hold = attached<AckHold>(receipt.exchange);
+  if (hold && hold->joins() > 0 && !o_.pre_move) job.as_read = file.info;
   const auto move_to = [&](Spot spot) {
     job.action = FinishJob::Action::move;
     job.target = std::move(spot);

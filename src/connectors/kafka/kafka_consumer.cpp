@@ -5,6 +5,7 @@
 
 #include "connectors/kafka/kafka_endpoint.hpp"
 #include "connectors/kafka/kafka_message.hpp"
+#include "spi/hold.hpp"
 
 namespace drom::kafka {
 namespace {
@@ -28,7 +29,7 @@ Fate fate_of(Outcome outcome) {
   return Fate::released;
 }
 
-class KafkaConsumer final : public Consumer {
+class KafkaConsumer final : public Consumer, public HoldAware {
  public:
   KafkaConsumer(const Shard& services, const Options& options, ClientSettings settings,
                 std::shared_ptr<Transactions> transactions, SampleBoard& board)
@@ -46,6 +47,8 @@ class KafkaConsumer final : public Consumer {
     const Options options = sized();
     ConsumerTraits traits;
     traits.keyed = true;
+    // A transaction commits consecutive offsets when its exchange ends.
+    if (!transactions_->wanted()) traits.unsettled_max = options.window;
     if (options.batching) {
       traits.window = options.window / options.poll_max;
       return traits;
@@ -94,6 +97,13 @@ class KafkaConsumer final : public Consumer {
     return std::ranges::all_of(batch->second,
                                [&](uint64_t handle) { return window.may_begin(handle); });
   }
+
+  void held(const Exchange& exchange) override {
+    const auto batch = batches_.find(exchange.delivery);
+    if (batch == batches_.end()) return subscription_.unblock(exchange.delivery);
+    for (const uint64_t handle : batch->second) subscription_.unblock(handle);
+  }
+  bool stalled() const override { return subscription_.stalled(); }
 
   async<Result<void>> settle(std::vector<Receipt> receipts) override {
     if (transactions_->wanted()) {

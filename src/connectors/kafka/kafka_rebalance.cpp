@@ -250,11 +250,27 @@ void Subscription::look_after_pauses() {
   for (Partition p = 0; p < known_.size(); ++p) {
     if (!window_.assigned(p)) continue;
     const bool failing = options_.policy.stop_at_failure && window_.failing(p);
-    const bool wanted = all_paused_ || failing || window_.span(p) > kSpanMax;
+    const bool too_long = window_.span(p) > kSpanMax;
+    if (too_long) look_at_pauses_ = true;  // a held record ends the pause without having failed
+    const bool wanted = all_paused_ || failing || too_long;
     if (wanted != known_[p].paused) (wanted ? rest : go_on).push_back(p);
   }
   set_paused(rest, true);
   set_paused(go_on, false);
+}
+
+void Subscription::unblock(uint64_t handle) {
+  if (!window_.unblock(handle)) return;
+  look_at_pauses_ = true;
+  settled();
+  news_();
+}
+
+bool Subscription::stalled() const {
+  if (window_.held() > window_.out()) return false;
+  for (Partition p = 0; p < known_.size(); ++p)
+    if (known_[p].paused && window_.span(p) > kSpanMax) return true;
+  return is_full() || (all_paused_ && is_half_full());
 }
 
 // Records behind a failed record take window space from other partitions. Drop them, pause the

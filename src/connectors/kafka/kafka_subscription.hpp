@@ -38,6 +38,10 @@ class Subscription {
   void drain();
   PartitionWindow& window() { return window_; }  // of rd_kafka_message_t
   const PartitionWindow& window() const { return window_; }
+  // Lets the records behind a retried one follow before it is settled.
+  void unblock(uint64_t handle);
+  // True if reading has stopped until records in flight are settled.
+  bool stalled() const;
   bool is_full() const;
   void settle(uint64_t handle, PartitionWindow::Fate fate, const Error* error);
   // Notifies pump() that records were settled.

@@ -31,7 +31,7 @@ class RabbitConsumer final : public Consumer {
   ConsumerTraits traits() const override {
     ConsumerTraits traits;
     traits.in_flight_max = options_.concurrent;
-    traits.window = options_.prefetch;
+    traits.window = traits.unsettled_max = options_.prefetch;
     traits.poll_max = std::max(std::min<size_t>(kPollMax, options_.prefetch), options_.concurrent);
     return traits;
   }

@@ -15,6 +15,7 @@
 #include "observe/counters.hpp"
 #include "rt/completions.hpp"
 #include "rt/failpoint.hpp"
+#include "spi/holders.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -111,7 +112,12 @@ class IdempotentConsumer final : public AsyncProcessor {
     if (failpoint("inbox.inserted_no_effect")) {
       exchange.fail(failpoint_error("inbox.inserted_no_effect"));
     } else {
+      const std::shared_ptr<AckHold> hold = attached<AckHold>(exchange);
+      const uint64_t joins = hold ? hold->joins() : 0;
       co_await run_one(*children_, exchange, scope);
+      if (hold && hold->joins() > joins)
+        hold->on_return([this, key = *key, serial = exchange.serial, &log = scope.log,
+                         route = scope.route] { return forget(key, serial, log, route); });
       if (!exchange.failed() && failpoint("inbox.effect_no_commit"))
         exchange.fail(failpoint_error("inbox.effect_no_commit"));
     }
@@ -123,6 +129,13 @@ class IdempotentConsumer final : public AsyncProcessor {
     if (ends_here) co_return co_await settle(*key, exchange, scope.log, scope.route);
     Completions::add(exchange, [this, key = *key, &log = scope.log, route = scope.route](
                                    Exchange& ended) { return settle(key, ended, log, route); });
+  }
+
+  // The message had joined a group and comes again, so it must not count as a duplicate.
+  async<> forget(std::string key, uint64_t serial, Log& log, std::string_view route) {
+    Exchange owner;
+    owner.serial = serial;
+    co_await remove(key, owner, log, route);
   }
 
   void skip(Exchange& exchange) {
@@ -192,6 +205,10 @@ class IdempotentConsumer final : public AsyncProcessor {
         log.warn(route, "the key of a failed message was not kept: " + kept.error().message());
       co_return;
     }
+    co_await remove(key, exchange, log, route);
+  }
+
+  async<> remove(const std::string& key, Exchange& exchange, Log& log, std::string_view route) {
     const Result<void> removed = co_await repository_.remove(options_.name, key, exchange);
     if (!removed)
       log.warn(
@@ -274,6 +291,8 @@ Step make_idempotent_consumer(const StepSpec& spec, const Config& config, BuildC
         did_you_mean(name, context.registry().names<IdempotentRepository>()));
   if (repository && repository->transactional())
     context.joins(repository->data_source(), config.where("idempotentRepository"));
+  if (repository && (repository->transactional() || context.in_unit()))
+    Holders::current_route(context).upstream.stores_keys = true;
   std::unique_ptr<Pipeline> children = context.build_pipeline(spec.steps);
   if (!repository || !children || !options.key) return Step();
   uint64_t& skipped =

@@ -1,5 +1,6 @@
 // Calls C++: `process` and `bean` run a function that was registered by name, or one that the
 // fluent DSL carries along. What the function throws fails the exchange.
+#include "eip/bean_methods.hpp"
 #include "eip/named_function.hpp"
 
 namespace drom {
@@ -57,6 +58,8 @@ Step make_process(const StepSpec& spec, const Config& config, BuildContext& cont
   return make_call(spec, config, context, {});
 }
 Step make_bean(const StepSpec& spec, const Config& config, BuildContext& context) {
+  if (const auto* bean = context.registry().find<BeanMethods>(bean_name(config.text("ref"))))
+    return bean->make(config.text("method"), config.where("method"), context);
   return make_call(spec, config, context, config.text("method"));
 }
 

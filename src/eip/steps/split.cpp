@@ -4,6 +4,7 @@
 // CamelSplitSize (streaming: only the last) and CamelSplitComplete; the original gets
 // CamelSplitSize. Error rules and transactions: fan_out.hpp.
 #include "eip/fan_out.hpp"
+#include "eip/grouped_messages.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -88,6 +89,7 @@ class SplitParts final : public PartSource {
     if (next_ == size_) return std::nullopt;
     Part part{original_.copy(), &children_};
     part.exchange.message.body = pieces_.next();
+    unwrap_grouped(part.exchange, next_);
     Properties& properties = part.exchange.properties;
     properties.set("CamelSplitIndex", static_cast<int64_t>(next_));
     ++next_;

@@ -17,6 +17,7 @@
 #include "rt/failpoint.hpp"
 #include "rt/machine_driver.hpp"
 #include "rt/task_group.hpp"
+#include "spi/hold.hpp"
 
 namespace drom::outbox {
 
@@ -44,7 +45,7 @@ struct TakenRow {
 };
 
 template <class Work>
-class RelayDriver final : public Consumer {
+class RelayDriver final : public Consumer, public HoldAware {
  public:
   // `table` is the one that Work reads.
   RelayDriver(const OutboxServices& services, const OutboxOptions& options, std::string table)
@@ -68,9 +69,11 @@ class RelayDriver final : public Consumer {
     if (r_.options.policy.ordering == Ordering::total)
       traits.in_flight_max = traits.poll_max = 1;
     else
-      traits.window = r_.options.window;
+      traits.window = traits.unsettled_max = r_.options.window;
     return traits;
   }
+  // A key, or a probe of the target, waits for the rows in flight.
+  bool needs_time_limit() const override { return true; }
 
   async<Result<void>> open() override {
     Result<void> opened;

@@ -3,6 +3,7 @@
 #include "outbox/relay/distributor.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "rt/run_all.hpp"
+#include "spi/hold.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -14,12 +15,13 @@ OutboxOptions for_queue(OutboxOptions options) {
   return options;
 }
 
-class SubscriberConsumer final : public Consumer {
+class SubscriberConsumer final : public Consumer, public HoldAware {
  public:
   SubscriberConsumer(std::unique_ptr<Consumer> queue, std::shared_ptr<Distributor> distributor)
       : queue_(std::move(queue)), distributor_(std::move(distributor)) {}
 
   ConsumerTraits traits() const override { return queue_->traits(); }
+  bool needs_time_limit() const override { return true; }
   async<Result<void>> open() override {
     Result<void> opened = co_await queue_->open();
     if (!opened || joined_) co_return opened;

@@ -10,6 +10,7 @@ import sys
 import time
 import unittest
 
+from batch_events import BatchEvents
 from service import Service, data_folder
 
 PROGRAM = ""
@@ -50,6 +51,14 @@ class WithKafka(unittest.TestCase):
         self.folder = data_folder()
         self.addCleanup(self.folder.cleanup)
         self.topic = f"orders{random.randrange(10**9)}"
+
+
+class KafkaBatches(BatchEvents, WithKafka):
+    def setUp(self):
+        super().setUp()
+        make_topic(self.topic)
+        uri = f"kafka:{self.topic}?brokers={BROKERS}&groupId={self.topic}&autoOffsetReset=earliest&sessionTimeoutMs=6s"
+        self.command = [PROGRAM, "run", "-D", f"queue={uri}"]
 
 
 class KafkaEnrich(WithKafka):

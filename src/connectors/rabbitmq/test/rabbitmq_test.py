@@ -12,6 +12,7 @@ import urllib.error
 import urllib.parse
 import urllib.request
 
+from batch_events import BatchEvents
 from service import PATIENCE_S, Service, data_folder, free_port
 
 PROGRAM = ""
@@ -84,7 +85,7 @@ def until(ready, what):
     raise AssertionError("not within a minute: " + what)
 
 
-class RabbitMq(unittest.TestCase):
+class RabbitMq(BatchEvents, unittest.TestCase):
     def setUp(self):
         if not os.environ.get("DROM_TEST_RABBITMQ"):
             if os.environ.get("DROM_CI"):
@@ -92,6 +93,7 @@ class RabbitMq(unittest.TestCase):
             self.skipTest("DROM_TEST_RABBITMQ is not set")
         self.broker = Broker()
         self.name = "s" + str(random.randrange(10**9))
+        self.command = [PROGRAM, "run", "-D", f"broker={self.broker.address}", "-D", f"name={self.name}"]
         self.folder = data_folder()
         self.addCleanup(self.folder.cleanup)
 

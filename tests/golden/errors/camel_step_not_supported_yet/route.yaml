@@ -1,8 +1,8 @@
 - from:
     uri: timer:tick
     steps:
-      - aggregate:
-          correlationExpression: {constant: "true"}
+      - pausable:
+          untilCheck: ready
           steps:
             - log: group
       - script:

@@ -1,0 +1,22 @@
+// The options of the step `aggregate`, and the beans that they refer to. Load time.
+#pragma once
+
+#include "drom/spi/build_context.hpp"
+
+namespace drom {
+
+// Ends open groups on request. Routes call it with the step `bean`.
+struct AggregateController {
+  enum class Action : uint8_t { complete, discard };
+  // Acts on the group of the key, or on all if it is null. Returns the number of groups.
+  using Target = std::function<size_t(Action action, const std::string* key)>;
+  std::map<const void*, Target> steps;
+};
+
+// Selects groups in memory, which is also the default.
+struct MemoryAggregationRepository {};
+
+ConfigSpec aggregate_spec();
+void register_aggregate_beans(Registry& registry);
+
+}  // namespace drom

@@ -1,0 +1,32 @@
+// Merges the messages of one open group by a strategy. The latest merge can be undone, so that a
+// message that fails in the step is not in the group. Event loop thread only.
+#pragma once
+
+#include "eip/aggregation.hpp"
+
+namespace drom {
+
+class GroupContent {
+ public:
+  // `size` counts the earlier parts. An error leaves the content as it was.
+  Result<void> add(const MergeRule& rule, const Exchange& part, size_t size);
+  void undo(const MergeRule& rule);
+  // The merged exchange. A Collector keeps its result in CamelGroupedExchange until take().
+  Exchange& exchange() { return *merged_; }
+  Exchange take(const MergeRule& rule);
+
+ private:
+  // A strategy consumes the merged exchange even when it fails. Copying that for each message would
+  // take quadratic time, so a large group is restored from an older copy and the parts since.
+  struct Backup {
+    Exchange merged;
+    Batch parts;
+  };
+
+  std::optional<Exchange> merged_;
+  std::unique_ptr<Backup> backup_;
+  std::vector<Headers> headers_;  // for GroupedMessages
+  size_t length_before_ = 0;      // of the collected list or text
+};
+
+}  // namespace drom

@@ -1,0 +1,392 @@
+// Aggregator: merges messages with the same key into a group, and runs the children once for each
+// complete group. The message itself continues after the step.
+#include "eip/aggregate_spec.hpp"
+#include "eip/group_content.hpp"
+#include "eip/holding_step.hpp"
+#include "machines/aggregator.hpp"
+#include "spi/step_support.hpp"
+
+namespace drom {
+namespace {
+
+constexpr size_t kWorkersMax = 10;  // as in Camel's default thread pool
+constexpr size_t kClosedMax = 1'000'000;
+constexpr size_t kKeyBytesMax = 65'536;
+constexpr std::string_view kSize = "CamelAggregatedSize";
+constexpr std::string_view kKey = "CamelAggregatedCorrelationKey";
+constexpr std::string_view kCompleteAll = "CamelAggregationCompleteAllGroups";
+constexpr std::string_view kCompleteAllInclusive = "CamelAggregationCompleteAllGroupsInclusive";
+constexpr std::string_view kCompleteCurrent = "CamelAggregationCompleteCurrentGroup";
+// In the order of CompletedBy.
+constexpr std::array kReasons = {"size",     "predicate", "consumer", "strategy",
+                                 "interval", "timeout",   "force",    "age"};
+
+bool is_true(const Value* value) { return value && value->to_bool().value_or(false); }
+
+// Removes a signal. Connectors drop such headers from the wire, so only a route can set them.
+template <class Values>
+bool take_flag(Values& values, std::string_view name) {
+  const Value* const value = values.find(name);
+  const bool set = is_true(value);
+  if (value) values.erase(name);
+  return set;
+}
+
+size_t bytes_of(const Value& value) {
+  size_t sum = value.raw().size();
+  if (const List* const list = value.as_list())
+    for (const Value& item : *list) sum += sizeof(Value) + bytes_of(item);
+  if (const Object* const object = value.as_object())
+    for (const auto& [name, item] : *object) sum += sizeof(Value) + name.size() + bytes_of(item);
+  return sum;
+}
+
+Error typed(Error error, const char* type) {
+  error.type = type;
+  return error;
+}
+
+Error error_of(GroupRefusal refusal, const AggregatorRules& rules) {
+  const auto limit = [](const std::string& option, size_t value) {
+    return Error(ErrorKind::transient,
+                 "the aggregator has reached its " + option + " of " + std::to_string(value),
+                 "raise " + option + ", or let groups end sooner, e.g. by maxGroupAge");
+  };
+  if (refusal == GroupRefusal::groups) return limit("maxGroups", rules.groups_max);
+  if (refusal == GroupRefusal::size) return limit("maxGroupSize", rules.size_max);
+  if (refusal == GroupRefusal::bytes) return limit("maxPendingBytes", rules.bytes_max);
+  return typed(Error(ErrorKind::rejected, "the correlation key has been closed",
+                     "its group is complete, and closeCorrelationKeyOnCompletion allows no other"),
+               "org.apache.camel.processor.aggregate.ClosedCorrelationKeyException");
+}
+
+// Zero if there is no expression, or its value is null or not positive.
+Result<int64_t> number_of(const ExpressionPtr& expression, const char* option,
+                          const Exchange& exchange, const Scope& scope) {
+  if (!expression) return 0;
+  const Result<Value> value = expression->evaluate(exchange, scope.eval());
+  if (!value) return value.error();
+  if (value->is_null()) return 0;
+  if (const auto number = value->to_int()) return std::clamp<int64_t>(*number, 0, kHoldMsMax);
+  return Error(ErrorKind::data, std::string(option) + " gave " +
+                                    std::string(to_string(value->kind())) + ", not a whole number");
+}
+
+struct Options {
+  AggregatorRules rules;
+  MergeRule merge;
+  ExpressionPtr key, predicate, size, timeout;
+  AggregateController* controller;
+  bool eager, from_batch, ignores_invalid, discards_on_timeout, discards_on_failure;
+  bool forces_on_stop, waits_on_stop, parallel;
+};
+
+class Aggregate final : public HoldingStep {
+ public:
+  Aggregate(Options options, HolderFacts facts, const StepSpec& spec, BuildContext& context)
+      : HoldingStep(std::move(facts), options.parallel ? kWorkersMax : 1, spec, context),
+        o_(std::move(options)),
+        machine_(o_.rules) {
+    if (o_.controller) o_.controller->steps[this] = std::bind_front(&Aggregate::control, this);
+  }
+  ~Aggregate() override {
+    if (o_.controller) o_.controller->steps.erase(this);
+  }
+
+  void start() override {
+    machine_.start(now());
+    HoldingStep::start();
+  }
+
+  bool flush(const HoldSource* source) override {
+    if (!o_.forces_on_stop) return false;
+    const auto keys =
+        machine_.keys([&](const Open& open) { return open.claim.hold->from(source); });
+    for (const std::string& key : keys) machine_.complete(key, CompletedBy::force);
+    send_completed();
+    return !keys.empty();
+  }
+
+  bool busy(const HoldSource* source) const override {
+    const auto ends = [&](const auto& entry) {
+      const Group& group = entry.second;
+      return (has_timer() || group.count.idle_at != SteadyTime::max()) &&
+             group.content.claim.hold->from(source);
+    };
+    return HoldingStep::busy(source) ||
+           (o_.waits_on_stop && std::ranges::any_of(machine_.groups(), ends));
+  }
+
+ private:
+  struct Open {
+    GroupContent merged;
+    GroupClaim claim;
+  };
+  using Group = Aggregator<Open>::Group;
+
+  // A text; or for the signal to complete all groups, a list with the key of an included message.
+  Result<Value> key_of(Exchange& exchange, const Scope& scope) override {
+    const bool by_header = take_flag(exchange.message.headers, kCompleteAll);
+    if (take_flag(exchange.properties, kCompleteAll) || by_header) return Value(List());
+    Result<Value> key = o_.key->evaluate(exchange, scope.eval());
+    if (!key) return key;
+    if (!key->is_text()) *key = key->to_text();
+    const std::string& text = key->text();
+    if (text.size() > kKeyBytesMax)
+      return Error(ErrorKind::data, "the correlation key is longer than 64 KB",
+                   "use a part or a hash");
+    if (text.find_first_not_of(" \t\r\n") == std::string::npos) {
+      if (o_.ignores_invalid) return Value();
+      return typed(Error(ErrorKind::data, "Invalid correlation key",
+                         "correlationExpression gave nothing; ignoreInvalidCorrelationKeys lets "
+                         "such messages pass"),
+                   "org.apache.camel.CamelExchangeException");
+    }
+    if (exchange.unit) {  // refuse while the transaction can still roll back
+      const GroupRefusal refusal = machine_.refusal(text, machine_.find(text), weight(exchange));
+      if (refusal != GroupRefusal::none) return error_of(refusal, o_.rules);
+    }
+    if (take_flag(exchange.message.headers, kCompleteAllInclusive)) return Value(List(1, *key));
+    return key;
+  }
+
+  Result<void> keep(const Value& key, Exchange& exchange, const Scope& scope) override {
+    const SteadyTime time = now();
+    machine_.tick(time);
+    const List* const signal = key.as_list();
+    Result<void> out;
+    if (!signal || !signal->empty())
+      out = join(*(signal ? signal->front() : key).as_text(), exchange, scope, time);
+    if (signal && out) machine_.complete_all(CompletedBy::force);
+    if (o_.from_batch && ends_batch(exchange)) machine_.complete_all(CompletedBy::consumer);
+    send_completed();
+    return out;
+  }
+
+  size_t weight(const Exchange& exchange) const {
+    return o_.merge.grows ? bytes_of(exchange.message.body) : 0;
+  }
+
+  Result<void> join(const std::string& key, Exchange& exchange, const Scope& scope,
+                    SteadyTime time) {
+    Group* group = machine_.find(key);
+    GroupArrival arrival{.bytes = group ? weight(exchange)
+                                        : key.size() + bytes_of(exchange.message.body)};
+    const GroupRefusal refusal = machine_.refusal(key, group, arrival.bytes);
+    if (refusal != GroupRefusal::none) return error_of(refusal, o_.rules);
+    const Result<int64_t> timeout =
+        number_of(o_.timeout, "completionTimeoutExpression", exchange, scope);
+    if (!timeout) return timeout.error();
+    arrival.timeout = milliseconds(*timeout);
+
+    GroupContent fresh;
+    GroupContent& content = group ? group->content.merged : fresh;
+    const size_t size = group ? group->count.size : 0;
+    exchange.properties.erase(kCompleteCurrent);  // only a strategy gives this signal
+    Result<void> done = content.add(o_.merge, exchange, size);
+    if (!done) {
+      if (!o_.discards_on_failure) return done;
+      control(AggregateController::Action::discard, &key);
+      return {};
+    }
+    if (o_.predicate || o_.size) {
+      Exchange incoming = o_.eager ? exchange.copy() : Exchange();
+      done = judge(o_.eager ? incoming : content.exchange(), key, size + 1, scope, arrival);
+      if (!done) content.undo(o_.merge);
+      if (!done) return done;
+    }
+    Properties& properties = content.exchange().properties;
+    const milliseconds wait = *timeout > 0 ? arrival.timeout : o_.rules.timeout;
+    if (!group || !o_.merge.collector) {
+      if (wait.count() > 0) properties.set("CamelAggregatedTimeout", int64_t{wait.count()});
+      properties.set(kSize, static_cast<int64_t>(size + 1));
+    }
+    const bool all = !o_.merge.collector && take_flag(properties, kCompleteAll);
+    if (!o_.merge.collector && take_flag(properties, kCompleteCurrent))
+      arrival.completes = CompletedBy::strategy;
+
+    // The signal of a strategy completes the groups that were open before this message.
+    const bool is_new = !group;
+    if (all && is_new) machine_.complete_all(CompletedBy::force);
+    if (is_new) group = &machine_.open(key, Open{std::move(fresh), {}});
+    group->content.claim.hold->add(attached<AckHold>(exchange));
+    if (facts().timed && (has_timer() || *timeout > 0)) group->content.claim.set_moving();
+    machine_.add(key, *group, arrival, time);
+    if (all && !is_new) machine_.complete_all(CompletedBy::force);
+    return {};
+  }
+
+  Result<void> judge(Exchange& exchange, const std::string& key, size_t size, const Scope& scope,
+                     GroupArrival& arrival) const {
+    exchange.properties.set(kSize, static_cast<int64_t>(size));
+    exchange.properties.set(kKey, key);
+    const Result<bool> matches =
+        o_.predicate ? o_.predicate->matches(exchange, scope.eval()) : false;
+    if (!matches) return matches.error();
+    if (*matches) arrival.completes = CompletedBy::predicate;
+    const Result<int64_t> wanted = number_of(o_.size, "completionSizeExpression", exchange, scope);
+    if (!wanted) return wanted.error();
+    arrival.size = static_cast<size_t>(*wanted);
+    return {};
+  }
+
+  // Prefers the source's mark to counting, which a filter or a split before the step would upset.
+  bool ends_batch(const Exchange& exchange) {
+    const Properties& properties = exchange.properties;
+    if (const Value* const last = properties.find("CamelBatchComplete")) {
+      const Value* const last_part = properties.find("CamelSplitComplete");
+      return is_true(last) && (!last_part || is_true(last_part));
+    }
+    const Value* const size = properties.find("CamelBatchSize");
+    if (!size || ++batch_count_ < size->to_int().value_or(INT64_MAX)) return false;
+    batch_count_ = 0;
+    return true;
+  }
+
+  void send_completed() {
+    for (auto& [key, open, size, by] : machine_.completed) {
+      if (by == CompletedBy::timeout && o_.discards_on_timeout) {
+        discard(open.claim);
+        continue;
+      }
+      Exchange exchange = open.merged.take(o_.merge);
+      exchange.properties.set(kSize, static_cast<int64_t>(size));
+      exchange.properties.set(kKey, key);
+      exchange.properties.set("CamelAggregatedCompletedBy", kReasons[static_cast<size_t>(by)]);
+      send({std::move(exchange), std::move(open.claim), std::move(key), size});
+    }
+    machine_.completed.clear();
+  }
+
+  size_t control(AggregateController::Action action, const std::string* only) {
+    if (only && !machine_.find(*only)) return 0;
+    const std::vector<std::string> keys = only ? std::vector{*only} : machine_.keys();
+    for (const std::string& key : keys) {
+      if (action == AggregateController::Action::complete) {
+        machine_.complete(key, CompletedBy::force);
+      } else {
+        discard(machine_.remove(key).content.claim);
+        machine_.close(key);
+      }
+    }
+    send_completed();
+    return keys.size();
+  }
+
+  bool has_timer() const {
+    return (o_.rules.timeout + o_.rules.interval + o_.rules.age_max).count() > 0;
+  }
+  SteadyTime next_tick() const override { return machine_.next_tick(); }
+  void tick() override {
+    machine_.tick(now());
+    send_completed();
+  }
+
+  bool return_waiting() override {
+    const auto keys = machine_.keys([](const Open& open) { return open.claim.must_return(); });
+    for (const std::string& key : keys) machine_.remove(key).content.claim.end(returned_error());
+    return !keys.empty();
+  }
+  void comes_again(const Value& key) override { machine_.reopen(*key.as_text()); }
+
+  Pending pending() const override {
+    Pending out{.groups = machine_.groups().size()};
+    for (const auto& [key, group] : machine_.groups()) {
+      out.messages += group.count.size;
+      out.since = std::min(out.since, group.count.opened_at);
+    }
+    return out;
+  }
+
+  Options o_;
+  Aggregator<Open> machine_;
+  int64_t batch_count_ = 0;
+};
+
+AggregatorRules rules_of(const Config& config) {
+  const auto count = [&](const char* name) {
+    return config.has(name) ? static_cast<size_t>(std::max<int64_t>(0, config.integer(name))) : 0;
+  };
+  const auto time = [&](const char* name) {
+    return config.has(name) ? std::max(milliseconds(0), config.duration(name)) : milliseconds(0);
+  };
+  const char* const closes = "closeCorrelationKeyOnCompletion";
+  return {.size = count("completionSize"),
+          .timeout = time("completionTimeout"),
+          .interval = time("completionInterval"),
+          .age_max = time("maxGroupAge"),
+          .on_new_group = config.flag("completionOnNewCorrelationGroup"),
+          .closed_max = config.has(closes) && count(closes) == 0 ? kClosedMax : count(closes),
+          .groups_max = count("maxGroups"),
+          .size_max = std::max(count("maxGroupSize"), count("completionSize")),
+          .bytes_max = count("maxPendingBytes")};
+}
+
+// Null if the option is unset, or after reporting an error.
+template <class Bean>
+Bean* bean_of(const Config& config, const std::string& option, BuildContext& context) {
+  if (!config.has(option)) return nullptr;
+  const std::string name(bean_name(config.text(option)));
+  if (Bean* const bean = context.registry().find<Bean>(name)) return bean;
+  const std::string hint = did_you_mean(name, context.registry().names<Bean>());
+  context.diagnostics().error(
+      "E0502", config.where(option), "no " + option + " '" + name + "'",
+      hint.empty() ? "declare it under `beans`, or leave the option out" : hint);
+  return nullptr;
+}
+
+Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& context) {
+  Options o{.rules = rules_of(config),
+            .merge = merge_rule(config, {}, context),
+            .key = config.expression("correlationExpression"),
+            .predicate = config.expression("completionPredicate"),
+            .size = config.expression("completionSizeExpression"),
+            .timeout = config.expression("completionTimeoutExpression"),
+            .controller = bean_of<AggregateController>(config, "aggregateController", context),
+            .eager = config.flag("eagerCheckCompletion"),
+            .from_batch = config.flag("completionFromBatchConsumer"),
+            .ignores_invalid = config.flag("ignoreInvalidCorrelationKeys"),
+            .discards_on_timeout = config.flag("discardOnCompletionTimeout"),
+            .discards_on_failure = config.flag("discardOnAggregationFailure"),
+            .forces_on_stop = config.flag("forceCompletionOnStop"),
+            .waits_on_stop = config.flag("completeAllOnStop"),
+            .parallel = config.flag("parallelProcessing")};
+  if (!config.text("aggregationRepository").ends_with(".MemoryAggregationRepository"))
+    bean_of<MemoryAggregationRepository>(config, "aggregationRepository", context);
+  Diagnostics& problems = context.diagnostics();
+  const AggregatorRules& rules = o.rules;
+  const bool timed = (rules.timeout + rules.interval + rules.age_max).count() > 0 || o.timeout;
+  if (!timed && rules.size == 0 && !o.size && !o.predicate && !o.from_batch)
+    problems.error("E0503", spec.where, "aggregate has no condition that completes a group",
+                   "add completionSize, completionTimeout, completionInterval, "
+                   "completionPredicate or completionFromBatchConsumer");
+  if (rules.timeout.count() > 0 && rules.interval.count() > 0)
+    problems.error("E0505", config.where("completionInterval"),
+                   "aggregate takes completionInterval or completionTimeout, not both",
+                   "maxGroupAge limits the age of a group beside completionTimeout");
+  if (o.merge.keeps_original)
+    problems.error("E0505", config.where("aggregationStrategy"),
+                   "a group has no original message that this strategy could keep",
+                   "use UseLatestAggregationStrategy or GroupedBodyAggregationStrategy");
+  if (o.predicate && o.merge.collector && !o.eager &&
+      spec.find("completionPredicate")->expression.text.find("${body") != std::string::npos)
+    problems.warning(
+        "E0505", config.where("completionPredicate"),
+        "with this strategy, the predicate sees the body of the first message only",
+        "set eagerCheckCompletion for the arriving message, or read the collected bodies from ${exchangeProperty.CamelGroupedExchange}");
+  const bool constant = spec.find("correlationExpression")->expression.language == "constant";
+  HolderFacts facts{.size = o.size ? 0 : rules.size,
+                    .one_group = constant || rules.on_new_group,
+                    .timed = timed && config.text("whenSourceIsFull") == "wait"};
+  return Step(std::make_unique<Aggregate>(std::move(o), std::move(facts), spec, context));
+}
+
+}  // namespace
+
+void register_aggregate_step(Registry& registry) {
+  registry.add(StepInfo{"aggregate", aggregate_spec, make_aggregate, {.takes_rest = true}});
+  register_aggregate_beans(registry);
+  register_strategy_beans(registry);
+}
+
+}  // namespace drom

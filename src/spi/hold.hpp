@@ -1,0 +1,86 @@
+// Delays the acknowledgement of a message that waits in a step (aggregate, resequence). The route
+// loop attaches an AckHold to each exchange, and its copies share it. A group has an AckHold too, which
+// claims those of its members; chained steps thus form a tree. Event loop thread only.
+#pragma once
+
+#include <functional>
+
+#include "drom/rt/async.hpp"
+#include "model/attachment.hpp"
+
+namespace drom {
+
+// Optional second interface of a Consumer with ConsumerTraits::unsettled_max.
+class HoldAware {
+ public:
+  virtual ~HoldAware() = default;
+  // The exchange has passed its route and stays unsettled. Later messages must not wait for it.
+  virtual void held(const Exchange&) {}
+  // True if nothing more arrives until a held exchange is settled, even below unsettled_max.
+  virtual bool stalled() const { return false; }
+  // True if later messages can wait for a held one all the same. Only timed steps then hold.
+  virtual bool needs_time_limit() const { return false; }
+};
+
+class HoldSource {
+ public:
+  virtual ~HoldSource() = default;
+  // The message has failed, or its last claim has ended.
+  virtual void ended(uint64_t number) = 0;
+  // A message has begun (+1) or ceased (-1) to be in a group that ends without further input.
+  virtual void moved(int delta) = 0;
+  // Fails the messages that must not overtake a failed one.
+  virtual void keep_order() = 0;
+};
+
+class AckHold {
+ public:
+  using Undo = std::function<async<>()>;
+
+  AckHold() = default;  // of a group; its step has the first claim
+  AckHold(HoldSource& source, uint64_t number) : source_(&source), number_(number) {}
+
+  // Claims a member for this group. Null stands for a message that no source delivers again.
+  void add(const std::shared_ptr<AckHold>& member);
+  void release();
+  // Fails all members. The first error counts.
+  void fail(const std::shared_ptr<const Error>& error);
+  // Counts the reasons why the group ends without further input: it has a timer, or is leaving.
+  void move(int delta);
+  // The source has settled the message.
+  void settle(bool acknowledged);
+
+  // Calls `callback` when the AckHold fails, or at once if it has failed.
+  void on_failure(std::function<void()> callback);
+  // `undo` runs before the message returns to its source because its AckHold has failed.
+  void on_return(Undo undo);
+  std::vector<Undo> take_undos() { return std::exchange(undos_, {}); }
+
+  const Error* error() const { return error_.get(); }
+  uint64_t number() const { return number_; }
+  bool claimed() const { return claims_ > 0; }
+  bool has_members() const { return !members_.empty(); }
+  uint64_t joins() const { return joins_; }  // how often it was added to a group
+  // These three visit the whole tree.
+  bool stale() const;                         // a member comes again
+  bool returnable() const;                    // every member can come again
+  bool from(const HoldSource* source) const;  // null matches every AckHold
+
+ private:
+  HoldSource* source_ = nullptr;
+  uint64_t number_ = 0;
+  std::vector<std::shared_ptr<AckHold>> members_;
+  std::function<void()> on_failure_;
+  std::vector<Undo> undos_;
+  std::shared_ptr<const Error> error_;
+  uint64_t joins_ = 0;
+  int claims_ = 1;
+  int moving_ = 0;
+  int depth_ = 0;
+  bool acknowledged_ = false;  // the message, or a member that is not in members_
+};
+
+// The error of a message that returns to its source through no fault of its own.
+std::shared_ptr<const Error> returned_error();
+
+}  // namespace drom

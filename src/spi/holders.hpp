@@ -1,0 +1,85 @@
+// The steps of an engine that hold messages back, and the routes that lead to them. The engine uses
+// it to decide which sources delay acknowledgements, and to empty the steps when a source stops.
+// Event loop thread only.
+#pragma once
+
+#include <map>
+#include <set>
+
+#include "drom/spi/build_context.hpp"
+#include "rt/task_group.hpp"
+#include "rt/wait_list.hpp"
+#include "spi/hold.hpp"
+
+namespace drom {
+
+// Steps that run before a holder and affect what it can promise.
+struct Upstream {
+  bool splits = false;       // one message can fill a group
+  bool stores_keys = false;  // a redelivery after a crash is skipped as a duplicate
+};
+
+struct HolderFacts {
+  std::string name = {};  // "aggregate"
+  size_t size = 0;        // of a complete group; 0: unknown
+  bool one_group = false;
+  bool timed = false;  // groups end by time, and a full source waits for that
+  std::string route = {};
+  Upstream upstream = {};
+};
+
+// In each function, `source` selects the groups with a message from it; null selects all.
+class Holder {
+ public:
+  virtual ~Holder() = default;
+  virtual const HolderFacts& facts() const = 0;
+  virtual void start() = 0;
+  // Completes the groups that must leave at a stop. True if there were any.
+  virtual bool flush(const HoldSource* source) = 0;
+  // True if a stop must wait for a group.
+  virtual bool busy(const HoldSource* source) const = 0;
+  // Returns the groups with a stale member to their sources. True if there were any.
+  virtual bool return_stale() = 0;
+  // Ends the timer and reports what is lost.
+  virtual void close() = 0;
+};
+
+class Holders {
+ public:
+  // Recorded while the route is built.
+  struct Route {
+    std::string channel;          // by which other routes call it; empty for a polled source
+    std::set<std::string> calls;  // Endpoint::source() of its targets
+    bool calls_any = false;       // it computes targets
+    Upstream upstream;
+    ErrorPolicy* errors = nullptr;
+  };
+
+  static Holders& of(BuildContext& context);
+  static Route& current_route(BuildContext& context);
+  explicit Holders(const Shard& shard)
+      : timers(shard.io, shard.clock, shard.log), clock_(shard.clock) {}
+
+  // The holders that messages of the route reach; with `computed`, those that they might reach.
+  std::vector<HolderFacts> behind(const std::string& route, bool computed) const;
+  // Returns all stale groups, including those that become stale in consequence.
+  void return_stale();
+  // Flushes the holders, upstream first, and waits for their groups. False: the deadline passed.
+  async<bool> finish(const HoldSource* source, SteadyTime deadline);
+  void route_stopped(std::string_view route);
+  async<> close();
+
+  std::vector<Holder*> steps;
+  std::vector<HoldSource*> sources;
+  TaskGroup timers;
+  WaitList changed;  // a group has ended
+  uint64_t groups_ended = 0;
+
+ private:
+  std::map<std::string, Upstream> reach(const std::string& route, bool computed) const;
+
+  Clock& clock_;
+  std::map<std::string, Route> routes_;
+};
+
+}  // namespace drom
