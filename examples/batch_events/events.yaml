@@ -22,6 +22,7 @@
         - split:
             simple: "${body}"
             steps:
+              - marshal: { json: {} }
               - to: { uri: "{{queue}}", pattern: InOnly }
         - setBody: { constant: accepted }
 

@@ -1,6 +1,9 @@
 #include "eip/holding_step.hpp"
 
 #include <algorithm>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/use_awaitable.hpp>
 
 #include "drom/rt/unit_of_work.hpp"
 #include "rt/completions.hpp"
@@ -98,14 +101,23 @@ async<> HoldingStep::wait_for_room(const Exchange& exchange) {
   }
 }
 
+// A message that comes again must not enter: it would overtake the one whose failure returned it.
+bool HoldingStep::must_return(const Exchange& exchange) {
+  const std::shared_ptr<AckHold> hold = attached<AckHold>(exchange);
+  // The parts of a split group share one check of its members, until something fails.
+  if (!hold || hold == checked_) return false;
+  if (hold->stale() && hold->returnable()) return true;
+  checked_ = hold;
+  return false;
+}
+
 Result<void> HoldingStep::enter(const Value& key, Exchange& exchange, const Scope& scope) {
   if (closed_) return Error(ErrorKind::cancelled, "the engine has stopped");
   if (queue_.size() >= kParcelsMax)
     return Error(ErrorKind::transient,
                  "too many complete groups wait for the steps of " + facts_.name,
                  "check the targets of these steps");
-  const std::shared_ptr<AckHold> hold = attached<AckHold>(exchange);
-  if (hold && hold->error()) return *returned_error();
+  if (must_return(exchange)) return *returned_error();
   Result<void> kept = keep(key, exchange, scope);
   if (next_tick() < alarm_at_) {
     alarm_at_ = next_tick();
@@ -147,7 +159,7 @@ async<> HoldingStep::work() {
   Scope scope{shard_.clock, shard_.log, shard_.rng, shard_.env, facts_.route, {}, nullptr};
   Batch batch;
   for (size_t turn = 0;; ++turn) {
-    if (turn % kYieldEvery == 0) co_await shard_.clock.sleep(milliseconds(0));
+    if (turn % kYieldEvery == 0) co_await boost::asio::post(shard_.io, boost::asio::use_awaitable);
     if (queue_.empty()) break;
     Parcel parcel = std::move(queue_.front());
     queue_.pop_front();
@@ -196,6 +208,7 @@ bool HoldingStep::busy(const HoldSource* source) const {
 }
 
 bool HoldingStep::return_stale() {
+  checked_ = nullptr;
   const size_t returned = std::erase_if(queue_, [this](const Parcel& parcel) {
     if (!parcel.claim.must_return()) return false;
     queued_messages_ -= parcel.messages;

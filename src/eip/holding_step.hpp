@@ -79,6 +79,7 @@ class HoldingStep : public AsyncProcessor, public Holder {
 
   bool must_wait(const Exchange& exchange) const;
   async<> wait_for_room(const Exchange& exchange);
+  bool must_return(const Exchange& exchange);
   Result<void> enter(const Value& key, Exchange& exchange, const Scope& scope);
   async<> run_timer();
   async<> work();
@@ -96,6 +97,7 @@ class HoldingStep : public AsyncProcessor, public Holder {
   std::unique_ptr<Pipeline> children_;
   std::deque<Parcel> queue_;
   std::vector<std::shared_ptr<AckHold>> running_;
+  std::shared_ptr<AckHold> checked_;  // by must_return()
   WaitList room_;
   SteadyTime alarm_at_ = SteadyTime::max();
   size_t queued_messages_ = 0;

@@ -103,7 +103,7 @@ void HeldMessages::keep_order() {
   std::set<std::string_view> undone;
   for (auto& [number, entry] : entries_) {
     if (entry.key.empty()) continue;
-    if (undone.contains(entry.key) && entry.hold->claimed()) {
+    if (undone.contains(entry.key) && (entry.hold->claimed() || entry.hold->error())) {
       entry.follows_failure = true;
       entry.hold->fail(error);
     }

@@ -29,7 +29,7 @@ tests:
       - advance: 20s
     expect: { mocks: { out: { bodies: [a] } }, routes: { files: { failed: 1, completed: 1 } } }
   - name: an event whose group fails comes again
-    mocks: { out: { failNext: 1, error: transient } }
+    mocks: { out: { failNext: 1, error: not_connected } }
     do:
       - send: { to: direct:emit, body: a }
       - advance: 20s
