@@ -35,6 +35,7 @@ Producer* EngineContext::producer(const std::string& uri, const std::vector<Opti
   Producer* const found = endpoints_.producer(uri, parameters, where);
   if (!found) return nullptr;
   joins(found->data_source(), where);
+  Holders::current_route(*this).calls.insert(endpoint(uri, parameters, where)->source());
   return arounds_->wrap(*found, uri, parameters);
 }
 

@@ -4,6 +4,7 @@
 // CamelSplitSize (streaming: only the last) and CamelSplitComplete; the original gets
 // CamelSplitSize. Error rules and transactions: fan_out.hpp.
 #include "eip/fan_out.hpp"
+#include "eip/grouped_messages.hpp"
 #include "eip/lazy_rows.hpp"
 #include "eip/split_pieces.hpp"
 #include "eip/written_targets.hpp"
@@ -56,6 +57,7 @@ class SplitParts final : public PartSource {
     part.message.body = options_.group > 0 ? take_group() : pieces_.take();
     set_part_headers(part.message.body, part.message.headers);
     std::prev(part.properties.end())->second = static_cast<int64_t>(next_++);
+    unwrap_grouped(part, next_ - 1);
     if (pieces_.done()) {
       part.properties.set("CamelSplitComplete", true);
       part.properties.set("CamelSplitSize", count());
