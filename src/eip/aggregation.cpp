@@ -3,6 +3,7 @@
 #include <array>
 #include <exception>
 
+#include "drom/base/json.hpp"
 #include "eip/body_type.hpp"
 #include "spi/step_support.hpp"
 
@@ -30,53 +31,189 @@ Exchange errors_only(std::optional<Exchange> merged, Exchange part) {
   return out;
 }
 
-Exchange grouped_body(std::optional<Exchange> merged, Exchange part) {
-  if (!merged) {
-    List bodies;
-    bodies.push_back(std::move(part.message.body));
-    part.message.body = Value(std::move(bodies));
-    return part;
+// Objects merge by field and lists are joined. Otherwise the later value wins.
+void merge_values(Value& into, const Value& from) {
+  if (into.is_list() && from.is_list()) {
+    List& list = into.list();
+    list.insert(list.end(), from.as_list()->begin(), from.as_list()->end());
+  } else if (into.is_object() && from.is_object()) {
+    for (const auto& [name, value] : *from.as_object()) {
+      if (Value* const known = into.object().find(name)) {
+        merge_values(*known, value);
+      } else {
+        into.object().append(name, value);
+      }
+    }
+  } else {
+    into = from;
   }
-  Exchange out = std::move(*merged);
-  out.message.body.list().push_back(std::move(part.message.body));
-  carry_error(out, part);
-  return out;
 }
 
-Exchange joined_text(std::optional<Exchange> merged, Exchange part) {
-  Result<Value> text = convert(part.message.body, BodyType::text);
-  if (!text) part.fail(std::move(text.error()));
-  part.message.body = text ? std::move(*text) : Value("");
-  if (!merged) return part;
-  Exchange out = std::move(*merged);
-  out.message.body.text().append(part.message.body.text());
-  carry_error(out, part);
-  return out;
-}
-
-MergeRule make(Exchange (*function)(std::optional<Exchange>, Exchange)) {
-  return {std::make_shared<const AggregationStrategy>(AggregationStrategy{function}), false};
-}
-
-constexpr std::array<std::string_view, 4> kBuiltIn = {
-    "UseLatestAggregationStrategy", "UseOriginalAggregationStrategy",
-    "GroupedBodyAggregationStrategy", "StringAggregationStrategy"};
-
-MergeRule built_in(std::string_view name) {
-  if (name == kBuiltIn[0]) return use_latest();
-  if (name == kBuiltIn[1]) return use_original();
-  if (name == kBuiltIn[2]) return make(grouped_body);
-  if (name == kBuiltIn[3]) return make(joined_text);
+Result<void> add_json(Value& all, const Value& body) {
+  const bool is_text = body.is_text() || body.is_bytes();
+  if (is_text && body.letters().empty()) return {};
+  const Result<Value> document = is_text ? parse_json(body.letters()) : body;
+  if (!document) return document.error();
+  if (document->is_null()) return {};
+  const bool fits =
+      all.is_null() ? document->is_object() || document->is_list() : all.kind() == document->kind();
+  if (!fits)
+    return Error(ErrorKind::data,
+                 "cannot merge a body of kind " + std::string(to_string(document->kind())),
+                 "JsonMerge takes either JSON objects or JSON lists");
+  merge_values(all, *document);
   return {};
 }
 
-std::string_view class_name(std::string_view written) {
-  if (written.substr(0, 7) == "#class:") written.remove_prefix(7);
-  const size_t dot = written.rfind('.');
-  return dot == std::string_view::npos ? written : written.substr(dot + 1);
+Exchange merged_json(std::optional<Exchange> merged, Exchange part) {
+  const Value body = std::exchange(part.message.body, Value());
+  if (!part.failed()) {
+    Result<void> added = add_json((merged ? *merged : part).message.body, body);
+    if (!added) part.fail(std::move(added.error()));
+  }
+  if (!merged) return part;
+  carry_error(*merged, part);
+  return std::move(*merged);
+}
+
+MergeRule make(decltype(AggregationStrategy::merge) function) {
+  return {std::make_shared<const AggregationStrategy>(AggregationStrategy{std::move(function)})};
+}
+
+MergeRule json_merge() {
+  MergeRule out = make(merged_json);
+  out.grows = true;
+  return out;
+}
+
+MergeRule collecting(const Collector& collector) {
+  MergeRule out = make([collector](std::optional<Exchange> merged, Exchange part) {
+    Value first = merged ? Value() : collector.empty();
+    Result<void> added = collector.add(merged ? merged->message.body : first, part);
+    if (!added) part.fail(std::move(added.error()));
+    if (!merged) {
+      collector.put(std::move(first), part);
+      return part;
+    }
+    carry_error(*merged, part);
+    return std::move(*merged);
+  });
+  out.collector = collector;
+  out.grows = true;
+  return out;
+}
+
+template <Collector::Kind kind>
+MergeRule collecting_of() {
+  return collecting({.kind = kind});
+}
+
+constexpr std::string_view kSuffix = "AggregationStrategy";
+
+struct BuiltIn {
+  std::string_view name;  // Camel's class without kSuffix
+  const char* bean_type;
+  MergeRule (*make)();
+  const char* doc;
+};
+constexpr std::array kBuiltIn = {
+    BuiltIn{"UseLatest", "drom.useLatest", use_latest, "Keeps the latest message."},
+    BuiltIn{"UseOriginal", "drom.useOriginal", use_original,
+            "Keeps the message that entered the step."},
+    BuiltIn{"GroupedBody", "drom.groupedBody", collecting_of<Collector::Kind::bodies>,
+            "Makes a list of the bodies that are not null."},
+    BuiltIn{"GroupedMessage", "drom.groupedMessage", collecting_of<Collector::Kind::messages>,
+            "Makes a list of objects with `body` and `headers`."},
+    BuiltIn{"GroupedExchange", "drom.groupedExchange", collecting_of<Collector::Kind::exchanges>,
+            "Makes a list of objects with `message` and `properties`."},
+    BuiltIn{"String", "drom.joinedText", collecting_of<Collector::Kind::text>,
+            "Joins the bodies as text."},
+    BuiltIn{
+        "JsonMerge", "drom.jsonMerge", json_merge,
+        "Merges JSON bodies: objects by field at every depth, lists one after the other; otherwise the later value wins."}};
+
+MergeRule built_in(std::string_view name) {
+  if (name.starts_with("#class:")) name.remove_prefix(7);
+  name.remove_prefix(name.rfind('.') + 1);
+  if (name.ends_with(kSuffix)) name.remove_suffix(kSuffix.size());
+  for (const BuiltIn& one : kBuiltIn)
+    if (one.name == name) return one.make();
+  return {};
+}
+
+ConfigSpec bean_spec(const BuiltIn& strategy) {
+  ConfigSpec spec;
+  spec.name = strategy.bean_type;
+  spec.title = "Aggregation strategy " + std::string(strategy.name);
+  spec.doc = strategy.doc;
+  if (strategy.name == "String")
+    spec.options = {{.name = "delimiter", .doc = "The text between two bodies.", .example = ";"}};
+  spec.example = "- beans:\n    - name: merge\n      type: " + spec.name + "\n";
+  return spec;
+}
+
+// BeanInfo takes plain functions, so each strategy needs its own.
+template <size_t index = 0>
+void register_beans_from(Registry& registry) {
+  static constexpr BuiltIn kOne = kBuiltIn[index];
+  const auto bind = [](const std::string& name, const Config& config, BuildContext& context) {
+    MergeRule rule = kOne.name == "String"
+                         ? collecting({Collector::Kind::text, config.text("delimiter")})
+                         : kOne.make();
+    context.registry().bind(name, std::make_shared<AggregationStrategy>(*rule.strategy));
+    context.registry().bind(name, std::make_shared<MergeRule>(std::move(rule)));
+    return Result<void>();
+  };
+  BeanInfo info{kOne.bean_type, [] { return bean_spec(kOne); }, bind, {}};
+  if (kOne.name != "JsonMerge")
+    info.aliases = {
+        std::string("org.apache.camel.processor.aggregate.").append(kOne.name).append(kSuffix)};
+  registry.add(std::move(info));
+  if constexpr (index + 1 < kBuiltIn.size()) register_beans_from<index + 1>(registry);
+}
+
+// Credentials stay out, because a body is logged, stored and sent without a filter.
+Value value_of(const Message& message) {
+  Object headers;
+  headers.ignore_case();
+  for (const Headers::Entry& entry : message.headers)
+    if (entry.origin != HeaderOrigin::server && !is_private_header(entry.first) &&
+        !headers.find(entry.first))
+      headers.append(entry.first, entry.second);
+  Object out;
+  out.append("body", message.body);
+  out.append("headers", std::move(headers));
+  return out;
 }
 
 }  // namespace
+
+Result<void> Collector::add(Value& all, const Exchange& part) const {
+  const Value& body = part.message.body;
+  if (kind == Kind::messages) {
+    all.list().push_back(value_of(part.message));
+  } else if (kind == Kind::exchanges) {
+    Object item;
+    item.append("message", value_of(part.message));
+    item.append("properties", part.properties);
+    all.list().emplace_back(std::move(item));
+  } else if (kind == Kind::bodies && !body.is_null()) {
+    all.list().push_back(body);
+  } else if (!body.is_null()) {
+    const Result<Value> text = convert(body, BodyType::text);
+    if (!text) return text.error();
+    if (!all.text().empty()) all.text() += delimiter;
+    all.text() += text->raw();
+  }
+  return {};
+}
+
+void Collector::put(Value all, Exchange& first) const {
+  first.message.body = std::move(all);
+  if (keeps_headers()) first.message.headers.clear();
+}
+
+void register_strategy_beans(Registry& registry) { register_beans_from(registry); }
 
 MergeRule use_latest() { return make(latest); }
 
@@ -90,13 +227,15 @@ MergeRule merge_rule(const Config& config, MergeRule fallback, BuildContext& con
   if (!config.has("aggregationStrategy")) return fallback;
   const std::string& written = config.text("aggregationStrategy");
   const std::string_view name = bean_name(written);
+  if (const auto* rule = context.registry().find<MergeRule>(name)) return *rule;
   // The registry outlives every plan, so that a pointer without ownership is enough.
   if (const auto* bean = context.registry().find<AggregationStrategy>(name))
     return {std::shared_ptr<const AggregationStrategy>(std::shared_ptr<void>(), bean), false};
-  MergeRule out = built_in(class_name(written));
+  MergeRule out = built_in(written);
   if (out.strategy) return out;
   std::vector<std::string> known = context.registry().names<AggregationStrategy>();
-  known.insert(known.end(), kBuiltIn.begin(), kBuiltIn.end());
+  for (const BuiltIn& one : kBuiltIn)
+    known.push_back(std::string(one.name).append(name.size() > kSuffix.size() ? kSuffix : ""));
   context.diagnostics().error("E0502", config.where("aggregationStrategy"),
                               "no aggregation strategy '" + written + "'",
                               did_you_mean(name, known));

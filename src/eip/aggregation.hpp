@@ -10,10 +10,25 @@
 
 namespace drom {
 
+// A strategy that appends each part to one list or text, in place. Null bodies are skipped.
+struct Collector {
+  enum class Kind : uint8_t { bodies, messages, exchanges, text };
+  Kind kind = Kind::bodies;
+  std::string delimiter = {};
+
+  bool keeps_headers() const { return kind == Kind::messages || kind == Kind::exchanges; }
+  Value empty() const { return kind == Kind::text ? Value("") : Value(List()); }
+  Result<void> add(Value& all, const Exchange& part) const;
+  // Makes `all` the body of the first part.
+  void put(Value all, Exchange& first) const;
+};
+
 struct MergeRule {
   std::shared_ptr<const AggregationStrategy> strategy;
   // The merged exchange only carries errors; the original message stays.
   bool keeps_original = false;
+  std::optional<Collector> collector = {};  // does the same as `strategy` without copying parts
+  bool grows = false;                       // the result is known to contain every body
 };
 
 // The last reply wins.
@@ -25,6 +40,9 @@ MergeRule use_original();
 // ("#class:..." or the simple name). Returns `fallback` if the option is unset. A result without a
 // strategy means that an error was reported.
 MergeRule merge_rule(const Config& config, MergeRule fallback, BuildContext& context);
+
+// The built-in strategies as bean types.
+void register_strategy_beans(Registry& registry);
 
 // Calls the strategy and converts an exception to an error.
 Result<Exchange> merge(const AggregationStrategy& strategy, std::optional<Exchange> merged,
