@@ -53,6 +53,8 @@ drom_python_test(with_servers_selftest tests/support/with_servers_test.py)
 # Route tests as users write them, by the command that users have.
 add_test(NAME routes COMMAND drom_exe test ${CMAKE_CURRENT_SOURCE_DIR}/routes)
 set_tests_properties(routes PROPERTIES LABELS system)
+add_test(NAME print_jobs COMMAND drom_exe test ${PROJECT_SOURCE_DIR}/examples/print_jobs)
+set_tests_properties(print_jobs PROPERTIES LABELS system)
 
 # Programs, command lines, route files and stored data of release 0.1.0, where a copy lies beside the repository.
 add_test(NAME compatibility COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/run.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})

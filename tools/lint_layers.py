@@ -16,7 +16,8 @@ HIGHEST_LIBRARY = "outbox/relay"
 PURE = {"machines": {"base", "machines"}, "outbox/machine": {"base", "machines", "outbox/machine"}}
 # A library can use the name of the connector that is built on it.
 OWN_NAMES = {"net": {"http"}, "sql": {"sql"}, "outbox": {"outbox"}}
-NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language"}
+NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language",
+                "src/eip/steps/transform_data_type.cpp": "Camel's data type http:application-cloudevents"}
 
 
 def layer_of(path: str) -> str | None:

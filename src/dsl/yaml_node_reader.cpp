@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/option_value.hpp"
 #include "drom/config/language.hpp"
 #include "drom/spi/route_specs.hpp"
 #include "dsl/yaml_expression.hpp"
@@ -74,7 +75,7 @@ void unknown_name(const ConfigSpec& spec, const YamlEntry& entry, StepSpec& out,
                   YamlContext& context) {
   mark_reported(out, entry.name);
   for (const ForeignOption& foreign : spec.foreign)
-    if (foreign.name == entry.name)
+    if (same_option(foreign.name, entry.name) || foreign.name == entry.name + ".")
       return context.error("E0303", entry.name_where,
                            catalog::not_supported("the option", entry.name), foreign.instead);
   const StepInfo* const step = context.registry.step(spec.name);

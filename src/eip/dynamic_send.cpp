@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "eip/uri_template.hpp"
+#include "eip/java_options.hpp"
 #include "observe/counters.hpp"
 #include "observe/timed_producer.hpp"
 #include "spi/step_support.hpp"
@@ -73,14 +73,15 @@ bool check_path(const UriTemplate& uri, const Location& where, BuildContext& con
   return true;
 }
 
-bool check_code(const DynamicSend::Options& options, const Location& where, BuildContext& context) {
+bool check_code(const UriTemplate& uri, const std::vector<std::string>& schemes,
+                const Location& where, BuildContext& context) {
   const auto is_code = [&](std::string_view scheme) {
     const ComponentInfo* const component = context.registry().component(scheme);
     return component && component->path_is_code;
   };
   std::string_view wrong;
-  if (options.uri.fills_path() && is_code(options.uri.scheme())) wrong = options.uri.scheme();
-  for (const std::string& allowed : options.allowed)
+  if (uri.fills_path() && is_code(uri.scheme())) wrong = uri.scheme();
+  for (const std::string& allowed : schemes)
     if (is_code(allowed)) wrong = allowed;
   if (wrong.empty()) return true;
   context.diagnostics().error("E0509", where,
@@ -108,26 +109,44 @@ void add_dynamic_send_options(ConfigSpec& spec) {
              "How many endpoints are kept open; the ones not used for longest are closed. 0 means "
              "1000, -1 keeps none.",
              "1000"));
+  add_component_tuning(spec);
   spec.scalar = "uri";
   spec.parameters = true;
 }
 
-Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions send,
-                       BuildContext& context) {
+bool has_computed_uri(const StepSpec& spec, const Config& config) {
+  const auto computed = [](const std::string& text) {
+    return text.find("${") != std::string::npos;
+  };
+  return computed(config.text("uri")) ||
+         std::ranges::any_of(spec.parameters, computed, &OptionText::text);
+}
+
+std::optional<UriTemplate> guarded_uri(const StepSpec& spec, const Config& config,
+                                       const std::vector<std::string>& allowed,
+                                       BuildContext& context) {
   const Location where = config.where("uri");
   std::optional<UriTemplate> uri =
       UriTemplate::compile(config.text("uri"), spec.parameters, where, context);
-  if (!uri) return Step();
-  DynamicSend::Options options{std::move(*uri), config.list("allowedSchemes"),
-                               config.flag("ignoreInvalidEndpoint"), std::move(send)};
-  if (options.uri.scheme().empty() && options.allowed.empty()) {
+  if (!uri) return uri;
+  if (uri->scheme().empty() && allowed.empty()) {
     context.diagnostics().error(
         "E0504", where, "a message would choose the kind of endpoint",
         "write the scheme (`direct:${...}`) or list what is allowed in allowedSchemes");
-    return Step();
+    return std::nullopt;
   }
-  if (!check_code(options, where, context) || !check_path(options.uri, where, context))
-    return Step();
+  if (!check_code(*uri, allowed, where, context) || !check_path(*uri, where, context))
+    return std::nullopt;
+  return uri;
+}
+
+Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions send,
+                       BuildContext& context) {
+  std::optional<UriTemplate> uri =
+      guarded_uri(spec, config, config.list("allowedSchemes"), context);
+  if (!uri) return Step();
+  DynamicSend::Options options{std::move(*uri), config.list("allowedSchemes"),
+                               config.flag("ignoreInvalidEndpoint"), std::move(send)};
   const int64_t size = config.integer("cacheSize");
   const size_t kept = size < 0 ? 0 : size == 0 ? ProducerCache::kSize : static_cast<size_t>(size);
   auto producers = std::make_shared<ProducerCache>(context, UriAuthor::message, kept);

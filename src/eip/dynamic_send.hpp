@@ -4,11 +4,19 @@
 #pragma once
 
 #include "eip/send.hpp"
+#include "eip/uri_template.hpp"
 
 namespace drom {
 
 // Adds uri, parameters, allowedSchemes, ignoreInvalidEndpoint and cacheSize.
 void add_dynamic_send_options(ConfigSpec& spec);
+
+// True if `uri` or a parameter holds ${...}.
+bool has_computed_uri(const StepSpec& spec, const Config& config);
+// The template of `uri` and the parameters, checked by the rules above. nullopt: reported.
+std::optional<UriTemplate> guarded_uri(const StepSpec& spec, const Config& config,
+                                       const std::vector<std::string>& allowed,
+                                       BuildContext& context);
 
 // Empty after a problem was reported.
 Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions send,

@@ -2,6 +2,7 @@
 
 #include "drom/rt/body_stream.hpp"
 #include "drom/rt/unit_of_work.hpp"
+#include "expr/variables.hpp"
 #include "model/header_nature.hpp"
 #include "spi/step_support.hpp"
 
@@ -47,20 +48,19 @@ bool deferred(const Exchange& exchange, const Producer& producer, const SendOpti
   return exchange.unit && may_wait(producer, options);
 }
 
-// Stores the message in the variable `name` and its headers in further variables with Camel's
-// names: header:name.Content-Type. Removes those of an earlier message.
-void keep_in_variables(const std::string& name, Exchange& exchange) {
+}  // namespace
+
+void keep_in_variables(const std::string& name, Exchange& exchange, const EvalScope& scope) {
   const std::string prefix = "header:" + name + ".";
   Object kept;
   for (auto& [known, value] : exchange.variables)
     if (!known.starts_with(prefix)) kept.append(known, std::move(value));
   for (const Headers::Entry& header : exchange.message.headers)
     kept.set(prefix + std::string(header.first), header.second);
-  kept.set(name, std::move(exchange.message.body));
   exchange.variables = std::move(kept);
+  Result<void> set = set_variable(exchange, scope, name, std::move(exchange.message.body));
+  if (!set) exchange.fail(std::move(set.error()));
 }
-
-}  // namespace
 
 bool may_wait(const Producer& producer, const SendOptions& options) {
   if (options.pattern == ExchangePattern::in_out) return false;
@@ -102,7 +102,8 @@ async<> send(Exchange& exchange, Producer& producer, const SendOptions& options,
       Result<void> read = co_await read_in(exchange.message);
       if (!read) exchange.fail(std::move(read.error()));
     }
-    if (!later && !exchange.failed()) keep_in_variables(options.variable_receive, exchange);
+    if (!later && !exchange.failed())
+      keep_in_variables(options.variable_receive, exchange, scope.eval());
     exchange.message = std::move(*kept);
   } else if (kept && (later || exchange.failed())) {
     exchange.message = std::move(*kept);

@@ -32,6 +32,10 @@ bool needs_nothing(const Batch& batch, const Producer& producer, const SendOptio
 async<> send(Exchange& exchange, Producer& producer, const SendOptions& options, Scope& scope,
              ProducerLease lease = nullptr);
 
+// Stores the message in the variable `name` and its headers in further variables with Camel's
+// names: header:name.Content-Type. Removes those of an earlier message.
+void keep_in_variables(const std::string& name, Exchange& exchange, const EvalScope& scope);
+
 // Declare and read the options common to both steps.
 void add_send_options(ConfigSpec& spec);
 SendOptions read_send_options(const Config& config);

@@ -468,17 +468,26 @@ constexpr std::string_view kSteps = R"(
 >
   bean Bean
   choice Choice
+  claimCheck Claim Check
   convertBodyTo Convert Body To
+  convertHeaderTo Convert Header To
+  convertVariableTo Convert Variable To
   delay Delay
   doCatch Do Catch
   doFinally Do Finally
   doTry Do Try
+  dynamicRouter Dynamic Router
+  enrich Enrich
   filter Filter
   idempotentConsumer Idempotent Consumer
+  loadBalance Load Balance
   log Logger
+  loop Loop
   marshal Marshal
   multicast Multicast
   pipeline Pipeline
+  poll Poll
+  pollEnrich Poll Enrich
   process Process
   removeHeader Remove Header
   removeHeaders Remove Headers
@@ -486,74 +495,49 @@ constexpr std::string_view kSteps = R"(
   removeProperty Remove Property
   removeVariable Remove Variable
   rollback Rollback
+  routingSlip Routing Slip
+  sample Sample
+  script Script
   setBody Set Body
+  setExchangePattern Set Exchange Pattern
   setHeader Set Header
   setHeaders Set Headers
   setProperty Set Property
   setVariable Set Variable
+  setVariables Set Variables
+  sort Sort
   split Split
   step Step
   stop Stop
+  threads Threads
   throwException Throw Exception
   to To
   toD To D
   transacted Transacted
   transform Transform
+  transformDataType Transform Data Type
   unmarshal Unmarshal
-= [setVariable], once for each
-  setVariables Set Variables
-= the option `pattern` of [to]
-  setExchangePattern Set Exchange Pattern
+  validate Validate
+  wireTap Wire Tap
 > use [sql] to collect rows, and a route that reads them together
   aggregate Aggregate
 > use [sql] with ORDER BY
   resequence Resequence
 > use the redeliveryPolicy of the error handler, and [doTry] for a fallback
   circuitBreaker Circuit Breaker
-> use [setVariable] to keep a value, and the language `variable` to get it back
-  claimCheck Claim Check
-> use [setHeader] with the `resultType` of its expression
-  convertHeaderTo Convert Header To
-> use [setVariable] with the `resultType` of its expression
-  convertVariableTo Convert Variable To
-> use [toD]
-  dynamicRouter Dynamic Router
-  routingSlip Routing Slip
-> use [to] with `variableReceive`, which keeps the message beside the reply
-  enrich Enrich
 > write the steps of the kamelet out
   kamelet Kamelet
-> use [doTry] to send to another endpoint when the first fails
-  loadBalance Load Balance
-> use [split] over a list
-  loop Loop
 > for transactions use [transacted]
   policy Policy
-> use a route that reads from the endpoint
-  poll Poll
-> for a file, use [to] with `file:DIR?operation=read&fileName=NAME`
-  pollEnrich Poll Enrich
 > use [toD] or [multicast]
   recipientList Recipient List
 > use [transacted] with an [outbox], and a route that compensates
   saga Saga
-> use [filter]
-  sample Sample
 > register a C++ function and call it by `process: {ref: name}`
   a2aSubTask A2A Sub Task
-  script Script
-  sort Sort
   tokenizer Specialized tokenizer for AI applications
-> use the option `concurrentConsumers` of [seda]
-  threads Threads
 > use [delay]
   throttle Throttle
-> use [convertBodyTo], [marshal] or [unmarshal]
-  transformDataType Transform Data Type
-> use [choice] or [filter] with [throwException]
-  validate Validate
-> use [to] with a `seda:` endpoint, and a route that reads from it
-  wireTap Wire Tap
 > leave it out: sources go on from where they were
   pausable Pausable
   resumable Resumable
@@ -693,8 +677,6 @@ constexpr std::string_view kFormats = R"(
 )";
 
 constexpr std::string_view kOptions = R"(
-> use [to]: a tap has no reply
-  wireTap variableReceive
 >
   * clientResponseValidation inheritErrorHandler onExceptionOccurredRef onPrepare onPrepareFailureRef
   * onRedeliveryRef retryWhileRef routePolicyRef shutdownRoute shutdownRunningTask
@@ -707,8 +689,6 @@ constexpr std::string_view kOptions = R"(
   restConfiguration hostNameResolver inlineRoutes jsonDataFormat producerApiDoc producerComponent
   restConfiguration useXForwardHeaders validationLevels xmlDataFormat
   split errorThreshold maxFailedRecords resumeStrategy watermarkExpression watermarkKey
-  toD allowOptimisedComponents autoStartComponents
-  wireTap allowOptimisedComponents autoStartComponents
   expression allowEasyPredicate allowSimple documentType endToken group groupDelimiter includeTokens
   expression inheritNamespaceTagName logNamespaces namespace nested option preCompile regex
   expression resultQName resultType saxon skipFirst source suppressExceptions threadSafety token
@@ -735,7 +715,7 @@ constexpr std::string_view kOptions = R"(
 > write `redeliveryPolicy` out
   * redeliveryPolicyRef
 > write a text in `message`, with `logName` and `loggingLevel`
-  log logLanguage logger
+  log logger
 > use [log] in `onException`
   deadLetterChannel level logName loggerRef
   defaultErrorHandler level logName loggerRef

@@ -1,11 +1,16 @@
 #include "engine/context.hpp"
 
+#include "spi/run_services.hpp"
+
 namespace drom {
 
 EngineContext::EngineContext(Services services, std::vector<std::string> stub_schemes)
     : s_(services),
       endpoints_(*this, s_.counters, std::move(stub_schemes)),
       planner_(*this, s_.counters, s_.stop) {
+  RunServices::of(*this) = {
+      .stopping = [this] { return s_.stop.stopping(); },
+      .make_endpoint = std::bind_front(&EndpointTable::dynamic_endpoint, &endpoints_)};
   // Lets steps find the counters. The engine owns them.
   shared<Counters>(
       [this] { return std::shared_ptr<Counters>(std::shared_ptr<void>(), &s_.counters); });

@@ -112,6 +112,16 @@ async<Result<void>> EndpointTable::open_producer(ProducerEntry& entry) {
   co_return Result<void>();
 }
 
+Result<std::unique_ptr<Endpoint>> EndpointTable::dynamic_endpoint(const std::string& uri,
+                                                                  UriAuthor author) {
+  Diagnostics local;
+  const EngineContext::Visit visit(context_, {.diagnostics = &local});
+  std::unique_ptr<Endpoint> made = make_endpoint(uri, {}, Location(), author == UriAuthor::message);
+  if (made) return made;
+  if (local.items().empty()) return Error(ErrorKind::config, "there is no endpoint '" + uri + "'");
+  return Error(ErrorKind::config, local.items().front().what, local.items().front().hint);
+}
+
 Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriAuthor author) {
   DynamicTarget out;
   Endpoint* endpoint = nullptr;
@@ -126,13 +136,9 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
   }
   if (out.known) return out;
   if (!endpoint) {
-    Diagnostics local;
-    const EngineContext::Visit visit(context_, {.diagnostics = &local});
-    out.endpoint = make_endpoint(uri, {}, Location(), data);
-    if (!out.endpoint)
-      return local.items().empty()
-                 ? Error(ErrorKind::config, "there is no endpoint '" + uri + "'")
-                 : Error(ErrorKind::config, local.items().front().what, local.items().front().hint);
+    Result<std::unique_ptr<Endpoint>> own = dynamic_endpoint(uri, author);
+    if (!own) return std::move(own.error());
+    out.endpoint = std::move(*own);
     endpoint = out.endpoint.get();
   }
   out.uri = endpoint->uri();

@@ -29,6 +29,7 @@ class EndpointTable {
   Producer* producer(const std::string& uri, const std::vector<OptionText>& parameters,
                      const Location& where);
   Result<DynamicTarget> dynamic_target(const std::string& uri, UriAuthor author);
+  Result<std::unique_ptr<Endpoint>> dynamic_endpoint(const std::string& uri, UriAuthor author);
 
   void check_dynamic_scheme(const StepSpec& spec);
   void verify();  // when all routes are built

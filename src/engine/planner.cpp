@@ -4,6 +4,7 @@
 
 #include "config/option_value.hpp"
 #include "drom/spi/route_specs.hpp"
+#include "eip/from_variable.hpp"
 #include "engine/catalog.hpp"
 #include "engine/context.hpp"
 #include "engine/units.hpp"
@@ -110,6 +111,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
   }
   std::unique_ptr<RoutePolicy> policy = build_policy(spec, context, counters);
   std::unique_ptr<Pipeline> pipeline = build_pipeline(spec.steps);
+  FromVariable::prepend(*pipeline, from);
   out.runner->set_body(std::move(pipeline), std::move(policy));
   return out;
 }

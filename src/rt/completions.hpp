@@ -22,6 +22,19 @@ class Completions {
     exchange.completions->works_.push_back(std::move(work));
   }
 
+  // As add(), but earlier copies do not get `work`: a redelivery drops it with the failed attempt.
+  static void add_to_attempt(Exchange& exchange, Work work) {
+    if (exchange.completions.use_count() > 1)
+      exchange.completions = std::make_shared<Completions>(*exchange.completions);
+    add(exchange, std::move(work));
+  }
+  // For a copy that began with an empty list and replaces its original, whose list is `earlier`.
+  static void inherit(Exchange& copy, std::shared_ptr<Completions> earlier) {
+    const std::shared_ptr<Completions> own = std::exchange(copy.completions, std::move(earlier));
+    if (own)
+      for (const Work& work : own->works_) add_to_attempt(copy, work);
+  }
+
   // Called by the code that started the exchange, before it is settled with the source.
   static async<> run(Exchange& exchange);
   static async<> run(Batch& batch);

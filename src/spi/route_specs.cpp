@@ -94,7 +94,11 @@ ConfigSpec from_spec() {
       option("uri", OptionType::text, "The endpoint, such as timer:tick or outbox:orders.");
   uri.required = true;
   uri.example = "timer:tick?period=1s";
-  spec.options = {uri};
+  spec.options = {
+      uri,
+      {.name = "variableReceive",
+       .doc =
+           "Moves the received body into this variable and copies the headers into `header:VARIABLE.NAME`."}};
   spec.scalar = "uri";
   spec.parameters = true;
   spec.steps = StepsRule::required;

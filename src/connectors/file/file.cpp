@@ -4,11 +4,12 @@
 #include "connectors/file/lanes.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
+#include "spi/on_demand.hpp"
 
 namespace drom {
 namespace {
 
-class FileEndpoint final : public Endpoint {
+class FileEndpoint final : public Endpoint, public OnDemand {
  public:
   FileEndpoint(file::ConsumerOptions consumer, file::ProducerOptions producer,
                std::shared_ptr<Lane> lane, file::Services services)
@@ -20,6 +21,9 @@ class FileEndpoint final : public Endpoint {
   std::string uri() const override { return consumer_.uri; }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     return file::make_consumer(consumer_, services_);
+  }
+  Result<std::unique_ptr<Consumer>> make_poller() override {
+    return file::make_poller(consumer_, services_);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     if (producer_.reads) return file::make_reader(producer_, lane_);
@@ -48,6 +52,7 @@ Result<std::unique_ptr<Endpoint>> make_file(const Config& config, BuildContext& 
 }  // namespace
 
 void register_file_connector(Registry& registry) {
+  registry.add(file::claim_store_bean());
   ComponentInfo info;
   info.scheme = "file";
   info.spec = file::file_spec;

@@ -16,8 +16,11 @@ struct Services : Shard {
 };
 
 std::unique_ptr<Consumer> make_consumer(const ConsumerOptions& options, const Services& services);
+Result<std::unique_ptr<Consumer>> make_poller(ConsumerOptions options, const Services& services);
 std::unique_ptr<Producer> make_producer(const ProducerOptions& options, Lane& lane);
 // The producer for operation=read. Its streams keep the lane alive.
 std::unique_ptr<Producer> make_reader(const ProducerOptions& options, std::shared_ptr<Lane> lane);
+
+BeanInfo claim_store_bean();
 
 }  // namespace drom::file

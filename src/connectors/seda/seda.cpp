@@ -4,6 +4,7 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "spi/in_process.hpp"
+#include "spi/on_demand.hpp"
 
 namespace drom {
 namespace {
@@ -11,7 +12,7 @@ namespace {
 using seda::Options;
 using seda::WaitForReply;
 
-class SedaEndpoint final : public Endpoint {
+class SedaEndpoint final : public Endpoint, public OnDemand {
  public:
   SedaEndpoint(seda::Queue& queue, Options options, Clock& clock)
       : queue_(queue), options_(std::move(options)), clock_(clock) {}
@@ -21,6 +22,12 @@ class SedaEndpoint final : public Endpoint {
     consumes_ = true;
     return seda::make_consumer(queue_, options_, clock_);
   }
+  Result<std::unique_ptr<Consumer>> make_poller() override {
+    Options options = options_;
+    options.on_demand = true;
+    return seda::make_consumer(queue_, options, clock_);
+  }
+  WaitList* arrivals() override { return &queue_.arrivals(); }
   Result<std::unique_ptr<Producer>> make_producer() override {
     produces_ = true;
     return seda::make_producer(queue_, options_);

@@ -35,7 +35,7 @@ class SedaConsumer final : public Consumer {
   async<Result<Batch>> poll(size_t max) override {
     // Yield, or a route that sends to its own queue would starve other tasks and shutdown.
     if (!inbox_->items.empty()) co_await clock_.sleep(milliseconds(0));
-    while (inbox_->items.empty() && !stopped_)
+    while (inbox_->items.empty() && !stopped_ && !options_.on_demand)
       co_await inbox_->consumers.wait(clock_, milliseconds::max());
     Batch batch;
     while (!inbox_->items.empty() && batch.size() < max) {
@@ -80,6 +80,7 @@ class SedaConsumer final : public Consumer {
     exchange.error.reset();
     exchange.error_exhausted = false;
     inbox_->items.push_front(Item{std::move(exchange), std::move(reply)});
+    if (options_.on_demand) inbox_->consumers.ring_one();
   }
   void purge() {
     for (const Item& item : inbox_->items)

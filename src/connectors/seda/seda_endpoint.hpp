@@ -17,6 +17,7 @@ struct Options {
   size_t concurrent_consumers = 1;
   bool multiple_consumers = false;
   bool purge_when_stopping = false;
+  bool on_demand = false;  // poll() does not wait
   // Producer.
   WaitForReply wait = WaitForReply::if_expected;
   milliseconds timeout{30000};

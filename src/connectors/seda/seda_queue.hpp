@@ -54,6 +54,7 @@ class Queue {
   std::shared_ptr<Inbox> subscribe(bool multiple);
   void unsubscribe(const std::shared_ptr<Inbox>& inbox);
   size_t declared() const { return declared_; }
+  WaitList& arrivals() { return common_->consumers; }
 
   WaitList space;  // senders that block while the queue is full
 

@@ -3,10 +3,12 @@
 #include <filesystem>
 
 #include "base/utf8.hpp"
+#include "connectors/sql/sql_claim_store.hpp"
 #include "connectors/sql/sql_endpoint.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "rt/files/text_file.hpp"
+#include "spi/on_demand.hpp"
 #include "sql/data_source.hpp"
 
 namespace drom {
@@ -16,13 +18,16 @@ using sqlc::SqlOptions;
 using sqlc::SqlServices;
 using sqlc::SqlText;
 
-class SqlEndpoint final : public Endpoint {
+class SqlEndpoint final : public Endpoint, public OnDemand {
  public:
   SqlEndpoint(SqlServices services, SqlOptions options)
       : services_(services), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     return sqlc::make_consumer(services_, options_);
+  }
+  Result<std::unique_ptr<Consumer>> make_poller() override {
+    return sqlc::make_poller(services_, options_);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     return sqlc::make_producer(services_, options_);
@@ -265,6 +270,7 @@ Result<std::unique_ptr<Endpoint>> make_sql(const Config& config, BuildContext& c
 }  // namespace
 
 void register_sql_connector(Registry& registry) {
+  registry.add(sqlc::claim_store_bean());
   registry.add(ComponentInfo{"sql", sql_spec, make_sql, {}, true});
 }
 

@@ -46,5 +46,6 @@ struct SqlServices : Shard {
 
 std::unique_ptr<Producer> make_producer(const SqlServices& services, const SqlOptions& options);
 std::unique_ptr<Consumer> make_consumer(const SqlServices& services, const SqlOptions& options);
+std::unique_ptr<Consumer> make_poller(const SqlServices& services, const SqlOptions& options);
 
 }  // namespace drom::sqlc

@@ -157,6 +157,11 @@ ConfigSpec choice_spec() {
   spec.doc =
       "Takes the first branch whose condition holds, else `otherwise`; without a match the message "
       "goes on after the block. Use it where messages of one kind need different treatment.";
+  spec.options = {
+      {.name = "precondition",
+       .type = OptionType::boolean,
+       .doc = "Chooses once at load time, without a message, and builds only that branch.",
+       .fallback = "false"}};
   spec.clauses = {when_clause(), otherwise_clause()};
   spec.example =
       "- choice:\n    when:\n      - simple: \"${header.type} == 'order'\"\n        steps:\n"
@@ -200,7 +205,35 @@ Step finish(std::vector<Branch> branches, std::string status_property, bool plai
   return Step(std::make_unique<WaitingChoice>(std::move(all)));
 }
 
-Step make_choice(const StepSpec& spec, const Config&, BuildContext& context) {
+// The branch of a choice with `precondition`; null if there is none.
+const StepSpec* branch_at_load(const StepSpec& spec, BuildContext& context) {
+  const StepSpec* otherwise = nullptr;
+  for (const StepSpec& clause : spec.clauses) {
+    if (is_disabled(clause, context)) continue;
+    if (clause.name == "otherwise") {
+      otherwise = &clause;
+      continue;
+    }
+    ConfigSpec when = when_clause();
+    when.options.front().required = !clause.find("expression");  // an unset {{?name}} is false
+    const ExpressionPtr predicate = clause_config(when, clause, context).expression("expression");
+    if (!predicate) continue;
+    const Result<bool> holds =
+        predicate->matches(Exchange(), {context.env(), context.route_id(), {}});
+    if (holds && *holds) return &clause;
+    if (!holds)
+      context.diagnostics().error("E0505", clause.where, holds.error().what,
+                                  "a precondition can read properties, but no message");
+  }
+  return otherwise;
+}
+
+Step make_choice(const StepSpec& spec, const Config& options, BuildContext& context) {
+  if (options.flag("precondition")) {
+    const StepSpec* const branch = branch_at_load(spec, context);
+    const std::vector<StepSpec> steps = branch ? branch->steps : std::vector<StepSpec>();
+    return step_of(context.build_pipeline(steps), steps, context.registry());
+  }
   const ConfigSpec when = when_clause();
   const StepSpec* otherwise = nullptr;
   std::vector<Branch> branches;

@@ -1,7 +1,8 @@
-// convertBodyTo: converts the body to a type given by its Java or short name, as a Java cast would.
-// A failed conversion is an error of kind data and leaves the body unchanged. Plain.
+// convertBodyTo, convertHeaderTo, convertVariableTo: convert a value to a type given by its Java or
+// short name. A failed conversion is an error of kind data and leaves the value unchanged. Plain.
 #include "base/charset.hpp"
 #include "eip/body_type.hpp"
+#include "expr/variables.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -48,6 +49,68 @@ class ConvertBody final : public Processor {
   std::string charset_;  // empty: UTF-8
 };
 
+class ConvertNamed final : public Processor {
+ public:
+  struct Options {
+    bool header = false;  // else a variable
+    ExpressionPtr from;
+    ExpressionPtr to;
+    BodyType type = BodyType::any;
+    bool mandatory = true;
+    std::string charset;  // empty: UTF-8
+  };
+  explicit ConvertNamed(Options options) : o_(std::move(options)) {}
+  bool takes_streams() const override { return !o_.from->reads_body() && !o_.to->reads_body(); }
+  void run(Batch& batch, Scope& scope) override {
+    for (Exchange& exchange : batch)
+      if (Result<void> done = apply(exchange, scope.eval()); !done)
+        exchange.fail(std::move(done.error()));
+  }
+
+ private:
+  Result<void> apply(Exchange& exchange, const EvalScope& scope) const {
+    const Result<Value> from = o_.from->evaluate(exchange, scope);
+    const Result<Value> to = o_.to->evaluate(exchange, scope);
+    if (!from || !to) return from ? to.error() : from.error();
+    const std::string name = from->to_text();
+    if (o_.header) return convert_header(exchange.message.headers, name, to->to_text());
+    const Value value = get_variable(exchange, scope, name);
+    if (value.is_null() && !o_.mandatory) return {};
+    if (value.is_null())
+      return Error(ErrorKind::data, "there is no variable '" + name + "'",
+                   "set it first, or write `mandatory: false`");
+    Result<Value> out = converted(name, value);
+    return out ? set_variable(exchange, scope, to->to_text(), std::move(*out)) : out.error();
+  }
+
+  // The origin stays, or a converted request parameter would be sent on as a header.
+  Result<void> convert_header(Headers& headers, const std::string& from,
+                              const std::string& to) const {
+    for (const Headers::Entry& header : headers) {
+      if (!iequals(header.first, from) || header.second.is_null()) continue;
+      Result<Value> out = converted(from, header.second);
+      if (!out) return std::move(out.error());
+      headers.set(to, std::move(*out), iequals(from, to) ? header.origin : HeaderOrigin::route);
+      break;
+    }
+    return {};
+  }
+
+  // As in Camel, a text that is no number fails even if the conversion is optional.
+  Result<Value> converted(const std::string& name, const Value& value) const {
+    Result<Value> out =
+        o_.charset.empty() ? convert(value, o_.type) : convert_in(o_.charset, value, o_.type);
+    if (out) return out;
+    if (!o_.mandatory && (o_.type == BodyType::object || o_.type == BodyType::list)) return Value();
+    std::string& what = out.error().what;
+    constexpr std::string_view kBody = "a body";
+    what = "'" + name + (what.starts_with(kBody) ? "'" + what.substr(kBody.size()) : "': " + what);
+    return out;
+  }
+
+  Options o_;
+};
+
 ConfigSpec convert_spec() {
   ConfigSpec spec;
   spec.name = "convertBodyTo";
@@ -73,7 +136,24 @@ ConfigSpec convert_spec() {
   return spec;
 }
 
-Step make_convert(const StepSpec&, const Config& config, BuildContext& context) {
+ConfigSpec named_spec(const std::string& title, const std::string& noun) {
+  ConfigSpec spec = convert_spec();
+  spec.name = "convert" + title + "To";
+  spec.title = "Convert " + title + " To";
+  spec.doc = "Converts a " + noun + " to one of the types of convertBodyTo.";
+  spec.options[1].doc =
+      "False accepts a missing variable, and gives null for what is no Map or List. A missing header is always accepted.";
+  spec.options.push_back(
+      {.name = "name", .doc = "The " + noun + ", with ${...} filled in.", .required = true});
+  spec.options.push_back({.name = "toName", .doc = "Where the result goes; by default to `name`."});
+  spec.scalar.clear();
+  spec.example = "- " + spec.name + ":\n    name: count\n    type: int\n";
+  return spec;
+}
+ConfigSpec header_spec() { return named_spec("Header", "header"); }
+ConfigSpec variable_spec() { return named_spec("Variable", "variable"); }
+
+Step make_convert(const StepSpec& spec, const Config& config, BuildContext& context) {
   const std::string& name = config.text("type");
   const std::optional<BodyType> type = body_type(name);
   if (!type) {
@@ -86,13 +166,24 @@ Step make_convert(const StepSpec&, const Config& config, BuildContext& context) 
   }
   std::string charset = config.text("charset");
   if (is_utf8_charset(charset)) charset.clear();
-  return Step(std::make_unique<ConvertBody>(*type, config.flag("mandatory"), std::move(charset)));
+  const bool mandatory = config.flag("mandatory");
+  if (spec.name == "convertBodyTo")
+    return Step(std::make_unique<ConvertBody>(*type, mandatory, std::move(charset)));
+  const ExpressionPtr from = compile_template(config.text("name"), config.where("name"), context);
+  const ExpressionPtr to = config.has("toName") ? compile_template(config.text("toName"),
+                                                                   config.where("toName"), context)
+                                                : from;
+  if (!from || !to) return Step();
+  return Step(std::make_unique<ConvertNamed>(ConvertNamed::Options{
+      spec.name == "convertHeaderTo", from, to, *type, mandatory, std::move(charset)}));
 }
 
 }  // namespace
 
 void register_convert_body_step(Registry& registry) {
   registry.add(StepInfo{"convertBodyTo", convert_spec, make_convert});
+  registry.add(StepInfo{"convertHeaderTo", header_spec, make_convert});
+  registry.add(StepInfo{"convertVariableTo", variable_spec, make_convert});
 }
 
 }  // namespace drom

@@ -2,6 +2,7 @@
 // plain.
 #include "base/moment.hpp"
 #include "drom/rt/unit_of_work.hpp"
+#include "eip/body_type.hpp"
 #include "eip/rollback_mark.hpp"
 #include "spi/exception_match.hpp"
 #include "spi/step_support.hpp"
@@ -63,6 +64,7 @@ class Rollback final : public Processor {
 class Delay final : public AsyncProcessor {
  public:
   explicit Delay(ExpressionPtr expression) : expression_(std::move(expression)) {}
+  bool takes_streams() const override { return !expression_->reads_body(); }
   async<> run(Batch& batch, Scope& scope) override {
     milliseconds longest(0);
     const EvalScope eval = scope.eval();
@@ -81,6 +83,8 @@ class Delay final : public AsyncProcessor {
   Result<milliseconds> duration(const Exchange& exchange, const EvalScope& eval,
                                 WallTime now) const {
     Result<Value> value = expression_->evaluate(exchange, eval);
+    if (!value) return std::move(value.error());
+    if (value->is_number()) value = convert(*value, BodyType::int64);  // drops a fraction
     if (!value) return std::move(value.error());
     return value->is_null() ? Result<milliseconds>(milliseconds(0)) : time_until(*value, now);
   }
@@ -111,6 +115,7 @@ ConfigSpec throw_spec() {
   spec.options.push_back(std::move(type));
   spec.options.push_back(option("message", OptionType::text,
                                 "What happened, with ${...} filled in; by default the type."));
+  spec.foreign = {{"ref", "write exceptionType and message"}};
   spec.example =
       "- throwException:\n    exceptionType: com.acme.OutOfStock\n    message: \"no ${header.item} "
       "left\"\n";
@@ -152,6 +157,8 @@ ConfigSpec delay_spec() {
                                 "true"));
   spec.options.push_back(option("callerRunsWhenRejected", OptionType::boolean,
                                 "Accepted for Camel's sake; nothing is rejected.", "true"));
+  spec.options.push_back(
+      {.name = "executorService", .doc = "Has no effect: waiting needs no thread."});
   spec.inline_expression = "expression";
   spec.example = "- delay:\n    constant: 500\n";
   return spec;

@@ -1,5 +1,6 @@
 // Logs one line per message. Plain; nothing is evaluated when the level is off. The line contains
 // only the template's output: a body appears only where ${body} is written.
+#include "drom/config/language.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -70,6 +71,8 @@ ConfigSpec log_spec() {
                                 "Logger name, may hold ${...}; by default the id of the route."));
   spec.options.push_back(option("marker", OptionType::text,
                                 "A word put in brackets before the message, to find it again."));
+  spec.options.push_back(
+      {.name = "logLanguage", .doc = "The language of the message.", .fallback = "simple"});
   spec.scalar = "message";
   spec.example = "- log: \"order ${header.id} accepted\"\n";
   return spec;
@@ -84,6 +87,18 @@ LogLevel level_of(std::string_view text) {
   return LogLevel::info;
 }
 
+ExpressionPtr message_of(const Config& config, BuildContext& context) {
+  const Location where = config.where("message");
+  if (!config.given("logLanguage")) return compile_template(config.text("message"), where, context);
+  const ExpressionSpec written{config.text("logLanguage"), config.text("message"), where, nullptr};
+  ExpressionError error;
+  ExpressionPtr out =
+      context.registry().languages().compile(written, written.text, ExpressionUse::value,
+                                             context.properties(), context.diagnostics(), error);
+  if (!out) context.diagnostics().error("E0501", where, error.what, error.hint);
+  return out;
+}
+
 Step make_log(const StepSpec&, const Config& config, BuildContext& context) {
   LogLine::Options options;
   options.level = level_of(config.text("loggingLevel"));
@@ -91,7 +106,7 @@ Step make_log(const StepSpec&, const Config& config, BuildContext& context) {
   if (options.name.find("${") != std::string::npos)
     options.computed_name = compile_template(options.name, config.where("logName"), context);
   if (config.has("marker")) options.marker = "[" + config.text("marker") + "] ";
-  options.message = compile_template(config.text("message"), config.where("message"), context);
+  options.message = message_of(config, context);
   if (!options.message) return Step();
   if (options.level == LogLevel::off) return Step(make_processor([](Exchange&) {}));
   return Step(std::make_unique<LogLine>(std::move(options)));

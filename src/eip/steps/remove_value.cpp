@@ -1,6 +1,6 @@
 // Content Filter in its smallest form: removeHeader(s), removeProperty, removeProperties,
 // removeVariable. Plain steps; removing what is not there is fine.
-#include "expr/regex.hpp"
+#include "eip/name_pattern.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -35,38 +35,6 @@ class RemoveOne final : public Processor {
 
  private:
   std::string name_;
-};
-
-// Camel's pattern: an exact name, a prefix that ends in '*', or a regular expression; case is
-// ignored.
-class NamePattern {
- public:
-  // An error text when the regular expression is wrong.
-  static Result<NamePattern> parse(const std::string& text) {
-    constexpr std::string_view kSigns = "^$.|?+()[]{}\\*";
-    NamePattern out;
-    out.text_ = text;
-    const size_t sign = text.find_first_of(kSigns);
-    if (text.ends_with('*') && text.find_first_of("^$|?+()[]{}\\*") == text.size() - 1) {
-      out.text_.pop_back();
-      out.prefix_ = true;
-    } else if (sign != std::string::npos) {
-      Result<expr::Regex> regex = expr::Regex::compile("(?i)" + text);
-      if (!regex) return Error(ErrorKind::config, regex.error().what, regex.error().hint);
-      out.regex_ = std::move(*regex);
-    }
-    return out;
-  }
-  bool matches(std::string_view name) const {
-    if (iequals(prefix_ ? name.substr(0, text_.size()) : name, text_)) return true;
-    const Result<bool> found = regex_ ? regex_->matches_all(name) : Result<bool>(false);
-    return found.ok() && *found;
-  }
-
- private:
-  std::string text_;
-  bool prefix_ = false;
-  std::optional<expr::Regex> regex_;
 };
 
 struct PatternPair {

@@ -106,14 +106,15 @@ class SetValue final : public Processor {
   Assignment assignment_;
 };
 
-class SetHeaders final : public Processor {
+template <class Target>
+class SetSeveral final : public Processor {
  public:
-  explicit SetHeaders(std::vector<Assignment> assignments) : assignments_(std::move(assignments)) {}
+  explicit SetSeveral(std::vector<Assignment> assignments) : assignments_(std::move(assignments)) {}
   void run(Batch& batch, Scope& scope) override {
     const EvalScope eval = scope.eval();
     for (Exchange& exchange : batch)
       for (const Assignment& assignment : assignments_) {
-        assign<ToHeader>(assignment, exchange, eval);
+        assign<Target>(assignment, exchange, eval);
         if (!exchange.running()) break;
       }
   }
@@ -150,11 +151,13 @@ ConfigSpec set_body_spec() {
       false, "- setBody:\n    simple: \"Hello ${header.name}\"\n");
 }
 ConfigSpec transform_spec() {
-  return value_spec(
-      "transform", "Transform",
-      "Replaces the message body by the value of an expression, as setBody does; Camel "
-      "has both names.",
-      false, "- transform:\n    jsonpath: \"$.order\"\n");
+  ConfigSpec spec =
+      value_spec("transform", "Transform",
+                 "Replaces the message body by the value of an expression, as setBody does; Camel "
+                 "has both names.",
+                 false, "- transform:\n    jsonpath: \"$.order\"\n");
+  spec.foreign = {{"fromType", "use transformDataType"}, {"toType", "use transformDataType"}};
+  return spec;
 }
 ConfigSpec set_header_spec() {
   return value_spec(
@@ -181,6 +184,22 @@ ConfigSpec headers_clause() {
   ConfigSpec clause = value_spec("headers", "Header", "One header to set.", true, {});
   clause.repeat = true;
   return clause;
+}
+
+ConfigSpec variables_clause() {
+  ConfigSpec clause = value_spec("variables", "Variable", "One variable to set.", true, {});
+  clause.repeat = true;
+  return clause;
+}
+
+ConfigSpec set_variables_spec() {
+  ConfigSpec spec;
+  spec.name = "setVariables";
+  spec.title = "Set Variables";
+  spec.doc = "Sets several variables in one step, in the order written.";
+  spec.clauses.push_back(variables_clause());
+  spec.example = "- setVariables:\n    variables:\n      - name: page\n        constant: 1\n";
+  return spec;
 }
 
 ConfigSpec set_headers_spec() {
@@ -221,17 +240,19 @@ Step make_set_variable(const StepSpec& spec, const Config& config, BuildContext&
   return make_set<ToVariable, true>(spec, config, context);
 }
 
-Step make_set_headers(const StepSpec& spec, const Config&, BuildContext& context) {
-  const ConfigSpec clause_spec = headers_clause();
+template <class Target>
+Step make_set_several(const StepSpec& spec, const Config&, BuildContext& context) {
+  constexpr bool kHeaders = std::is_same_v<Target, ToHeader>;
+  const ConfigSpec clause_spec = kHeaders ? headers_clause() : variables_clause();
   std::vector<Assignment> assignments;
   for (const StepSpec& clause : spec.clauses) {
     if (is_disabled(clause, context)) continue;
     const Config config = clause_config(clause_spec, clause, context);
-    check_steering(config, context);
+    if (kHeaders) check_steering(config, context);
     assignments.push_back(read(clause, config, true, context));
     if (!assignments.back().value) return Step();
   }
-  return Step(std::make_unique<SetHeaders>(std::move(assignments)));
+  return Step(std::make_unique<SetSeveral<Target>>(std::move(assignments)));
 }
 
 }  // namespace
@@ -243,7 +264,10 @@ void register_set_value_step(Registry& registry) {
   registry.add(
       StepInfo{"setProperty", set_property_spec, make_set<ToProperty, true>, {.pure = true}});
   registry.add(StepInfo{"setVariable", set_variable_spec, make_set_variable, {.pure = true}});
-  registry.add(StepInfo{"setHeaders", set_headers_spec, make_set_headers, {.pure = true}});
+  registry.add(
+      StepInfo{"setHeaders", set_headers_spec, make_set_several<ToHeader>, {.pure = true}});
+  registry.add(
+      StepInfo{"setVariables", set_variables_spec, make_set_several<ToVariable>, {.pure = true}});
 }
 
 }  // namespace drom

@@ -5,5 +5,5 @@
           correlationExpression: {constant: "true"}
           steps:
             - log: group
-      - script:
-          groovy: "x = 1"
+      - tokenizer:
+          langChain4jWordTokenizer: {}

@@ -1,0 +1,151 @@
+// The bean drom.fileClaimStore: one file per ticket, with the label as its first line. A file is
+// complete and on disk before anybody learns its name, so it needs no temporary name.
+#include <fcntl.h>
+#include <unistd.h>
+
+#include "connectors/file/file_endpoint.hpp"
+#include "rt/files/file_source.hpp"
+#include "spi/claim_store.hpp"
+
+namespace drom::file {
+namespace {
+
+constexpr size_t kBlockBytes = size_t{256} << 10;
+constexpr size_t kMemoryMax = size_t{1} << 30;
+
+// The functions up to the class block and run on the lane.
+Result<Fd> create(const Directory& directory, const std::string& name) {
+  Fd fd(::openat(directory.fd(), name.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0660));
+  if (!fd) return io_error(errno, "create a file in", directory.path());
+  return fd;
+}
+
+Result<void> make_durable(const Directory& directory, int fd) {
+  if (Result<void> synced = sync_file(fd, directory.path()); !synced) return synced;
+  const Fd folder(::openat(directory.fd(), ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+  return sync_file(folder.get(), directory.path());
+}
+
+Result<void> erase(const Directory& directory, const std::string& name) {
+  if (::unlinkat(directory.fd(), name.c_str(), 0) == 0 || errno == ENOENT) return {};
+  return io_error(errno, "delete a file in", directory.path());
+}
+
+Result<void> erase_before(const Directory& directory, const std::string& bound) {
+  const Result<Listing> listing = list_folder(directory, "");
+  if (!listing) return listing.error();
+  Result<void> out;
+  for (const FileInfo& file : listing->files)
+    if (is_ticket(file.name) && file.name < bound)
+      if (Result<void> erased = erase(directory, file.name); !erased) out = std::move(erased);
+  return out;
+}
+
+class FileClaimStore final : public ClaimStore {
+ public:
+  FileClaimStore(std::string path, boost::asio::io_context& io)
+      : path_(std::move(path)), lane_(std::make_shared<Lane>(io, "claims")) {}
+
+  async<Result<void>> open() override {
+    auto job = [this] { return Directory::open(path_, FolderRules{.mode = 0770}); };
+    Result<DirectoryPtr> opened = co_await lane_->call(job);
+    if (!opened) co_return std::move(opened.error());
+    directory_ = std::move(*opened);
+    co_return Result<void>();
+  }
+
+  async<Result<void>> put(std::string ticket, Claim claim, Exchange&) override {
+    auto begin = [&] { return create(*directory_, ticket); };
+    const Result<Fd> fd = co_await lane_->call(begin);
+    if (!fd) co_return fd.error();
+    const Result<void> written = co_await fill(fd->get(), claim);
+    if (!written) {
+      // If this fails too, the file expires.
+      [[maybe_unused]] const Result<void> removed = co_await remove(ticket);
+    }
+    co_return written;
+  }
+
+  async<Result<std::optional<Claim>>> get(std::string ticket, Exchange&) override {
+    auto job = [&] { return open_file(*directory_, ticket); };
+    Result<OpenFile> file = co_await lane_->call(job);
+    if (!file && file.error().type == "ENOENT") co_return std::optional<Claim>();
+    if (!file) co_return std::move(file.error());
+    const auto source = std::make_shared<FileSource>(lane_, std::move(*file));
+    const uint64_t size = *source->size();
+    Result<std::string> head = co_await next_block(*source, Claim::kLabelMax + 1);
+    if (!head) co_return std::move(head.error());
+    const size_t end = head->find('\n');
+    if (end > Claim::kLabelMax)
+      co_return Error(ErrorKind::data, "a file of the claim store '" + path_ + "' is damaged");
+    source->cut(end + 1, size);
+    std::optional<Claim> out;
+    out.emplace().label = head->substr(0, end);
+    if (out->label.starts_with(Claim::kStreamed) || size > kMemoryMax) {
+      out->content.stream = source;
+      co_return out;
+    }
+    Result<std::string> content = co_await next_block(*source, size);
+    if (!content) co_return std::move(content.error());
+    out->content.body = Bytes(std::move(*content));
+    co_return out;
+  }
+
+  async<Result<void>> remove(std::string ticket) override {
+    return lane_->call([this, ticket] { return erase(*directory_, ticket); });
+  }
+  async<Result<void>> purge(std::string bound) override {
+    return lane_->call([this, bound] { return erase_before(*directory_, bound); });
+  }
+
+ private:
+  async<Result<void>> append(int fd, std::string_view bytes) {
+    return lane_->call([this, fd, bytes] { return write_all(fd, bytes, path_); });
+  }
+
+  async<Result<void>> fill(int fd, Claim& claim) {
+    claim.label += '\n';
+    Result<void> written = co_await append(fd, claim.label);
+    if (written) written = co_await append(fd, claim.content.body.raw());
+    while (written && claim.content.stream) {
+      const Result<std::string> block = co_await next_block(*claim.content.stream, kBlockBytes);
+      if (!block) co_return block.error();
+      if (block->empty()) break;
+      written = co_await append(fd, *block);
+    }
+    if (!written) co_return written;
+    auto finish = [&] { return make_durable(*directory_, fd); };
+    co_return co_await lane_->call(finish);
+  }
+
+  std::string path_;
+  DirectoryPtr directory_;
+  std::shared_ptr<Lane> lane_;
+};
+
+ConfigSpec store_spec() {
+  ConfigSpec spec;
+  spec.name = "drom.fileClaimStore";
+  spec.title = "File claim store";
+  spec.doc =
+      "Keeps the payloads of claimCheck in a folder that processes can share. A streamed body is written and read in blocks.";
+  spec.options = {
+      {.name = "directory", .doc = "The folder; it is created if it is missing.", .required = true},
+      claim_retention_option()};
+  spec.example =
+      "- beans:\n    - name: payloads\n      type: drom.fileClaimStore\n"
+      "      properties: {directory: claims}\n";
+  return spec;
+}
+
+Result<void> make_store(const std::string& name, const Config& config, BuildContext& context) {
+  bind_claim_store(name, std::make_shared<FileClaimStore>(config.text("directory"), context.io()),
+                   config, context);
+  return {};
+}
+
+}  // namespace
+
+BeanInfo claim_store_bean() { return {"drom.fileClaimStore", store_spec, make_store, {}}; }
+
+}  // namespace drom::file

@@ -1,0 +1,74 @@
+// The consumer of a query for `poll` and `pollEnrich`. Each poll runs the query, so no row is stale.
+#include <map>
+#include <set>
+
+#include "connectors/sql/sql_endpoint.hpp"
+
+namespace drom::sqlc {
+namespace {
+
+class SqlPoller final : public Consumer {
+ public:
+  SqlPoller(const SqlServices& services, SqlOptions options)
+      : services_(services), options_(std::move(options)) {
+    options_.initial_delay = milliseconds(0);
+    if (options_.use_iterator) options_.messages_per_poll_max = 0;
+  }
+
+  async<Result<void>> open() override { co_return Result<void>(); }
+  // With onConsume, a row that another exchange holds is skipped.
+  async<Result<Batch>> poll(size_t) override {
+    if (!options_.use_iterator && !rows_.empty()) co_return Batch();
+    std::unique_ptr<Consumer> reader = make_consumer(services_, options_);
+    const Result<void> opened = co_await reader->open();
+    if (!opened) co_return opened.error();
+    while (true) {
+      Result<Batch> polled = co_await reader->poll(1);
+      if (!polled || polled->empty()) co_return polled;
+      Exchange& exchange = polled->front();
+      std::string row = options_.on_consume ? exchange.message.body.to_text() : "";
+      if (!options_.on_consume || rows_.insert(row).second) {
+        co_await reader->close();  // drops the other rows
+        exchange.delivery = ++deliveries_;
+        held_.emplace(deliveries_, Held{std::move(reader), std::move(row)});
+        co_return polled;
+      }
+      if (*exchange.properties.find("CamelBatchComplete") == Value(true)) co_return Batch();
+    }
+  }
+  async<Result<void>> settle(std::vector<Receipt> receipts) override {
+    Result<void> out;
+    for (Receipt& receipt : receipts) {
+      const Held held = std::move(held_.extract(receipt.exchange.delivery).mapped());
+      rows_.erase(held.row);
+      if (receipt.outcome == Outcome::released) continue;
+      std::vector<Receipt> one;
+      one.push_back(std::move(receipt));
+      Result<void> settled = co_await held.reader->settle(std::move(one));
+      if (!settled) out = std::move(settled);
+    }
+    co_return out;
+  }
+  void stop() override {}
+  async<> close() override { co_return; }
+
+ private:
+  struct Held {
+    std::unique_ptr<Consumer> reader;
+    std::string row;
+  };
+
+  SqlServices services_;
+  SqlOptions options_;
+  std::map<uint64_t, Held> held_;
+  std::set<std::string> rows_;  // held, as JSON
+  uint64_t deliveries_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<Consumer> make_poller(const SqlServices& services, const SqlOptions& options) {
+  return std::make_unique<SqlPoller>(services, options);
+}
+
+}  // namespace drom::sqlc

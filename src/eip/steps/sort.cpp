@@ -1,0 +1,133 @@
+// sort: makes a sorted list the body. Equal items keep their order. Plain.
+#include <algorithm>
+#include <cmath>
+
+#include "drom/spi/step_functions.hpp"
+#include "eip/named_bean.hpp"
+
+namespace drom {
+namespace {
+
+// Items of one family can be compared.
+Value::Kind family_of(const Value& item) {
+  if (item.is_number()) return Value::Kind::integer;
+  return item.is_bytes() ? Value::Kind::text : item.kind();
+}
+
+struct Key {
+  bool present = false;
+  long double number = 0;  // holds every int64 exactly
+  std::string text = {};
+  size_t position = 0;
+  auto operator<=>(const Key&) const = default;
+};
+
+Key key_of(const Value& item, size_t position) {
+  Key key{.present = !item.is_null(), .position = position};
+  if (const int64_t* const whole = item.as_int()) {
+    key.number = static_cast<long double>(*whole);
+  } else if (const WallTime* const time = item.as_time()) {
+    key.number = static_cast<long double>(time->time_since_epoch().count());
+  } else if (item.is_number()) {
+    key.number = std::strtold(item.to_text().c_str(), nullptr);
+    if (std::isnan(key.number)) key.number = HUGE_VALL;
+  } else {
+    key.text = item.to_text();
+  }
+  return key;
+}
+
+Result<List> sorted(const List& items) {
+  std::vector<Key> keys;
+  keys.reserve(items.size());
+  const auto first = std::ranges::find_if_not(items, &Value::is_null);
+  for (const Value& item : items) {
+    if (!item.is_null() && family_of(item) != family_of(*first))
+      return Error(ErrorKind::data,
+                   "cannot sort item " + std::to_string(keys.size() + 1) + " (" +
+                       std::string(to_string(item.kind())) + ") among items of the kind " +
+                       std::string(to_string(first->kind())),
+                   "convert the items to one type, or name a comparator");
+    keys.push_back(key_of(item, keys.size()));
+  }
+  std::ranges::sort(keys);
+  List out;
+  out.reserve(items.size());
+  for (const Key& key : keys) out.push_back(items[key.position]);
+  return out;
+}
+
+Result<List> sorted(List items, const Comparator& comparator) {
+  try {
+    std::ranges::stable_sort(items, std::cref(comparator.less));
+    return items;
+  } catch (const std::exception& e) {
+    return Error(ErrorKind::bug, std::string("the comparator threw: ") + e.what());
+  } catch (...) {
+    return Error(ErrorKind::bug, "the comparator threw");
+  }
+}
+
+class Sort final : public Processor {
+ public:
+  Sort(ExpressionPtr items, const Comparator* comparator)
+      : items_(std::move(items)), comparator_(comparator) {}
+  void run(Batch& batch, Scope& scope) override {
+    for (Exchange& exchange : batch) {
+      Result<List> list = list_for(exchange, scope);
+      if (list) {
+        exchange.message.body = std::move(*list);
+      } else {
+        exchange.fail(std::move(list.error()));
+      }
+    }
+  }
+
+ private:
+  Result<List> list_for(const Exchange& exchange, const Scope& scope) const {
+    Result<Value> value = items_ ? items_->evaluate(exchange, scope.eval()) : exchange.message.body;
+    if (!value) return std::move(value.error());
+    const List* const items = value->as_list();
+    if (!items)
+      return Error(ErrorKind::data,
+                   "sort needs a list, but the value is " + std::string(to_string(value->kind())),
+                   "cut a text with `tokenize`, or unmarshal it first");
+    return comparator_ ? sorted(*items, *comparator_) : sorted(*items);
+  }
+
+  ExpressionPtr items_;  // null: the body
+  const Comparator* comparator_;
+};
+
+ConfigSpec sort_spec() {
+  ConfigSpec spec;
+  spec.name = "sort";
+  spec.title = "Sort";
+  spec.doc =
+      "Sorts a list and makes it the body: null first, numbers and times by value, texts by code "
+      "point, maps and lists by their JSON. Items of different kinds fail the message.";
+  spec.options = {{.name = "expression",
+                   .type = OptionType::expression,
+                   .doc = "The list; by default the body."},
+                  {.name = "comparator",
+                   .type = OptionType::reference,
+                   .doc = "A bean of the C++ type Comparator that defines the order."}};
+  spec.inline_expression = "expression";
+  spec.example = "- sort:\n    jsonpath: \"$.names\"\n";
+  return spec;
+}
+
+Step make_sort(const StepSpec&, const Config& config, BuildContext& context) {
+  const Comparator* const comparator =
+      config.has("comparator") ? named_bean<Comparator>(config, "comparator", "comparator", context)
+                               : nullptr;
+  return Step(std::make_unique<Sort>(config.expression("expression"), comparator));
+}
+
+}  // namespace
+
+void register_sort_step(Registry& registry) {
+  registry.add(StepInfo{"sort", sort_spec, make_sort});
+}
+
+}  // namespace drom

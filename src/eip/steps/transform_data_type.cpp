@@ -1,0 +1,156 @@
+// transformDataType: converts a message to a named data type, by a registered function or by one of
+// Camel's general transformers.
+#include <algorithm>
+#include <array>
+
+#include "drom/base/json.hpp"
+#include "drom/spi/build_context.hpp"
+#include "eip/body_type.hpp"
+#include "model/body_text.hpp"
+
+namespace drom {
+namespace {
+
+Result<Value> as_text(Exchange& exchange, const Scope&) {
+  const Value& body = exchange.message.body;
+  return body.is_null() ? body : convert(body, BodyType::text);
+}
+
+Result<Value> as_bytes(Exchange& exchange, const Scope&) {
+  const Value& body = exchange.message.body;
+  return body.is_null() ? body : convert(body, BodyType::bytes);
+}
+
+Result<Value> as_tree(Exchange& exchange, const Scope&) {
+  const Value& body = exchange.message.body;
+  if (body.is_null()) return Value(Object());
+  if (!body.is_text() && !body.is_bytes()) return body;
+  std::string buffer;
+  const Result<std::string_view> text = text_to_parse(body, buffer);
+  return text ? parse_json(*text) : text.error();
+}
+
+Result<Value> as_json(Exchange& exchange, const Scope& scope) {
+  const Value& body = exchange.message.body;
+  if (!body.is_text() && !body.is_bytes()) return Value(to_json(body));
+  if (Result<Value> checked = as_tree(exchange, scope); !checked) return checked;
+  std::string buffer;
+  return Value(*text_to_parse(body, buffer));
+}
+
+// The attributes of a CloudEvent, from the headers CamelCloudEvent* or Camel's defaults.
+Object event_attributes(const Exchange& exchange, const Scope& scope) {
+  Object out;
+  const auto add = [&](const char* name, const std::string& header, const Value& fallback) {
+    const Value* const given = exchange.message.headers.find("CamelCloudEvent" + header);
+    if (given || !fallback.is_null()) out.append(name, (given ? *given : fallback).to_text());
+  };
+  add("specversion", "Version", "1.0");
+  add("id", "ID", std::string(scope.env.instance()) + "-" + std::to_string(exchange.serial));
+  add("type", "Type", "org.apache.camel.event");
+  add("source", "Source", "org.apache.camel");
+  add("subject", "Subject", Value());
+  add("time", "Time", to_iso8601(exchange.created));
+  add("datacontenttype", "DataContentType", Value());
+  return out;
+}
+
+Result<Value> as_binary_event(Exchange& exchange, const Scope& scope) {
+  Headers& headers = exchange.message.headers;
+  for (const auto& [name, value] : event_attributes(exchange, scope)) {
+    const std::string header = name == "datacontenttype" ? "Content-Type" : "ce-" + name;
+    if (!headers.find(header)) headers.set(header, value);
+  }
+  if (!headers.find("Content-Type")) headers.set("Content-Type", "application/json");
+  return exchange.message.body;
+}
+
+Result<Value> as_json_event(Exchange& exchange, const Scope& scope) {
+  const Value& body = exchange.message.body;
+  Object event = event_attributes(exchange, scope);
+  const std::string_view type = exchange.message.headers.text("Content-Type");
+  if (!event.find("datacontenttype"))
+    event.append("datacontenttype", type.empty() ? "application/json" : type);
+  const bool json = event.find("datacontenttype")->raw().find("json") != std::string_view::npos;
+  Result<Value> data = json && !body.is_null() ? as_tree(exchange, scope) : body;
+  if (!data) data = body;
+  const bool binary = data->is_bytes() && !data->is_readable();
+  event.append(binary ? "data_base64" : "data", std::move(*data));
+  return Value(to_json(std::move(event)));
+}
+
+struct DataType {
+  std::string_view name;
+  std::string_view content_type;  // empty: the function decides
+  Result<Value> (*body)(Exchange&, const Scope&);
+};
+constexpr std::array kTypes = {
+    DataType{"text-plain", "text/plain", as_text},
+    DataType{"application-octet-stream", "application/octet-stream", as_bytes},
+    DataType{"application-json", "application/json", as_json},
+    DataType{"application-x-struct", "application/x-struct", as_tree},
+    DataType{"application-cloudevents+json", "application/cloudevents+json", as_json_event},
+    DataType{"http:application-cloudevents", "", as_binary_event},
+};
+
+class ToDataType final : public Processor {
+ public:
+  explicit ToDataType(const DataType& type) : type_(type) {}
+  void run(Batch& batch, Scope& scope) override {
+    for (Exchange& exchange : batch) {
+      Result<Value> body = type_.body(exchange, scope);
+      if (!body) {
+        exchange.fail(std::move(body.error()));
+        continue;
+      }
+      exchange.message.body = std::move(*body);
+      if (!type_.content_type.empty())
+        exchange.message.headers.set("Content-Type", type_.content_type);
+    }
+  }
+
+ private:
+  const DataType& type_;
+};
+
+ConfigSpec data_type_spec() {
+  ConfigSpec spec;
+  spec.name = "transformDataType";
+  spec.title = "Transform Data Type";
+  spec.doc =
+      "Converts the message to a data type. It calls the C++ function that is registered as "
+      "`FROM->TO`, else the one registered as `TO`, else a built-in transformer:";
+  for (const DataType& type : kTypes) spec.doc += " `" + std::string(type.name) + "`,";
+  spec.doc.back() = '.';
+  spec.options = {{.name = "fromType", .doc = "The data type that the message has."},
+                  {.name = "toType", .doc = "The data type that it gets.", .required = true}};
+  spec.example = "- transformDataType:\n    toType: application-json\n";
+  return spec;
+}
+
+Step make_data_type(const StepSpec&, const Config& config, BuildContext& context) {
+  const std::string& written = config.text("toType");
+  for (const std::string& name : {config.text("fromType") + "->" + written, written})
+    if (const ProcessFunction* const function = context.registry().processor(name))
+      return make_process_step(*function);
+  std::string name =
+      written.starts_with("camel:") ? written.substr(written.find(':') + 1) : written;
+  std::ranges::replace(name, '/', '-');
+  std::string known;
+  for (const DataType& type : kTypes) {
+    if (iequals(type.name, name)) return Step(std::make_unique<ToDataType>(type));
+    known += std::string(type.name) + ", ";
+  }
+  context.diagnostics().error("E0502", config.where("toType"),
+                              "no transformer makes the data type '" + written + "'",
+                              "use " + known + "or register one with Registry::bind_processor");
+  return Step();
+}
+
+}  // namespace
+
+void register_transform_data_type_step(Registry& registry) {
+  registry.add(StepInfo{"transformDataType", data_type_spec, make_data_type});
+}
+
+}  // namespace drom
