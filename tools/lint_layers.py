@@ -18,7 +18,8 @@ PURE = {"machines": {"base", "machines"}, "outbox/machine": {"base", "machines",
 OWN_NAMES = {"net": {"http"}, "sql": {"sql"}, "outbox": {"outbox"}}
 # Also words of the middle: keys of the schema, placeholders, options of polling sources.
 COMMON_WORDS = {"bean", "language", "scheduler"}
-NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language"}
+NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language",
+                "src/eip/steps/transform_data_type.cpp": "Camel's data type http:application-cloudevents"}
 
 
 def layer_of(path: str) -> str | None:

@@ -4,6 +4,7 @@
 
 #include "config/option_value.hpp"
 #include "drom/spi/route_specs.hpp"
+#include "eip/from_variable.hpp"
 #include "eip/unbatched.hpp"
 #include "engine/around/arounds.hpp"
 #include "engine/catalog.hpp"
@@ -126,6 +127,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
   std::unique_ptr<RoutePolicy> policy = build_policy(spec, context, configurations, counters);
   Holders::current_route(context_).errors = policy.get();
   std::unique_ptr<Pipeline> pipeline = arounds.build_body(spec.steps);
+  FromVariable::prepend(*pipeline, from);
   out.runner->set_completions(arounds.end_route());
   out.runner->set_body(std::move(pipeline), std::move(policy));
   return out;

@@ -96,6 +96,7 @@ constexpr std::array kClasses = {
     JavaClass{"JsonValidationException", "ValidationException", kNone, ErrorKind::data},
     JavaClass{"NoJsonBodyValidationException", "ValidationException", kNone, ErrorKind::data},
     JavaClass{"NoJsonHeaderValidationException", "ValidationException", kNone, ErrorKind::data},
+    JavaClass{"PredicateValidationException", "ValidationException", kNone, ErrorKind::data},
     JavaClass{"InvalidPayloadException", "CamelExchangeException", kData, ErrorKind::data},
     JavaClass{"ExchangeTimedOutException", "CamelExchangeException", kTimeout, ErrorKind::timeout},
     JavaClass{"ClosedCorrelationKeyException", "CamelExchangeException", kNone},

@@ -5,5 +5,5 @@
           untilCheck: ready
           steps:
             - log: group
-      - script:
-          groovy: "x = 1"
+      - tokenizer:
+          langChain4jWordTokenizer: {}
