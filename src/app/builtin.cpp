@@ -1,3 +1,4 @@
+#include "app/kamelet_finder.hpp"
 #include "drom/app.hpp"
 #include "eip/steps.hpp"
 #include "rest/routes.hpp"
@@ -14,6 +15,7 @@ void register_builtin(Registry& registry) {
   register_steps(registry);
   register_plugins(registry);
   registry.add_expander({"rest", expand_rests});
+  register_kamelet_finder(registry);
   sql::register_sql(registry);
   register_sql_idempotent(registry);
   register_memory_idempotent_repository(registry);

@@ -24,7 +24,8 @@ constexpr ErrorCode kCodes[] = {
     {"E0107", "too large",
      "The file has more than 1 MiB, more than 100000 values, or is nested more than 100 levels "
      "deep."},
-    {"E0108", "several documents", "A route file is one list; `---` starts a second document."},
+    {"E0108", "several documents",
+     "A route file is one list; only resources with a `kind` can be separated by `---`."},
     // Options and placeholders.
     {"E0201", "unknown option",
      "The node or the component has no option of this name; options are case-sensitive."},
@@ -46,7 +47,7 @@ constexpr ErrorCode kCodes[] = {
      "environment, and has no default."},
     {"E0210", "placeholder cannot be read",
      "`{{` without `}}`, properties that lead back to themselves, or `{{!name}}` of a property "
-     "that is neither true nor false."},
+     "that is neither true nor false; or the provider of a vault failed."},
     {"E0211", "application.properties cannot be read",
      "The file is no UTF-8 text, or one of its lines is no property."},
     {"E0212", "wrong property",
@@ -119,6 +120,10 @@ constexpr ErrorCode kCodes[] = {
      "The bean refused its properties, or what they name is not there."},
     {"E0411", "unknown routeConfiguration", "`routeConfigurationId` names no routeConfiguration."},
     {"E0413", "wrong delay pattern", "`delayPattern` is written like `5:1000;10:5000`."},
+    {"E0420", "unknown kamelet or template",
+     "No loaded file defines it, there is no `NAME.kamelet.yaml` nearby, and none is built in."},
+    {"E0421", "kamelet cannot be expanded",
+     "A kamelet is written out when the routes are loaded. It cannot use itself or be chosen by a message, and the result has a size limit."},
     // Errors reported by steps.
     {"E0501", "template cannot be read",
      "A text with `${...}` in it is no valid simple expression."},

@@ -1,6 +1,6 @@
 #include <algorithm>
-#include <array>
 
+#include "config/placeholder_functions.hpp"
 #include "drom/config/config.hpp"
 
 namespace drom {
@@ -8,11 +8,8 @@ namespace {
 
 constexpr size_t kDepthMax = 20;
 constexpr size_t kTextMax = size_t{1} << 20;
-
-// Camel's functions that read vaults, services and beans.
-constexpr std::array<std::string_view, 12> kNotSupported = {
-    "bean", "service", "service.host", "service.port", "service.name", "aws",
-    "gcp",  "azure",   "hashicorp",    "secret",       "configmap",    "cyberark"};
+constexpr size_t kNestingMax = 64;
+constexpr size_t kLookupsMax = 200'000;
 
 // The end of the placeholder that starts with the `{{` at `at`: the matching `}}`.
 size_t closing(std::string_view text, size_t at) {
@@ -43,6 +40,14 @@ size_t find_outside(std::string_view text, char c) {
   return std::string_view::npos;
 }
 
+// The colon before the default. {{hashicorp:engine:name}} has one in its argument.
+size_t default_sign(std::string_view function, std::string_view argument) {
+  const size_t first = find_outside(argument, ':');
+  if (function != "hashicorp" || first == std::string_view::npos) return first;
+  const size_t second = find_outside(argument.substr(first + 1), ':');
+  return second == std::string_view::npos ? second : first + 1 + second;
+}
+
 bool equals_ignoring_case(std::string_view a, std::string_view lower) {
   return std::equal(a.begin(), a.end(), lower.begin(), lower.end(), [](char x, char y) {
     return (x >= 'A' && x <= 'Z' ? static_cast<char>(x + ('a' - 'A')) : x) == y;
@@ -67,7 +72,11 @@ class Resolver {
         if (end == std::string_view::npos)
           return fail(text, at, "'{{' is never closed",
                       "add the missing '}}', or write \\{{ for the signs themselves");
+        if (++nesting_ > kNestingMax || ++lookups_ > kLookupsMax)
+          return fail(text, at, "placeholders are nested too deeply, or are too many",
+                      "give some of the properties a value of their own");
         std::optional<std::string> value = placeholder(text, at, text.substr(at + 2, end - at - 2));
+        --nesting_;
         // An unset {{?name}} is empty inside other text, and no value at all when alone.
         const bool alone = at == 0 && end + 2 == text.size();
         if (failed_ || (!value && alone)) return std::nullopt;
@@ -123,24 +132,29 @@ class Resolver {
     std::string_view function;
     if (colon != std::string_view::npos) {
       const std::string_view before = inner.substr(0, colon);
-      if (std::find(kNotSupported.begin(), kNotSupported.end(), before) != kNotSupported.end())
-        return fail(text, at,
-                    "the placeholder function '" + std::string(before) +
-                        "' is known in Camel, not supported yet",
-                    "use {{key}} with application.properties or -D, or {{env:NAME}}", "E0303");
-      if (before == "env" || before == "sys") {
+      if (before == "env" || before == "sys" || is_placeholder_function(before)) {
         function = before;
         inner.remove_prefix(colon + 1);
-        colon = find_outside(inner, ':');
+        colon = default_sign(function, inner);
       }
     }
-    const std::optional<std::string> key = resolve(inner.substr(0, colon));
+    std::optional<std::string> key = resolve(inner.substr(0, colon));
     if (!key) return std::nullopt;
     if (key->empty())
       return fail(text, at, "the placeholder " + written + " has no name", "write {{name}}");
 
-    std::optional<std::string> value = look_up(function, *key);
-    if (value && nested) value = resolve_value(text, at, *key, *value);
+    // {{aws:name:default@version}}
+    if (const size_t version = inner.find('@', colon);
+        is_cloud_vault(function) && version != std::string_view::npos) {
+      *key += inner.substr(version);
+      inner = inner.substr(0, version);
+    }
+    const bool needed = !optional && colon == std::string_view::npos;
+    const bool called = is_placeholder_function(function);
+    std::optional<std::string> value =
+        called ? call(text, at, function, *key, needed) : look_up(function, *key);
+    if (value && nested && (!called || function == "bean"))
+      value = resolve_value(text, at, *key, *value);
     if (failed_) return std::nullopt;
     if (!value && colon != std::string_view::npos) value = resolve(inner.substr(colon + 1));
     if (!value) {
@@ -154,6 +168,21 @@ class Resolver {
         text, at,
         "the property '" + *key + "' is neither true nor false, so " + written + " has no opposite",
         "write {{" + *key + "}}, or give the property true or false");
+  }
+
+  std::optional<std::string> call(std::string_view text, size_t at, std::string_view function,
+                                  const std::string& key, bool needed) {
+    const std::optional<Result<std::string>> result = source_.call(function, key);
+    const std::string subject = "the " + std::string(function) + " entry '" + key + "'";
+    if (!result)
+      return fail(text, at, subject + " can only be read by routes",
+                  "use {{key}} with application.properties or -D, or {{env:NAME}}", "E0303");
+    if (result->ok()) return **result;
+    const Error& error = result->error();
+    if (error.kind == kValueAbsent && !needed) return std::nullopt;
+    const bool absent = error.kind == kValueAbsent || error.kind == kProviderAbsent;
+    return fail(text, at, subject + " has no value: " + error.what, error.hint,
+                absent ? "E0209" : "E0210");
   }
 
   std::optional<std::string> look_up(std::string_view function, const std::string& key) const {
@@ -189,6 +218,8 @@ class Resolver {
   const Location& where_;
   Diagnostics& diagnostics_;
   std::vector<std::string> open_;
+  size_t nesting_ = 0;
+  size_t lookups_ = 0;
   bool failed_ = false;
 };
 
@@ -202,6 +233,8 @@ std::optional<std::string> resolve_placeholders(std::string_view text, const Pro
 }
 
 std::optional<std::string> resolved_property(const PropertySource& source, std::string_view key) {
+  // A key can come from a message, and must not call a function.
+  if (key.find(':') != std::string_view::npos) return source.property(key);
   Diagnostics undefined;
   return resolve_placeholders("{{?" + std::string(key) + "}}", source, Location(), undefined);
 }

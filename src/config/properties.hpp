@@ -14,7 +14,15 @@
 
 namespace drom {
 
-class PropertyTable final : public PropertySource {
+// Implemented by a PropertySource that can list its properties.
+class PropertyList {
+ public:
+  virtual ~PropertyList() = default;
+  virtual std::vector<std::string> names() const = 0;  // all but the environment
+  virtual bool is_from_file(std::string_view key) const = 0;
+};
+
+class PropertyTable final : public PropertySource, public PropertyList {
  public:
   using Environment = std::function<std::optional<std::string>(std::string_view name)>;
 
@@ -29,7 +37,10 @@ class PropertyTable final : public PropertySource {
   std::optional<std::string> property(std::string_view key) const override;
   // Tries the exact name, then upper case with `_` for other characters.
   std::optional<std::string> environment(std::string_view name) const override;
-  std::vector<std::string> names() const;  // all but the environment
+  std::vector<std::string> names() const override;
+  bool is_from_file(std::string_view key) const override {
+    return files_.contains(key) && !defines_.contains(key);
+  }
 
  private:
   Environment environment_;

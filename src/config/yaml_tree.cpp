@@ -62,7 +62,16 @@ class TreeBuilder final : public YAML::EventHandler {
                          [](char c) { return static_cast<unsigned char>(c) < 0x80; });
   }
 
-  YamlNode take() { return std::move(root_); }
+  // Several Kubernetes resources are returned as one of the kind List.
+  YamlNode take() {
+    if (roots_.size() <= 1) return roots_.empty() ? YamlNode() : std::move(roots_.front());
+    const Location where = roots_.front().where;
+    YamlNode list{YamlNode::Kind::map, where, {}, false, {}, {}};
+    list.entries.push_back({"kind", where, {YamlNode::Kind::scalar, where, "List", true, {}, {}}});
+    list.entries.push_back(
+        {"items", where, {YamlNode::Kind::list, where, {}, false, std::move(roots_), {}}});
+    return list;
+  }
   size_t byte(const YAML::Mark& mark) const {
     const auto line = source_.byte({static_cast<uint32_t>(std::max(mark.line, 0)) + 1, 1});
     return line ? *line + static_cast<size_t>(std::max(mark.column, 0)) : 0;
@@ -143,7 +152,7 @@ class TreeBuilder final : public YAML::EventHandler {
   }
 
   void check(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor) {
-    if (documents_ > 1)
+    if (documents_ > 1 && open_.empty() && (roots_.empty() || !roots_.back().find("kind")))
       stop("E0108", start_.line > 0 ? start_ : locate(mark), "a second document starts here",
            "a route file is one list: remove the '---', or use several files");
     if (anchor != YAML::NullAnchor && !copies_) refuse_anchor(mark);
@@ -203,7 +212,7 @@ class TreeBuilder final : public YAML::EventHandler {
 
   void add(YamlNode node) {
     if (open_.empty()) {
-      root_ = std::move(node);
+      roots_.push_back(std::move(node));
       return;
     }
     Open& parent = open_.back();
@@ -251,7 +260,7 @@ class TreeBuilder final : public YAML::EventHandler {
   Location start_;
   Location last_name_;
   std::vector<Open> open_;
-  YamlNode root_;
+  std::vector<YamlNode> roots_;
 };
 
 }  // namespace

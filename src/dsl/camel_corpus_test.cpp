@@ -1,18 +1,22 @@
-// Route files of public Camel projects, read where they lie (DROM_CAMEL_CORPUS, or the folder
-// shared/ beside the repository); skipped where there are none. Whatever fails must fail because of
-// something that Camel has and Dromedary has not yet, or because the file is wrong for Camel too.
+// Builds the route files and kamelets of public Camel projects, each alone and with `--stub '*'`.
+// Nothing is started. They are read from DROM_CAMEL_CORPUS or shared/corpus/camel-yaml beside the
+// repository; without them the test is skipped.
+//
+// tests/golden/camel_corpus.tsv lists the files that do not load: verdict, file, first error.
+// DROM_GOLDEN_UPDATE=1 rewrites it and keeps the verdicts. A new line gets `lacking`; change that
+// to `invalid` if Camel 4 refuses the file too.
 #include <gtest/gtest.h>
 
-#include <algorithm>
 #include <cstdlib>
 #include <filesystem>
 #include <fstream>
-#include <map>
 #include <set>
-#include <sstream>
 
 #include "drom/app.hpp"
 #include "dsl/yaml_reader.hpp"
+#include "dsl/yaml_templates.hpp"
+#include "rt/files/text_file.hpp"
+#include "spi/route_template.hpp"
 
 namespace drom {
 namespace {
@@ -23,64 +27,78 @@ fs::path corpus() {
   if (const char* given = std::getenv("DROM_CAMEL_CORPUS")) return given;
   const fs::path repository(DROM_SOURCE_DIR);
   for (const fs::path& parent : {repository.parent_path(), repository.parent_path().parent_path()})
-    if (fs::is_directory(parent / "shared/corpus/camel-yaml/route"))
-      return parent / "shared/corpus/camel-yaml/route";
+    if (fs::is_directory(parent / "shared/corpus/camel-yaml"))
+      return parent / "shared/corpus/camel-yaml";
   return {};
 }
 
-std::string read_text(const fs::path& file) {
-  std::ifstream in(file, std::ios::binary);
-  std::stringstream out;
-  out << in.rdbuf();
-  return out.str();
+// A kamelet is built only where it is used. Required parameters get their example.
+RouteSpec user_of(const RouteTemplateSpec& kamelet, const std::string& text) {
+  Diagnostics ignored;
+  const YamlNode root = parse_yaml(text, nullptr, ignored).value_or(YamlNode());
+  RouteSpec route;
+  route.steps.emplace_back().name = "to";
+  const bool target = kamelet.route.from.text("uri").starts_with("kamelet:source");
+  (target ? route.from : route.steps[0]).set("uri", "seda:corpus");
+  StepSpec& use = (target ? route.steps[0] : route.from).set("uri", "kamelet:" + kamelet.id);
+  for (const TemplateParameter& parameter : kamelet.parameters) {
+    if (!parameter.required || parameter.fallback) continue;
+    const auto& example =
+        below(root, {"spec", "definition", "properties", parameter.name, "example"});
+    OptionText& value = use.parameters.emplace_back();
+    value.name = parameter.name;
+    value.text = example.text.empty() ? "1" : example.text;
+  }
+  return route;
 }
 
-TEST(CamelCorpus, IsReadExceptForWhatIsNotSupportedYet) {
-  const fs::path folder = corpus();
-  if (folder.empty())
-    GTEST_SKIP()
-        << "no Camel route files beside the repository; set DROM_CAMEL_CORPUS to a folder of them";
-  Registry registry;
-  register_builtin(registry);
-  // E0303: known in Camel. E0304: the form of before 3.15. The rest: options of Camel that we lack,
-  // and files that are wrong.
-  std::map<std::string, int> codes;
-  std::map<std::string, int> problems;
-  int files = 0;
-  int fine = 0;
-  int only_missing_features = 0;
-  for (const auto& entry : fs::directory_iterator(folder)) {
-    if (entry.path().extension() != ".yaml") continue;
-    ++files;
-    ContextSpec spec;
-    Diagnostics diagnostics;
-    if (read_yaml(read_text(entry.path()), entry.path().filename().string(), registry, spec,
-                  diagnostics)) {
-      ++fine;
-      EXPECT_FALSE(spec.routes.empty() && spec.beans.empty() && spec.configurations.empty() &&
-                   spec.on_exceptions.empty() && spec.error_handler.name.empty() &&
-                   spec.rests.empty())
-          << entry.path().filename();
-      continue;
-    }
-    std::set<std::string> here;
-    for (const Diagnostic& item : diagnostics.items()) {
-      if (item.severity != Severity::error) continue;
-      ++problems[item.code + " " + item.what];
-      here.insert(item.code);
-    }
-    for (const std::string& code : here) ++codes[code];
-    only_missing_features += here == std::set<std::string>{"E0303"} ? 1 : 0;
+// Empty if the file loads.
+std::string first_error(const fs::path& file, bool kamelet) {
+  EngineOptions options;
+  options.will_start = false;
+  options.stub_schemes = {"*"};
+  App app(std::move(options));
+  const std::string text = file::read_text(file).value_or("");
+  ContextSpec spec;
+  read_yaml(text, file, app.registry(), spec, app.engine().diagnostics());
+  if (kamelet && !spec.templates.empty()) spec.routes.push_back(user_of(*spec.templates[0], text));
+  app.engine().add(std::move(spec));
+  app.build();
+  std::string out;
+  for (const Diagnostic& item : app.engine().diagnostics().items()) {
+    EXPECT_NE(item.code, "E0406") << "a step of Camel is called unknown: " << item.what;
+    if (out.empty() && item.severity == Severity::error)
+      out = item.code + " " + item.what.substr(0, item.what.find('\n'));
   }
-  if (std::getenv("DROM_CORPUS_REPORT")) {
-    for (const auto& [code, count] : codes) std::printf("%5d files  %s\n", count, code.c_str());
-    for (const auto& [problem, count] : problems) std::printf("%5d  %s\n", count, problem.c_str());
-    std::printf("%d files, %d read, %d lack only features\n", files, fine, only_missing_features);
+  return out;
+}
+
+TEST(CamelCorpus, LoadsWithStubsExceptForTheListedFiles) {
+  if (corpus().empty())
+    GTEST_SKIP() << "set DROM_CAMEL_CORPUS to a folder with route/ and kamelet/";
+  const std::string list = DROM_SOURCE_DIR "/tests/golden/camel_corpus.tsv";
+  const std::string expected = file::read_text(list).value_or("");
+  std::string actual;
+  for (const auto& [kind, percent] : {std::pair<std::string, int>{"route", 95}, {"kamelet", 85}}) {
+    int loaded = 0;
+    int valid = 0;
+    for (const fs::path& file : std::set<fs::path>(fs::directory_iterator(corpus() / kind), {})) {
+      const std::string error = first_error(file, kind == "kamelet");
+      const std::string name = "\t" + kind + "/" + file.filename().string() + "\t";
+      const bool invalid = expected.find("invalid" + name) != std::string::npos;
+      if (!error.empty()) actual += (invalid ? "invalid" : "lacking") + name + error + "\n";
+      loaded += error.empty() ? 1 : 0;
+      valid += error.empty() || !invalid ? 1 : 0;
+    }
+    std::printf("%s: %d of %d valid files load\n", kind.c_str(), loaded, valid);
+    EXPECT_GT(valid, 0) << kind;
+    EXPECT_GE(loaded * 100, valid * percent) << kind;
   }
-  EXPECT_GT(files, 0);
-  // No name may be called unknown that Camel knows.
-  EXPECT_EQ(codes["E0406"], 0);
-  EXPECT_GE((fine + only_missing_features) * 100, files * 90) << fine << " of " << files << " read";
+  if (std::getenv("DROM_GOLDEN_UPDATE")) {
+    std::ofstream(list) << actual;
+  } else {
+    EXPECT_EQ(actual, expected) << "if this is intended, run with DROM_GOLDEN_UPDATE=1";
+  }
 }
 
 }  // namespace

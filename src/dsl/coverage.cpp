@@ -29,6 +29,7 @@ constexpr Section kSections[] = {
 
 bool has(const Registry& registry, Kind kind, std::string_view name) {
   if (kind != Kind::item) return catalog::is_here(registry, kind, name);
+  if (name == "Kamelet" || name == "KameletBinding" || name == "Pipe") return true;
   return std::ranges::count(route_file_items(), name) > 0;
 }
 

@@ -7,6 +7,7 @@
 #include "drom/spi/route_specs.hpp"
 #include "dsl/coverage.hpp"
 #include "dsl/schema.hpp"
+#include "spi/route_template.hpp"
 
 namespace drom {
 namespace {
@@ -72,9 +73,10 @@ std::vector<ReferenceEntry> reference_entries(const Registry& registry) {
     const BeanInfo& info = *registry.bean_type(type);
     out.push_back({ReferenceKind::bean, info.spec(), info.aliases});
   }
-  for (ConfigSpec (*spec)() : {from_spec, route_spec, on_exception_spec, default_error_handler_spec,
-                               dead_letter_channel_spec, no_error_handler_spec,
-                               route_configuration_spec, rest_spec, rest_configuration_spec})
+  for (ConfigSpec (*spec)() :
+       {from_spec, route_spec, on_exception_spec, default_error_handler_spec,
+        dead_letter_channel_spec, no_error_handler_spec, route_configuration_spec, rest_spec,
+        rest_configuration_spec, route_template_spec, templated_route_spec})
     out.push_back({ReferenceKind::route, spec(), {}});
   for (const std::string& name : registry.format_names())
     out.push_back({ReferenceKind::format, registry.format(name)->spec(), {}});

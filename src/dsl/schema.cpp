@@ -3,6 +3,7 @@
 #include "drom/base/json.hpp"
 #include "drom/spi/route_specs.hpp"
 #include "dsl/schema_node.hpp"
+#include "spi/route_template.hpp"
 
 namespace drom {
 namespace {
@@ -94,6 +95,7 @@ Value bean(const Registry& registry, Definitions& definitions) {
   Object properties;
   properties.set("name", schema::one_of_types({"string"}));
   properties.set("type", schema::one_of_types({"string"}));
+  properties.set("constructors", schema::one_of_types({"object"}));
   properties.set("properties", schema::one_of_types({"object", "null"}));
   Object out = closed_object(std::move(properties));
   out.set("required", List{Value("name"), Value("type")});
@@ -131,7 +133,14 @@ Value items(const Registry& registry, Definitions& definitions) {
   out.set("deadLetterChannel", reference("deadLetterChannel"));
   out.set("routeConfiguration", with_property(definitions.node(route_configuration_spec()),
                                               "errorHandler", reference("errorHandler"), false));
-  out.set("beans", list_of(bean(registry, definitions)));
+  const Value beans = definitions.set("beans", list_of(bean(registry, definitions)));
+  out.set("beans", beans);
+  Value pattern = with_property(definitions.node(route_template_spec()), "beans", beans, false);
+  for (const char* const body : {"from", "route"})
+    pattern = with_property(std::move(pattern), body, *out.find(body), false);
+  out.set("routeTemplate", std::move(pattern));
+  out.set("templatedRoute",
+          with_property(definitions.node(templated_route_spec()), "beans", beans, false));
   out.set("rest", definitions.node(rest_spec()));
   out.set("restConfiguration", definitions.node(rest_configuration_spec()));
   return single(std::move(out));

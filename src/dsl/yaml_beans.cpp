@@ -3,13 +3,31 @@
 
 #include "dsl/yaml_node_reader.hpp"
 #include "dsl/yaml_routes.hpp"
+#include "engine/stand_ins.hpp"
 
 namespace drom {
 namespace {
 
-constexpr std::array<std::string_view, 9> kJavaOnly = {
-    "constructors", "factoryBean",   "factoryMethod", "builderClass",  "builderMethod",
-    "initMethod",   "destroyMethod", "script",        "scriptLanguage"};
+constexpr std::array<std::string_view, 8> kJavaOnly = {
+    "factoryBean", "factoryMethod", "builderClass", "builderMethod",
+    "initMethod",  "destroyMethod", "script",       "scriptLanguage"};
+
+// The engine starts and stops every bean itself.
+bool is_lifecycle(const YamlEntry& entry) {
+  const std::string& method = entry.value.text;
+  if (entry.name == "initMethod") return method == "start" || method == "init";
+  return entry.name == "destroyMethod" && (method == "close" || method == "stop");
+}
+
+// The older form of a map: a list of {key, value}.
+YamlNode as_map(YamlNode node) {
+  const auto is_pair = [](const YamlNode& item) { return item.find("key") && item.find("value"); };
+  if (!node.is_list() || !std::ranges::all_of(node.items, is_pair)) return node;
+  node.kind = YamlNode::Kind::map;
+  for (const YamlNode& item : node.items)
+    node.entries.push_back({item.find("key")->text, item.where, *item.find("value")});
+  return node;
+}
 
 void read_bean(const YamlNode& node, ContextSpec& out, YamlContext& context) {
   if (!node.is_map()) {
@@ -18,7 +36,9 @@ void read_bean(const YamlNode& node, ContextSpec& out, YamlContext& context) {
   }
   BeanSpec bean;
   bean.where = node.where;
+  Trial trial(context.registry, context.diagnostics);
   for (const YamlEntry& entry : node.entries) {
+    if (is_lifecycle(entry)) continue;
     if (entry.name == "name" || entry.name == "type") {
       if (entry.value.is_list() || entry.value.is_map()) {
         context.wrong_kind(entry.value, "'" + entry.name + "' of a bean", "a text");
@@ -30,17 +50,20 @@ void read_bean(const YamlNode& node, ContextSpec& out, YamlContext& context) {
         bean.type = type.starts_with("#class:") ? type.substr(7) : type;
         bean.type_where = entry.value.where;
       }
-    } else if (entry.name == "properties") {
-      read_flat(entry.value, "", "'properties'", bean.properties, context);
+    } else if (entry.name == "constructors") {
+      read_flat(entry.value, "", "'constructors'", bean.constructors, context);
+    } else if (entry.name == "properties" || entry.name == "property") {
+      read_flat(as_map(entry.value), "", "'properties'", bean.properties, context);
     } else if (std::find(kJavaOnly.begin(), kJavaOnly.end(), entry.name) != kJavaOnly.end()) {
       context.error("E0303", entry.name_where,
                     "'" + entry.name + "' of a bean is known in Camel, not supported",
-                    "beans are made from `properties` alone");
+                    "beans are made from `properties` and `constructors`");
     } else {
       context.error("E0201", entry.name_where, "unknown option '" + entry.name + "' for a bean",
                     did_you_mean(entry.name, {"name", "type", "properties"}));
     }
   }
+  if (trial.excuse(StandIn::nothing)) return;
   if (bean.name.empty())
     context.error("E0202", node.where, "the bean needs 'name'", "routes refer to it by this name");
   if (bean.type.empty())

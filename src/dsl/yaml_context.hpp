@@ -40,6 +40,10 @@ class YamlContext {
     warn_old_spelling(entry, modern);
     return modern;
   }
+  // True if the entry has this name, in either spelling.
+  bool is(const YamlEntry& entry, std::string_view name) {
+    return modern_name(entry, [&](const std::string& other) { return other == name; }) == name;
+  }
 
  private:
   static std::string camel_case(const std::string& name);  // "set-body" -> "setBody"

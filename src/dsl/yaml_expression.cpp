@@ -43,7 +43,10 @@ std::optional<ExpressionSpec> read_map(const std::string& language, const YamlNo
   const ConfigSpec spec = context.registry.languages().options(language);
   bool trim = trims(language, context);
   bool complete = false;
-  for (const YamlEntry& entry : map.entries) {
+  for (YamlEntry entry : map.entries) {
+    entry.name = context.modern_name(entry, [&](const std::string& name) {
+      return std::ranges::count(spec.options, name, &OptionSpec::name) > 0;
+    });
     if (entry.name == "expression" || (!spec.scalar.empty() && entry.name == spec.scalar)) {
       if (complete) {
         context.error("E0307", entry.name_where, language + " takes one text",
@@ -147,7 +150,9 @@ std::optional<ExpressionSpec> read_expression(const YamlNode& node, const std::s
     context.error("E0307", node.where, owner + " has no expression", kHint);
     return std::nullopt;
   }
-  const YamlEntry& entry = *expressions.front();
+  YamlEntry entry = *expressions.front();
+  entry.name =
+      context.modern_name(entry, [&](const auto& name) { return names_language(name, context); });
   if (entry.name == "expression" && entry.value.is_map())
     return read_expression(entry.value, owner, context);
   if (names_language(entry.name, context)) return read_language(entry, context);

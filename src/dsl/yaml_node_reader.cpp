@@ -103,7 +103,7 @@ void read_clause(const ConfigSpec& clause, const YamlEntry& entry, StepSpec& out
     spec.where = where;
     // `- when: {...}` inside of `when:` is fine too.
     const bool wrapped =
-        node.is_map() && node.entries.size() == 1 && node.entries[0].name == clause.name;
+        node.is_map() && node.entries.size() == 1 && context.is(node.entries[0], clause.name);
     read_node(clause, wrapped ? node.entries[0].value : node, spec, context);
     out.clauses.push_back(std::move(spec));
   };
@@ -231,7 +231,11 @@ void read_entry(const ConfigSpec& spec, const YamlEntry& entry, StepSpec& out,
       out.options.push_back(text_option(name, entry.value, entry.name_where));
     }
   } else if (has_nested(spec, name)) {
-    read_flat(entry.value, name + ".", "'" + name + "'", out.options, context);
+    YamlNode nested = entry.value;
+    for (YamlEntry& part : nested.entries)
+      part.name = context.modern_name(
+          part, [&](const std::string& n) { return find_option(spec, name + "." + n) != nullptr; });
+    read_flat(nested, name + ".", "'" + name + "'", out.options, context);
     // Editors give every map an id.
     std::erase_if(out.options, [&](const OptionText& given) {
       return given.name == name + ".id" && !find_option(spec, given.name);
@@ -242,7 +246,8 @@ void read_entry(const ConfigSpec& spec, const YamlEntry& entry, StepSpec& out,
                     earlier->reported ? "" : "the first is at " + earlier->where.text());
       return;
     }
-    std::optional<ExpressionSpec> read = read_language(entry, context);
+    std::optional<ExpressionSpec> read =
+        read_language({name, entry.name_where, entry.value}, context);
     if (!read) {
       mark_reported(out, spec.inline_expression);
       return;

@@ -3,6 +3,7 @@
 #include "base/utf8.hpp"
 #include "config/yaml_tree.hpp"
 #include "dsl/yaml_routes.hpp"
+#include "dsl/yaml_templates.hpp"
 
 namespace drom {
 namespace {
@@ -37,6 +38,10 @@ void read_item(const YamlEntry& entry, bool steps_beside, ContextSpec& out, Yaml
     read_handler(entry, out.error_handler, context);
   } else if (name == "routeConfiguration") {
     read_route_configuration(entry, out, context);
+  } else if (name == "routeTemplate") {
+    read_route_template(entry, out, context);
+  } else if (name == "templatedRoute") {
+    read_templated_route(entry, out, context);
   } else if (name == "beans") {
     read_beans(entry, out, context);
   } else if (name == "rest") {
@@ -46,6 +51,39 @@ void read_item(const YamlEntry& entry, bool steps_beside, ContextSpec& out, Yaml
   } else {
     unknown_item(entry, name, context);
   }
+}
+
+void read_root(const YamlNode& root, const Location& start, ContextSpec& out,
+               YamlContext& context) {
+  if (root.is_list()) {
+    read_items(root, out, context);
+  } else if (root.is_null()) {
+    context.error("E0301", start, "the file is empty",
+                  "write a list of routes: `- from:` or `- route:`");
+  } else if (const YamlNode* kind = root.is_map() ? root.find("kind") : nullptr;
+             kind && kind->is_scalar()) {
+    read_resource(root, out, context);
+  } else {
+    const std::string first =
+        root.is_map() && !root.entries.empty() ? root.entries.front().name : "route";
+    context.wrong_kind(root, "a route file", "a list",
+                       "write `- " + first + ":`, with what is inside indented");
+  }
+}
+
+size_t errors_in(const Diagnostics& diagnostics) {
+  size_t out = 0;
+  for (const Diagnostic& item : diagnostics.items())
+    out += item.severity == Severity::error ? 1 : 0;
+  return out;
+}
+
+}  // namespace
+
+std::vector<std::string> route_file_items() {
+  return {
+      "route", "from", "routeConfiguration", "onException",   "errorHandler",  "deadLetterChannel",
+      "beans", "rest", "restConfiguration",  "routeTemplate", "templatedRoute"};
 }
 
 void read_items(const YamlNode& list, ContextSpec& out, YamlContext& context) {
@@ -69,56 +107,6 @@ void read_items(const YamlNode& list, ContextSpec& out, YamlContext& context) {
   }
 }
 
-// Documents of Kubernetes: Camel K's Integration holds a route file in spec.flows.
-void read_resource(const YamlNode& root, const YamlNode& kind, ContextSpec& out,
-                   YamlContext& context) {
-  if (kind.text != "Integration") {
-    context.not_supported(kind.where, "the kind", kind.text,
-                          catalog::find(catalog::Kind::item, kind.text));
-    return;
-  }
-  const YamlNode* const spec = root.find("spec");
-  const YamlNode* const flows = spec ? spec->find("flows") : nullptr;
-  if (flows && flows->is_list()) {
-    read_items(*flows, out, context);
-  } else {
-    context.error("E0301", kind.where, "the Integration has no flows",
-                  "add `spec:` with a list `flows:`");
-  }
-}
-
-void read_root(const YamlNode& root, const Location& start, ContextSpec& out,
-               YamlContext& context) {
-  if (root.is_list()) {
-    read_items(root, out, context);
-  } else if (root.is_null()) {
-    context.error("E0301", start, "the file is empty",
-                  "write a list of routes: `- from:` or `- route:`");
-  } else if (const YamlNode* kind = root.is_map() ? root.find("kind") : nullptr;
-             kind && kind->is_scalar()) {
-    read_resource(root, *kind, out, context);
-  } else {
-    const std::string first =
-        root.is_map() && !root.entries.empty() ? root.entries.front().name : "route";
-    context.wrong_kind(root, "a route file", "a list",
-                       "write `- " + first + ":`, with what is inside indented");
-  }
-}
-
-size_t errors_in(const Diagnostics& diagnostics) {
-  size_t out = 0;
-  for (const Diagnostic& item : diagnostics.items())
-    out += item.severity == Severity::error ? 1 : 0;
-  return out;
-}
-
-}  // namespace
-
-std::vector<std::string> route_file_items() {
-  return {"route", "from", "routeConfiguration", "onException", "errorHandler", "deadLetterChannel",
-          "beans", "rest", "restConfiguration"};
-}
-
 bool read_yaml(std::string_view text, const std::string& file, const Registry& registry,
                ContextSpec& out, Diagnostics& diagnostics) {
   text = without_byte_order_mark(text);
@@ -128,6 +116,7 @@ bool read_yaml(std::string_view text, const std::string& file, const Registry& r
   const std::optional<YamlNode> root = parse_yaml(text, name, diagnostics);
   if (root) {
     YamlContext context(registry, diagnostics);
+    read_modelines(text, Location{name, 1, 1}, out, context);
     read_root(*root, Location{name, 1, 1}, out, context);
   }
   return errors_in(diagnostics) == before;

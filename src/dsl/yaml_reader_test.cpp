@@ -241,8 +241,7 @@ TEST_F(YamlReader, ReadsCamelKIntegrations) {
       "'timer:t', steps: [{log: x}]}\n");
   EXPECT_EQ(spec.routes.size(), 1U);
   EXPECT_EQ(problems("kind: Kamelet\nspec: {}\n"),
-            "E0303@1:7 the kind 'Kamelet' is known in Camel, not supported yet | write the steps "
-            "out as a route");
+            "E0305@1:7 the Kamelet has no template | add `spec.template` with `from:`");
 }
 
 TEST_F(YamlReader, TakesTheOldSpellingWithAWarning) {
@@ -353,7 +352,7 @@ TEST_F(YamlReader, ReportsTheWrongForm) {
 TEST_F(YamlReader, ReportsWrongBeans) {
   EXPECT_EQ(problems("- beans:\n    - type: drom.sqlite\n"),
             "E0202@2:7 the bean needs 'name' | routes refer to it by this name");
-  EXPECT_EQ(problems("- beans:\n    - {name: a, type: t, constructors: {0: x}}\n").substr(0, 10),
+  EXPECT_EQ(problems("- beans:\n    - {name: a, type: t, factoryMethod: x}\n").substr(0, 10),
             "E0303@2:26");
   EXPECT_EQ(problems("- beans:\n    - {name: a, type: t}\n    - {name: a, type: t}\n"),
             "E0313@3:7 the bean name 'a' is used twice | the first is at r.yaml:2:7");

@@ -14,7 +14,7 @@ void take_on_exceptions(YamlNode& from, std::vector<StepSpec>& out, YamlContext&
   const auto steps = std::ranges::find(from.entries, "steps", &YamlEntry::name);
   if (steps == from.entries.end()) return;
   std::erase_if(steps->value.items, [&](const YamlNode& item) {
-    const bool is_one = item.entries.size() == 1 && item.entries[0].name == "onException";
+    const bool is_one = item.entries.size() == 1 && context.is(item.entries[0], "onException");
     if (is_one) read_on_exception(item.entries[0], out, context);
     return is_one;
   });
@@ -74,7 +74,7 @@ void read_route(const YamlEntry& entry, ContextSpec& out, YamlContext& context) 
       has_from = true;
     } else if (part.name == "steps") {
       report_steps_beside_from(part, context);
-    } else if (part.name == "errorHandler") {
+    } else if (context.is(part, "errorHandler")) {
       read_error_handler(part, route.error_handler, context);
     } else {
       read_entry(spec, part, node, context);
@@ -156,7 +156,7 @@ void read_route_configuration(const YamlEntry& entry, ContextSpec& out, YamlCont
   node.where = entry.name_where;
   const ConfigSpec spec = route_configuration_spec();
   for (const YamlEntry& part : entry.value.entries) {
-    if (part.name == "errorHandler") {
+    if (context.is(part, "errorHandler")) {
       read_error_handler(part, configuration.error_handler, context);
     } else if (const auto missing = catalog::find(catalog::Kind::item, part.name);
                missing && !std::ranges::count(spec.clauses, part.name, &ConfigSpec::name)) {
@@ -165,6 +165,9 @@ void read_route_configuration(const YamlEntry& entry, ContextSpec& out, YamlCont
       read_entry(spec, part, node, context);
     }
   }
+  // The engine takes it from there before it builds the handler.
+  if (const OptionText* const precondition = node.find("precondition"))
+    configuration.error_handler.options.push_back(*precondition);
   without(std::move(node.options), "id", configuration.id);
   for (StepSpec& clause : node.clauses) configuration.on_exceptions.push_back(std::move(clause));
   out.configurations.push_back(std::move(configuration));

@@ -4,6 +4,7 @@
 
 #include "dsl/yaml_node_reader.hpp"
 #include "dsl/yaml_reader.hpp"
+#include "engine/stand_ins.hpp"
 
 namespace drom {
 namespace {
@@ -70,9 +71,10 @@ void read_step(const YamlNode& item, std::vector<StepSpec>& out, YamlContext& co
         "E0310", item.entries[i].name_where,
         "'" + item.entries[i].name + "' stands beside the step '" + entry.name + "'",
         "indent it under '" + entry.name + "' if it belongs there, or start a step with '- '");
-  const std::string name = context.modern_name(entry, [&](const std::string& n) {
-    return context.step_spec(n) || catalog::find(catalog::Kind::step, n);
-  });
+  const std::string name =
+      entry.name == "tod" ? "toD" : context.modern_name(entry, [&](const std::string& n) {
+        return context.step_spec(n) || catalog::find(catalog::Kind::step, n);
+      });
   const ConfigSpec* const spec = context.step_spec(name);
   if (!spec) {
     unknown_step(entry, name, context);
@@ -81,7 +83,14 @@ void read_step(const YamlNode& item, std::vector<StepSpec>& out, YamlContext& co
   StepSpec step;
   step.name = name;
   step.where = entry.name_where;
+  Trial trial(context.registry, context.diagnostics);
   read_node(*spec, entry.value, step, context);
+  if (trial.excuse(StandIn::failure)) {
+    std::erase_if(step.options, [](const OptionText& option) {
+      return option.name != "id" && option.name != "disabled";
+    });
+    step = {"process", step.where, step.options, {}, {}, {}, false, trial.failure()};
+  }
   out.push_back(std::move(step));
 }
 

@@ -155,7 +155,7 @@ std::string hint(const Registry& registry, const std::optional<Entry>& entry) {
   return entry->relation == Relation::same && !text.empty() ? "write " + text : text;
 }
 
-Report unknown(const Registry& registry, Kind kind, std::string_view name, std::string_view path) {
+Report unknown(const Registry& registry, Kind kind, std::string_view name) {
   struct Words {
     const char* code;
     std::string what;
@@ -163,12 +163,8 @@ Report unknown(const Registry& registry, Kind kind, std::string_view name, std::
   const Words words = kind == Kind::component ? Words{"E0401", "component"}
                       : kind == Kind::step    ? Words{"E0406", "step"}
                                               : Words{"E0307", "language"};
-  if (const std::optional<Entry> entry = find(kind, name)) {
-    const std::string whole = std::string(name) + ":" + std::string(path.substr(0, path.find('/')));
-    const std::optional<Entry> closer = find(Kind::other, whole);
-    return {"E0303", not_supported("the " + words.what, name),
-            hint(registry, closer ? closer : entry)};
-  }
+  if (const std::optional<Entry> entry = find(kind, name))
+    return {"E0303", not_supported("the " + words.what, name), hint(registry, entry)};
   const char* const more = kind == Kind::language ? "expression " : "";
   std::string use = hint(registry, find(Kind::other, name));
   if (use.empty()) use = nearest_name(registry, kind, name);

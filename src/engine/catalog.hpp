@@ -65,9 +65,8 @@ struct Report {
   std::string hint;
 };
 // Explains a component, step or language that is not registered: it is Camel's, another product's,
-// or misspelt. `path` is the text after a component's name, where Camel names its Kamelets.
-Report unknown(const Registry& registry, Kind kind, std::string_view name,
-               std::string_view path = {});
+// or misspelt.
+Report unknown(const Registry& registry, Kind kind, std::string_view name);
 // The alternative to an endpoint that supports only the other direction: the hint of `error`, or
 // the table's.
 std::string direction_hint(const Registry& registry, Kind kind, const std::string& uri,

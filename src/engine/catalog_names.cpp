@@ -59,7 +59,7 @@ constexpr std::string_view kComponents = R"(
   rest-openapi REST OpenApi
 ! use [platform-http] to receive webhooks; [webhook] here sends them
   webhook Webhook
-> write the steps of the kamelet out
+>
   kamelet Kamelet
 > write the URI out, or a {{placeholder}} for it
   ref Ref
@@ -521,7 +521,7 @@ constexpr std::string_view kSteps = R"(
   routingSlip Routing Slip
 > use [to] with `variableReceive`, which keeps the message beside the reply
   enrich Enrich
-> write the steps of the kamelet out
+>
   kamelet Kamelet
 > use [doTry] to send to another endpoint when the first fails
   loadBalance Load Balance
@@ -577,10 +577,10 @@ constexpr std::string_view kItems = R"(
   interceptSendToEndpoint Intercept Send To Endpoint
 > write the steps at the end of the route, and those for errors into `onException`
   onCompletion On Completion
-> write the route out, with {{placeholders}} for what varies
+>
   routeTemplate Route Template
   templatedRoute Templated Route
-> write the steps out as a route
+>
   Kamelet Kamelet (a resource)
   KameletBinding Kamelet Binding (a resource)
   Pipe Pipe (a resource)
@@ -739,8 +739,6 @@ constexpr std::string_view kOptions = R"(
 > use [log] in `onException`
   deadLetterChannel level logName loggerRef
   defaultErrorHandler level logName loggerRef
-> leave it out, or write the ids out
-  * nodePrefixId
 > use `autoStartup: "{{name}}"`
   * precondition
 > use [convertBodyTo], [marshal] or [unmarshal]
@@ -881,31 +879,6 @@ constexpr std::string_view kOthers = R"(
 > use [http]
   ahc Camel 3
   http4 Camel 2
-> use [timer], and [setBody] for its message
-  kamelet:timer-source Kamelets
-> use [log]
-  kamelet:log-sink Kamelets
-> use [kafka]
-  kamelet:kafka-not-secured-sink Kamelets
-  kamelet:kafka-not-secured-source Kamelets
-  kamelet:kafka-sink Kamelets
-  kamelet:kafka-source Kamelets
-> use [sql]
-  kamelet:mariadb-sink Kamelets
-  kamelet:mariadb-source Kamelets
-  kamelet:mysql-sink Kamelets
-  kamelet:mysql-source Kamelets
-  kamelet:postgresql-sink Kamelets
-  kamelet:postgresql-source Kamelets
-> use [http]
-  kamelet:http-sink Kamelets
-> use [timer], and [http] behind it
-  kamelet:http-secured-source Kamelets
-  kamelet:http-source Kamelets
-> use [setHeader]
-  kamelet:insert-header-action Kamelets
-> use [unmarshal] with `json`
-  kamelet:json-deserialize-action Kamelets
 > use [amqp] | use [rabbitmq] or [kafka], which are other brokers | use [rabbitmq] | use [kafka]
   asb redb.Route
   wmq redb.Route

@@ -109,14 +109,6 @@ TEST_F(Catalog, KnowsWhatOtherProductsCallAThing) {
             "E0401 unknown component 'vm' | use `seda`");
 }
 
-TEST_F(Catalog, KnowsTheCommonKamelets) {
-  const auto advised = [&](std::string_view path) {
-    return unknown(registry, Kind::component, "kamelet", path).hint;
-  };
-  EXPECT_EQ(advised("timer-source/one"), "use `timer`, and `setBody` for its message");
-  EXPECT_EQ(advised("beer-source"), "write the steps of the kamelet out");
-}
-
 TEST_F(Catalog, CorrectsSpelling) {
   EXPECT_EQ(unknown(registry, Kind::component, "tmier").hint, "did you mean 'timer'?");
   EXPECT_EQ(unknown(registry, Kind::component, "stfp").hint, "did you mean 'sftp'?");

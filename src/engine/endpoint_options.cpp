@@ -17,17 +17,6 @@ OptionText option_text(std::string name, std::string text, const Location& where
   return out;
 }
 
-// autoOffsetReset as auto-offset-reset.
-std::string dashed(std::string_view name) {
-  std::string out;
-  for (const char c : name) {
-    const bool capital = c >= 'A' && c <= 'Z';
-    if (capital) out += '-';
-    out += capital ? static_cast<char>(c + ('a' - 'A')) : c;
-  }
-  return out;
-}
-
 // A leading property placeholder can hold the whole URL.
 void complete_url(const std::string& scheme, const PropertySource& properties, OptionText& url) {
   Diagnostics ignored;
@@ -56,6 +45,16 @@ void add_component_options(const std::string& component, const ConfigSpec& spec,
 }
 
 }  // namespace
+
+std::string dashed(std::string_view name) {
+  std::string out;
+  for (const char c : name) {
+    const bool capital = c >= 'A' && c <= 'Z';
+    if (capital) out += '-';
+    out += capital ? static_cast<char>(c + ('a' - 'A')) : c;
+  }
+  return out;
+}
 
 std::string path_option(const ConfigSpec& spec) {
   const auto found = std::ranges::find(spec.options, true, &OptionSpec::path);

@@ -4,6 +4,8 @@
 #include "engine/catalog.hpp"
 #include "engine/context.hpp"
 #include "engine/endpoint_options.hpp"
+#include "engine/prepare/beans.hpp"
+#include "engine/stand_ins.hpp"
 #include "engine/uri.hpp"
 
 namespace drom {
@@ -27,9 +29,22 @@ std::string cache_key(const std::string& uri, const std::vector<OptionText>& par
 }  // namespace
 
 bool EndpointTable::stubbed(const std::string& scheme) const {
+  const auto* const bean = context_.registry().find<ComponentBean>(scheme);
+  if (bean && std::ranges::count(stub_schemes_, bean->scheme) > 0) return true;
   for (const std::string& name : stub_schemes_)
     if (name == scheme || (name == "*" && !context_.registry().component(scheme))) return true;
   return false;
+}
+
+// A scheme that the user has named needs no warning.
+void EndpointTable::warn_of_stub(const std::string& scheme, const Location& where) {
+  const Registry& registry = context_.registry();
+  if (registry.component(scheme) || std::ranges::count(stub_schemes_, scheme) > 0) return;
+  Trial trial(registry, context_.diagnostics());
+  if (!trial.active()) return;
+  const catalog::Report report = catalog::unknown(registry, catalog::Kind::component, scheme);
+  context_.diagnostics().error(report.code, where, report.what, report.hint);
+  trial.excuse(StandIn::stub);
 }
 
 std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
@@ -42,7 +57,7 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
       stub ? context_.registry().stand_in() : context_.registry().component(parts.scheme);
   if (!info) {
     catalog::Report report =
-        catalog::unknown(context_.registry(), catalog::Kind::component, parts.scheme, parts.path);
+        catalog::unknown(context_.registry(), catalog::Kind::component, parts.scheme);
     problems.error(report.code, where, std::move(report.what), std::move(report.hint));
     return nullptr;
   }
@@ -71,9 +86,20 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
 Endpoint* EndpointTable::endpoint(const std::string& uri, const std::vector<OptionText>& parameters,
                                   const Location& where) {
   const std::string key = cache_key(uri, parameters);
+  if (!stub_schemes_.empty()) warn_of_stub(split_uri(uri).scheme, where);
   const auto found = endpoints_.find(key);
   if (found != endpoints_.end()) return found->second.endpoint.get();
+  Trial trial(context_.registry(), context_.diagnostics());
   std::unique_ptr<Endpoint> made = make_endpoint(uri, parameters, where);
+  if (trial.excuse(StandIn::stub)) {
+    // Not kept under `key`, so that each use gets its warning.
+    const EndpointUri parts = split_uri(uri);
+    const ComponentInfo* const real = context_.registry().component(parts.scheme);
+    const std::string path = real ? path_option(real->spec()) : "name";
+    if (context_.registry().stand_in())
+      return endpoint(stub_for(stub_options(parts, parameters, path, where)[0].text), {}, where);
+    context_.diagnostics().error("E0402", where, "this program was built without stubs");
+  }
   return endpoints_.emplace(key, EndpointEntry{std::move(made), where})
       .first->second.endpoint.get();
 }
@@ -148,6 +174,7 @@ void EndpointTable::check_dynamic_scheme(const StepSpec& spec) {
   if (!uri || uri->text.find("${") == std::string::npos) return;
   const std::string scheme = split_uri(uri->text).scheme;
   if (scheme.find_first_of("{$") != std::string::npos) return;
+  warn_of_stub(scheme, uri->where);
   if (context_.registry().component(scheme) || stubbed(scheme)) return;
   catalog::Report report = catalog::unknown(context_.registry(), catalog::Kind::component, scheme);
   context_.diagnostics().warning(report.code, uri->where, report.what, report.hint);
@@ -159,8 +186,10 @@ void EndpointTable::verify() {
   for (const auto& [key, entry] : endpoints_) {
     if (!entry.endpoint) continue;
     const Result<void> fine = entry.endpoint->verify();
-    if (!fine)
-      context_.diagnostics().error("E0407", entry.where, fine.error().what, fine.error().hint);
+    if (fine) continue;
+    Trial trial(context_.registry(), context_.diagnostics());
+    context_.diagnostics().error("E0407", entry.where, fine.error().what, fine.error().hint);
+    trial.excuse(StandIn::failure);
   }
 }
 

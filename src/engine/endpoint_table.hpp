@@ -30,6 +30,7 @@ class EndpointTable {
                      const Location& where);
   Result<DynamicTarget> dynamic_target(const std::string& uri, UriAuthor author);
 
+  bool stubbed(const std::string& scheme) const;
   void check_dynamic_scheme(const StepSpec& spec);
   void verify();  // when all routes are built
   std::map<std::string, ProducerEntry>& producers() { return producers_; }
@@ -45,7 +46,7 @@ class EndpointTable {
     Location where;
   };
 
-  bool stubbed(const std::string& scheme) const;
+  void warn_of_stub(const std::string& scheme, const Location& where);
   std::unique_ptr<Endpoint> make_endpoint(const std::string& uri,
                                           const std::vector<OptionText>& parameters,
                                           const Location& where, bool data = false);

@@ -12,7 +12,9 @@
 #include "drom/rt/manual_clock.hpp"
 #include "engine/context.hpp"
 #include "engine/engine_env.hpp"
+#include "engine/prepare/prepare.hpp"
 #include "engine/route_set.hpp"
+#include "engine/stand_ins.hpp"
 #include "engine/start_when_there.hpp"
 #include "observe/listening.hpp"
 #include "observe/spd_log.hpp"
@@ -39,9 +41,10 @@ class Engine::Impl {
  public:
   explicit Impl(EngineOptions o)
       : options(std::move(o)),
-        properties(options.properties ? options.properties : std::make_shared<NoProperties>()),
-        log(options.log ? options.log
-                        : std::shared_ptr<Log>(make_log(LogLevel::info, LogFormat::text))),
+        properties(std::make_unique<EngineProperties>(options.properties, &registry)),
+        log(properties->masking(
+            options.log ? options.log
+                        : std::shared_ptr<Log>(make_log(LogLevel::info, LogFormat::text)))),
         the_clock(start_clock()),
         rng(options.seed ? options.seed : entropy_seed()),
         env(clock(), rng, *properties, instance_name(options, rng)),
@@ -58,6 +61,7 @@ class Engine::Impl {
         stop_asked(clock().make_alarm()) {
     context->shared<RouteControl>(
         [this] { return std::shared_ptr<RouteControl>(std::shared_ptr<void>(), &routes); });
+    if (std::ranges::count(options.stub_schemes, "*") > 0) enable_stand_ins(registry);
   }
 
   Clock& clock() { return the_clock; }
@@ -78,7 +82,7 @@ class Engine::Impl {
   void let_real_time_pass(milliseconds limit);
 
   EngineOptions options;
-  std::shared_ptr<const PropertySource> properties;
+  std::unique_ptr<EngineProperties> properties;
   std::shared_ptr<Log> log;
   // Declared before io: waiting coroutines are destroyed with io and refer to these clocks.
   std::unique_ptr<ManualClock> manual;
@@ -279,6 +283,9 @@ void Engine::add(ContextSpec more) {
   const auto append = [](auto& to, auto& from) {
     for (auto& item : from) to.push_back(std::move(item));
   };
+  append(spec.templates, more.templates);
+  append(spec.templated_routes, more.templated_routes);
+  append(spec.properties, more.properties);
   append(spec.routes, more.routes);
   append(spec.configurations, more.configurations);
   append(spec.beans, more.beans);
@@ -296,11 +303,12 @@ void Engine::add(ContextSpec more) {
 bool Engine::build() {
   DROM_ASSERT(!impl_->built);
   impl_->built = true;
-  for (const ExpanderInfo& expander : impl_->registry.expanders())
-    expander.expand(impl_->spec, *impl_->properties, impl_->diagnostics);
+  Diagnostics earlier = impl_->diagnostics;
+  prepare(impl_->spec, *impl_->properties, *impl_->context);
   for (BuiltRoute& route : impl_->context->planner().build(impl_->spec))
     impl_->routes.add(std::move(route));
   impl_->context->endpoints().verify();
+  impl_->properties->mask_since(std::move(earlier), impl_->diagnostics);
   return !impl_->diagnostics.has_errors();
 }
 

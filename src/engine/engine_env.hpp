@@ -11,12 +11,6 @@
 
 namespace drom {
 
-class NoProperties final : public PropertySource {
- public:
-  std::optional<std::string> property(std::string_view) const override { return std::nullopt; }
-  std::optional<std::string> environment(std::string_view) const override { return std::nullopt; }
-};
-
 class EngineEnv final : public EvalEnv {
  public:
   EngineEnv(Clock& clock, Rng& rng, const PropertySource& properties, std::string instance)

@@ -6,6 +6,7 @@
 #include "drom/spi/route_specs.hpp"
 #include "engine/catalog.hpp"
 #include "engine/context.hpp"
+#include "engine/stand_ins.hpp"
 #include "engine/units.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trail.hpp"
@@ -19,7 +20,6 @@ bool disabled(const StepSpec& spec) { return spec.text("disabled") == "true"; }
 }  // namespace
 
 std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
-  for (const BeanSpec& bean : spec.beans) build_bean(bean);
   for (const RouteSpec& route : spec.routes) {
     if (route.id.empty() || route_ids_.insert(route.id).second) continue;
     context_.diagnostics().error("E0404", route.where,
@@ -41,27 +41,6 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
   if (std::ranges::any_of(routes, wants_original))
     for (const BuiltRoute& route : routes) route.runner->keep_original();
   return routes;
-}
-
-void Planner::build_bean(const BeanSpec& spec) {
-  const EngineContext::Visit visit(context_, {.bean = true});
-  const BeanInfo* info = context_.registry().bean_type(spec.type);
-  if (!info) {
-    context_.diagnostics().error("E0408", spec.type_where.line ? spec.type_where : spec.where,
-                                 "unknown bean type '" + spec.type + "'",
-                                 did_you_mean(spec.type, context_.registry().own_bean_types()));
-    return;
-  }
-  Diagnostics& problems = context_.diagnostics();
-  const size_t before = problems.items().size();
-  const Config config =
-      Config::validate(info->spec(), spec.properties, spec.where, context_.properties(), problems,
-                       context_.registry().languages());
-  if (problems.items().size() > before && problems.has_errors()) return;
-  const Result<void> made = info->make(spec.name, config, context_);
-  if (!made)
-    problems.error("E0409", spec.where, "bean '" + spec.name + "': " + made.error().what,
-                   made.error().hint);
 }
 
 std::string Planner::name_route(const RouteSpec& spec, const ContextSpec& context) {
@@ -226,14 +205,24 @@ std::unique_ptr<Pipeline> Planner::build_pipeline(const std::vector<StepSpec>& s
       StepSpec whole = specs[i];
       whole.steps.assign(specs.begin() + static_cast<std::ptrdiff_t>(i) + 1, specs.end());
       whole.has_steps = true;
-      steps.push_back(build_step(whole));
+      steps.push_back(build_or_stand_in(whole));
       break;
     }
-    steps.push_back(build_step(specs[i]));
+    steps.push_back(build_or_stand_in(specs[i]));
   }
   // A step that could not be made has been reported; the pipeline will not run.
   std::erase_if(steps, [](const Step& step) { return !step.plain && !step.waiting; });
   return std::make_unique<Pipeline>(std::move(steps));
+}
+
+Step Planner::build_or_stand_in(const StepSpec& spec) {
+  Trial trial(context_.registry(), context_.diagnostics());
+  Step step = build_step(spec);
+  if (!trial.excuse(StandIn::failure)) return step;
+  step = make_process_step(trial.failure());
+  step.id = spec.find("id") ? spec.find("id")->text : spec.name;
+  step.where = spec.where;
+  return step;
 }
 
 Step Planner::build_step(const StepSpec& spec) {

@@ -1,4 +1,4 @@
-// Compiles specs into beans, routes, error policies and steps. Load time.
+// Compiles specs into routes, error policies and steps. Load time.
 #pragma once
 
 #include <map>
@@ -31,7 +31,6 @@ class Planner {
   void add_route(RouteSpec route) { added_routes_.push_back(std::move(route)); }
 
  private:
-  void build_bean(const BeanSpec& spec);
   BuiltRoute build_route(const RouteSpec& spec, const ContextSpec& context);
   std::string name_route(const RouteSpec& spec, const ContextSpec& context);
   std::vector<const RouteConfigurationSpec*> configurations_of(const RouteSpec& spec,
@@ -41,6 +40,7 @@ class Planner {
   bool build_error_handler(const StepSpec& spec, RoutePolicy& policy);
   void build_clauses(const std::vector<StepSpec>& specs, RoutePolicy& policy);
   void build_clause(const StepSpec& spec, RoutePolicy& policy);
+  Step build_or_stand_in(const StepSpec& spec);
   Step build_step(const StepSpec& spec);
   void build_children_for_errors(const StepSpec& spec);
   std::string name_step(const StepSpec& spec);

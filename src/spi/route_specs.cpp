@@ -112,6 +112,12 @@ ConfigSpec route_spec() {
       option("routeConfigurationId", OptionType::text,
              "The routeConfiguration that applies to this route besides those without an id."),
       option("group", OptionType::text, "A name shared by routes that belong together."),
+      option(
+          "precondition", OptionType::text,
+          "A simple predicate that is evaluated once, at load time; false leaves the route out."),
+      option("nodePrefixId", OptionType::text,
+             "Text that is put before the ids written on its steps."),
+      option("streamCaching", OptionType::boolean, "The older name of streamCache."),
       option("startupOrder", OptionType::integer,
              "Routes with a lower number start earlier and stop later."),
       option("streamCache", OptionType::boolean,

@@ -293,7 +293,10 @@ BeanInfo jdbc_bean() {
           jdbc_spec,
           make_jdbc_bean,
           {"com.zaxxer.hikari.HikariDataSource", "org.apache.commons.dbcp2.BasicDataSource",
-           "org.sqlite.SQLiteDataSource"}};
+           "org.sqlite.SQLiteDataSource", "org.apache.commons.dbcp.BasicDataSource",
+           "org.apache.tomcat.jdbc.pool.DataSource",
+           "org.springframework.jdbc.datasource.DriverManagerDataSource",
+           "org.springframework.jdbc.datasource.SimpleDriverDataSource"}};
 }
 
 void register_sql(Registry& registry) {
@@ -307,8 +310,11 @@ void register_sql(Registry& registry) {
   registry.add(jdbc_bean());
   registry.add(BeanInfo{
       kPgSource, pg_source_spec, make_pg_source, {"org.postgresql.ds.PGPoolingDataSource"}});
-  registry.add(BeanInfo{
-      kMysqlSource, mysql_source_spec, make_mysql_source, {"org.mariadb.jdbc.MariaDbDataSource"}});
+  registry.add(
+      BeanInfo{kMysqlSource,
+               mysql_source_spec,
+               make_mysql_source,
+               {"org.mariadb.jdbc.MariaDbDataSource", "org.mariadb.jdbc.MariaDbPoolDataSource"}});
 }
 
 }  // namespace drom::sql

@@ -10,7 +10,8 @@ ROOT = Path(__file__).resolve().parents[2]
 PAGES = [ROOT / "README.md", *sorted((ROOT / "docs/guide").glob("*.md")), *sorted(ROOT.glob("src/*/*/README.md"))]
 FENCE = re.compile(r"^```(\w+)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 NAMED = re.compile(r"(?:#|//) ([\w.]+\.\w+)\n")
-TOP_LEVEL = ("route", "from", "beans", "onException", "errorHandler", "routeConfiguration", "rest", "restConfiguration")
+TOP_LEVEL = ("route", "from", "beans", "onException", "errorHandler", "routeConfiguration", "rest", "restConfiguration",
+             "routeTemplate", "templatedRoute")
 STEPS = "- route:\n    id: shown\n    from:\n      uri: direct:shown\n      steps:\n"
 
 

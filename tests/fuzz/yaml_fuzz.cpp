@@ -1,5 +1,5 @@
 // Any bytes are refused with a message or read; no message shows a control character, and every
-// place in a message is inside of the text.
+// place in a message is inside of the text. Templates and kamelets expand within their limits.
 #include <algorithm>
 #include <cstdint>
 
@@ -21,9 +21,19 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const auto lines = static_cast<uint32_t>(std::count(text.begin(), text.end(), '\n')) + 1;
   for (const drom::Diagnostic& item : diagnostics.items()) {
     DROM_ASSERT(!item.code.empty() && !item.what.empty());
-    DROM_ASSERT(item.where.line >= 1 && item.where.line <= lines);
+    const bool embedded = item.where.file && *item.where.file != "fuzz.yaml";
+    DROM_ASSERT(item.where.line >= 1 && (embedded || item.where.line <= lines));
   }
   for (const char c : diagnostics.render())
     DROM_ASSERT(c == '\n' || static_cast<unsigned char>(c) >= 0x20);
+  if (spec.templates.empty()) return 0;
+  drom::EngineOptions options;
+  options.will_start = false;
+  options.stub_schemes = registry.component_names();
+  std::erase(options.stub_schemes, "kamelet");
+  options.stub_schemes.emplace_back("*");
+  drom::App app(std::move(options));
+  app.engine().add(std::move(spec));
+  app.build();
   return 0;
 }

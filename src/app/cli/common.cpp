@@ -7,6 +7,8 @@
 #include <filesystem>
 #include <set>
 
+#include "config/properties.hpp"
+#include "engine/catalog.hpp"
 #include "observe/spd_log.hpp"
 #include "rt/files/text_file.hpp"
 
@@ -29,7 +31,7 @@ bool is_yaml(const fs::path& path) {
 }
 
 // Records which properties the files request while loading.
-class AskedProperties final : public PropertySource {
+class AskedProperties final : public PropertySource, public PropertyList {
  public:
   explicit AskedProperties(std::shared_ptr<const PropertySource> source)
       : source_(std::move(source)) {}
@@ -40,6 +42,8 @@ class AskedProperties final : public PropertySource {
   std::optional<std::string> environment(std::string_view name) const override {
     return source_->environment(name);
   }
+  std::vector<std::string> names() const override { return list().names(); }
+  bool is_from_file(std::string_view key) const override { return list().is_from_file(key); }
   // Stops recording, because engine threads read properties from here on.
   std::set<std::string, std::less<>> loaded() {
     loading_ = false;
@@ -47,6 +51,8 @@ class AskedProperties final : public PropertySource {
   }
 
  private:
+  const PropertyList& list() const { return dynamic_cast<const PropertyList&>(*source_); }
+
   std::shared_ptr<const PropertySource> source_;
   std::atomic<bool> loading_ = true;
   mutable std::set<std::string, std::less<>> asked_;
@@ -67,6 +73,14 @@ void warn_of_unused(const Defines& defines, const std::set<std::string, std::les
   }
 }
 
+bool is_scheme(const std::string& name) {
+  Registry registry;
+  register_builtin(registry);
+  return name == "*" || registry.component(name) || catalog::find(catalog::Kind::component, name);
+}
+
+}  // namespace
+
 std::vector<std::string> folders_of(const std::vector<std::string>& files) {
   std::vector<std::string> out;
   for (const std::string& file : files) {
@@ -76,8 +90,6 @@ std::vector<std::string> folders_of(const std::vector<std::string>& files) {
   }
   return out;
 }
-
-}  // namespace
 
 bool expand(const std::vector<std::string>& names, Wanted wanted, std::vector<std::string>& out) {
   for (const std::string& name : names) {
@@ -114,10 +126,12 @@ void add_file_options(CLI::App& verb, FileOptions& options, bool logging) {
   verb.add_option("-D,--define", options.defines, "Sets a property for {{name}} placeholders")
       ->type_name("NAME=VALUE")
       ->allow_extra_args(false);
-  verb.add_option("--stub", options.stubs,
-                  "Schemes to replace by stub endpoints; '*' replaces those this build lacks")
+  verb.add_option(
+          "--stub", options.stubs,
+          "Schemes to replace by stub endpoints; '*' stands in for connectors, Java beans, scripts and settings that are missing")
       ->type_name("SCHEME")
-      ->delimiter(',');
+      ->delimiter(',')
+      ->allow_extra_args(false);
   if (!logging) return;
   verb.add_option("--log-level", options.log_level, "How much to log")
       ->check(CLI::IsMember({"trace", "debug", "info", "warn", "error", "off"}))
@@ -144,28 +158,35 @@ void print_problems(const Diagnostics& diagnostics) {
   std::fputs(text.c_str(), stderr);
 }
 
+int read_inputs(const FileOptions& options, Inputs& out) {
+  std::vector<std::string> names, texts = options.defines;
+  out.stubs = options.stubs;
+  // `-D a=1 b=2` and `--stub kafka sql` set both.
+  for (const std::string& name : options.files) {
+    std::error_code ec;
+    const bool exists = fs::exists(name, ec);
+    if (!exists && !options.stubs.empty() && is_scheme(name)) {
+      out.stubs.push_back(name);
+    } else {
+      (exists || name.find('=') == std::string::npos ? names : texts).push_back(name);
+    }
+  }
+  if (names.empty()) names = options.files;
+  if (!split_defines(texts, out.defines)) return kUsage;
+  return expand(names, Wanted::routes, out.files) ? kOk : kNoInput;
+}
+
 std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine_options,
                                 int& exit_code) {
-  std::vector<std::string> files, names, texts = options.defines;
-  // `-D a=1 b=2` sets both.
-  std::error_code ec;
-  for (const std::string& name : options.files)
-    (name.find('=') == std::string::npos || fs::exists(name, ec) ? names : texts).push_back(name);
-  if (names.empty()) names = options.files;
-  Defines defines;
-  if (!split_defines(texts, defines)) {
-    exit_code = kUsage;
-    return nullptr;
-  }
-  if (!expand(names, Wanted::routes, files)) {
-    exit_code = kNoInput;
-    return nullptr;
-  }
+  Inputs inputs;
+  exit_code = read_inputs(options, inputs);
+  if (exit_code != kOk) return nullptr;
+  const auto& [files, defines, stubs] = inputs;
   Diagnostics problems;
   const auto properties =
       std::make_shared<AskedProperties>(load_properties(defines, folders_of(files), problems));
   engine_options.properties = properties;
-  engine_options.stub_schemes = options.stubs;
+  engine_options.stub_schemes = stubs;
   if (!engine_options.log)
     engine_options.log = make_log(parse_log_level(options.log_level),
                                   options.log_format == "json" ? LogFormat::json : LogFormat::text);

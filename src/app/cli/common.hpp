@@ -51,6 +51,16 @@ void print_problems(const Diagnostics& diagnostics);
 using Defines = std::vector<std::pair<std::string, std::string>>;
 bool split_defines(const std::vector<std::string>& texts, Defines& out);
 
+// What the file options mean, with folders expanded.
+struct Inputs {
+  std::vector<std::string> files;
+  Defines defines;
+  std::vector<std::string> stubs;
+};
+// Returns kOk, or an exit code after it has printed the error.
+int read_inputs(const FileOptions& options, Inputs& out);
+std::vector<std::string> folders_of(const std::vector<std::string>& files);
+
 // Each verb adds itself to the command line; the code to exit with is stored in `exit_code` when
 // the verb was called.
 void add_run(CLI::App& app, int& exit_code);

@@ -1,29 +1,80 @@
 #include <CLI/CLI.hpp>
 #include <cstdio>
+#include <filesystem>
 
 #include "app/cli/common.hpp"
+#include "app/summary.hpp"
 
 namespace drom::cli {
+namespace {
+
+struct ValidateOptions {
+  FileOptions files;
+  bool each = false;
+};
+
+EngineOptions checking() {
+  EngineOptions out;
+  out.will_start = false;
+  return out;
+}
+
+void survey(const std::vector<std::string>& files, const Inputs& inputs, Summary& summary) {
+  Diagnostics problems;
+  EngineOptions options = checking();
+  options.properties = load_properties(inputs.defines, folders_of(files), problems);
+  options.stub_schemes = inputs.stubs;
+  options.stub_schemes.emplace_back("*");
+  App app(std::move(options));
+  for (const std::string& file : files) app.load(file);
+  app.build();
+  summary.add(files, problems);
+  summary.add(files, app.engine().diagnostics());
+}
+
+int validate(const ValidateOptions& options) {
+  Inputs inputs;
+  int exit_code = read_inputs(options.files, inputs);
+  if (exit_code != kOk) return exit_code;
+  const bool stubs = std::ranges::count(inputs.stubs, "*") > 0;
+  Summary summary;
+  if (options.each) {
+    for (const std::string& file : inputs.files) survey({file}, inputs, summary);
+    std::fputs(summary.render().c_str(), stdout);
+    return (stubs ? summary.all_load() : summary.all_run()) ? kOk : kConfig;
+  }
+  const bool loaded = load_files(options.files, checking(), exit_code) != nullptr;
+  const bool folder = std::ranges::any_of(options.files.files, [](const std::string& name) {
+    std::error_code ignored;
+    return std::filesystem::is_directory(name, ignored);
+  });
+  if (folder && (stubs || !loaded)) survey(inputs.files, inputs, summary);
+  // Beside the problems: scripts compare the standard output with OK.
+  if (!summary.all_run()) std::fprintf(stderr, "\n%s", summary.render().c_str());
+  if (loaded) std::printf("OK\n");
+  return exit_code;
+}
+
+}  // namespace
 
 void add_validate(CLI::App& app, int& exit_code) {
   auto* verb = app.add_subcommand(
       "validate", "Checks route files and prints every error, without starting anything");
-  auto options = std::make_shared<FileOptions>();
-  add_file_options(*verb, *options, false);
+  auto options = std::make_shared<ValidateOptions>();
+  options->files.log_level = "off";
+  add_file_options(*verb, options->files, false);
+  verb->add_flag("--each", options->each,
+                 "Checks each file as a program of its own, and prints only the summary");
   verb->footer(
       "Examples:\n"
       "  drom validate routes.yaml\n"
-      "  drom validate routes/ --stub '*'        load connectors that this build lacks as stubs\n"
+      "  drom validate routes/                   also sums up: runs, runs with stubs, needs what\n"
+      "  drom validate routes/ --stub '*'        what this build lacks is only a warning\n"
+      "  drom validate examples/ --each\n"
       "  drom validate routes.yaml --stub kafka,rabbitmq\n\n"
       "Exit codes: 0 all files are right, 64 wrong call, 66 file not found, 78 errors were "
       "printed.");
-  verb->callback([options, &exit_code] {
-    options->log_level = "off";
-    EngineOptions engine_options;
-    engine_options.will_start = false;
-    const std::unique_ptr<App> loaded = load_files(*options, engine_options, exit_code);
-    if (loaded) std::printf("OK\n");
-  });
+  verb->callback([options, &exit_code] { exit_code = validate(*options); });
 }
 
 }  // namespace drom::cli

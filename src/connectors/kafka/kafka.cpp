@@ -117,6 +117,23 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   return {};
 }
 
+ConfigSpec header_deserializer_spec() {
+  ConfigSpec spec;
+  spec.name = "org.apache.camel.component.kafka.KafkaHeaderDeserializer";
+  spec.title = "Kafka header deserializer";
+  spec.doc =
+      "The processor of Camel's Kafka kamelets that turns headers into text. It changes nothing, because the consumer delivers readable headers as text already.";
+  spec.options = {{.name = "enabled", .type = OptionType::boolean, .doc = "Has no effect."}};
+  spec.example = "- beans:\n    - name: headers\n      type: " + spec.name + "\n";
+  return spec;
+}
+
+Result<void> make_header_deserializer(const std::string& name, const Config&,
+                                      BuildContext& context) {
+  context.registry().bind_processor(name, [](Exchange&) {});
+  return {};
+}
+
 }  // namespace
 }  // namespace kafka
 
@@ -132,6 +149,11 @@ void register_kafka_connector(Registry& registry) {
   };
   registry.add(std::move(info));
   registry.add(BeanInfo{"drom.kafka", kafka::bean_spec, kafka::make_bean, {}});
+  registry.add(
+      BeanInfo{kafka::header_deserializer_spec().name,
+               kafka::header_deserializer_spec,
+               kafka::make_header_deserializer,
+               {"org.apache.camel.kamelets.utils.serialization.kafka.KafkaHeaderDeserializer"}});
 }
 
 }  // namespace drom

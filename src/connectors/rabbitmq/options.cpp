@@ -69,6 +69,11 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   auto broker = std::make_shared<Broker>();
   Result<void> read = read_broker(config, *broker);
   if (!read) return read;
+  if (config.has("addresses") && (config.has("host") || config.has("port")))
+    return Error(ErrorKind::config, "host and port have no effect beside addresses",
+                 "keep one form");
+  if (config.has("host")) broker->addresses.front().host = config.text("host");
+  if (config.has("port")) broker->addresses.front().port = static_cast<int>(config.integer("port"));
   context.registry().bind<Broker>(name, std::move(broker));
   return {};
 }
@@ -215,7 +220,8 @@ BeanInfo broker_bean() {
   return {"drom.rabbitmq",
           broker_spec,
           make_bean,
-          {"org.springframework.amqp.rabbit.connection.CachingConnectionFactory"}};
+          {"org.springframework.amqp.rabbit.connection.CachingConnectionFactory",
+           "com.rabbitmq.client.ConnectionFactory"}};
 }
 
 }  // namespace drom::rabbitmq

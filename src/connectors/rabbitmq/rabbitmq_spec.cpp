@@ -61,11 +61,15 @@ ConfigSpec broker_spec() {
       "each of its options themselves.";
   spec.options = broker_options();
   // Options of Spring's connection factory.
+  spec.options.push_back({.name = "host", .doc = "One broker, instead of addresses."});
+  spec.options.push_back({.name = "port",
+                          .type = OptionType::integer,
+                          .doc = "The port of that broker.",
+                          .minimum = 1,
+                          .maximum = 65535});
   spec.foreign = {
       {"channelCacheSize", "leave it out"},
       {"connectionTimeout", "write connectTimeout"},
-      {"host", "write addresses: HOST:PORT"},
-      {"port", "write addresses: HOST:PORT"},
       {"publisherConfirmType", "leave it out: every send waits for its confirm"},
       {"publisherReturns", "leave it out: a message that reaches no queue is an error"},
       {"requestedHeartBeat", "write heartbeat"},

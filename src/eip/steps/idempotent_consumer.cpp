@@ -248,7 +248,7 @@ ConfigSpec idempotent_consumer_spec() {
           "false"),
   };
   spec.inline_expression = "expression";
-  spec.steps = StepsRule::required;
+  spec.steps = StepsRule::optional;
   spec.example =
       "- transacted:\n    steps:\n      - idempotentConsumer:\n          id: ship\n"
       "          header: messageId\n          idempotentRepository: inbox\n          steps:\n"
@@ -285,7 +285,10 @@ Step make_idempotent_consumer(const StepSpec& spec, const Config& config, BuildC
 }  // namespace
 
 void register_idempotent_consumer_step(Registry& registry) {
-  registry.add(StepInfo{"idempotentConsumer", idempotent_consumer_spec, make_idempotent_consumer});
+  registry.add(StepInfo{"idempotentConsumer",
+                        idempotent_consumer_spec,
+                        make_idempotent_consumer,
+                        {.takes_rest = true}});
 }
 
 }  // namespace drom

@@ -6,6 +6,7 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "drom/spi/build_context.hpp"
 #include "rt/task_group.hpp"
+#include "spi/bean_constructor.hpp"
 #include "sql/data_source.hpp"
 #include "sql/dialect/syntax.hpp"
 #include "sql/inbox/inbox_janitor.hpp"
@@ -25,8 +26,10 @@ std::string insert_statement(sql::Dialect dialect, const std::string& table) {
 
 class SqlIdempotentRepository final : public IdempotentRepository {
  public:
-  SqlIdempotentRepository(sql::Database& database, const std::string& table)
+  SqlIdempotentRepository(sql::Database& database, const std::string& table,
+                          std::string consumer = {})
       : database_(database),
+        consumer_(std::move(consumer)),
         insert_(insert_statement(database.dialect(), table)),
         remove_("DELETE FROM " + table + " WHERE consumer = $1 AND message_id = $2"),
         contains_("SELECT 1 FROM " + table + " WHERE consumer = $1 AND message_id = $2") {}
@@ -82,14 +85,15 @@ class SqlIdempotentRepository final : public IdempotentRepository {
   }
 
  private:
-  static List parameters(std::string_view consumer, std::string_view key) {
+  List parameters(std::string_view consumer, std::string_view key) const {
     List out;
-    out.emplace_back(consumer);
+    out.emplace_back(consumer_.empty() ? consumer : std::string_view(consumer_));
     out.emplace_back(key);
     return out;
   }
 
   sql::Database& database_;
+  std::string consumer_;  // empty: each step has its own
   std::string insert_;
   std::string remove_;
   std::string contains_;
@@ -127,6 +131,15 @@ ConfigSpec bean_spec() {
   retention.fallback = "30d";
   retention.minimum = 0;
   spec.options = {std::move(source), std::move(table), std::move(create), std::move(retention)};
+  spec.options.push_back(
+      {.name = "processorName",
+       .doc =
+           "The consumer under which all steps that use this bean keep their keys, so that they share them."});
+  spec.options.push_back(
+      {.name = "tableName", .doc = "Camel's name of table. The columns differ from Camel's."});
+  spec.options.push_back({.name = "createTableIfNotExists",
+                          .type = OptionType::boolean,
+                          .doc = "Camel's name of createTable."});
   spec.example =
       "- beans:\n"
       "    - name: inbox\n"
@@ -167,15 +180,15 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   Result<sql::Database*> database =
       sql::find_data_source(context.registry(), config.text("dataSource"));
   if (!database) return std::move(database.error());
-  if (!sql::is_table_name(config.text("table"), {.total_max = 63, .digit_after_dot = true}))
-    return Error(ErrorKind::config,
-                 "'" + config.text("table") + "' cannot be the name of the inbox table",
+  const std::string& table = config.text(config.has("tableName") ? "tableName" : "table");
+  if (!sql::is_table_name(table, {.total_max = 63, .digit_after_dot = true}))
+    return Error(ErrorKind::config, "'" + table + "' cannot be the name of the inbox table",
                  "use letters, digits and underscores");
-  const std::string& table = config.text("table");
-  context.registry().bind<IdempotentRepository>(name,
-                                                make_sql_idempotent_repository(**database, table));
+  context.registry().bind<IdempotentRepository>(
+      name,
+      std::make_shared<SqlIdempotentRepository>(**database, table, config.text("processorName")));
   // Not on first use: that is inside a transaction, which would have to wait for itself.
-  if (config.flag("createTable"))
+  if (config.flag(config.has("createTableIfNotExists") ? "createTableIfNotExists" : "createTable"))
     context.on_start("inbox " + name,
                      [source = *database, table] { return prepare_inbox(*source, table); });
   const milliseconds retention = config.duration("retention");
@@ -239,6 +252,8 @@ void register_sql_idempotent(Registry& registry) {
       "org.apache.camel.processor.idempotent.jdbc.JdbcMessageIdRepository",
       "org.apache.camel.processor.idempotent.jdbc.JdbcCachedMessageIdRepository",
       "org.apache.camel.processor.idempotent.jdbc.JdbcOrphanLockAwareIdempotentRepository"};
+  registry.bind(info.type, std::make_shared<BeanConstructor>(
+                               BeanConstructor{{"dataSource", "processorName"}}));
   registry.add(std::move(info));
 }
 

@@ -1,0 +1,50 @@
+// The properties of one engine: those it was given, then those that its documents set, and the
+// placeholder functions. Remembers the secrets it has read, in order to mask them. set() is for
+// load time; all else works on any thread.
+#pragma once
+
+#include <atomic>
+#include <mutex>
+#include <set>
+
+#include "drom/spi/registry.hpp"
+#include "engine/vaults.hpp"
+
+namespace drom {
+
+class EngineProperties final : public PropertySource {
+ public:
+  // `given` can be null. `registry` is not used before the first call().
+  EngineProperties(std::shared_ptr<const PropertySource> given, const Registry* registry);
+
+  void set(const std::string& name, std::string value) { own_[name] = std::move(value); }
+  // Makes the properties of the bean available to {{bean:name.property}}.
+  void describe(const BeanSpec& bean);
+  std::set<std::string> names() const;  // without the environment
+
+  std::optional<std::string> property(std::string_view key) const override;
+  std::optional<std::string> environment(std::string_view name) const override;
+  std::optional<Result<std::string>> call(std::string_view function,
+                                          std::string_view argument) const override;
+
+  bool has_secrets() const { return has_secrets_; }
+  std::string masked(std::string text) const;
+  // A log that masks the secrets. It must not be written to after this object is gone.
+  std::shared_ptr<Log> masking(std::shared_ptr<Log> log) const;
+  // Masks the problems that were added to `diagnostics` since it was equal to `earlier`.
+  void mask_since(Diagnostics earlier, Diagnostics& diagnostics) const;
+
+ private:
+  Result<std::string> bean_value(const std::string& reference) const;
+  Result<std::string> service(std::string_view function, const std::string& name) const;
+
+  std::shared_ptr<const PropertySource> given_;
+  const Registry* registry_;
+  std::map<std::string, std::string, std::less<>> own_, bean_values_;
+  mutable std::mutex mutex_;  // guards vaults_ and secrets_
+  mutable Vaults vaults_;
+  mutable std::set<std::string> secrets_;
+  mutable std::atomic<bool> has_secrets_ = false;
+};
+
+}  // namespace drom

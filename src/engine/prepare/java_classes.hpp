@@ -1,0 +1,13 @@
+// What Dromedary has in the place of Java classes that are no bean type. Pure functions.
+#pragma once
+
+#include "engine/catalog.hpp"
+
+namespace drom {
+
+// "sql" for org.apache.camel.component.sql.SqlComponent; empty for other classes.
+std::string scheme_of_class(std::string_view type);
+
+catalog::Report unknown_bean_type(const Registry& registry, const std::string& type);
+
+}  // namespace drom

@@ -1,0 +1,4 @@
+- routeTemplate: {id: a, from: {uri: "kamelet:source", steps: [{to: "kamelet:b"}, {kamelet: a}]}}
+- routeTemplate: {id: b, from: {uri: "kamelet:source", steps: [{wireTap: "kamelet:a"}]}}
+- routeTemplate: {id: s, from: {uri: "kamelet:s", steps: [{to: "kamelet:sink"}]}}
+- from: {uri: "kamelet:s", steps: [{to: "kamelet:a?x=RAW(a&b)&y={{?z}}"}]}
