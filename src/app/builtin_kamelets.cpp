@@ -57,8 +57,8 @@ std::vector<Kamelet> kamelets() {
        "{to: {description: '{{?showStreams}}', uri: 'log:{{loggerName:{{templateId}}}}', "
        "parameters: {showExchangePattern: '{{showExchangePattern:true}}', " +
            passed("level, multiline, showBody, showBodyType, showHeaders, showProperties") + "}}}"},
-      {"kafka-not-secured-source", "topic, bootstrapServers", "",
-       kafka + "groupId: '{{?consumerGroup}}', " + passed("autoOffsetReset, topicIsPattern") + "}"},
+      {"kafka-not-secured-source", "topic, bootstrapServers, consumerGroup", "",
+       kafka + "groupId: '{{consumerGroup}}', " + passed("autoOffsetReset, topicIsPattern") + "}"},
       {"kafka-not-secured-sink", "topic, bootstrapServers",
        "{choice: {when: [{simple: '${header.key} != null', steps: [{setHeader: {name: "
        "CamelKafkaKey, header: key}}]}]}}, {to: {" +

@@ -1,5 +1,6 @@
 #include "app/kamelet_finder.hpp"
 
+#include <algorithm>
 #include <filesystem>
 
 #include "app/builtin_kamelets.hpp"
@@ -35,9 +36,15 @@ std::shared_ptr<const RouteTemplateSpec> find(const std::string& name, const std
   Diagnostics& problems = context.diagnostics();
   const std::string places =
       location.empty() ? "{{camel.component.kamelet.location:}},.,kamelets,../kamelets" : location;
+  Diagnostics ignored;
   const fs::path file = find_file(
-      name, resolve_placeholders(places, context.properties(), user, problems).value_or(""), user);
-  if (file.empty() && !location.empty()) return nullptr;
+      name, resolve_placeholders(places, context.properties(), user, ignored).value_or(""), user);
+  if (file.empty() && !location.empty()) {  // it can be a parameter of the kamelet instead
+    const auto found = find(name, {}, user, context);
+    const bool own =
+        found && std::ranges::count(found->parameters, "location", &TemplateParameter::name) > 0;
+    return own ? found : nullptr;
+  }
   const std::string text =
       file.empty() ? builtin_kamelet(name) : file::read_text(file.string()).value_or("");
   ContextSpec spec;

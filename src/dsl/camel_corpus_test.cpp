@@ -95,7 +95,7 @@ TEST(CamelCorpus, LoadsWithStubsExceptForTheListedFiles) {
     EXPECT_GE(loaded * 100, valid * percent) << kind;
   }
   if (std::getenv("DROM_GOLDEN_UPDATE")) {
-    std::ofstream(list) << actual;
+    EXPECT_TRUE((std::ofstream(list) << actual).good()) << list;
   } else {
     EXPECT_EQ(actual, expected) << "if this is intended, run with DROM_GOLDEN_UPDATE=1";
   }

@@ -18,7 +18,8 @@ struct Absence {
   std::string_view code;
   std::string_view words;
 };
-constexpr Absence kAbsences[] = {{"E0209", ""},
+constexpr Absence kAbsences[] = {{"E0207", "is not supported"},
+                                 {"E0209", ""},
                                  {"E0213", "is not there"},
                                  {"E0303", "the component"},
                                  {"E0303", "the language"},

@@ -29,7 +29,7 @@ inline: |
       from: { uri: "kamelet:source", steps: [{ to: "sql:INSERT INTO t VALUES (:#${body})" }] }
   - routeTemplate:
       id: twice
-      from: { uri: "direct:twice", steps: [{ to: "kamelet:sink" }, { to: "kamelet:sink" }] }
+      from: { uri: "direct:twice", steps: [{ onCompletion: { steps: [{ to: "kamelet:send?name=done" }] } }, { to: "kamelet:sink" }, { to: "kamelet:sink" }] }
   - routeTemplate:
       id: queue
       from: { uri: "file:{{test.dir}}/{{name}}", steps: [{ to: "kamelet:greet" }, { to: "kamelet:sink" }] }
@@ -114,7 +114,8 @@ tests:
       - { send: { to: direct:unit, body: x }, expect: { error: java.lang.Exception } }
       - { send: { to: direct:count }, expect: { body: 0 } }
   - name: a source sends to its sink twice
-    do: [{ send: { to: direct:twice, body: x }, expect: { body: x++ } }]
+    do: [{ send: { to: direct:twice, body: x }, expect: { body: x++ } }, { advance: 10ms }]
+    expect: { mocks: { done: { bodies: [x++] } } }
   - name: the source of a kamelet delivers again what the route has failed on
     mocks: { job: { failNext: 1 } }
     do: [{ send: { to: direct:enqueue, body: x } }, { advance: 10s }]

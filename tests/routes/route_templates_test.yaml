@@ -25,6 +25,7 @@ inline: |
         from:
           uri: "direct:{{myChannel}}"
           steps:
+            - onCompletion: { steps: [{ to: "mock:done-{{myChannel}}" }] }
             - idempotentConsumer: { simple: "${body}", name: same, idempotentRepository: "{{seen}}" }
             - setBody: { id: s, simple: "{{greeting}}{{?mark}} ${routeId} ${stepId}" }
   - route:
@@ -51,6 +52,8 @@ tests:
       - { send: { to: direct:a, body: x }, expect: { body: to a first p-s } }
       - { send: { to: direct:b, body: x }, expect: { body: global! second s } }
       - { send: { to: direct:a, body: x }, expect: { body: x } }
+      - advance: 1s
+    expect: { mocks: { done-a: { count: 2 }, done-b: { count: 1 } } }
   - name: a precondition chooses between routes
     do: [{ send: { to: direct:stage }, expect: { body: r-test n-s } }]
   - name: names with hyphens work, and a configuration with a false precondition handles nothing

@@ -57,6 +57,11 @@ class Kamelets(Folder):
             self.replies("{to: 'kamelet:log-sink'}", place, {"camel.component.kamelet.location": "file:catalog"})
         self.replies("{to: 'kamelet:log-sink?location=../kamelets'}", "kamelets", {})
 
+    def test_location_can_be_a_parameter(self):
+        self.write("app/k.kamelet.yaml", template("k, parameters: [{name: location}]", body("{{location}}")))
+        self.replies("{to: 'kamelet:k?location=eu'}", "eu", {})
+        self.assertIn("E0420", self.validate(78, route("{to: 'kamelet:log-sink?location=eu'}")))
+
     def test_misuse_is_named(self):
         known = template("a", "{kamelet: b}") + template("b", "{kamelet: a}") + template("m", "{to: 'mock:{{x}}'}")
         for steps, words in (("{kamelet: a}", "a > b > a"), ("{to: 'kamelet:sink'}", "cannot be used here"),
@@ -77,6 +82,7 @@ class Kamelets(Folder):
         for name, values in (("postgresql", database), ("mysql", database), ("mariadb", database), ("http", "url=http://127.0.0.1/a?b=c"),
                              ("kafka-not-secured", "topic=t&bootstrapServers=127.0.0.1:1")):
             text = route(f"{{to: 'kamelet:{name}-sink?{values}'}}", f"kamelet:{name}-source?{values}")
+            self.write("application.properties", "camel.kamelet.kafka-not-secured-source.consumer-group=g")
             self.assertEqual(self.validate(0, text), "OK\n")
         steps = "{kamelet: json-serialize-action}, {kamelet: 'delay-action?milliseconds=1'}"
         self.assertEqual(self.validate(0, route(steps, "kamelet:webhook-source")), "OK\n")

@@ -68,6 +68,8 @@ void Locals::fill(OptionText& option, bool evaluated) {
     if (local != locals_.end() && local->second.kind == Kind::per_message)
       expression.language = "simple";
   }
+  if (option.text.starts_with("#property:"))
+    option.text = "{{" + option.text.substr(option.text.find(':') + 1) + "}}";
   bytes_ += sizeof(option);
   fill(option.name, option.where, false);
   fill(option.text, option.where, evaluated);
