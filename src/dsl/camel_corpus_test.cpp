@@ -2,7 +2,7 @@
 // Nothing is started. They are read from DROM_CAMEL_CORPUS or shared/corpus/camel-yaml beside the
 // repository; without them the test is skipped.
 //
-// tests/golden/camel_corpus.tsv lists the files that do not load: verdict, file, first error.
+// tests/golden/camel_corpus.tsv lists the files that do not load: verdict, file, errors.
 // DROM_GOLDEN_UPDATE=1 rewrites it and keeps the verdicts. A new line gets `lacking`; change that
 // to `invalid` if Camel 4 refuses the file too.
 #include <gtest/gtest.h>
@@ -53,7 +53,7 @@ RouteSpec user_of(const RouteTemplateSpec& kamelet, const std::string& text) {
 }
 
 // Empty if the file loads.
-std::string first_error(const fs::path& file, bool kamelet) {
+std::string errors_of(const fs::path& file, bool kamelet) {
   EngineOptions options;
   options.will_start = false;
   options.stub_schemes = {"*"};
@@ -67,8 +67,9 @@ std::string first_error(const fs::path& file, bool kamelet) {
   std::string out;
   for (const Diagnostic& item : app.engine().diagnostics().items()) {
     EXPECT_NE(item.code, "E0406") << "a step of Camel is called unknown: " << item.what;
-    if (out.empty() && item.severity == Severity::error)
-      out = item.code + " " + item.what.substr(0, item.what.find('\n'));
+    const std::string error = item.code + " " + item.what.substr(0, item.what.find('\n'));
+    if (item.severity == Severity::error && out.find(error) == std::string::npos)
+      out += (out.empty() ? "" : " | ") + error;
   }
   return out;
 }
@@ -83,7 +84,7 @@ TEST(CamelCorpus, LoadsWithStubsExceptForTheListedFiles) {
     int loaded = 0;
     int valid = 0;
     for (const fs::path& file : std::set<fs::path>(fs::directory_iterator(corpus() / kind), {})) {
-      const std::string error = first_error(file, kind == "kamelet");
+      const std::string error = errors_of(file, kind == "kamelet");
       const std::string name = "\t" + kind + "/" + file.filename().string() + "\t";
       const bool invalid = expected.find("invalid" + name) != std::string::npos;
       if (!error.empty()) actual += (invalid ? "invalid" : "lacking") + name + error + "\n";

@@ -2,8 +2,10 @@
 
 #include "base/utf8.hpp"
 #include "config/yaml_tree.hpp"
+#include "dsl/yaml_arounds.hpp"
 #include "dsl/yaml_routes.hpp"
 #include "dsl/yaml_templates.hpp"
+#include "spi/around_specs.hpp"
 
 namespace drom {
 namespace {
@@ -32,6 +34,8 @@ void read_item(const YamlEntry& entry, bool steps_beside, ContextSpec& out, Yaml
     read_from_item(entry, steps_beside, out, context);
   } else if (name == "onException") {
     read_on_exception(entry, out.on_exceptions, context);
+  } else if (around_spec(name)) {
+    read_around(name, entry, out.arounds, context);
   } else if (name == "errorHandler") {
     read_error_handler(entry, out.error_handler, context);
   } else if (name == "deadLetterChannel") {
@@ -81,9 +85,21 @@ size_t errors_in(const Diagnostics& diagnostics) {
 }  // namespace
 
 std::vector<std::string> route_file_items() {
-  return {
-      "route", "from", "routeConfiguration", "onException",   "errorHandler",  "deadLetterChannel",
-      "beans", "rest", "restConfiguration",  "routeTemplate", "templatedRoute"};
+  return {"route",
+          "from",
+          "routeConfiguration",
+          "onException",
+          "errorHandler",
+          "deadLetterChannel",
+          "beans",
+          "rest",
+          "restConfiguration",
+          "routeTemplate",
+          "templatedRoute",
+          "intercept",
+          "interceptFrom",
+          "interceptSendToEndpoint",
+          "onCompletion"};
 }
 
 void read_items(const YamlNode& list, ContextSpec& out, YamlContext& context) {

@@ -1,6 +1,7 @@
 #include "engine/prepare/java_classes.hpp"
 
 #include "config/option_value.hpp"
+#include "spi/bean_type_hint.hpp"
 
 namespace drom {
 namespace {
@@ -56,8 +57,7 @@ std::string scheme_of_class(std::string_view type) {
 
 catalog::Report unknown_bean_type(const Registry& registry, const std::string& type) {
   if (type.starts_with("drom.") || type.find('.') == std::string::npos)
-    return {"E0408", "unknown bean type '" + type + "'",
-            did_you_mean(type, registry.own_bean_types())};
+    return {"E0408", "unknown bean type '" + type + "'", bean_type_hint(type, registry)};
   std::string hint =
       catalog::hint(registry, catalog::find(catalog::Kind::component, scheme_of_class(type)));
   for (const Nearest& row : kNearest)
