@@ -87,7 +87,12 @@ class TreeBuilder final : public YAML::EventHandler {
   }
 
   void OnDocumentStart(const YAML::Mark& mark) override {
-    ++documents_;
+    // The first line of a JBang script, ///usr/bin/env ..., is not counted as a document.
+    if (roots_.size() == 1 && roots_.front().text.starts_with("///")) {
+      roots_.clear();
+    } else {
+      ++documents_;
+    }
     start_ = locate(mark);
   }
   void OnDocumentEnd() override {}

@@ -46,16 +46,6 @@ void add_component_options(const std::string& component, const ConfigSpec& spec,
 
 }  // namespace
 
-std::string dashed(std::string_view name) {
-  std::string out;
-  for (const char c : name) {
-    const bool capital = c >= 'A' && c <= 'Z';
-    if (capital) out += '-';
-    out += capital ? static_cast<char>(c + ('a' - 'A')) : c;
-  }
-  return out;
-}
-
 std::string path_option(const ConfigSpec& spec) {
   const auto found = std::ranges::find(spec.options, true, &OptionSpec::path);
   return found == spec.options.end() ? std::string() : found->name;

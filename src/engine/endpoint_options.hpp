@@ -28,9 +28,6 @@ std::vector<OptionText> stub_options(const EndpointUri& uri,
 void add_foreign_options(const Registry& registry, const std::string& scheme,
                          const std::vector<OptionText>& options, ConfigSpec& spec);
 
-// autoOffsetReset as auto-offset-reset.
-std::string dashed(std::string_view name);
-
 // The option that is written after `scheme:`; empty if there is none.
 std::string path_option(const ConfigSpec& spec);
 

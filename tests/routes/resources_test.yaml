@@ -1,5 +1,7 @@
 properties: { c: outside }
 inline: |
+  ///usr/bin/env jbang
+  ---
   # camel-k: language=yaml property=d='from modeline'
   kind: Kamelet
   metadata: { name: append }

@@ -4,7 +4,6 @@
 
 #include "config/option_value.hpp"
 #include "engine/catalog.hpp"
-#include "engine/endpoint_options.hpp"
 #include "engine/prepare/locals.hpp"
 #include "engine/prepare/walk.hpp"
 #include "engine/stand_ins.hpp"

@@ -1,4 +1,4 @@
 - beans:
     - type: drom.memoryIdempotentRepository
-      constructors:
+      factoryMethod:
         0: 100
