@@ -24,6 +24,7 @@ TEST_F(HttpProducer, UnpacksAnswersAndTheirErrors) {
   const Exchange bad = send_to(server);
   ASSERT_TRUE(bad.failed());
   EXPECT_EQ(bad.properties.find("CamelHttpResponseBody")->to_text(), "no such item");
+  EXPECT_EQ(Value(int{bad.error->status}), *bad.properties.find("CamelHttpResponseCode"));
 }
 
 TEST_F(HttpProducer, LeavesPackedAnswersAloneWhenToldSo) {

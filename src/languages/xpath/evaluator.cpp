@@ -34,8 +34,16 @@ struct Evaluation {
       return std::string(xml::view(xml::Text(xmlXPathCastToString(value)).get()));
     rounded |= std::abs(value->floatval) >= 0x1p53;
     char digits[400];
-    return {digits,
-            std::to_chars(digits, std::end(digits), value->floatval, std::chars_format::fixed).ptr};
+    // The library's parser can miss the nearest double by one: it reads 1.14 as 1.1400000000000001.
+    double number = 0;
+    std::from_chars(
+        digits,
+        std::to_chars(digits, std::end(digits), value->floatval, std::chars_format::general, 13)
+            .ptr,
+        number);
+    if (std::nextafter(value->floatval, number) != number || std::abs(number) > 1e13)
+      number = value->floatval;
+    return {digits, std::to_chars(digits, std::end(digits), number, std::chars_format::fixed).ptr};
   }
 };
 
@@ -49,7 +57,8 @@ xmlXPathObject* to_object(const Value& value) {
   if (value.is_bool()) return xmlXPathNewBoolean(*value.as_bool());
   if (const auto number = value.to_double();
       value.is_number() && number && std::abs(*number) < 0x1p53)
-    return xmlXPathNewFloat(*number);
+    // Parsed like the numbers of the document, so that equal digits compare equal.
+    return xmlXPathNewFloat(xmlXPathStringEvalNumber(xml::chars(value.to_text())));
   return xmlXPathNewString(xml::chars(value.to_text()));
 }
 

@@ -24,6 +24,8 @@ TEST_F(XPath, YieldsElementsAsXmlAndOtherNodesAsText) {
 }
 
 TEST_F(XPath, KeepsTheDigitsOfNumbers) {
+  exchange.properties.set("price", 1.14);
+  check("<a>1.14</a>", {{"sum(/a)", "1.14"}, {"/a = $price", "true"}});
   check("<a>9007199254740993</a>",
         {{"/a", "9007199254740993", {{"resultType", "long"}}},
          {"/a + 1", "data: xpath would round"},
