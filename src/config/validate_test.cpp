@@ -337,7 +337,7 @@ TEST_F(Validation, HandsOptionsToTheLanguage) {
   const Exchange exchange(Message{Value("{}"), {}});
   EXPECT_TRUE(config.expression("key")->evaluate(exchange, EvalScope{env, {}, {}})->is_null());
   key.expression.options = {{"suppressExceptions", "perhaps"}};
-  EXPECT_EQ(problem({key}).substr(0, 5), "E0207");
+  EXPECT_EQ(problem({key}).substr(0, 5), "E0203");
 }
 
 }  // namespace

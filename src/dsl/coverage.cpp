@@ -38,8 +38,9 @@ std::string link(const Registry& registry, const std::vector<ReferenceEntry>& pa
   const ReferenceEntry* found = nullptr;
   for (const ReferenceEntry& page : pages) {
     if (page.spec.name != name && !std::ranges::count(page.aliases, name)) continue;
-    // json is a language without a page, and a format with one.
+    // json is both a language and a format.
     if (kind == Kind::language && page.kind == ReferenceKind::format) continue;
+    if (kind == Kind::format && page.kind == ReferenceKind::language && found) continue;
     const bool component = page.kind == ReferenceKind::component;
     if (!found || component == (kind == Kind::component)) found = &page;
   }

@@ -31,7 +31,7 @@ TEST_F(Coverage, IsAPage) {
            "| `log` | Logger | here: [log](steps/log.md) |",
            "| `doCatch` | Do Catch | here: [doCatch](steps/doTry.md) |",
            "| `route` | Route | here: [route](routes/route.md) |",
-           "| `simple` | Simple | here: `simple` |",
+           "| `simple` | Simple | here: [simple](languages/simple.md) |",
            "| `json` | JSON | here: [json](formats/json.md) |",
            "| `scatterGather` | redb.Route | use [multicast](steps/multicast.md) with",
            // Camel's receives webhooks, ours sends them.
@@ -57,8 +57,8 @@ TEST_F(Coverage, ExplainsANameOfCamelByEachThingThatHasIt) {
 TEST_F(Coverage, ExplainsWhatIsHereWithoutAPage) {
   EXPECT_EQ(explained("doCatch"),
             "the step 'doCatch' has no page of its own | drom doc doTry explains it\n");
-  EXPECT_EQ(explained("simple"),
-            "the language 'simple' has no page of its own | drom eval tries expressions out\n");
+  EXPECT_EQ(explained("csimple"),
+            "the language 'csimple' has no page of its own | drom eval tries expressions out\n");
 }
 
 TEST_F(Coverage, ExplainsOtherNames) {
