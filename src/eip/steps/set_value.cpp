@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <type_traits>
 
+#include "eip/written_targets.hpp"
 #include "expr/variables.hpp"
 #include "spi/step_support.hpp"
 
@@ -77,6 +78,7 @@ class Name {
 struct Assignment {
   Name name;
   ExpressionPtr value;
+  std::shared_ptr<WrittenTargets> targets;
   bool reads_body() const { return value->reads_body() || !name.fixed(); }
 };
 
@@ -84,6 +86,7 @@ template <class Target>
 void assign(const Assignment& assignment, Exchange& exchange, const EvalScope& scope) {
   Result<Value> value = assignment.value->evaluate(exchange, scope);
   if (!value) return exchange.fail(std::move(value.error()));
+  if (assignment.targets) WrittenTargets::note(exchange, assignment.targets);
   if (assignment.name.fixed())
     return Target::put(exchange, assignment.name.text(), std::move(*value), scope);
   Result<std::string> name = assignment.name.compute(exchange, scope);
@@ -105,14 +108,15 @@ class SetValue final : public Processor {
   Assignment assignment_;
 };
 
-class SetHeaders final : public Processor {
+template <class Target>
+class SetSeveral final : public Processor {
  public:
-  explicit SetHeaders(std::vector<Assignment> assignments) : assignments_(std::move(assignments)) {}
+  explicit SetSeveral(std::vector<Assignment> assignments) : assignments_(std::move(assignments)) {}
   void run(Batch& batch, Scope& scope) override {
     const EvalScope eval = scope.eval();
     for (Exchange& exchange : batch)
       for (const Assignment& assignment : assignments_) {
-        assign<ToHeader>(assignment, exchange, eval);
+        assign<Target>(assignment, exchange, eval);
         if (!exchange.running()) break;
       }
   }
@@ -149,11 +153,13 @@ ConfigSpec set_body_spec() {
       false, "- setBody:\n    simple: \"Hello ${header.name}\"\n");
 }
 ConfigSpec transform_spec() {
-  return value_spec(
-      "transform", "Transform",
-      "Replaces the message body by the value of an expression, as setBody does; Camel "
-      "has both names.",
-      false, "- transform:\n    jsonpath: \"$.order\"\n");
+  ConfigSpec spec =
+      value_spec("transform", "Transform",
+                 "Replaces the message body by the value of an expression, as setBody does; Camel "
+                 "has both names.",
+                 false, "- transform:\n    jsonpath: \"$.order\"\n");
+  spec.foreign = {{"fromType", "use transformDataType"}, {"toType", "use transformDataType"}};
+  return spec;
 }
 ConfigSpec set_header_spec() {
   return value_spec(
@@ -182,6 +188,22 @@ ConfigSpec headers_clause() {
   return clause;
 }
 
+ConfigSpec variables_clause() {
+  ConfigSpec clause = value_spec("variables", "Variable", "One variable to set.", true, {});
+  clause.repeat = true;
+  return clause;
+}
+
+ConfigSpec set_variables_spec() {
+  ConfigSpec spec;
+  spec.name = "setVariables";
+  spec.title = "Set Variables";
+  spec.doc = "Sets several variables in one step, in the order written.";
+  spec.clauses.push_back(variables_clause());
+  spec.example = "- setVariables:\n    variables:\n      - name: page\n        constant: 1\n";
+  return spec;
+}
+
 ConfigSpec set_headers_spec() {
   ConfigSpec spec;
   spec.name = "setHeaders";
@@ -194,32 +216,35 @@ ConfigSpec set_headers_spec() {
   return spec;
 }
 
-Assignment read(const Config& config, bool named, BuildContext& context) {
+Assignment read(const StepSpec& spec, const Config& config, bool named, BuildContext& context) {
   Assignment out;
   if (named) out.name = Name(config.text("name"), config.where("name"), context);
   out.value = config.expression("expression");
+  out.targets = WrittenTargets::of(spec, config, context);
   return out;
 }
 
 template <class Target, bool kNamed>
-Step make_set(const StepSpec&, const Config& config, BuildContext& context) {
+Step make_set(const StepSpec& spec, const Config& config, BuildContext& context) {
   if constexpr (std::is_same_v<Target, ToHeader>) check_steering(config, context);
-  Assignment assignment = read(config, kNamed, context);
+  Assignment assignment = read(spec, config, kNamed, context);
   if (!assignment.value) return Step();
   return Step(std::make_unique<SetValue<Target>>(std::move(assignment)));
 }
 
-Step make_set_headers(const StepSpec& spec, const Config&, BuildContext& context) {
-  const ConfigSpec clause_spec = headers_clause();
+template <class Target>
+Step make_set_several(const StepSpec& spec, const Config&, BuildContext& context) {
+  constexpr bool kHeaders = std::is_same_v<Target, ToHeader>;
+  const ConfigSpec clause_spec = kHeaders ? headers_clause() : variables_clause();
   std::vector<Assignment> assignments;
   for (const StepSpec& clause : spec.clauses) {
     if (is_disabled(clause, context)) continue;
     const Config config = clause_config(clause_spec, clause, context);
-    check_steering(config, context);
-    assignments.push_back(read(config, true, context));
+    if (kHeaders) check_steering(config, context);
+    assignments.push_back(read(clause, config, true, context));
     if (!assignments.back().value) return Step();
   }
-  return Step(std::make_unique<SetHeaders>(std::move(assignments)));
+  return Step(std::make_unique<SetSeveral<Target>>(std::move(assignments)));
 }
 
 }  // namespace
@@ -232,7 +257,10 @@ void register_set_value_step(Registry& registry) {
       StepInfo{"setProperty", set_property_spec, make_set<ToProperty, true>, {.pure = true}});
   registry.add(
       StepInfo{"setVariable", set_variable_spec, make_set<ToVariable, true>, {.pure = true}});
-  registry.add(StepInfo{"setHeaders", set_headers_spec, make_set_headers, {.pure = true}});
+  registry.add(
+      StepInfo{"setHeaders", set_headers_spec, make_set_several<ToHeader>, {.pure = true}});
+  registry.add(
+      StepInfo{"setVariables", set_variables_spec, make_set_several<ToVariable>, {.pure = true}});
 }
 
 }  // namespace drom
