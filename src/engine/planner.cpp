@@ -11,6 +11,7 @@
 #include "engine/engine_env.hpp"
 #include "engine/units.hpp"
 #include "expr/host.hpp"
+#include "spi/bean_type_hint.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trail.hpp"
 #include "spi/unit_routes.hpp"
@@ -54,7 +55,7 @@ void Planner::build_bean(const BeanSpec& spec) {
   if (!info) {
     context_.diagnostics().error("E0408", spec.type_where.line ? spec.type_where : spec.where,
                                  "unknown bean type '" + spec.type + "'",
-                                 did_you_mean(spec.type, context_.registry().own_bean_types()));
+                                 bean_type_hint(spec.type, context_.registry()));
     return;
   }
   Diagnostics& problems = context_.diagnostics();

@@ -1,5 +1,6 @@
 #include "languages/jq/interpreter.hpp"
 
+#include <algorithm>
 #include <cmath>
 #include <map>
 
