@@ -3,6 +3,7 @@
 
 #include "dsl/yaml_node_reader.hpp"
 #include "dsl/yaml_routes.hpp"
+#include "spi/bean_type_hint.hpp"
 
 namespace drom {
 namespace {
@@ -45,7 +46,7 @@ void read_bean(const YamlNode& node, ContextSpec& out, YamlContext& context) {
     context.error("E0202", node.where, "the bean needs 'name'", "routes refer to it by this name");
   if (bean.type.empty())
     context.error("E0202", node.where, "the bean needs 'type'",
-                  did_you_mean("", context.registry.own_bean_types()));
+                  bean_type_hint("", context.registry));
   if (bean.name.empty() || bean.type.empty()) return;
   for (const BeanSpec& other : out.beans) {
     if (other.name != bean.name) continue;

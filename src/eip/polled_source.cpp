@@ -63,19 +63,18 @@ async<> PolledMessage::approve() {
   co_await source->settle_in_turn();
 }
 
-// Keeps looks and settlements apart: a look during a settlement could find the same message again.
 class PolledSource::Turn {
  public:
-  explicit Turn(PolledSource& source) : source_(source) { source_.busy_ = true; }
+  explicit Turn(Turns& turns) : turns_(turns) { turns_.busy = true; }
   Turn(const Turn&) = delete;
   Turn& operator=(const Turn&) = delete;
   ~Turn() {
-    source_.busy_ = false;
-    source_.turns_.ring_one();
+    turns_.busy = false;
+    turns_.waiting.ring_one();
   }
 
  private:
-  PolledSource& source_;
+  Turns& turns_;
 };
 
 PolledSource::PolledSource(std::shared_ptr<Endpoint> endpoint, std::unique_ptr<Consumer> consumer,
@@ -86,8 +85,8 @@ PolledSource::PolledSource(std::shared_ptr<Endpoint> endpoint, std::unique_ptr<C
       context_(context) {}
 
 // The interval covers a ring that went to a cancelled waiter.
-async<> PolledSource::await_turn() {
-  while (busy_) co_await turns_.wait(context_.clock(), kLookInterval);
+async<> PolledSource::await_turn(Turns& turns) {
+  while (turns.busy) co_await turns.waiting.wait(context_.clock(), kLookInterval);
 }
 
 // A source that orders by key relies on its reader to finish a message before the next one.
@@ -100,7 +99,7 @@ async<PolledSource::Taken> PolledSource::take(milliseconds timeout, const Exchan
   const SteadyTime began = clock.steady();
   WaitList& arrivals = on_demand_ && on_demand_->arrivals() ? *on_demand_->arrivals() : changed_;
   while (true) {
-    Taken taken = co_await look();
+    Taken taken = co_await look(taker);
     if (!taken || *taken) co_return taken;
     const milliseconds left = timeout - std::chrono::floor<milliseconds>(clock.steady() - began);
     if (left <= milliseconds(0)) break;
@@ -117,10 +116,14 @@ async<PolledSource::Taken> PolledSource::take(milliseconds timeout, const Exchan
                   "poll fewer messages per exchange, or raise timeout");
 }
 
-async<PolledSource::Taken> PolledSource::look() {
-  co_await await_turn();
-  const Turn turn(*this);
-  co_await settle_due();
+async<PolledSource::Taken> PolledSource::look(const Exchange& taker) {
+  // Returned messages come first. But a transaction must not wait for an acknowledgement, which can
+  // need the locks or the connection of that transaction.
+  const auto returns = [](const auto& entry) { return entry.second.outcome == Outcome::released; };
+  if (!taker.unit || (!settling_.busy && std::ranges::all_of(due_, returns)))
+    co_await settle_in_turn();
+  co_await await_turn(looking_);
+  const Turn turn(looking_);
   Result<void> opened = co_await open();
   if (!opened) co_return std::move(opened.error());
   if (full()) co_return std::shared_ptr<PolledMessage>();
@@ -199,18 +202,15 @@ async<> PolledSource::settle_later(std::shared_ptr<PolledSource> source) {
 }
 
 async<> PolledSource::settle_in_turn() {
-  co_await await_turn();
-  const Turn turn(*this);
-  co_await settle_due();
-}
-
-async<> PolledSource::settle_due() {
+  co_await await_turn(settling_);
+  const Turn turn(settling_);
   if (due_.empty()) co_return;
   std::vector<Receipt> receipts;
   for (auto& entry : due_) receipts.push_back(std::move(entry.second));
   due_.clear();
-  unsettled_ -= receipts.size();
+  const size_t count = receipts.size();
   const Result<void> settled = co_await consumer_->settle(std::move(receipts));
+  unsettled_ -= count;
   if (!settled)
     context_.log().warn("drom",
                         "acknowledging to " + uri() +

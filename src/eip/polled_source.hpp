@@ -55,17 +55,20 @@ class PolledSource : public std::enable_shared_from_this<PolledSource> {
 
  private:
   friend class PolledMessage;
+  struct Turns {
+    bool busy = false;
+    WaitList waiting;
+  };
   class Turn;
 
-  async<Taken> look();
+  async<Taken> look(const Exchange& taker);
   async<Result<void>> open();
   async<> fetch();
   Taken hand_out();
   bool full() const;
   void give(uint64_t number, Receipt receipt);
-  async<> settle_due();
   async<> settle_in_turn();
-  async<> await_turn();
+  async<> await_turn(Turns& turns);
   static async<> fetch_later(std::shared_ptr<PolledSource> source);
   static async<> settle_later(std::shared_ptr<PolledSource> source);
 
@@ -78,8 +81,9 @@ class PolledSource : public std::enable_shared_from_this<PolledSource> {
   std::map<uint64_t, Receipt> due_;  // in the order of their delivery
   uint64_t delivered_ = 0;
   size_t unsettled_ = 0;
-  WaitList changed_, turns_;
-  bool open_ = false, broken_ = false, closed_ = false, fetching_ = false, busy_ = false;
+  WaitList changed_;
+  Turns looking_, settling_;
+  bool open_ = false, broken_ = false, closed_ = false, fetching_ = false;
 };
 
 }  // namespace drom

@@ -8,6 +8,7 @@
 #include "engine/catalog.hpp"
 #include "engine/context.hpp"
 #include "engine/units.hpp"
+#include "spi/bean_type_hint.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trail.hpp"
 #include "spi/unit_routes.hpp"
@@ -50,7 +51,7 @@ void Planner::build_bean(const BeanSpec& spec) {
   if (!info) {
     context_.diagnostics().error("E0408", spec.type_where.line ? spec.type_where : spec.where,
                                  "unknown bean type '" + spec.type + "'",
-                                 did_you_mean(spec.type, context_.registry().own_bean_types()));
+                                 bean_type_hint(spec.type, context_.registry()));
     return;
   }
   Diagnostics& problems = context_.diagnostics();

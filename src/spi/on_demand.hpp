@@ -10,8 +10,8 @@ namespace drom {
 class OnDemand {
  public:
   virtual ~OnDemand() = default;
-  // Its poll() looks once and does not wait for messages. Calls never overlap. Any number of
-  // exchanges can be unsettled.
+  // Its poll() looks once and does not wait for messages. One poll() and one settle() can
+  // overlap. Any number of exchanges can be unsettled.
   virtual Result<std::unique_ptr<Consumer>> make_poller() = 0;
   // Rung when a message arrives. Null: the caller looks again after a pause.
   virtual WaitList* arrivals() { return nullptr; }

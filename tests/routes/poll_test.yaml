@@ -49,6 +49,14 @@ inline: |
             parameters: { onConsume: "DELETE FROM jobs WHERE id = :#id" }
             timeout: 0
         - to: mock:out
+  - from:
+      uri: direct:together
+      steps:
+        - split:
+            constant: a,b
+            parallelProcessing: true
+            steps: [transacted: { steps: [to: "sql:UPDATE jobs SET id = id", to: "direct:rows"] }]
+        - to: sql:SELECT count(*) FROM jobs?outputType=SelectOne
   - from: { uri: "direct:event", steps: [transacted: {}, to: "outbox:events"] }
   - from: { uri: "direct:relay", steps: [poll: { uri: "outbox:events", timeout: 30s }, to: "mock:out"] }
 tests:
@@ -149,6 +157,11 @@ tests:
         expect: { error: rejected }
       - send: { to: direct:rows }
       - send: { to: direct:rows }
+    expect: { mocks: { out: { bodies: [id: 1, id: 2, id: 3, null] } } }
+  - name: a transaction polls while the acknowledgement of another waits for its lock
+    do:
+      - send: { to: direct:together }
+        expect: { body: 0 }
     expect: { mocks: { out: { bodies: [id: 1, id: 2, id: 3, null] } } }
   - name: a source that prefetches keeps a late message for the next poll
     do:

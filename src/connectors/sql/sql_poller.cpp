@@ -19,6 +19,8 @@ class SqlPoller final : public Consumer {
   // With onConsume, a row that another exchange holds is skipped.
   async<Result<Batch>> poll(size_t) override {
     if (!options_.use_iterator && !rows_.empty()) co_return Batch();
+    // The query can still return a row that is consumed while it runs.
+    const std::set<std::string> taken = rows_;
     std::unique_ptr<Consumer> reader = make_consumer(services_, options_);
     const Result<void> opened = co_await reader->open();
     if (!opened) co_return opened.error();
@@ -27,7 +29,8 @@ class SqlPoller final : public Consumer {
       if (!polled || polled->empty()) co_return polled;
       Exchange& exchange = polled->front();
       std::string row = options_.on_consume ? exchange.message.body.to_text() : "";
-      if (!options_.on_consume || rows_.insert(row).second) {
+      if (!taken.contains(row)) {
+        if (options_.on_consume) rows_.insert(row);
         co_await reader->close();  // drops the other rows
         exchange.delivery = ++deliveries_;
         held_.emplace(deliveries_, Held{std::move(reader), std::move(row)});
@@ -40,12 +43,13 @@ class SqlPoller final : public Consumer {
     Result<void> out;
     for (Receipt& receipt : receipts) {
       const Held held = std::move(held_.extract(receipt.exchange.delivery).mapped());
+      if (receipt.outcome != Outcome::released) {
+        std::vector<Receipt> one;
+        one.push_back(std::move(receipt));
+        Result<void> settled = co_await held.reader->settle(std::move(one));
+        if (!settled) out = std::move(settled);
+      }
       rows_.erase(held.row);
-      if (receipt.outcome == Outcome::released) continue;
-      std::vector<Receipt> one;
-      one.push_back(std::move(receipt));
-      Result<void> settled = co_await held.reader->settle(std::move(one));
-      if (!settled) out = std::move(settled);
     }
     co_return out;
   }

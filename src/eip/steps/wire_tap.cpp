@@ -145,21 +145,22 @@ ConfigSpec wire_tap_spec() {
       "a crash loses them: use an outbox for messages that must arrive. A computed URI follows the "
       "rules of toD.";
   add_dynamic_send_options(spec);
-  spec.options.insert(spec.options.end(),
-                      {{.name = "dynamicUri",
-                        .type = OptionType::boolean,
-                        .doc = "False leaves ${...} in the URI to the endpoint, as `to` does.",
-                        .fallback = "true"},
-                       {.name = "copy",
-                        .type = OptionType::boolean,
-                        .doc = "False sends a message without body, headers and properties.",
-                        .fallback = "true"},
-                       {.name = "onPrepare",
-                        .type = OptionType::reference,
-                        .doc = "A registered C++ function that changes the copy before it is sent.",
-                        .example = "maskCard"},
-                       {.name = "variableSend", .doc = "Sends this variable instead of the body."},
-                       {.name = "variableReceive", .doc = "Has no effect: a tap has no reply."}});
+  spec.options.insert(
+      spec.options.end(),
+      {{.name = "dynamicUri",
+        .type = OptionType::boolean,
+        .doc = "False leaves ${...} in the URI to the endpoint, as `to` does.",
+        .fallback = "true"},
+       {.name = "copy",
+        .type = OptionType::boolean,
+        .doc = "False sends a message without body, headers and properties.",
+        .fallback = "true"},
+       {.name = "onPrepare",
+        .type = OptionType::reference,
+        .doc = "A registered C++ function that changes the copy before it is sent.",
+        .example = "maskCard"},
+       {.name = "variableSend", .doc = "Sends this variable instead of the body."}});
+  spec.foreign = {{"variableReceive", "use `to`: a tap has no reply"}};
   spec.example = "- wireTap:\n    uri: log:audit\n";
   return spec;
 }
