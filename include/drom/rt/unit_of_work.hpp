@@ -41,8 +41,6 @@ class DeferredAction {
 };
 
 class UnitOfWork;
-// Lets concurrent branches use the one connection in turn. Internal to the engine.
-class UnitTurns;
 
 enum class Isolation : uint8_t { server_default, read_committed, repeatable_read, serializable };
 
@@ -83,7 +81,6 @@ class UnitOfWork {
   void on_commit(std::function<void()> callback) { after_commit_.push_back(std::move(callback)); }
 
   Isolation isolation = Isolation::server_default;  // applies when the transaction opens
-  std::shared_ptr<UnitTurns> turns;                 // null while nothing runs concurrently
 
  private:
   async<Result<void>> store_sends();

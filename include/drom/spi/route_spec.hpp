@@ -39,7 +39,6 @@ struct RouteSpec {
   std::vector<OptionText> options;      // autoStartup, description, routeConfigurationId ...
   StepSpec error_handler;               // name empty: the context's
   std::vector<StepSpec> arounds = {};   // onCompletion and interceptors of this route only
-  std::vector<OptionText> locals = {};  // placeholders of this route only: template parameters
 };
 
 struct RouteConfigurationSpec {
