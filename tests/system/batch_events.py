@@ -32,7 +32,7 @@ class BatchEvents:
     def until_stored(self, count):
         self.service.until(lambda: self.sql("SELECT id FROM events ORDER BY id") == list(range(count)), "all are stored")
 
-    def metric(self, name):
+    def store_metric(self, name):
         with urllib.request.urlopen(f"http://127.0.0.1:{self.management}/metrics", timeout=30) as page:
             return float(re.search(rf'^{name}{{route="store".* (\S+)$', page.read().decode(), re.MULTILINE)[1])
 
@@ -40,8 +40,8 @@ class BatchEvents:
         self.start_example("1h")
         self.post(range(25))
         self.until_stored(20)
-        self.service.until(lambda: self.metric("drom_groups_pending_messages") == 5, "five wait")
-        self.service.until(lambda: self.metric("drom_route_completed_total") == 20, "the others are acknowledged")
+        self.service.until(lambda: self.store_metric("drom_groups_pending_messages") == 5, "five wait")
+        self.service.until(lambda: self.store_metric("drom_route_completed_total") == 20, "the others are acknowledged")
         self.service.kill()
         self.start_example("100ms")
         self.until_stored(25)
@@ -50,7 +50,7 @@ class BatchEvents:
         self.start_example("1h")
         self.sql("CREATE TRIGGER refuse BEFORE INSERT ON events BEGIN SELECT raise(ABORT, 'not now'); END")
         self.post(range(30))
-        self.service.until(lambda: self.metric("drom_groups_failed_total") > 0, "a group fails")
+        self.service.until(lambda: self.store_metric("drom_groups_failed_total") > 0, "a group fails")
         self.sql("DROP TRIGGER refuse")
         self.until_stored(30)
         self.assertEqual(self.service.terminate(), 0)
