@@ -47,9 +47,10 @@ void Planner::build_bean(const BeanSpec& spec) {
   const EngineContext::Visit visit(context_, {.bean = true});
   const BeanInfo* info = context_.registry().bean_type(spec.type);
   if (!info) {
+    const std::string hint = did_you_mean(spec.type, context_.registry().own_bean_types());
     context_.diagnostics().error("E0408", spec.type_where.line ? spec.type_where : spec.where,
                                  "unknown bean type '" + spec.type + "'",
-                                 did_you_mean(spec.type, context_.registry().own_bean_types()));
+                                 hint.empty() ? "`drom doc` lists the bean types" : hint);
     return;
   }
   Diagnostics& problems = context_.diagnostics();
