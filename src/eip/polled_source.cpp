@@ -9,6 +9,7 @@
 #include "eip/polled_sources.hpp"
 #include "rt/completions.hpp"
 #include "spi/recall.hpp"
+#include "spi/wrapper.hpp"
 
 namespace drom {
 namespace {
@@ -80,7 +81,7 @@ class PolledSource::Turn {
 PolledSource::PolledSource(std::shared_ptr<Endpoint> endpoint, std::unique_ptr<Consumer> consumer,
                            BuildContext& context)
     : endpoint_(std::move(endpoint)),
-      on_demand_(dynamic_cast<OnDemand*>(endpoint_.get())),
+      on_demand_(interface_of<OnDemand>(*endpoint_)),
       consumer_(std::move(consumer)),
       context_(context) {}
 

@@ -1,6 +1,7 @@
 #include "eip/polled_sources.hpp"
 
 #include "rt/run_all.hpp"
+#include "spi/wrapper.hpp"
 
 namespace drom {
 namespace {
@@ -19,7 +20,7 @@ PolledSources& PolledSources::of(BuildContext& context) {
 
 PolledSources::Found PolledSources::make(std::shared_ptr<Endpoint> endpoint) {
   Result<std::unique_ptr<Consumer>> consumer = std::unique_ptr<Consumer>();
-  if (!dynamic_cast<OnDemand*>(endpoint.get())) consumer = endpoint->make_consumer();
+  if (!interface_of<OnDemand>(*endpoint)) consumer = endpoint->make_consumer();
   if (!consumer)
     return Error(ErrorKind::config, "cannot poll " + endpoint->uri() + ": " + consumer.error().what,
                  "poll a queue, a folder or a table; to call a service or a route, use enrich");

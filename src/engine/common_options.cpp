@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/option_value.hpp"
+#include "spi/wrapper.hpp"
 
 namespace drom {
 namespace {
@@ -36,7 +37,7 @@ class PatternProducer final : public Producer {
   ExchangePattern pattern_;
 };
 
-class InOutConsumer final : public Consumer {
+class InOutConsumer final : public Consumer, public Wrapper<Consumer> {
  public:
   explicit InOutConsumer(std::unique_ptr<Consumer> inner) : inner_(std::move(inner)) {}
 
@@ -46,6 +47,7 @@ class InOutConsumer final : public Consumer {
       for (Exchange& exchange : *polled) exchange.pattern = ExchangePattern::in_out;
     co_return polled;
   }
+  Consumer& wrapped() const override { return *inner_; }
   ConsumerTraits traits() const override { return inner_->traits(); }
   async<Result<void>> open() override { return inner_->open(); }
   bool wants(const Exchange& exchange) const override { return inner_->wants(exchange); }
@@ -59,7 +61,7 @@ class InOutConsumer final : public Consumer {
   std::unique_ptr<Consumer> inner_;
 };
 
-class PatternEndpoint final : public Endpoint {
+class PatternEndpoint final : public Endpoint, public Wrapper<Endpoint> {
  public:
   PatternEndpoint(std::unique_ptr<Endpoint> inner, ExchangePattern pattern)
       : inner_(std::move(inner)), pattern_(pattern) {}
@@ -79,6 +81,7 @@ class PatternEndpoint final : public Endpoint {
   std::unique_ptr<InlineConsumer> make_inline_consumer() override {
     return inner_->make_inline_consumer();
   }
+  Endpoint& wrapped() const override { return *inner_; }
   std::string uri() const override { return inner_->uri(); }
   std::string source() const override { return inner_->source(); }
   Result<void> verify() const override { return inner_->verify(); }

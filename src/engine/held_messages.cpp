@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "machines/keyed_window.hpp"
+#include "spi/wrapper.hpp"
 
 namespace drom {
 namespace {
@@ -12,7 +13,7 @@ constexpr size_t kReliefPart = 4;  // of the held messages, acknowledged to end 
 constexpr const char* kRaise = "raise the source's window or prefetch";
 
 bool needs_time_limit(const Consumer& consumer) {
-  const auto* const aware = dynamic_cast<const HoldAware*>(&consumer);
+  const auto* const aware = interface_of<const HoldAware>(consumer);
   return aware && aware->needs_time_limit();
 }
 
@@ -65,7 +66,7 @@ std::unique_ptr<HeldMessages> HeldMessages::make(Services services) {
 HeldMessages::HeldMessages(Services services)
     : s_(std::move(services)),
       traits_(s_.consumer.traits()),
-      aware_(dynamic_cast<HoldAware*>(&s_.consumer)),
+      aware_(interface_of<HoldAware>(s_.consumer)),
       alarm_(s_.clock.make_alarm()) {
   s_.holders.sources.push_back(this);
 }

@@ -11,6 +11,12 @@ namespace drom {
 struct PollOptions {
   static void declare(std::vector<OptionSpec>& options);
   static Result<PollOptions> read(const Config& config);
+  // Each poll is due at once.
+  static PollOptions on_demand() {
+    PollOptions options;
+    options.initial_delay = options.delay = milliseconds(0);
+    return options;
+  }
 
   milliseconds initial_delay{1000};
   milliseconds delay{500};

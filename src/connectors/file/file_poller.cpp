@@ -47,7 +47,7 @@ Result<std::unique_ptr<Consumer>> make_poller(ConsumerOptions options, const Ser
   if (options.file_name && options.pre_move)
     return Error(ErrorKind::config, "a polled file cannot have both fileName and preMove",
                  "remove preMove");
-  options.initial_delay = options.delay = milliseconds(0);
+  options.polling = PollOptions::on_demand();
   if (options.file_name) options.retry_delay = milliseconds(0);
   const bool only_reads = options.file_name && options.noop && !options.repository;
   return std::unique_ptr<Consumer>(

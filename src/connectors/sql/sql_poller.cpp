@@ -11,7 +11,7 @@ class SqlPoller final : public Consumer {
  public:
   SqlPoller(const SqlServices& services, SqlOptions options)
       : services_(services), options_(std::move(options)) {
-    options_.initial_delay = milliseconds(0);
+    options_.polling = PollOptions::on_demand();
     if (options_.use_iterator) options_.messages_per_poll_max = 0;
   }
 

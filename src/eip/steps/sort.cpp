@@ -1,6 +1,7 @@
 // sort: makes a sorted list the body. Equal items keep their order. Plain.
 #include <algorithm>
 #include <cmath>
+#include <list>
 
 #include "drom/spi/step_functions.hpp"
 #include "eip/named_bean.hpp"
@@ -59,7 +60,11 @@ Result<List> sorted(const List& items) {
 
 Result<List> sorted(List items, const Comparator& comparator) {
   try {
-    std::ranges::stable_sort(items, std::cref(comparator.less));
+    // A list stays intact even if the comparator is no strict order.
+    std::list<Value> list(std::make_move_iterator(items.begin()),
+                          std::make_move_iterator(items.end()));
+    list.sort(std::cref(comparator.less));
+    std::ranges::move(list, items.begin());
     return items;
   } catch (const std::exception& e) {
     return Error(ErrorKind::bug, std::string("the comparator threw: ") + e.what());
