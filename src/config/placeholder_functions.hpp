@@ -2,6 +2,8 @@
 // its errors. Pure.
 #pragma once
 
+#include <algorithm>
+#include <array>
 #include <string_view>
 
 #include "drom/base/error.hpp"
@@ -13,9 +15,11 @@ inline constexpr ErrorKind kValueAbsent = ErrorKind::data;
 // No provider is set up. The default does not apply, because the value might exist.
 inline constexpr ErrorKind kProviderAbsent = ErrorKind::not_connected;
 
+inline constexpr std::array<std::string_view, 5> kCloudVaults = {"aws", "gcp", "azure", "hashicorp",
+                                                                 "cyberark"};
+
 inline bool is_cloud_vault(std::string_view name) {
-  return name == "aws" || name == "gcp" || name == "azure" || name == "hashicorp" ||
-         name == "cyberark";
+  return std::ranges::count(kCloudVaults, name) > 0;
 }
 
 inline bool is_service_function(std::string_view name) {

@@ -88,6 +88,7 @@ void unknown_name(const ConfigSpec& spec, const YamlEntry& entry, StepSpec& out,
   if (!hint.starts_with("did you mean") && spec.parameters)
     hint = "options of the endpoint stand under `parameters:`";
   if (entry.name == "steps") hint = spec.name + " holds no steps";
+  if (hint.empty() && (step || spec.name == "route")) hint = "see `drom doc " + spec.name + "`";
   if (names.empty()) hint = spec.name + " has no options";
   for (const OptionSpec& option : spec.options)
     if (hint == "did you mean '" + option.name + "'?") mark_reported(out, option.name);

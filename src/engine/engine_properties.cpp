@@ -107,6 +107,7 @@ std::string EngineProperties::masked(std::string text) const {
 }
 
 std::shared_ptr<Log> EngineProperties::masking(std::shared_ptr<Log> log) const {
+  if (!vaults_.has_provider_of_secrets()) return log;
   return std::make_shared<MaskingLog>(std::move(log), *this);
 }
 

@@ -29,7 +29,7 @@ class EngineProperties final : public PropertySource {
 
   bool has_secrets() const { return has_secrets_; }
   std::string masked(std::string text) const;
-  // A log that masks the secrets. It must not be written to after this object is gone.
+  // A log that masks the secrets. It refers to this object. Without a provider it is `log` itself, which programs expect back from Engine::log().
   std::shared_ptr<Log> masking(std::shared_ptr<Log> log) const;
   // Masks the problems that were added to `diagnostics` since it was equal to `earlier`.
   void mask_since(Diagnostics earlier, Diagnostics& diagnostics) const;

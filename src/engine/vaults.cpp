@@ -67,7 +67,23 @@ Result<std::string> read_file(const std::string& folder, std::string name) {
                "check its permissions; a Kubernetes entry is written NAME/KEY");
 }
 
+std::optional<std::string> folder_of(const std::string& vault, const PropertySource& settings) {
+  for (const std::string& key :
+       {"drom.vault." + vault + ".folder", "camel.kubernetes-config.mount-path-" + vault + "s",
+        "camel.k.mount-path." + vault + "s"})
+    if (auto folder = resolved_property(settings, key)) return folder;
+  return std::nullopt;
+}
+
 }  // namespace
+
+bool Vaults::has_provider_of_secrets() const {
+  const auto has = [this](std::string_view name) {
+    const std::string vault(name);
+    return settings_.property("drom.vault." + vault + ".command") || folder_of(vault, settings_);
+  };
+  return has("secret") || std::ranges::any_of(kCloudVaults, has);
+}
 
 Result<std::string> Vaults::fetch(const std::string& vault, const std::string& name,
                                   const std::string& version) const {
@@ -84,11 +100,8 @@ Result<std::string> Vaults::fetch(const std::string& vault, const std::string& n
                    "set it by -D or in the environment");
     return run(*command, name, version, settings_);
   }
-  for (const std::string& key :
-       {prefix + ".folder", "camel.kubernetes-config.mount-path-" + vault + "s",
-        "camel.k.mount-path." + vault + "s"})
-    if (const auto folder = resolved_property(settings_, key))
-      return read_file(*folder, version.empty() ? name : name + "@" + version);
+  if (const auto folder = folder_of(vault, settings_))
+    return read_file(*folder, version.empty() ? name : name + "@" + version);
   return Error(is_cloud_vault(vault) ? kProviderAbsent : kValueAbsent, "no provider is set",
                "set " + prefix + ".folder or " + prefix + ".command");
 }

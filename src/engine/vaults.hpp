@@ -15,6 +15,7 @@ class Vaults {
 
   // `reference` is name[#field][@version]. Errors are those of config/placeholder_functions.hpp.
   Result<std::string> read(const std::string& vault, std::string reference);
+  bool has_provider_of_secrets() const;
 
  private:
   Result<std::string> fetch(const std::string& vault, const std::string& name,

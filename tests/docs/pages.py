@@ -11,7 +11,7 @@ PAGES = [ROOT / "README.md", *sorted((ROOT / "docs/guide").glob("*.md")), *sorte
 FENCE = re.compile(r"^```(\w+)\n(.*?)^```", re.MULTILINE | re.DOTALL)
 NAMED = re.compile(r"(?:#|//) ([\w.]+\.\w+)\n")
 TOP_LEVEL = ("route", "from", "beans", "onException", "errorHandler", "routeConfiguration", "rest", "restConfiguration",
-             "routeTemplate", "templatedRoute")
+             "routeTemplate", "templatedRoute", "onCompletion", "intercept", "interceptFrom", "interceptSendToEndpoint")
 STEPS = "- route:\n    id: shown\n    from:\n      uri: direct:shown\n      steps:\n"
 
 

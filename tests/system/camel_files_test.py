@@ -65,7 +65,7 @@ class Kamelets(Folder):
     def test_misuse_is_named(self):
         known = template("a", "{kamelet: b}") + template("b", "{kamelet: a}") + template("m", "{to: 'mock:{{x}}'}")
         for steps, words in (("{kamelet: a}", "a > b > a"), ("{to: 'kamelet:sink'}", "cannot be used here"),
-                             ("{kamelet: aws-s3-sink}", "presigned"), ("{kamelet: set-body-action}", "needs the parameter 'value'"),
+                             ("{kamelet: aws-s3-sink}", "presigned"), ("{kamelet: set-body-action}", "the parameter 'value' of"),
                              ("{kamelet: 'timer-source?message=x'}", "is a source"), ("{toD: 'kamelet:${body}'}", "would choose"),
                              ("{toD: 'kamelet:m?x=${body}'}", "from the message"), ("{kamelet: 'm?x=1&x=2'}", "given twice"),
                              ("{kamelet: log-sink}," * 300, "levels deep")):
@@ -121,6 +121,11 @@ class Settings(Folder):
     def test_the_data_source_of_a_java_framework_is_used(self):
         for key in ("spring.datasource.url", "quarkus.datasource.jdbc.url"):
             self.replies("{to: 'sql:SELECT 7?outputType=SelectOne'}", 7, {key: "jdbc:sqlite:a.db"})
+
+    def test_a_connection_factory_takes_host_and_port(self):
+        bean = "- beans: [{name: a, type: com.rabbitmq.client.ConnectionFactory, properties: {host: 127.0.0.1, %s}}]"
+        self.assertEqual(self.validate(0, bean % "port: 1"), "OK\n")
+        self.assertIn("beside addresses", self.validate(78, bean % "addresses: 127.0.0.1"))
 
 
 class Stubs(Folder):

@@ -113,7 +113,7 @@ bool Templates::complete(const RouteTemplateSpec& source, TemplateUse& use) {
           set_text(use.values, name, "{{" + key + "}}", use.where);
     if (!parameter.required || parameter.fallback || find_text(use.values, name)) continue;
     context_.diagnostics().error("E0209", use.where,
-                                 "'" + use.name + "' needs the parameter '" + name + "'",
+                                 "the parameter '" + name + "' of '" + use.name + "' is not given",
                                  "give it here, or set the property " + prefix + name);
     fine = false;
   }
