@@ -66,6 +66,10 @@ include(install/install_consumer.cmake)
 # What the docs show must work.
 add_test(NAME docs COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/docs/docs_test.py $<TARGET_FILE:drom_exe>)
 set_tests_properties(docs PROPERTIES LABELS system)
+file(GLOB patterns CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/docs/patterns/*.md)
+add_custom_command(OUTPUT pattern_examples.cpp DEPENDS docs/pattern_examples.py ${patterns}
+  COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/docs/pattern_examples.py pattern_examples.cpp)
+drom_gtest(patterns_test NAME unit.patterns LABEL unit SOURCES ${CMAKE_CURRENT_BINARY_DIR}/pattern_examples.cpp)
 
 # Operators, the machines that watch, and what operators rely on.
 drom_system_tests(${CMAKE_CURRENT_SOURCE_DIR}/system)

@@ -33,15 +33,23 @@ Value placeholder() {
   return out;
 }
 
+Object flag_schema() {
+  Object flag;
+  flag.set("enum", List{Value(true), Value(false), Value("true"), Value("false")});
+  return any_of({Value(std::move(flag)), placeholder()});
+}
+
+Object list_schema() {
+  Object list = types({"array"});
+  list.set("items", reference("text"));
+  return any_of({Value(std::move(list)), one_of_types({"string"})});
+}
+
 Object value_schema(const OptionSpec& spec) {
   switch (spec.type) {
     case OptionType::integer: return types({"integer", "string"});
     case OptionType::number: return types({"number", "string"});
-    case OptionType::boolean: {
-      Object flag;
-      flag.set("enum", List{Value(true), Value(false), Value("true"), Value("false")});
-      return any_of({Value(std::move(flag)), placeholder()});
-    }
+    case OptionType::boolean: return *reference("flag").as_object();
     case OptionType::duration:
     case OptionType::size: return types({"integer", "string"});
     case OptionType::enumeration: {
@@ -51,16 +59,11 @@ Object value_schema(const OptionSpec& spec) {
       choice.set("enum", std::move(values));
       return any_of({Value(std::move(choice)), placeholder()});
     }
-    case OptionType::list: {
-      Object list;
-      list.set("type", "array");
-      list.set("items", one_of_types({"string", "number", "boolean"}));
-      return any_of({Value(std::move(list)), one_of_types({"string"})});
-    }
+    case OptionType::list: return *reference("list").as_object();
     case OptionType::expression: return *reference("expression").as_object();
     case OptionType::predicate: return any_of({reference("expression"), one_of_types({"boolean"})});
     case OptionType::reference: return types({"string"});
-    case OptionType::text: return types({"string", "number", "boolean"});
+    case OptionType::text: return *reference("text").as_object();
   }
   return types({"string"});
 }
@@ -192,6 +195,9 @@ Object closed_object(Object properties) {
 }
 
 Definitions::Definitions(const Languages& languages) : languages_(languages) {
+  set("text", types({"string", "number", "boolean"}));
+  set("flag", flag_schema());
+  set("list", list_schema());
   set("expression", expression(languages));
   for (const std::string& name : languages.names())
     set("language." + name, language_schema(languages.options(name)));
