@@ -73,24 +73,30 @@ bool check_path(const UriTemplate& uri, const Location& where, BuildContext& con
   return true;
 }
 
-bool check_code(const UriTemplate& uri, const std::vector<std::string>& schemes,
-                const Location& where, BuildContext& context) {
-  const auto is_code = [&](std::string_view scheme) {
+}  // namespace
+
+bool check_schemes(const std::vector<std::string>& schemes, const Location& where,
+                   BuildContext& context) {
+  for (const std::string& scheme : schemes) {
     const ComponentInfo* const component = context.registry().component(scheme);
-    return component && component->path_is_code;
-  };
-  std::string_view wrong;
-  if (uri.fills_path() && is_code(uri.scheme())) wrong = uri.scheme();
-  for (const std::string& allowed : schemes)
-    if (is_code(allowed)) wrong = allowed;
-  if (wrong.empty()) return true;
-  context.diagnostics().error("E0509", where,
-                              "a message would write the text of '" + std::string(wrong) + "'",
-                              "use `to` and give values as parameters, such as `:#${header.id}`");
-  return false;
+    if (!component || !component->path_is_code) continue;
+    context.diagnostics().error("E0509", where,
+                                "a message would write the text of '" + scheme + "'",
+                                "use `to` and give values as parameters, such as `:#${header.id}`");
+    return false;
+  }
+  return true;
 }
 
-}  // namespace
+bool check_template(const UriTemplate& uri, const Location& where, BuildContext& context) {
+  if (uri.fills_path() && !check_schemes({std::string(uri.scheme())}, where, context)) return false;
+  return check_path(uri, where, context);
+}
+
+size_t cache_size_of(const Config& config) {
+  const int64_t size = config.integer("cacheSize");
+  return size == 0 ? ProducerCache::kSize : static_cast<size_t>(std::max<int64_t>(size, 0));
+}
 
 void add_dynamic_send_options(ConfigSpec& spec) {
   OptionSpec uri = required_option("uri", OptionType::text, "The endpoint, with ${...} filled in.");
@@ -135,7 +141,7 @@ std::optional<UriTemplate> guarded_uri(const StepSpec& spec, const Config& confi
         "write the scheme (`direct:${...}`) or list what is allowed in allowedSchemes");
     return std::nullopt;
   }
-  if (!check_code(*uri, allowed, where, context) || !check_path(*uri, where, context))
+  if (!check_schemes(allowed, where, context) || !check_template(*uri, where, context))
     return std::nullopt;
   return uri;
 }
@@ -147,9 +153,8 @@ Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions s
   if (!uri) return Step();
   DynamicSend::Options options{std::move(*uri), config.list("allowedSchemes"),
                                config.flag("ignoreInvalidEndpoint"), std::move(send)};
-  const int64_t size = config.integer("cacheSize");
-  const size_t kept = size < 0 ? 0 : size == 0 ? ProducerCache::kSize : static_cast<size_t>(size);
-  auto producers = std::make_shared<ProducerCache>(context, UriAuthor::message, kept);
+  auto producers =
+      std::make_shared<ProducerCache>(context, UriAuthor::message, cache_size_of(config));
   context.on_stop(spec.name, [producers] { return producers->close(); });
   Durations& took = Counters::of(context).sends(options.uri.text());
   return Step(std::make_unique<DynamicSend>(std::move(options), std::move(producers), took));

@@ -11,6 +11,14 @@ namespace drom {
 // Adds uri, parameters, allowedSchemes, ignoreInvalidEndpoint and cacheSize.
 void add_dynamic_send_options(ConfigSpec& spec);
 
+size_t cache_size_of(const Config& config);
+
+// False after reporting that a message could write code, such as a query.
+bool check_schemes(const std::vector<std::string>& schemes, const Location& where,
+                   BuildContext& context);
+// The same for a template, which also must not fill the path through an option.
+bool check_template(const UriTemplate& uri, const Location& where, BuildContext& context);
+
 // True if `uri` or a parameter holds ${...}.
 bool has_computed_uri(const StepSpec& spec, const Config& config);
 // The template of `uri` and the parameters, checked by the rules above. nullopt: reported.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "eip/dynamic_send.hpp"
 #include "eip/written_targets.hpp"
 #include "observe/counters.hpp"
 #include "observe/timed_producer.hpp"
@@ -9,35 +10,6 @@
 #include "spi/step_support.hpp"
 
 namespace drom {
-namespace {
-
-size_t cache_size(const Config& config) {
-  const int64_t size = config.integer("cacheSize");
-  return size == 0 ? ProducerCache::kSize : static_cast<size_t>(std::max<int64_t>(size, 0));
-}
-
-bool refuse_code(const std::string& scheme, const Location& where, BuildContext& context) {
-  context.diagnostics().error(
-      "E0509", where, "a message would write the text of '" + scheme + "'",
-      "use `constant` and give values as parameters, such as `:#${header.id}`");
-  return false;
-}
-
-bool check_pattern(const UriTemplate& uri, const Location& where, BuildContext& context) {
-  const ComponentInfo* const component = context.registry().component(uri.scheme());
-  if (!component) return true;
-  if (component->path_is_code && uri.fills_path())
-    return refuse_code(component->scheme, where, context);
-  const auto is_filled = [&](const OptionSpec& one) {
-    return one.path && uri.fills_option(one.name);
-  };
-  if (std::ranges::none_of(component->spec().options, is_filled)) return true;
-  context.diagnostics().error("E0505", where, "a message would write the path as an option",
-                              "write it behind '" + component->scheme + ":'");
-  return false;
-}
-
-}  // namespace
 
 void DynamicTargets::add_options(ConfigSpec& spec) {
   spec.options.push_back(
@@ -57,8 +29,8 @@ DynamicTargets::DynamicTargets(const StepSpec& spec, const Config& config, Optio
     : options_(std::move(options)),
       registry_(context.registry()),
       allowed_(config.list("allowedSchemes")),
-      written_(context, UriAuthor::program, cache_size(config)),
-      computed_(context, UriAuthor::message, cache_size(config)),
+      written_(context, UriAuthor::program, cache_size_of(config)),
+      computed_(context, UriAuthor::message, cache_size_of(config)),
       took_(Counters::of(context).sends(spec.name)) {
   if (options_.delimiter == "false") options_.delimiter.clear();
 }
@@ -74,11 +46,7 @@ std::shared_ptr<DynamicTargets> DynamicTargets::make(const StepSpec& spec, const
 
 bool DynamicTargets::read_sources(const StepSpec& spec, const Config& config,
                                   BuildContext& context) {
-  for (const std::string& scheme : allowed_) {
-    const ComponentInfo* const component = registry_.component(scheme);
-    if (component && component->path_is_code)
-      return refuse_code(scheme, config.where("allowedSchemes"), context);
-  }
+  if (!check_schemes(allowed_, config.where("allowedSchemes"), context)) return false;
   if (const auto written = WrittenTargets::of(spec, config, context)) {
     for (const std::string_view uri : cut_uris(written->text, options_.delimiter))
       sources_.push_back({.fixed = std::string(uri)});
@@ -105,7 +73,7 @@ bool DynamicTargets::add_source(std::string_view text, const Location& where,
     return source.computed != nullptr;
   }
   source.pattern = UriTemplate::compile(text, {}, where, context);
-  return source.pattern && check_pattern(*source.pattern, where, context);
+  return source.pattern && check_template(*source.pattern, where, context);
 }
 
 bool DynamicTargets::is_harmless(std::string_view uri) const {

@@ -61,6 +61,8 @@ class Scatter {
 
   void finish(Exchange& original) {
     gathering_.finish(original);
+    if (!original.failed()) Completions::append(original.completions, finals_);
+    finals_ = nullptr;
     if (timed()) original.properties.set("CamelTimedOut", late_);
   }
 
@@ -134,7 +136,7 @@ class Scatter {
   }
 
   void begin(Exchange& part) const {
-    part.completions = nullptr;
+    if (part.completions) Completions::begin_branch(part);
     // A part's original message is the part itself, not the whole.
     if (part.original && !step_.rules.shares_unit_of_work)
       part.original = std::make_shared<const Message>(part.message);
@@ -146,6 +148,8 @@ class Scatter {
     // Half of a branch must not commit, even if the step's error is caught.
     if (failed && unit_ && recalled()) unit_->mark_rollback_only();
     obey_outer_recall();
+    const Completions::Ptr finals = std::exchange(part.completions, nullptr);
+    if (finals && !failed && !gathering_.stopped()) Completions::append(finals_, finals);
     gathering_.arrived(index, part);
     if (failed && recall_ && !recalled() && step_.rules.stop_on_exception) recall();
     if (!progress_.empty()) progress_.ring_all();
@@ -170,7 +174,7 @@ class Scatter {
       begin(batch.front());
       if (step_.prepare) co_await run_one(*step_.prepare, batch.front(), scope);
       if (batch.front().running()) co_await children->run(batch, scope);
-      if (batch.front().completions) co_await Completions::run(batch);
+      if (batch.front().completions) co_await Completions::end_branch(batch.front());
       if (batch.front().message.stream) co_await read_in(batch);  // to be merged
       end(index, batch.front());
       if ((index + 1) % kPartsPerTurn == 0) co_await scope.clock.sleep(milliseconds(0));
@@ -185,7 +189,8 @@ class Scatter {
   std::shared_ptr<Recall> outer_;
   std::shared_ptr<Recall> recall_;  // null: parts always run to their end
   Gathering gathering_;
-  size_t workers_;  // that have not ended
+  Completions::Ptr finals_;  // of the parts that have succeeded
+  size_t workers_;           // that have not ended
   size_t taken_ = 0;
   WaitList progress_;
   WaitList decided_;

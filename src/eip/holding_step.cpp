@@ -21,6 +21,11 @@ constexpr size_t kYieldEvery = 1024;  // parcels
 
 }  // namespace
 
+void GroupClaim::add(const Exchange& exchange) const {
+  hold->add(attached<AckHold>(exchange));
+  for (const std::shared_ptr<AckHold>& taken : Completions::holds(exchange)) hold->add(taken);
+}
+
 void GroupClaim::end(const std::shared_ptr<const Error>& error) const {
   if (error) hold->fail(error);
   if (moving) hold->move(-1);
@@ -190,12 +195,13 @@ void HoldingStep::ended(const Parcel& parcel, const Exchange& result) {
   // A later step can still fail the parcel, so its outcome is not final here.
   if (held) parcel.claim.hold->on_failure([this, key = parcel.key] { comes_again(key); });
   if (!result.failed()) return parcel.claim.end(nullptr);
+  const char* const loss = held ? " and is lost, except for the messages that a source keeps: "
+                                : " and is lost, as no source keeps it: ";
   const bool returns = parcel.claim.hold->returnable();
-  shard_.log.write(
-      returns ? LogLevel::warn : LogLevel::error, facts_.route,
-      "a group of " + std::to_string(parcel.messages) + " failed at " + result.error->where +
-          (returns ? " and returns to its source: " : " and is lost, as no source keeps it: ") +
-          result.error->message());
+  shard_.log.write(returns ? LogLevel::warn : LogLevel::error, facts_.route,
+                   "a group of " + std::to_string(parcel.messages) + " failed at " +
+                       result.error->where + (returns ? " and returns to its source: " : loss) +
+                       result.error->message());
   parcel.claim.end(std::make_shared<const Error>(*result.error));
   if (held) holders_.return_stale();
 }

@@ -19,6 +19,8 @@ struct GroupClaim {
   std::shared_ptr<AckHold> hold = std::make_shared<AckHold>();
   bool moving = false;
 
+  // Claims the message and what the exchange has taken from other sources.
+  void add(const Exchange& exchange) const;
   void set_moving() {
     if (!std::exchange(moving, true)) hold->move(1);
   }

@@ -8,6 +8,7 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "eip/polled_sources.hpp"
 #include "rt/completions.hpp"
+#include "spi/background_work.hpp"
 #include "spi/recall.hpp"
 #include "spi/wrapper.hpp"
 
@@ -43,12 +44,15 @@ void PolledMessage::end(Outcome outcome) {
 }
 
 void PolledMessage::settle_with(const std::shared_ptr<PolledMessage>& message, Exchange& taker) {
+  const std::shared_ptr<PolledSource> source = message->source_.lock();
+  if (source->on_demand_ && source->on_demand_->only_reads()) return message->end(Outcome::done);
   if (taker.unit) {
     ++message->approvals_missing_;
     taker.unit->defer(std::make_unique<AfterCommit>(message));
   }
-  Completions::add_to_attempt(taker,
-                              [message](Exchange& ended) { return message->completed(ended); });
+  Completions::add_final(
+      taker, [message](Exchange& ended) { return message->completed(ended); },
+      BackgroundWork::of(source->context_).tasks);
 }
 
 async<> PolledMessage::completed(const Exchange& taker) {
@@ -111,10 +115,11 @@ async<PolledSource::Taken> PolledSource::take(milliseconds timeout, const Exchan
     if (const Error* const reason = Recall::reason_for(taker)) co_return *reason;
   }
   if (!full()) co_return std::shared_ptr<PolledMessage>();
-  co_return Error(ErrorKind::timeout,
-                  uri() + " gives no further message while " + std::to_string(unsettled_) +
-                      " are not acknowledged",
-                  "poll fewer messages per exchange, or raise timeout");
+  co_return Error(
+      ErrorKind::timeout,
+      uri() + " gives no further message while " + std::to_string(unsettled_) +
+          " are not acknowledged",
+      "poll fewer messages per exchange or group, raise timeout, or read the source with `from`");
 }
 
 async<PolledSource::Taken> PolledSource::look(const Exchange& taker) {

@@ -25,7 +25,7 @@ class PolledMessage {
   const Exchange& exchange() const { return exchange_; }
   // Settles in the background. Only the first call counts.
   void end(Outcome outcome);
-  // Acknowledges once `taker` has ended without an error and its open transaction has committed.
+  // Acknowledges once the whole work of `taker` has succeeded and its open transaction has committed.
   static void settle_with(const std::shared_ptr<PolledMessage>& message, Exchange& taker);
 
  private:

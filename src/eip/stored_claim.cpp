@@ -6,6 +6,7 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "model/typed_body.hpp"
 #include "rt/completions.hpp"
+#include "spi/background_work.hpp"
 
 namespace drom {
 namespace {
@@ -106,8 +107,11 @@ class Removal final : public DeferredAction {
 
 class CheckOut final : public AsyncProcessor {
  public:
-  CheckOut(ClaimStore& store, ExpressionPtr ticket, AfterCheckOut after)
-      : store_(store), ticket_(std::move(ticket)), after_(after) {}
+  CheckOut(ClaimStore& store, ExpressionPtr ticket, AfterCheckOut after, BuildContext& context)
+      : store_(store),
+        ticket_(std::move(ticket)),
+        after_(after),
+        tasks_(BackgroundWork::of(context).tasks) {}
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
       Result<void> done = co_await check_out(exchange, scope);
@@ -140,8 +144,8 @@ class CheckOut final : public AsyncProcessor {
     Result<void> restored = restore(std::move(**claim), exchange.message);
     if (restored && after_ == AfterCheckOut::remove) {
       const auto removal = std::make_shared<Removal>(store_, ticket, scope.log);
-      Completions::add_to_attempt(exchange,
-                                  [removal](Exchange& ended) { return removal->after(ended); });
+      Completions::add_final(
+          exchange, [removal](Exchange& ended) { return removal->after(ended); }, tasks_);
     }
     co_return restored;
   }
@@ -149,14 +153,16 @@ class CheckOut final : public AsyncProcessor {
   ClaimStore& store_;
   ExpressionPtr ticket_;
   AfterCheckOut after_;
+  TaskGroup& tasks_;
 };
 
 }  // namespace
 
 Step make_check_in(ClaimStore& store) { return Step(std::make_unique<CheckIn>(store)); }
 
-Step make_check_out(ClaimStore& store, ExpressionPtr ticket, AfterCheckOut after) {
-  return Step(std::make_unique<CheckOut>(store, std::move(ticket), after));
+Step make_check_out(ClaimStore& store, ExpressionPtr ticket, AfterCheckOut after,
+                    BuildContext& context) {
+  return Step(std::make_unique<CheckOut>(store, std::move(ticket), after, context));
 }
 
 }  // namespace drom

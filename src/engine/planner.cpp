@@ -23,6 +23,21 @@ namespace {
 
 bool disabled(const StepSpec& spec) { return spec.text("disabled") == "true"; }
 
+// Keeping the original message loads a stream, so only routes that lead to a use of it do that.
+void keep_originals(const std::vector<BuiltRoute>& routes, BuildContext& context) {
+  const bool all = expr::allows_original_message(context.properties());
+  std::set<std::string> users;
+  for (const BuiltRoute& route : routes)
+    if (all || route.runner->wants_original()) users.insert(route.runner->id());
+  if (users.empty()) return;
+  const auto uses = [&](const auto& reached) { return users.contains(reached.first); };
+  for (const BuiltRoute& route : routes) {
+    const std::string& id = route.runner->id();
+    if (users.contains(id) || std::ranges::any_of(Holders::of(context).reach(id, true), uses))
+      route.runner->keep_original();
+  }
+}
+
 }  // namespace
 
 std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
@@ -41,12 +56,7 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
     if (source && std::ranges::none_of(routes, same))
       routes.push_back(build_route(route, ContextSpec()));
   }
-  const auto wants_original = [](const BuiltRoute& route) {
-    return route.runner->wants_original();
-  };
-  if (std::ranges::any_of(routes, wants_original) ||
-      expr::allows_original_message(context_.properties()))
-    for (const BuiltRoute& route : routes) route.runner->keep_original();
+  keep_originals(routes, context_);
   return routes;
 }
 

@@ -62,6 +62,8 @@ async<> RouteRunner::run_to_send(Batch& batch, std::vector<FailedSend>& failed) 
   const SteadyTime began = now();
   Scope inner = scope();
   if (keeps_original_ && has_streams(batch)) co_await read_in(batch);
+  // An exchange that arrives failed is no failed send: a redelivery would send it without its body.
+  if (std::ranges::any_of(batch, &Exchange::failed)) co_return co_await run_batch(batch);
   begin(batch);
   Batch before;
   co_await pipeline_->run_to_send(batch, before, inner);

@@ -1,5 +1,5 @@
 // Actions that run when an exchange ends, whatever the outcome: e.g. idempotentConsumer confirms or
-// releases its key. Redelivery copies share the list; each part of a split or multicast has a
+// releases its key. Redelivery copies share the list; each branch, such as a part of a split, has a
 // separate one. Event loop thread only.
 #pragma once
 
@@ -12,9 +12,13 @@
 
 namespace drom {
 
+class AckHold;
+class TaskGroup;
+
 class Completions {
  public:
   using Work = std::function<async<>(Exchange&)>;
+  using Ptr = std::shared_ptr<Completions>;
 
   // `work` sees the outcome of the exchange and can still fail it.
   static void add(Exchange& exchange, Work work) {
@@ -22,17 +26,23 @@ class Completions {
     exchange.completions->works_.push_back(std::move(work));
   }
 
-  // As add(), but earlier copies do not get `work`: a redelivery drops it with the failed attempt.
-  static void add_to_attempt(Exchange& exchange, Work work) {
-    if (exchange.completions.use_count() > 1)
-      exchange.completions = std::make_shared<Completions>(*exchange.completions);
-    add(exchange, std::move(work));
-  }
-  // For a copy that began with an empty list and replaces its original, whose list is `earlier`.
-  static void inherit(Exchange& copy, std::shared_ptr<Completions> earlier) {
-    const std::shared_ptr<Completions> own = std::exchange(copy.completions, std::move(earlier));
-    if (own)
-      for (const Work& work : own->works_) add_to_attempt(copy, work);
+  // For work that destroys data which the exchange has taken, e.g. acknowledges a polled message.
+  // It waits for the whole of which the exchange is a branch, and then, in `tasks`, for the groups
+  // that the data has joined. It is dropped unrun with an attempt or a branch that is discarded.
+  static void add_final(Exchange& exchange, Work work, TaskGroup& tasks);
+  // What a group must claim for the exchange, besides its attached AckHold.
+  static std::vector<std::shared_ptr<AckHold>> holds(const Exchange& exchange);
+
+  // Gives a copy its own, empty list.
+  static void begin_branch(Exchange& copy);
+  // As run(), but a successful branch keeps its final work, which the caller appends to the whole.
+  static async<> end_branch(Exchange& branch);
+  // Earlier copies that share `whole` do not get the work, so a redelivery drops it.
+  static void append(Ptr& whole, const Ptr& branch);
+  // For a branch that replaces its original, whose list is `earlier`.
+  static void inherit(Exchange& branch, Ptr earlier) {
+    append(earlier, branch.completions);
+    branch.completions = std::move(earlier);
   }
 
   // Called by the code that started the exchange, before it is settled with the source.
@@ -40,7 +50,17 @@ class Completions {
   static async<> run(Batch& batch);
 
  private:
+  struct Tie;
+  struct Ending;
+
+  static Completions& unshared(Ptr& list);
+  void tie(TaskGroup& tasks);
+  async<> run_finals(Exchange& exchange);
+
   std::vector<Work> works_;
+  std::vector<Work> finals_;
+  std::vector<std::shared_ptr<Tie>> ties_;       // its own, then those of its ended branches
+  std::vector<std::shared_ptr<AckHold>> holds_;  // of its own tie and those of enclosing exchanges
 };
 
 }  // namespace drom

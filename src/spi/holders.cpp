@@ -21,7 +21,6 @@ Holders::Route& Holders::current_route(BuildContext& context) {
   return of(context).routes_[std::string(context.route_id())];
 }
 
-// The route and those that it calls, each with the steps of its callers.
 std::map<std::string, Upstream> Holders::reach(const std::string& route, bool computed) const {
   std::map<std::string, Upstream> out = {{route, {}}};
   std::vector<std::string> open = {route};

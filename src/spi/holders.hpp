@@ -7,9 +7,9 @@
 #include <set>
 
 #include "drom/spi/build_context.hpp"
+#include "rt/hold.hpp"
 #include "rt/task_group.hpp"
 #include "rt/wait_list.hpp"
-#include "spi/hold.hpp"
 
 namespace drom {
 
@@ -60,6 +60,8 @@ class Holders {
   explicit Holders(const Shard& shard)
       : timers(shard.io, shard.clock, shard.log), clock_(shard.clock) {}
 
+  // The route and those that it calls, each with the steps of its callers.
+  std::map<std::string, Upstream> reach(const std::string& route, bool computed) const;
   // The holders that messages of the route reach; with `computed`, those that they might reach.
   std::vector<HolderFacts> behind(const std::string& route, bool computed) const;
   // Returns all stale groups, including those that become stale in consequence.
@@ -76,8 +78,6 @@ class Holders {
   uint64_t groups_ended = 0;
 
  private:
-  std::map<std::string, Upstream> reach(const std::string& route, bool computed) const;
-
   Clock& clock_;
   std::map<std::string, Route> routes_;
 };

@@ -13,6 +13,8 @@ class OnDemand {
   // Its poll() looks once and does not wait for messages. One poll() and one settle() can
   // overlap. Any number of exchanges can be unsettled.
   virtual Result<std::unique_ptr<Consumer>> make_poller() = 0;
+  // True if the outcome of a message changes nothing in the source, so nothing waits for it.
+  virtual bool only_reads() const { return false; }
   // Rung when a message arrives. Null: the caller looks again after a pause.
   virtual WaitList* arrivals() { return nullptr; }
 };

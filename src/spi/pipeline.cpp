@@ -158,13 +158,8 @@ async<> read_in_for(Step& step, Batch& batch, Scope& scope) {
 }
 
 void end_recalled(Batch& batch) {
-  for (Exchange& exchange : batch) {
-    if (!exchange.attachments || !exchange.running()) continue;
-    const Error* const reason = Recall::reason_for(exchange);
-    if (!reason) continue;
-    exchange.fail(*reason);
-    exchange.error_exhausted = true;
-  }
+  for (Exchange& exchange : batch)
+    if (exchange.attachments) Recall::obey(exchange);
 }
 
 // A source with bridgeErrorHandler delivers its own error alone, as a failed exchange.

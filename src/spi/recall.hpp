@@ -2,6 +2,7 @@
 // that is running completes. Event loop thread only.
 #pragma once
 
+#include "drom/spi/processor.hpp"
 #include "model/attachment.hpp"
 
 namespace drom {
@@ -19,6 +20,21 @@ struct Recall {
     for (const Recall* one = attached<Recall>(exchange).get(); one; one = one->outer.get())
       if (one->reason) return &*one->reason;
     return nullptr;
+  }
+  // Fails a running exchange that is recalled.
+  static void obey(Exchange& exchange) {
+    const Error* const why = exchange.running() ? reason_for(exchange) : nullptr;
+    if (!why) return;
+    exchange.fail(*why);
+    exchange.error_exhausted = true;
+  }
+  // Runs steps that clean up, also for a recalled exchange. Not in a transaction, whose timeout
+  // must end all steps.
+  static async<> run_despite(AsyncProcessor& steps, Exchange& exchange, Scope& scope) {
+    const bool hides = !exchange.unit && attached<Recall>(exchange);
+    if (hides) attach<Recall>(exchange, nullptr);
+    co_await run_one(steps, exchange, scope);
+    if (hides) detach<Recall>(exchange);
   }
 
   std::optional<Error> reason;  // once set, the exchanges fail with it; no error handler acts

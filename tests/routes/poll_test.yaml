@@ -55,8 +55,11 @@ inline: |
         - split:
             constant: a,b
             parallelProcessing: true
-            steps: [transacted: { steps: [to: "sql:UPDATE jobs SET id = id", to: "direct:rows"] }]
+            steps: [to: "seda:worker"]
         - to: sql:SELECT count(*) FROM jobs?outputType=SelectOne
+  - from:
+      uri: seda:worker?concurrentConsumers=2
+      steps: [transacted: { steps: [to: "sql:UPDATE jobs SET id = id", to: "direct:rows"] }]
   - from: { uri: "direct:event", steps: [transacted: {}, to: "outbox:events"] }
   - from: { uri: "direct:relay", steps: [poll: { uri: "outbox:events", timeout: 30s }, to: "mock:out"] }
 tests:

@@ -25,6 +25,9 @@ class FileEndpoint final : public Endpoint, public OnDemand {
     consumer_.streams = StreamingRoutes::of(context_).ids.contains(context_.route_id());
     return file::make_consumer(consumer_, services_);
   }
+  bool only_reads() const override {
+    return consumer_.noop && !consumer_.repository && !consumer_.move_failed && !consumer_.pre_move;
+  }
   Result<std::unique_ptr<Consumer>> make_poller() override {
     return file::make_poller(consumer_, services_);
   }

@@ -5,7 +5,7 @@
 #include "connectors/file/file_endpoint.hpp"
 #include "connectors/file/file_filter.hpp"
 #include "connectors/file/file_headers.hpp"
-#include "spi/hold.hpp"
+#include "rt/hold.hpp"
 
 namespace drom::file {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "connectors/kafka/kafka_endpoint.hpp"
 #include "connectors/kafka/kafka_message.hpp"
-#include "spi/hold.hpp"
+#include "rt/hold.hpp"
 
 namespace drom::kafka {
 namespace {

@@ -27,6 +27,9 @@ class SqlEndpoint final : public Endpoint, public OnDemand {
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     return sqlc::make_consumer(services_, options_);
   }
+  bool only_reads() const override {
+    return !options_.on_consume && !options_.on_consume_failed && !options_.on_batch_complete;
+  }
   Result<std::unique_ptr<Consumer>> make_poller() override {
     return sqlc::make_poller(services_, options_);
   }

@@ -136,7 +136,7 @@ class CircuitBreaker final : public AsyncProcessor {
     log_change(scope);
     ++calls_;
     call->exchange = exchange.copy();
-    call->exchange.completions = nullptr;
+    Completions::begin_branch(call->exchange);
     if (options().timeout) {
       co_await perform_in_time(call, scope);
     } else {
@@ -164,7 +164,7 @@ class CircuitBreaker final : public AsyncProcessor {
 
   async<> perform(std::shared_ptr<Call> call, Scope scope) {
     co_await run_one(*parts_.steps, call->exchange, scope);
-    if (call->exchange.completions) co_await Completions::run(call->exchange);
+    if (call->exchange.completions) co_await Completions::end_branch(call->exchange);
     call->permit.reset();
     call->done = true;
     if (call->late) --late_;
@@ -210,7 +210,7 @@ class CircuitBreaker final : public AsyncProcessor {
     }
     if (!result.failed()) {
       if (call.recall) detach<Recall>(result);
-      result.completions = std::move(exchange.completions);
+      Completions::inherit(result, std::move(exchange.completions));
       exchange = std::move(result);
       return Verdict::succeeded;
     }

@@ -143,7 +143,7 @@ Step make_stored(const ClaimCheck::Options& options, const Config& config, Build
   context.joins(store->data_source(), config.where("store"));
   if (options.keeps) return make_check_in(*store);
   return make_check_out(*store, options.key,
-                        options.removes ? AfterCheckOut::remove : AfterCheckOut::keep);
+                        options.removes ? AfterCheckOut::remove : AfterCheckOut::keep, context);
 }
 
 Step make_claim_check(const StepSpec&, const Config& config, BuildContext& context) {

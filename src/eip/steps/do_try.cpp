@@ -3,6 +3,7 @@
 // without one, and for errors inside doCatch or doFinally, the step itself fails. doFinally always
 // runs, also after `stop`.
 #include "spi/exception_match.hpp"
+#include "spi/recall.hpp"
 #include "spi/step_support.hpp"
 #include "spi/streaming.hpp"
 #include "spi/trail.hpp"
@@ -83,7 +84,7 @@ class DoTry final : public AsyncProcessor {
       exchange.catch_error();
     }
     exchange.flow = Flow::running;
-    co_await run_one(*parts_.finally, exchange, scope);
+    co_await Recall::run_despite(*parts_.finally, exchange, scope);
     if (exchange.failed()) co_return;
     if (flow == Flow::failed) {
       exchange.fail(std::move(*exchange.caught));

@@ -35,7 +35,7 @@ class Enrich final : public AsyncProcessor {
     if (!*producer) co_return;
     note_target(exchange, (*target)->uri);
     Exchange resource = exchange.copy();
-    resource.completions = nullptr;
+    Completions::begin_branch(resource);
     if (resource.original && !shares_unit_of_work_)
       resource.original = std::make_shared<const Message>(resource.message);
     co_await send(resource, **producer, send_, scope, *producer);

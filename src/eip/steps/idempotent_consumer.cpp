@@ -115,7 +115,7 @@ class IdempotentConsumer final : public AsyncProcessor {
     if (failpoint("inbox.inserted_no_effect")) {
       exchange.fail(failpoint_error("inbox.inserted_no_effect"));
     } else {
-      const std::shared_ptr<AckHold> hold = attached<AckHold>(exchange);
+      const std::shared_ptr<AckHold> hold = hold_of(exchange);
       const uint64_t joins = hold ? hold->joins() : 0;
       co_await run_one(*children_, exchange, scope);
       if (hold && hold->joins() > joins)
@@ -132,6 +132,13 @@ class IdempotentConsumer final : public AsyncProcessor {
     if (ends_here) co_return co_await settle(*key, exchange, scope.log, scope.route);
     Completions::add(exchange, [this, key = *key, &log = scope.log, route = scope.route](
                                    Exchange& ended) { return settle(key, ended, log, route); });
+  }
+
+  // Null if no source delivers the data of the exchange again when its group fails.
+  static std::shared_ptr<AckHold> hold_of(const Exchange& exchange) {
+    if (std::shared_ptr<AckHold> own = attached<AckHold>(exchange)) return own;
+    const std::vector<std::shared_ptr<AckHold>> taken = Completions::holds(exchange);
+    return taken.empty() ? nullptr : taken.back();
   }
 
   // The message had joined a group and comes again, so it must not count as a duplicate.

@@ -72,9 +72,10 @@ class ToAll final : public AsyncProcessor {
     for (Exchange& exchange : batch) {
       for (size_t i = 0; i < targets_.size() && exchange.running(); ++i) {
         Exchange copy = exchange.copy();
-        copy.completions = nullptr;
+        Completions::begin_branch(copy);
         co_await run_one(*targets_[i], copy, scope);
-        co_await Completions::run(copy);
+        co_await Completions::end_branch(copy);
+        Completions::append(exchange.completions, copy.completions);
         if (!copy.failed()) continue;
         exchange.fail(std::move(*copy.error));
         exchange.error_exhausted = copy.error_exhausted;
@@ -124,7 +125,7 @@ class Failover final : public AsyncProcessor {
     std::optional<Balancer::Attempt> attempt = balancer_.first({}, 0);
     while (true) {
       Exchange copy = exchange.copy();
-      copy.completions = nullptr;  // those of a failed attempt must see its failure
+      Completions::begin_branch(copy);  // those of a failed attempt must see its failure
       co_await run_one(*targets_[attempt->target], copy, scope);
       if (!copy.failed() && !copy.handled) balancer_.succeeded(*attempt);
       attempt = fails_over(copy) ? balancer_.failed(*attempt) : std::nullopt;

@@ -1,4 +1,5 @@
 // Loop: runs its children a number of times, or while a condition holds.
+#include "drom/rt/body_stream.hpp"
 #include "eip/named_function.hpp"
 #include "eip/rounds.hpp"
 #include "spi/run_services.hpp"
@@ -68,6 +69,8 @@ class Loop final : public AsyncProcessor {
       }
       exchange.properties.set("CamelLoopIndex", index);
       co_await children_.run(one, inner);
+      if (has_streams(one) && options_.conditional && options_.expression->reads_body())
+        co_await read_in(one);
       if ((index + 1) % kRoundsPerTurn == 0) co_await scope.clock.sleep(milliseconds(0));
     }
   }

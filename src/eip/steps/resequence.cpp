@@ -94,7 +94,7 @@ class Resequence final : public HoldingStep {
     const SteadyTime time = now();
     Parcel& parcel =
         machine_.add(position, time, [&] { return Parcel{exchange.detached(), {}, key, 1}; });
-    parcel.claim.hold->add(attached<AckHold>(exchange));
+    parcel.claim.add(exchange);
     parcel.claim.set_moving();
     send_due(time);
     return {};

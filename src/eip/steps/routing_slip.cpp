@@ -13,8 +13,8 @@ namespace {
 class Journey final : public AsyncProcessor {
  public:
   // Without `rounds_max` the expression is evaluated once.
-  Journey(DynamicTargets& targets, std::optional<int64_t> rounds_max)
-      : targets_(targets), rounds_max_(rounds_max) {}
+  Journey(DynamicTargets& targets, std::string_view step, std::optional<int64_t> rounds_max)
+      : targets_(targets), step_(step), rounds_max_(rounds_max) {}
 
   // False at the end of the way.
   bool advance() {
@@ -27,6 +27,7 @@ class Journey final : public AsyncProcessor {
 
   async<> run(Batch& batch, Scope& scope) override {
     Exchange& exchange = batch.front();
+    scope.step = step_;  // a send after the commit outlives the pipeline of the journey
     if (stops_.empty()) plan(exchange, scope);
     if (stops_.empty()) co_return;
     Result<ProducerLease> producer = co_await targets_.producer(stops_[at_]);
@@ -48,6 +49,7 @@ class Journey final : public AsyncProcessor {
   }
 
   DynamicTargets& targets_;
+  std::string_view step_;  // owned by the plan
   std::optional<int64_t> rounds_max_;
   int64_t rounds_ = 0;
   std::vector<DynamicTargets::Target> stops_;
@@ -65,7 +67,7 @@ class Slip final : public AsyncProcessor {
 
  private:
   async<> travel(Exchange& exchange, Scope scope) {
-    auto owned = std::make_unique<Journey>(*targets_, rounds_max_);
+    auto owned = std::make_unique<Journey>(*targets_, scope.step, rounds_max_);
     Journey& journey = *owned;
     std::vector<Step> steps;
     steps.emplace_back(std::move(owned)).id = scope.step;

@@ -6,6 +6,7 @@
 #include "eip/memory_saga_service.hpp"
 #include "eip/rollback_mark.hpp"
 #include "spi/left_to_caller.hpp"
+#include "spi/recall.hpp"
 #include "spi/saga_service.hpp"
 #include "spi/step_support.hpp"
 
@@ -81,6 +82,7 @@ class SagaBlock final : public AsyncProcessor {
     Result<void> result;
     if (saga) result = co_await enlist(*saga, exchange, scope);
     if (result) co_await run_one(*p_.children, exchange, scope);
+    if (owns) Recall::obey(exchange);
     if (owns && (!result || (!p_.manual && went_wrong(exchange)))) {
       // The exchange keeps the error that caused the compensation.
       const Result<void> undone = co_await saga->end(SagaOutcome::compensate, exchange);

@@ -14,6 +14,7 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "eip/rollback_mark.hpp"
 #include "eip/unit_deadline.hpp"
+#include "spi/recall.hpp"
 #include "spi/step_support.hpp"
 #include "spi/streaming.hpp"
 
@@ -175,6 +176,7 @@ class Transacted final : public AsyncProcessor {
     Scope inner = scope;
     inner.errors = nullptr;
     co_await run_one(*children_, exchange, inner);
+    Recall::obey(exchange);  // a caller that has given up must not get a late commit
     if (exchange.failed() || unit.rollback_only()) {
       co_await unit.rollback();
       const bool asked = exchange.properties.find(kRollbackAsked) != nullptr;

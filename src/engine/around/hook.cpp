@@ -1,5 +1,7 @@
 #include "engine/around/hook.hpp"
 
+#include "spi/recall.hpp"
+
 namespace drom {
 
 bool Hook::holds(Exchange& exchange, const Scope& scope) const {
@@ -26,7 +28,7 @@ async<> Hook::run_regardless(Exchange& exchange, Scope& scope) {
   const bool exhausted = std::exchange(exchange.error_exhausted, false);
   std::unique_ptr<Error> error = std::move(exchange.error);
   if (error) exchange.caught = std::make_unique<Error>(*error);
-  co_await run_one(*this, exchange, scope);
+  co_await Recall::run_despite(*this, exchange, scope);
   if (flow == Flow::running || (exchange.failed() && !error)) co_return;
   if (exchange.failed() && !exchange.error_exhausted)
     scope.log.warn(route, "also failed at " + exchange.error->where + ": " + exchange.error->what);

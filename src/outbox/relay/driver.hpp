@@ -15,9 +15,9 @@
 #include "outbox/relay/held_rows.hpp"
 #include "outbox/relay/monitor.hpp"
 #include "rt/failpoint.hpp"
+#include "rt/hold.hpp"
 #include "rt/machine_driver.hpp"
 #include "rt/task_group.hpp"
-#include "spi/hold.hpp"
 
 namespace drom::outbox {
 

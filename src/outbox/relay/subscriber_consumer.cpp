@@ -2,8 +2,8 @@
 // it.
 #include "outbox/relay/distributor.hpp"
 #include "outbox/table/subscribers.hpp"
+#include "rt/hold.hpp"
 #include "rt/run_all.hpp"
-#include "spi/hold.hpp"
 
 namespace drom::outbox {
 namespace {

@@ -1,4 +1,4 @@
-#include "spi/hold.hpp"
+#include "rt/hold.hpp"
 
 #include <algorithm>
 
