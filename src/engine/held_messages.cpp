@@ -48,7 +48,7 @@ std::unique_ptr<HeldMessages> HeldMessages::make(Services services) {
       warn(": " + services.uri + " " + reason);
     } else if (step.upstream.stores_keys) {
       warn(
-          " if it runs inside idempotentConsumer, whose stored keys turn the redelivery away "
+          " if it runs inside idempotentConsumer, whose stored keys turn the redelivery away; in a transaction also after a failed group "
           "(skip duplicates behind the step instead)");
     } else if (!step.timed && !fits) {
       warn(" once " + std::to_string(window) + " messages of " + services.uri +

@@ -41,7 +41,8 @@ void RouteRunner::begin(Batch& batch) {
 
 void RouteRunner::report(const Exchange& exchange) const {
   if (!exchange.failed() || exchange.error_exhausted) return;
-  context_.log().warn(id_, "failed at " + exchange.error->where + " [" +
+  const std::string where = exchange.error->where.empty() ? "its source" : exchange.error->where;
+  context_.log().warn(id_, "failed at " + where + " [" +
                                std::string(to_string(exchange.error->kind)) +
                                "]: " + exchange.error->message());
 }
