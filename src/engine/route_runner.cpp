@@ -41,7 +41,8 @@ void RouteRunner::begin(Batch& batch) {
 
 void RouteRunner::report(const Exchange& exchange) const {
   if (!exchange.failed() || exchange.error_exhausted) return;
-  context_.log().warn(id_, "failed at " + exchange.error->where + " [" +
+  const std::string where = exchange.error->where.empty() ? "its source" : exchange.error->where;
+  context_.log().warn(id_, "failed at " + where + " [" +
                                std::string(to_string(exchange.error->kind)) +
                                "]: " + exchange.error->message());
 }
@@ -62,6 +63,8 @@ async<> RouteRunner::run_to_send(Batch& batch, std::vector<FailedSend>& failed) 
   const SteadyTime began = now();
   Scope inner = scope();
   if (keeps_original_ && has_streams(batch)) co_await read_in(batch);
+  // An exchange that arrives failed is no failed send: a redelivery would send it without its body.
+  if (std::ranges::any_of(batch, &Exchange::failed)) co_return co_await run_batch(batch);
   begin(batch);
   Batch before;
   co_await pipeline_->run_to_send(batch, before, inner);
