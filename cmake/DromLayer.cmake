@@ -103,7 +103,7 @@ function(drom_system_tests folder)
   foreach(script ${scripts})
     string(REGEX REPLACE ".*/(.*)_test\\.py" "\\1" name ${script})
     add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B ${script} $<TARGET_FILE:drom_exe>)
-    set_tests_properties(${name} PROPERTIES LABELS system
+    set_tests_properties(${name} PROPERTIES LABELS system SKIP_RETURN_CODE 77
       ENVIRONMENT PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/system)
   endforeach()
 endfunction()

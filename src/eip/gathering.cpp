@@ -1,5 +1,7 @@
 #include "eip/gathering.hpp"
 
+#include "eip/grouped_messages.hpp"
+
 namespace drom {
 namespace {
 
@@ -82,6 +84,8 @@ void Gathering::take(size_t index, Exchange& part) {
   }
   if (rules_.by_name) return named_.add(index, part);
   if (rules_.merge.keeps_original && !part.failed()) return;  // only errors are merged
+  if (rules_.merge.collector && rules_.merge.collector->keeps_headers())
+    headers_.push_back(part.message.headers);
   Result<Exchange> merged = merge(*rules_.merge.strategy, std::move(merged_), std::move(part));
   if (!merged) return fail(std::move(merged.error()));
   merged_ = std::move(*merged);
@@ -111,6 +115,9 @@ void Gathering::finish(Exchange& original) {
   } else if (merged_ && (ended_early_ || !rules_.merge.keeps_original)) {
     copy_results(original, *merged_);
     original.stop_like(*merged_);
+    if (!headers_.empty() && !ended_early_)
+      attach(original, std::make_shared<GroupedMessages>(
+                           GroupedMessages{original.message.body, std::move(headers_)}));
   } else if (rules_.by_name) {
     named_.finish(original);
   }

@@ -55,6 +55,7 @@ class Gathering {
   std::map<size_t, Exchange> waiting_;
   std::optional<Exchange> merged_;
   std::unique_ptr<Error> error_;  // ended the step
+  std::vector<Headers> headers_;  // for GroupedMessages
   List failures_;
   size_t next_ = 0;
   size_t arrived_ = 0;

@@ -15,6 +15,10 @@ Operand read_named(Frame& frame, NamedPlace place, std::string_view name) {
   Operand out = place == NamedPlace::variable && is_shared_variable(name)
                     ? Operand(get_variable(frame.exchange, frame.scope, name))
                     : Operand::borrow(find_named(frame.exchange, place, name));
+  // As in Camel, whose routes often read `${header.CamelSplitIndex}`.
+  if (place == NamedPlace::header && out->is_null())
+    if (const Value* property = frame.exchange.properties.find(name))
+      out = Operand::borrow(property);
   if (&frame != &frame.root) frame.spend(weight_of(out.get()) / 16);
   return out;
 }
@@ -212,8 +216,8 @@ const Value* find_named(const Exchange& exchange, NamedPlace place, std::string_
 NodePtr make_body() { return std::make_unique<Body>(); }
 
 NodePtr make_named(NamedPlace place, std::string name) {
-  if (place == NamedPlace::property && name == "CamelExceptionCaught") return make_exception("");
-  if (place == NamedPlace::property && name == "CamelToEndpoint") return std::make_unique<SentTo>();
+  if (place != NamedPlace::variable && name == "CamelExceptionCaught") return make_exception("");
+  if (place != NamedPlace::variable && name == "CamelToEndpoint") return std::make_unique<SentTo>();
   if (place == NamedPlace::header) {
     std::string ours = metadata_name(name);
     if (!ours.empty()) return std::make_unique<Metadata>(std::move(name), std::move(ours));
