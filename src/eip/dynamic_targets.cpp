@@ -126,6 +126,11 @@ Result<void> DynamicTargets::add_uri(std::string_view uri, const Exchange& excha
     out.push_back({std::string(uri), written ? UriAuthor::program : UriAuthor::message});
     return {};
   }
+  const InProcess* const local = registry_.find<InProcess>(scheme);
+  if (local && local->options == InProcess::Options::dropped) {
+    out.push_back({std::string(uri.substr(0, uri.find('?'))), UriAuthor::message});
+    return {};
+  }
   if (registry_.component(scheme))
     return Error(ErrorKind::rejected,
                  "message data names an endpoint or options of '" + scheme + "'",

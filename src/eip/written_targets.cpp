@@ -53,7 +53,7 @@ std::shared_ptr<WrittenTargets> WrittenTargets::of(const StepSpec& spec, const C
 void WrittenTargets::note(Exchange& exchange, const std::shared_ptr<WrittenTargets>& written) {
   for (const Attachment* one = exchange.attachments.get(); one; one = one->next.get())
     if (one->value == written) return;
-  attach(exchange, written);
+  attach_lasting(exchange, typeid(WrittenTargets), written);
 }
 
 bool WrittenTargets::has(const Exchange& exchange, std::string_view uri,

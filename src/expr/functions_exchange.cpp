@@ -3,6 +3,7 @@
 #include <array>
 
 #include "expr/functions.hpp"
+#include "model/thread_name.hpp"
 
 namespace drom::expr {
 namespace {
@@ -52,7 +53,10 @@ Result<Operand> host_name(const Call&) {
 }
 
 // All routes run on one thread.
-Result<Operand> thread_name(const Call&) { return Operand("main"); }
+Result<Operand> thread_name(const Call& c) {
+  const auto name = attached<ThreadName>(c.frame().exchange);
+  return name ? or_null(name->text) : Operand("main");
+}
 Result<Operand> thread_id(const Call&) { return Operand(1); }
 
 // A message has no attachments.

@@ -191,7 +191,7 @@ NodePtr Parser::parse_named_value(std::string_view kind, Piece rest) {
   if (plural && (rest.text == ".size" || rest.text == ".size()" || rest.text == ".length"))
     return with_path(make_all_named(place), {".size()", rest.offset});
   if (rest.text.starts_with("?.")) rest = rest.sub(1);
-  if (place != NamedPlace::variable)
+  if (place == NamedPlace::property)
     if (const size_t size = caught_property(rest.text); size > 0)
       return parse_reference("exception", rest.sub(size));
   if (rest.text.starts_with('[')) {

@@ -15,11 +15,15 @@ Operand read_named(Frame& frame, NamedPlace place, std::string_view name) {
   Operand out = place == NamedPlace::variable && is_shared_variable(name)
                     ? Operand(get_variable(frame.exchange, frame.scope, name))
                     : Operand::borrow(find_named(frame.exchange, place, name));
-  // As in Camel, whose routes often read `${header.CamelSplitIndex}`.
-  if (place == NamedPlace::header && out->is_null())
-    if (const Value* property = frame.exchange.properties.find(name))
-      out = Operand::borrow(property);
   if (&frame != &frame.root) frame.spend(weight_of(out.get()) / 16);
+  return out;
+}
+
+// A header falls back to the property, as in Camel, whose routes read `${header.CamelSplitIndex}`.
+Operand read_plain_name(Frame& frame, NamedPlace place, std::string_view name) {
+  Operand out = read_named(frame, place, name);
+  if (place == NamedPlace::header && out->is_null())
+    out = read_named(frame, NamedPlace::property, name);
   return out;
 }
 
@@ -31,7 +35,9 @@ class Body final : public Node {
 class Named final : public Node {
  public:
   Named(NamedPlace place, std::string name) : place_(place), name_(std::move(name)) {}
-  Result<Operand> evaluate(Frame& frame) const override { return read_named(frame, place_, name_); }
+  Result<Operand> evaluate(Frame& frame) const override {
+    return read_plain_name(frame, place_, name_);
+  }
   bool reads_body() const override { return false; }
 
  private:
@@ -70,7 +76,7 @@ class ComputedName final : public Node {
   Result<Operand> evaluate(Frame& frame) const override {
     const Result<Operand> name = name_->evaluate(frame);
     if (!name) return name.error();
-    return read_named(frame, place_, name->get().to_text());
+    return read_plain_name(frame, place_, name->get().to_text());
   }
 
  private:

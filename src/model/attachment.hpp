@@ -1,5 +1,5 @@
 // State that a step keeps with an exchange, found by its C++ type. Message data cannot read or forge
-// it. Copies of the exchange share what is attached so far; a detached copy has nothing.
+// it. Copies of the exchange share what is attached so far; a detached copy has only what is lasting.
 // Event loop thread only.
 #pragma once
 
@@ -14,6 +14,7 @@ struct Attachment {
   const std::type_info* type;
   std::shared_ptr<void> value;
   std::shared_ptr<const Attachment> next;
+  bool lasting = false;
 };
 
 // Hides an earlier T, also if `value` is null.
@@ -21,6 +22,13 @@ template <class T>
 void attach(Exchange& exchange, std::shared_ptr<T> value) {
   exchange.attachments = std::make_shared<const Attachment>(
       Attachment{&typeid(T), std::move(value), std::move(exchange.attachments)});
+}
+
+// For immutable facts that detached copies keep.
+inline void attach_lasting(Exchange& exchange, const std::type_info& type,
+                           std::shared_ptr<void> value) {
+  exchange.attachments = std::make_shared<const Attachment>(
+      Attachment{&type, std::move(value), std::move(exchange.attachments), true});
 }
 
 // The newest T; null if there is none.
@@ -36,7 +44,7 @@ inline std::shared_ptr<const Attachment> without(const std::shared_ptr<const Att
   if (!list) return nullptr;
   if (*list->type == type) return list->next;
   return std::make_shared<const Attachment>(
-      Attachment{list->type, list->value, without(list->next, type)});
+      Attachment{list->type, list->value, without(list->next, type), list->lasting});
 }
 
 // Removes the newest T, which uncovers an earlier one.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "model/attachment.hpp"
+
 namespace drom {
 
 BodyMark::BodyMark(const Value& body, const std::shared_ptr<BodyStream>& stream) {
@@ -56,6 +58,8 @@ Exchange Exchange::detached() const {
   out.original = nullptr;
   out.completions = nullptr;
   out.attachments = nullptr;
+  for (const Attachment* one = attachments.get(); one; one = one->next.get())
+    if (one->lasting) attach_lasting(out, *one->type, one->value);
   out.depth = 0;
   out.delivery = 0;
   out.kept = false;

@@ -7,8 +7,12 @@
 namespace drom {
 
 struct InProcess {
-  static void mark(Registry& registry, std::string scheme) {
-    registry.bind(std::move(scheme), std::make_shared<InProcess>());
+  // What happens to options that message data gives. `dropped` is for options without an effect on routing.
+  enum class Options : uint8_t { refused, dropped };
+  Options options;
+
+  static void mark(Registry& registry, std::string scheme, Options given = Options::refused) {
+    registry.bind(std::move(scheme), std::make_shared<InProcess>(InProcess{given}));
   }
   static bool holds(const Registry& registry, const ComponentInfo& component) {
     return component.calls_route || component.stands_in ||

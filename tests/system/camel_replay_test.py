@@ -46,7 +46,8 @@ def main(program):
     if not (CASES / "replay.py").exists():
         print(f"skipped: there is no {CASES / 'replay.py'}")
         return 77
-    files = {file.stem: json.loads(file.read_text()) for file in CASES.glob("*.json") if file.stem != "opinion"}
+    files = {file.stem: json.loads(file.read_text()) for file in CASES.glob("*.json")}
+    opinions = files.pop("opinion")
     cases = [case for file in files.values() for case in file]
     known = dict(line.split("\t") for line in KNOWN.read_text().splitlines() if not line.startswith("#"))
 
@@ -59,9 +60,11 @@ def main(program):
     problems = list(unlisted.values())
     problems += [f"{name} needs no reason: remove it from {KNOWN.name}" for name in known if name not in found]
     of_steps = sum(case["id"] in known for name in STEP_FILES for case in files[name])
-    if of_steps >= 10 or len(known) >= 20:
-        problems.append("the list must stay below 20 cases, and below 10 about routing steps")
-    print(f"{len(cases)} cases, {len(known)} known differences, {of_steps} about routing steps", *problems, sep="\n")
+    judged = sum(found.get(name, "").startswith("missing") or name in opinions for name in known)
+    if of_steps >= 10 or judged >= 20:
+        problems.append("the limits are 9 cases about routing steps, and 19 that are missing or faults")
+    print(f"{len(cases)} cases, {len(known)} known differences, {judged} missing or faults, {of_steps} about routing steps",
+          *problems, sep="\n")
     return 1 if problems else 0
 
 

@@ -101,7 +101,7 @@ Result<std::unique_ptr<Endpoint>> make_mock(const Config& config, BuildContext& 
 
 void register_mock_connector(Registry& registry) {
   registry.bind<Mocks>("mocks", std::make_shared<Mocks>());
-  InProcess::mark(registry, "mock");
+  InProcess::mark(registry, "mock", InProcess::Options::dropped);
   ComponentInfo info;
   info.scheme = "mock";
   info.spec = mock_spec;

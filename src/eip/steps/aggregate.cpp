@@ -79,6 +79,7 @@ struct Options {
   AggregateController* controller;
   bool eager, from_batch, ignores_invalid, discards_on_timeout, discards_on_failure;
   bool forces_on_stop, waits_on_stop, parallel;
+  bool counts_first_body = false;  // the predicate reads ${body.size} of the first message
 };
 
 class Aggregate final : public HoldingStep {
@@ -220,6 +221,12 @@ class Aggregate final : public HoldingStep {
                      GroupArrival& arrival) const {
     exchange.properties.set(kSize, static_cast<int64_t>(size));
     exchange.properties.set(kKey, key);
+    if (o_.counts_first_body &&
+        (exchange.message.body.is_text() || exchange.message.body.is_bytes()))
+      return Error(
+          ErrorKind::config,
+          "${body.size} in completionPredicate is the length of the first text, not the size of the group",
+          "use completionSize, or ${exchangeProperty.CamelAggregatedSize}");
     const Result<bool> matches =
         o_.predicate ? o_.predicate->matches(exchange, scope.eval()) : false;
     if (!matches) return matches.error();
@@ -368,8 +375,12 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
     problems.error("E0505", config.where("aggregationStrategy"),
                    "a group has no original message that this strategy could keep",
                    "use UseLatestAggregationStrategy or GroupedBodyAggregationStrategy");
-  if (o.predicate && o.merge.collector && !o.eager &&
-      spec.find("completionPredicate")->expression.text.find("${body") != std::string::npos)
+  const auto reads_of_first = [&](const char* text) {
+    return o.predicate && o.merge.collector && !o.eager &&
+           spec.find("completionPredicate")->expression.text.find(text) != std::string::npos;
+  };
+  o.counts_first_body = reads_of_first("${body.size}") || reads_of_first("${body.size()}");
+  if (reads_of_first("${body"))
     problems.warning(
         "E0505", config.where("completionPredicate"),
         "with this strategy, the predicate sees the body of the first message only",

@@ -132,7 +132,8 @@ Step make_recipient_list(const StepSpec& spec, const Config& config, BuildContex
                                       context);
   std::optional<FanOut> fan_out = FanOut::make(config, FanOut::Parts::branches, context);
   if (!targets || !fan_out) return Step();
-  fan_out->rules.keeps_failed_result = !fan_out->rules.merge.keeps_original;
+  fan_out->rules.keeps_failed_result =
+      !fan_out->rules.merge.keeps_original && !fan_out->rules.stop_on_exception;
   std::vector<Step> send;
   send.emplace_back(std::make_unique<SendToRecipient>());
   return Step(

@@ -236,6 +236,9 @@ template <class Target>
 Step make_set_several(const StepSpec& spec, const Config&, BuildContext& context) {
   constexpr bool kHeaders = std::is_same_v<Target, ToHeader>;
   const ConfigSpec clause_spec = kHeaders ? headers_clause() : variables_clause();
+  if (!kHeaders && spec.clauses.empty())
+    context.diagnostics().error("E0503", spec.where, "setVariables sets no variable",
+                                "list at least one under `variables`");
   std::vector<Assignment> assignments;
   for (const StepSpec& clause : spec.clauses) {
     if (is_disabled(clause, context)) continue;

@@ -73,23 +73,31 @@ Result<List> sorted(List items, const Comparator& comparator) {
   }
 }
 
+// Camel sorts in place, so a route can go on with the header, property or variable that it sorted.
+void replace_list(Exchange& exchange, const List* old, const Value& list) {
+  const Headers headers = exchange.message.headers;
+  for (const Headers::Entry& entry : headers)
+    if (entry.second.as_list() == old)
+      exchange.message.headers.set(entry.first, list, entry.origin);
+  for (auto& [name, value] : exchange.properties)
+    if (value.as_list() == old) value = list;
+  for (auto& [name, value] : exchange.variables)
+    if (value.as_list() == old) value = list;
+}
+
 class Sort final : public Processor {
  public:
   Sort(ExpressionPtr items, const Comparator* comparator)
       : items_(std::move(items)), comparator_(comparator) {}
   void run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
-      Result<List> list = list_for(exchange, scope);
-      if (list) {
-        exchange.message.body = std::move(*list);
-      } else {
-        exchange.fail(std::move(list.error()));
-      }
+      Result<void> done = sort(exchange, scope);
+      if (!done) exchange.fail(std::move(done.error()));
     }
   }
 
  private:
-  Result<List> list_for(const Exchange& exchange, const Scope& scope) const {
+  Result<void> sort(Exchange& exchange, const Scope& scope) const {
     Result<Value> value = items_ ? items_->evaluate(exchange, scope.eval()) : exchange.message.body;
     if (!value) return std::move(value.error());
     const List* const items = value->as_list();
@@ -97,7 +105,11 @@ class Sort final : public Processor {
       return Error(ErrorKind::data,
                    "sort needs a list, but the value is " + std::string(to_string(value->kind())),
                    "cut a text with `tokenize`, or unmarshal it first");
-    return comparator_ ? sorted(*items, *comparator_) : sorted(*items);
+    Result<List> list = comparator_ ? sorted(*items, *comparator_) : sorted(*items);
+    if (!list) return std::move(list.error());
+    exchange.message.body = std::move(*list);
+    replace_list(exchange, items, exchange.message.body);
+    return {};
   }
 
   ExpressionPtr items_;  // null: the body

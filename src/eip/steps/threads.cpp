@@ -4,7 +4,7 @@
 #include <list>
 
 #include "drom/spi/build_context.hpp"
-#include "model/attachment.hpp"
+#include "model/thread_name.hpp"
 
 namespace drom {
 namespace {
@@ -16,19 +16,22 @@ class Threads final : public AsyncProcessor {
     size_t size_max = 0;  // applies while the queue is full
     size_t queued_max = 0;
     bool rejects = false;
+    std::shared_ptr<ThreadName> name = nullptr;
   };
   Threads(Options options, std::unique_ptr<Pipeline> children)
-      : options_(options), children_(std::move(children)) {}
+      : options_(std::move(options)), children_(std::move(children)) {}
 
   bool takes_streams() const override { return true; }
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
+      if (options_.name) attach(exchange, options_.name);
       // Waiting could deadlock: the exchange holds database locks or a seat of this step.
       if (exchange.unit || is_inside(exchange)) {
         co_await run_one(*children_, exchange, scope);
       } else {
         co_await run_seated(exchange, scope);
       }
+      if (options_.name) detach<ThreadName>(exchange);
     }
   }
 
@@ -125,8 +128,9 @@ ConfigSpec threads_spec() {
                   {.name = "callerRunsWhenRejected",
                    .type = OptionType::boolean,
                    .doc = "False makes Abort the default of rejectedPolicy.",
-                   .fallback = "true"}};
-  for (const char* name : {"threadName", "keepAliveTime", "timeUnit", "allowCoreThreadTimeOut"})
+                   .fallback = "true"},
+                  {.name = "threadName", .doc = "The value of ${threadName} in these steps."}};
+  for (const char* name : {"keepAliveTime", "timeUnit", "allowCoreThreadTimeOut"})
     spec.options.push_back({.name = name, .doc = "Has no effect: no thread is started."});
   spec.foreign = {{"executorService", "write poolSize and maxQueueSize at the step"}};
   spec.steps = StepsRule::optional;
@@ -142,9 +146,11 @@ Step make_threads(const StepSpec& spec, const Config& config, BuildContext& cont
                            .rejects = config.has("rejectedPolicy")
                                           ? config.text("rejectedPolicy") == "Abort"
                                           : !config.flag("callerRunsWhenRejected")};
+  if (config.has("threadName"))
+    options.name = std::make_shared<ThreadName>(ThreadName{config.text("threadName")});
   if (config.given("maxPoolSize")) options.size = std::min(options.size, options.size_max);
   options.size_max = std::max(options.size, options.size_max);
-  return Step(std::make_unique<Threads>(options, context.build_pipeline(spec.steps)));
+  return Step(std::make_unique<Threads>(std::move(options), context.build_pipeline(spec.steps)));
 }
 
 }  // namespace
