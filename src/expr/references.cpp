@@ -19,6 +19,14 @@ Operand read_named(Frame& frame, NamedPlace place, std::string_view name) {
   return out;
 }
 
+// A header falls back to the property, as in Camel, whose routes read `${header.CamelSplitIndex}`.
+Operand read_plain_name(Frame& frame, NamedPlace place, std::string_view name) {
+  Operand out = read_named(frame, place, name);
+  if (place == NamedPlace::header && out->is_null())
+    out = read_named(frame, NamedPlace::property, name);
+  return out;
+}
+
 class Body final : public Node {
  public:
   Result<Operand> evaluate(Frame& frame) const override { return Operand::borrow(&frame.body); }
@@ -27,7 +35,9 @@ class Body final : public Node {
 class Named final : public Node {
  public:
   Named(NamedPlace place, std::string name) : place_(place), name_(std::move(name)) {}
-  Result<Operand> evaluate(Frame& frame) const override { return read_named(frame, place_, name_); }
+  Result<Operand> evaluate(Frame& frame) const override {
+    return read_plain_name(frame, place_, name_);
+  }
   bool reads_body() const override { return false; }
 
  private:
@@ -66,7 +76,7 @@ class ComputedName final : public Node {
   Result<Operand> evaluate(Frame& frame) const override {
     const Result<Operand> name = name_->evaluate(frame);
     if (!name) return name.error();
-    return read_named(frame, place_, name->get().to_text());
+    return read_plain_name(frame, place_, name->get().to_text());
   }
 
  private:
@@ -212,8 +222,8 @@ const Value* find_named(const Exchange& exchange, NamedPlace place, std::string_
 NodePtr make_body() { return std::make_unique<Body>(); }
 
 NodePtr make_named(NamedPlace place, std::string name) {
-  if (place == NamedPlace::property && name == "CamelExceptionCaught") return make_exception("");
-  if (place == NamedPlace::property && name == "CamelToEndpoint") return std::make_unique<SentTo>();
+  if (place != NamedPlace::variable && name == "CamelExceptionCaught") return make_exception("");
+  if (place != NamedPlace::variable && name == "CamelToEndpoint") return std::make_unique<SentTo>();
   if (place == NamedPlace::header) {
     std::string ours = metadata_name(name);
     if (!ours.empty()) return std::make_unique<Metadata>(std::move(name), std::move(ours));
