@@ -4,10 +4,17 @@
 
 #include "config/language_specs.hpp"
 #include "config/resource.hpp"
+#include "config/simple_text.hpp"
 #include "expr/host.hpp"
 
 namespace drom {
 namespace {
+
+class NoProperties final : public PropertySource {
+ public:
+  std::optional<std::string> property(std::string_view) const override { return std::nullopt; }
+  std::optional<std::string> environment(std::string_view) const override { return std::nullopt; }
+};
 
 class TableHost final : public expr::Host {
  public:
@@ -124,6 +131,14 @@ ExpressionPtr Languages::compile(const ExpressionSpec& written, std::string_view
   }
   TableHost host(*this, written.where, properties, diagnostics);
   return expr::compile_builtin(language, text, use, resolved, &host, error);
+}
+
+ExpressionPtr compile_simple(std::string_view text, const Languages& languages,
+                             const Location& where, ExpressionError& error) {
+  const NoProperties properties;
+  Diagnostics ignored;  // only options of a language are reported there, and the text has none
+  TableHost host(languages, where, properties, ignored);
+  return expr::compile_builtin("simple", text, ExpressionUse::value, {}, &host, error);
 }
 
 }  // namespace drom

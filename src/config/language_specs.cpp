@@ -39,7 +39,7 @@ std::vector<OptionSpec> all_options() {
   return {
       result_type_option(),
       source_option(),
-      flag("pretty", "Indents a JSON result."),
+      flag("pretty", "Indents a JSON or XML result."),
       flag("trimResult", "Removes white space around a text result."),
       flag("nested", "Must be false: a result is never evaluated as an expression."),
       flag("suppressExceptions", "Yields null for a missing value."),

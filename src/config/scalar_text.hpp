@@ -1,5 +1,5 @@
-// Re-reads a YAML scalar and maps each byte of its value to a source offset. Used only for error
-// locations: malformed input gives a shorter or different text, never a failure.
+// Re-reads a YAML scalar and maps each byte of its value to a source offset. Malformed
+// input gives a shorter or different text, never a failure.
 #pragma once
 
 #include <cstddef>

@@ -119,11 +119,10 @@ class TreeBuilder final : public YAML::EventHandler {
   void OnScalar(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,
                 const std::string& value) override {
     check(mark, tag, anchor);
-    check_quote(mark);
     YamlNode node;
     node.kind = YamlNode::Kind::scalar;
     node.where = locate(mark);
-    node.text = value;
+    node.text = corrected(mark, value);
     node.plain = tag == "?";
     keep(node, anchor);
     add(std::move(node));
@@ -186,13 +185,16 @@ class TreeBuilder final : public YAML::EventHandler {
     return {};
   }
 
-  // yaml-cpp accepts a quote that is still open at the end of the file.
-  void check_quote(const YAML::Mark& mark) {
+  // yaml-cpp accepts a quote that is still open at the end of the file, and drops empty lines
+  // before a closing quote.
+  std::string corrected(const YAML::Mark& mark, const std::string& value) {
     const size_t at = byte(mark);
-    const bool quoted = at < text_.size() && (text_[at] == '"' || text_[at] == '\'');
-    if (quoted && !read_scalar_text(text_, at).closed)
+    if (at >= text_.size() || (text_[at] != '"' && text_[at] != '\'')) return value;
+    const ScalarText read = read_scalar_text(text_, at);
+    if (!read.closed)
       stop("E0101", locate(mark), "no well-formed YAML: a quote is not closed",
            "add the missing quote at the end of the text");
+    return read.value.ends_with('\n') && read.value.starts_with(value) ? read.value : value;
   }
 
   void open(const YAML::Mark& mark, const std::string& tag, YAML::anchor_t anchor,

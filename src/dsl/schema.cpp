@@ -137,6 +137,7 @@ Value items(const Registry& registry, Definitions& definitions) {
                                               "errorHandler", reference("errorHandler"), false));
   const Value beans = definitions.set("beans", list_of(bean(registry, definitions)));
   out.set("beans", beans);
+  if (registry.step("marshal")) out.set("dataFormats", list_of(reference("step.marshal")));
   Value pattern = with_property(definitions.node(route_template_spec()), "beans", beans, false);
   for (const char* const body : {"from", "route"})
     pattern = with_property(std::move(pattern), body, *out.find(body), false);

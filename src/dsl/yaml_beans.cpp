@@ -5,6 +5,7 @@
 #include "dsl/yaml_routes.hpp"
 #include "engine/stand_ins.hpp"
 #include "spi/bean_type_hint.hpp"
+#include "spi/named_format.hpp"
 
 namespace drom {
 namespace {
@@ -28,6 +29,16 @@ YamlNode as_map(YamlNode node) {
   for (const YamlNode& item : node.items)
     node.entries.push_back({item.find("key")->text, item.where, *item.find("value")});
   return node;
+}
+
+void add_bean(BeanSpec bean, ContextSpec& out, YamlContext& context) {
+  for (const BeanSpec& other : out.beans) {
+    if (other.name != bean.name) continue;
+    context.error("E0313", bean.where, "the bean name '" + bean.name + "' is used twice",
+                  "the first is at " + other.where.text());
+    return;
+  }
+  out.beans.push_back(std::move(bean));
 }
 
 void read_bean(const YamlNode& node, ContextSpec& out, YamlContext& context) {
@@ -71,13 +82,18 @@ void read_bean(const YamlNode& node, ContextSpec& out, YamlContext& context) {
     context.error("E0202", node.where, "the bean needs 'type'",
                   bean_type_hint("", context.registry));
   if (bean.name.empty() || bean.type.empty()) return;
-  for (const BeanSpec& other : out.beans) {
-    if (other.name != bean.name) continue;
-    context.error("E0313", node.where, "the bean name '" + bean.name + "' is used twice",
-                  "the first is at " + other.where.text());
-    return;
-  }
-  out.beans.push_back(std::move(bean));
+  add_bean(std::move(bean), out, context);
+}
+
+void add_format(StepSpec format, ContextSpec& out, YamlContext& context) {
+  const std::string id(format.text("id"));
+  if (id.empty())
+    return context.error("E0202", format.where, "the data format needs 'id'",
+                         "routes refer to it by `custom: {ref: ID}`");
+  std::erase_if(format.options, [](const OptionText& option) { return option.name == "id"; });
+  add_bean({id, std::string(kFormatBeanPrefix) + format.name, format.where, format.where,
+            std::move(format.options)},
+           out, context);
 }
 
 }  // namespace
@@ -88,6 +104,20 @@ void read_beans(const YamlEntry& entry, ContextSpec& out, YamlContext& context) 
     return;
   }
   for (const YamlNode& node : entry.value.items) read_bean(node, out, context);
+}
+
+void read_data_formats(const YamlEntry& entry, ContextSpec& out, YamlContext& context) {
+  if (!entry.value.is_list())
+    return context.wrong_kind(entry.value, "dataFormats", "a list", "start each format with '- '");
+  ConfigSpec spec = context.registry.step_spec("marshal");
+  spec.options.clear();
+  for (const YamlNode& node : entry.value.items) {
+    StepSpec item;
+    Trial trial(context.registry, context.diagnostics);
+    read_node(spec, node, item, context);
+    if (trial.excuse(StandIn::nothing)) continue;
+    for (StepSpec& format : item.clauses) add_format(std::move(format), out, context);
+  }
 }
 
 }  // namespace drom

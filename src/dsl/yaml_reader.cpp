@@ -48,6 +48,8 @@ void read_item(const YamlEntry& entry, bool steps_beside, ContextSpec& out, Yaml
     read_templated_route(entry, out, context);
   } else if (name == "beans") {
     read_beans(entry, out, context);
+  } else if (name == "dataFormats") {
+    read_data_formats(entry, out, context);
   } else if (name == "rest") {
     read_rest(entry, out, context);
   } else if (name == "restConfiguration") {
@@ -92,6 +94,7 @@ std::vector<std::string> route_file_items() {
           "errorHandler",
           "deadLetterChannel",
           "beans",
+          "dataFormats",
           "rest",
           "restConfiguration",
           "routeTemplate",

@@ -300,9 +300,9 @@ TEST_F(YamlReader, ReportsUnknownNames) {
             "E0303@4:19 the data format 'asn1' is known in Camel, not supported yet | register a "
             "C++ function and call it by `process: {ref: name}`");
   EXPECT_EQ(problems("- rute: {}\n"), "E0301@1:3 unknown item 'rute' | did you mean 'route'?");
-  EXPECT_EQ(problems("- dataFormats: {}\n"),
-            "E0303@1:3 the item 'dataFormats' is known in Camel, not supported yet | write its "
-            "options at `marshal` and `unmarshal`");
+  EXPECT_EQ(problems("- transformers: {}\n"),
+            "E0303@1:3 the item 'transformers' is known in Camel, not supported yet | use "
+            "`convertBodyTo`, `marshal` or `unmarshal` in the routes");
 }
 
 TEST_F(YamlReader, ReportsWhatStandsInTheWrongPlace) {

@@ -19,6 +19,7 @@ void read_handler(const YamlEntry& entry, StepSpec& out, YamlContext& context);
 void read_route_configuration(const YamlEntry& entry, ContextSpec& out, YamlContext& context);
 void read_rest(const YamlEntry& entry, ContextSpec& out, YamlContext& context);
 void read_rest_configuration(const YamlEntry& entry, ContextSpec& out, YamlContext& context);
+void read_data_formats(const YamlEntry& entry, ContextSpec& out, YamlContext& context);
 void read_beans(const YamlEntry& entry, ContextSpec& out, YamlContext& context);
 
 // Reports `steps` beside `from`, a form that Camel has dropped.

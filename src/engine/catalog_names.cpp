@@ -543,9 +543,7 @@ constexpr std::string_view kItems = R"(
   restConfiguration Rest Configuration
   route Route
   routeConfiguration Route Configuration
-> write its options at [marshal] and [unmarshal]
   dataFormats Data Formats
->
   intercept Intercept
   interceptFrom Intercept From
   interceptSendToEndpoint Intercept Send To Endpoint
@@ -561,7 +559,7 @@ constexpr std::string_view kItems = R"(
   sslContextParameters SSL Context Parameters
 > use [convertBodyTo], [marshal] or [unmarshal] in the routes
   transformers Transformers
-> use [choice] with [throwException] in the routes
+> use [validate] or [json-validator] in the routes
   validators Validators
 > write the error handler itself
   refErrorHandler Ref Error Handler
@@ -612,6 +610,8 @@ constexpr std::string_view kLanguages = R"(
 
 constexpr std::string_view kFormats = R"(
 >
+  csv CSV
+  custom Custom
   json JSON
 > Dromedary has it, but this build was made without it
   avro Avro
@@ -631,16 +631,15 @@ constexpr std::string_view kFormats = R"(
   jsonApi JSonApi
   ocsf OCSF
 > use [csv] | register a C++ function and call it by `process: {ref: name}`
+  bindy Bindy
   univocityCsv uniVocity CSV
+  univocityTsv uniVocity TSV
 > register a C++ function and call it by `process: {ref: name}`
   asn1 ASN.1 File
   barcode Barcode
   beanio BeanIO
-  bindy Bindy
   cbor CBOR
   crypto Crypto (Java Cryptographic Extension)
-  csv CSV
-  custom Custom
   dfdl DFDL
   fhirXml FHIR XML
   flatpack Flatpack
@@ -663,7 +662,6 @@ constexpr std::string_view kFormats = R"(
   tarFile Tar File
   thrift Thrift
   univocityFixed uniVocity Fixed Length
-  univocityTsv uniVocity TSV
   xmlSecurity XML Security
 )";
 

@@ -3,6 +3,7 @@
 #include "drom/base/json.hpp"
 #include "expr/compare.hpp"
 #include "expr/functions.hpp"
+#include "expr/pretty_xml.hpp"
 #include "expr/text_case.hpp"
 #include "expr/text_tools.hpp"
 
@@ -77,8 +78,9 @@ Result<Operand> unquote(const Call& c) {
   });
 }
 
-// JSON is written over several lines; other text stays as it is.
+// JSON and XML are written over several lines; other text stays as it is.
 std::string pretty_text(std::string_view text) {
+  if (std::optional<std::string> xml = pretty_xml(text)) return std::move(*xml);
   const Result<Value> parsed = parse_json(text);
   return parsed && (parsed->is_list() || parsed->is_object()) ? to_json_pretty(*parsed)
                                                               : std::string(text);

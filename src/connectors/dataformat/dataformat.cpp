@@ -1,6 +1,7 @@
 // dataformat: the steps marshal and unmarshal as an endpoint.
 #include "codec/validator.hpp"
 #include "drom/spi/data_format.hpp"
+#include "spi/named_format.hpp"
 
 namespace drom {
 namespace {
@@ -73,7 +74,12 @@ Result<std::unique_ptr<Endpoint>> make_dataformat(const Config& config, BuildCon
   if (operation != "marshal" && operation != "unmarshal")
     return Error(ErrorKind::config, "the operation of dataformat is marshal or unmarshal",
                  "write dataformat:" + name + ":marshal");
-  const FormatInfo* const info = context.registry().format(format_name(name));
+  const auto* const named = context.registry().find<NamedFormat>(name);
+  if (named && !config.extra().empty())
+    return Error(ErrorKind::config, "the data format '" + name + "' takes no options here",
+                 "write them where it is declared");
+  const FormatInfo* const info =
+      named ? &named->format : context.registry().format(format_name(name));
   if (!info)
     return Error(ErrorKind::config, "unknown data format '" + name + "'",
                  did_you_mean(name, context.registry().format_names()));
@@ -86,8 +92,9 @@ Result<std::unique_ptr<Endpoint>> make_dataformat(const Config& config, BuildCon
     written.data = true;  // its placeholders are resolved already
   }
   Diagnostics problems;
-  const Config own =
-      Config::validate(info->spec(), options, config.where(), context.properties(), problems);
+  const Config own = named ? named->options
+                           : Config::validate(info->spec(), options, config.where(),
+                                              context.properties(), problems);
   if (problems.has_errors())
     return Error(ErrorKind::config, problems.items().front().what, problems.items().front().hint);
   std::unique_ptr<DataFormat> format = info->make(own, context);

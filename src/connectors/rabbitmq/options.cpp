@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/to_number.hpp"
+#include "config/simple_text.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::rabbitmq {
@@ -162,11 +163,12 @@ Result<void> read_sender(const Config& config, SenderOptions& to) {
   return {};
 }
 
-Result<void> read_producer(const Config& config, ProducerOptions& to) {
+Result<void> read_producer(const Config& config, const Languages& languages, ProducerOptions& to) {
   ExpressionError problem;
-  const std::string_view language = config.is_data("routingKey") ? "constant" : "simple";
-  to.routing_key =
-      compile_expression(language, config.text("routingKey"), ExpressionUse::value, problem);
+  const std::string& key = config.text("routingKey");
+  to.routing_key = config.is_data("routingKey")
+                       ? compile_expression("constant", key, ExpressionUse::value, problem)
+                       : compile_simple(key, languages, config.where(), problem);
   if (!to.routing_key) return Error(ErrorKind::config, "routingKey: " + problem.what, problem.hint);
   to.message_id = config.expression("messageId");
   to.type = config.expression("type");
@@ -199,7 +201,7 @@ Result<EndpointOptions> read_endpoint(const Config& config, const Registry& regi
   Result<void> read = read_broker(config, out.broker);
   if (read) read = read_topologies(config, out);
   if (read) read = read_sender(config, out.sender);
-  if (read) read = read_producer(config, out.producer);
+  if (read) read = read_producer(config, registry.languages(), out.producer);
   if (!read) return read.error();
   if (out.broker.connection_name.empty()) out.broker.connection_name = "drom " + out.uri;
   read_consumer(config, out.topology, out.consumer);

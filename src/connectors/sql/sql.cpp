@@ -184,7 +184,7 @@ Result<std::string> query_text(const Config& config) {
 class TextReader {
  public:
   TextReader(const Config& config, sqlc::SqlTextOptions options, Diagnostics& diagnostics)
-      : config_(config), options_(options), diagnostics_(diagnostics) {}
+      : config_(config), options_(std::move(options)), diagnostics_(diagnostics) {}
   std::optional<SqlText> read(std::string_view option) {
     if (!config_.given(option)) return std::nullopt;
     return parse(config_.text(option), option);
@@ -224,6 +224,8 @@ Result<std::unique_ptr<Endpoint>> make_sql(const Config& config, BuildContext& c
   how.named = config.flag("allowNamedParameters");
   how.placeholder = config.text("placeholder").front();
   how.dialect = (*database)->dialect();
+  how.languages = &context.registry().languages();
+  how.where = config.where();
   TextReader reader(config, how, context.diagnostics());
   SqlOptions options;
   std::optional<SqlText> query = reader.parse(*text, "query");

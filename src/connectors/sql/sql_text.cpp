@@ -1,5 +1,6 @@
 #include "connectors/sql/sql_text.hpp"
 
+#include "config/simple_text.hpp"
 #include "drom/model/headers.hpp"
 
 namespace drom::sqlc {
@@ -170,7 +171,7 @@ class Parser {
     parameter.kind = SqlParameter::Kind::expression;
     parameter.name = text_.substr(at_, end + 1 - at_);
     ExpressionError failure;
-    parameter.simple = compile_expression("simple", parameter.name, ExpressionUse::value, failure);
+    parameter.simple = compile_simple(parameter.name, *options_.languages, options_.where, failure);
     if (!parameter.simple) {
       at_ += failure.offset;
       return problem(failure.what, failure.hint);
@@ -207,7 +208,7 @@ class Parser {
   }
 
   std::string_view text_;
-  SqlTextOptions options_;
+  const SqlTextOptions& options_;
   size_t at_ = 0;
   int brackets_ = 0;  // open ones: array subscripts
   std::string piece_;

@@ -10,6 +10,7 @@
 
 #include "connectors/sql/sql_spelling.hpp"
 #include "drom/base/error.hpp"
+#include "drom/config/language.hpp"
 #include "drom/expr/expression.hpp"
 #include "drom/sql/database.hpp"
 
@@ -36,6 +37,8 @@ struct SqlTextOptions {
   bool named = true;  // allowNamedParameters
   char placeholder = '#';
   sql::Dialect dialect = sql::Dialect::sqlite;
+  const Languages* languages = &Languages::builtin();
+  Location where = {};
 };
 
 // Errors are ErrorKind::config and name the place in the text.

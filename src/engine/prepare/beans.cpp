@@ -10,6 +10,7 @@
 #include "engine/prepare/walk.hpp"
 #include "engine/stand_ins.hpp"
 #include "spi/bean_constructor.hpp"
+#include "spi/named_format.hpp"
 
 namespace drom {
 namespace {
@@ -74,7 +75,8 @@ class BeanMaker {
       for (auto it = keys.lower_bound(key + "."); it != keys.end() && it->starts_with(key + ".");
            ++it)
         set_text(bean.properties, it->substr(key.size() + 1), "{{" + *it + "}}", bean.where);
-      if (registry_.bean_type(bean.type) || registry_.component(scheme_of_class(bean.type))) {
+      if (registry_.bean_type(bean.type) || format_of_type(registry_, bean.type) ||
+          registry_.component(scheme_of_class(bean.type))) {
         beans.push_back(std::move(bean));
       } else {  // the properties can belong to a Java program; a route that needs the bean fails
         const catalog::Report report = unknown_bean_type(registry_, bean.type);
@@ -115,6 +117,8 @@ class BeanMaker {
       make(bean, *info);
     } else if (const ComponentInfo* const component = registry_.component(scheme)) {
       make_component(bean, *component);
+    } else if (const FormatInfo* const format = format_of_type(registry_, bean.type)) {
+      name_format(bean, *format);
     } else if (!has_function(bean.name) || bean.type.starts_with("drom.")) {
       const catalog::Report report = unknown_bean_type(registry_, bean.type);
       context_.diagnostics().error(report.code, bean.type_where.line ? bean.type_where : bean.where,
@@ -152,6 +156,22 @@ class BeanMaker {
     if (!made)
       problems.error("E0409", bean.where, "bean '" + bean.name + "': " + made.error().what,
                      made.error().hint);
+  }
+
+  void name_format(BeanSpec bean, const FormatInfo& format) {
+    Diagnostics& problems = context_.diagnostics();
+    // A name for a name could form a cycle.
+    if (format.name == "custom" || !bean.constructors.empty())
+      return problems.error("E0409", bean.where,
+                            "the data format '" + bean.name + "' can have no ref or constructor",
+                            "write the format itself, with its options by name");
+    const ConfigSpec spec = format.spec();
+    modernize_names(bean.properties, spec);
+    const size_t before = problems.items().size();
+    NamedFormat named{format, Config::validate(spec, bean.properties, bean.where, properties_,
+                                               problems, registry_.languages())};
+    if (problems.items().size() > before && problems.has_errors()) return;
+    registry_.bind(bean.name, std::make_shared<NamedFormat>(std::move(named)));
   }
 
   // The properties of the bean are defaults of the endpoints with its scheme.

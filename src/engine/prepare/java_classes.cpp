@@ -2,6 +2,7 @@
 
 #include "config/option_value.hpp"
 #include "spi/bean_type_hint.hpp"
+#include "spi/named_format.hpp"
 
 namespace drom {
 namespace {
@@ -53,6 +54,17 @@ std::string scheme_of_class(std::string_view type) {
     if (folded_name(entry.name) + "component" == name) return std::string(entry.name);
   if (name == "cassandracomponent") return "cql";
   return name == "infinispanremotecomponent" ? "infinispan" : "";
+}
+
+const FormatInfo* format_of_type(const Registry& registry, std::string_view type) {
+  if (!type.starts_with("org.apache.camel.") && !type.starts_with(kFormatBeanPrefix))
+    return nullptr;
+  const std::string_view last = type.substr(type.rfind('.') + 1);
+  if (last == "JacksonDataFormat" || last == "GsonDataFormat") return registry.format("json");
+  if (last == "SnakeYAMLDataFormat") return registry.format("yaml");
+  for (const std::string& name : registry.format_names())
+    if (last == name || same_option(last, name + "DataFormat")) return registry.format(name);
+  return nullptr;
 }
 
 catalog::Report unknown_bean_type(const Registry& registry, const std::string& type) {

@@ -8,8 +8,6 @@
 namespace drom::csv {
 namespace {
 
-constexpr size_t kSampleRows = 20;
-
 // How many rows of a sample are as wide as the first with several fields. Single fields above that
 // row count as a title only if a regular table follows; otherwise the text has one column.
 size_t count_regular_rows(std::string_view text, Dialect dialect, char delimiter) {
@@ -52,8 +50,6 @@ size_t guess_delimiter(std::string_view text, std::string_view candidates, Diale
   return 0;
 }
 
-bool is_number(const Value& field) { return parse_number(trimmed(field.raw())).has_value(); }
-
 // A title is the rows with one filled field above the first row with several. A single column whose
 // values hold the delimiter looks the same. An empty row below the title, or empty fields beside
 // it, tell the two apart.
@@ -77,6 +73,8 @@ size_t title_size(std::string_view text, Dialect dialect, Title title) {
 }
 
 }  // namespace
+
+bool is_number(const Value& field) { return parse_number(trimmed(field.raw())).has_value(); }
 
 bool is_blank(const Value& field) { return field.is_text() && trimmed(field.raw()).empty(); }
 

@@ -7,10 +7,12 @@ namespace drom::csv {
 
 // How much of the text is looked at.
 inline constexpr size_t kSampleBytes = 128 * 1024;
+inline constexpr size_t kSampleRows = 20;
 
 // Sets the delimiter of `dialect` if it is to be guessed. Returns the number of bytes above the table.
 size_t find_layout(std::string_view text, const Options& options, Dialect& dialect);
 
+bool is_number(const Value& field);
 bool is_blank(const Value& field);
 
 }  // namespace drom::csv

@@ -44,6 +44,8 @@ Result<size_t> Table::cut(const TextWindow& window, List& out) {
   if (in_preamble_) return skipped;
   Reader reader(window.from(skipped), dialect_);
   const bool skips_blank = options_.maps && dialect_.skips_empty_lines;
+  const bool at_start = at_header_;
+  const size_t before = out.size();
   List fields;
   for (size_t bytes = 0; bytes <= options_.bytes_max;) {
     const Result<bool> more = reader.next(fields);
@@ -55,7 +57,11 @@ Result<size_t> Table::cut(const TextWindow& window, List& out) {
       if (const Result<void> named = take_names(fields, reader); !named) return named.error();
       continue;
     }
+    // If such a row is too wide, it can be the real header, and the rows above it are no data.
+    const bool like_header =
+        at_start && out.size() - before < kSampleRows && std::ranges::none_of(fields, is_number);
     Result<Value> row = options_.maps ? to_map(fields, reader) : Value(fields);
+    if (!row && like_header) out.resize(before);
     if (!row) return row.error();
     bytes += memory_of(*row);
     out.push_back(std::move(*row));
