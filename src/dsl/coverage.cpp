@@ -124,7 +124,7 @@ std::string coverage_page(const Registry& registry) {
       "# What of Camel is here\n\n"
       "The names of Apache Camel 4.22, and what Dromedary has for each. `drom doc NAME` answers\n"
       "the same for one name, `drom validate` for a route file (E0303). What behaves differently\n"
-      "on purpose is in [Differences](../guide/differences.md).\n";
+      "on purpose is in [Coming from Camel](../guide/coming-from-camel.md).\n";
   for (const Section& section : kSections)
     out += "\n## " + std::string(section.title) +
            "\n\n| Name | In Camel | In Dromedary |\n|---|---|---|\n" +
