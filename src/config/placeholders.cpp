@@ -132,6 +132,10 @@ class Resolver {
     std::string_view function;
     if (colon != std::string_view::npos) {
       const std::string_view before = inner.substr(0, colon);
+      // Camel's condition would otherwise be taken as the default of a property named `boolean`.
+      if (before == "boolean" && inner.find_first_of(" $") != std::string_view::npos)
+        return fail(text, at, "the placeholder function 'boolean' is not supported",
+                    "write the condition in `precondition` of a route or a choice", "E0303");
       if (before == "env" || before == "sys" || is_placeholder_function(before)) {
         function = before;
         inner.remove_prefix(colon + 1);

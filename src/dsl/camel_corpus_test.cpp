@@ -53,10 +53,10 @@ RouteSpec user_of(const RouteTemplateSpec& kamelet, const std::string& text) {
 }
 
 // Empty if the file loads.
-std::string errors_of(const fs::path& file, bool kamelet) {
+std::string errors_of(const fs::path& file, bool kamelet, std::vector<std::string> stubs) {
   EngineOptions options;
   options.will_start = false;
-  options.stub_schemes = {"*"};
+  options.stub_schemes = std::move(stubs);
   App app(std::move(options));
   const std::string text = file::read_text(file).value_or("");
   ContextSpec spec;
@@ -82,16 +82,19 @@ TEST(CamelCorpus, LoadsWithStubsExceptForTheListedFiles) {
   std::string actual;
   for (const auto& [kind, percent] : {std::pair<std::string, int>{"route", 95}, {"kamelet", 85}}) {
     int loaded = 0;
+    int unaided = 0;
     int valid = 0;
     for (const fs::path& file : std::set<fs::path>(fs::directory_iterator(corpus() / kind), {})) {
-      const std::string error = errors_of(file, kind == "kamelet");
+      const std::string error = errors_of(file, kind == "kamelet", {"*"});
+      unaided += error.empty() && errors_of(file, kind == "kamelet", {}).empty() ? 1 : 0;
       const std::string name = "\t" + kind + "/" + file.filename().string() + "\t";
       const bool invalid = expected.find("invalid" + name) != std::string::npos;
       if (!error.empty()) actual += (invalid ? "invalid" : "lacking") + name + error + "\n";
       loaded += error.empty() ? 1 : 0;
       valid += error.empty() || !invalid ? 1 : 0;
     }
-    std::printf("%s: %d of %d valid files load\n", kind.c_str(), loaded, valid);
+    std::printf("%s: %d of %d valid files load, %d without stubs\n", kind.c_str(), loaded, valid,
+                unaided);
     EXPECT_GT(valid, 0) << kind;
     EXPECT_GE(loaded * 100, valid * percent) << kind;
   }

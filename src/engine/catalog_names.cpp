@@ -16,6 +16,7 @@ namespace {
 constexpr std::string_view kComponents = R"(
 > Dromedary has it, but this build was made without it
   bean Bean
+  controlbus Control Bus
   cron Cron
   dataset Dataset
   direct Direct
@@ -94,8 +95,6 @@ constexpr std::string_view kComponents = R"(
   paho-mqtt5 Paho MQTT 5
 > use [platform-http] to receive, [http] to send
   knative Knative
-> use `autoStartup` of the route
-  controlbus Control Bus
 > relays of an [outbox] and groups of [kafka] share their work by themselves
   jgroups-raft JGroups raft
   master Master
@@ -173,10 +172,6 @@ constexpr std::string_view kComponents = R"(
 > use [setBody] with `simple`, or with `json` for documents
   chunk Chunk
   freemarker Freemarker
-  jolt JOLT
-  jslt JSLT
-  json-patch JsonPatch
-  jsonata JSONata
   jte JTE
   mapstruct MapStruct
   mustache Mustache
@@ -184,6 +179,11 @@ constexpr std::string_view kComponents = R"(
   string-template String Template
   thymeleaf Thymeleaf
   velocity Velocity
+> use [setBody] with [jq] | use [setBody] with `json`
+  jolt JOLT
+  jslt JSLT
+  json-patch JsonPatch
+  jsonata JSONata
 > use [platform-http] to serve, [http] to call; the envelope is text
   as2 AS2
   cxf CXF
@@ -576,6 +576,7 @@ constexpr std::string_view kLanguages = R"(
   jsonpath JSONPath
   ref Ref
   simple Simple
+  tokenize Tokenize
   variable Variable
 = [simple]
   csimple CSimple
@@ -588,8 +589,6 @@ constexpr std::string_view kLanguages = R"(
   datasonnet DataSonnet
 > use the step [bean]
   method Bean Method
-> use the option `delimiter` of [split]
-  tokenize Tokenize
 > use [lua] | register a C++ function and call it by `process: {ref: name}`
   groovy Groovy
   hl7terser HL7 Terser
@@ -700,7 +699,9 @@ constexpr std::string_view kOptions = R"(
 > use `autoStartup: "{{name}}"`
   * precondition
 > use [convertBodyTo], [marshal] or [unmarshal]
-  * fromType inputType outputType toType
+  * inputType outputType
+> use [transformDataType]
+  * fromType toType
 )";
 
 constexpr std::string_view kEndpointOptions = R"(

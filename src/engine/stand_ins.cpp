@@ -19,6 +19,7 @@ struct Absence {
   std::string_view words;
 };
 constexpr Absence kAbsences[] = {{"E0207", "is not supported"},
+                                 {"E0207", "there is no expression named"},
                                  {"E0209", ""},
                                  {"E0213", "is not there"},
                                  {"E0303", "the component"},

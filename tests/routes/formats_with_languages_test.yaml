@@ -24,7 +24,15 @@ inline: |
         steps:
           - unmarshal: { csv: { useMaps: true, lazyLoad: true } }
           - split: { simple: "${body}", streaming: true, steps: [to: "mock:rows"] }
+  - from:
+      uri: direct:slip
+      steps:
+        - routingSlip: { constant: "kamelet:set-body-action?value=x, direct:endpoint, kamelet:insert-header-action?name=h&value=v" }
 tests:
+  - name: a written list of endpoints can name kamelets
+    do:
+      - send: { to: direct:slip }
+        expect: { body: eA==, headers: { h: v } }
   - name: a named format keeps its options
     do:
       - send: { to: direct:named, body: "a;b,c" }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "eip/written_targets.hpp"
 #include "engine/context.hpp"
 #include "engine/prepare/kamelet_uri.hpp"
 #include "engine/prepare/walk.hpp"
@@ -49,18 +50,27 @@ void inherit_error_handling(RouteSpec& route, const RouteSpec& other) {
       route.options.push_back(option);
 }
 
-// The text of `option` if it names a fixed endpoint that `node` sends to.
+// The text of `option` if it names fixed endpoints that `node` sends to.
 std::string* target_text(const StepSpec& node, OptionText& option) {
   if (option.is_expression) {
     std::string& text = option.expression.text;
     const bool sends =
         node.name == "enrich" || node.name == "recipientList" || node.name == "routingSlip";
-    return sends && text.find_first_of(",$") == std::string::npos ? &text : nullptr;
+    return sends && text.find('$') == std::string::npos ? &text : nullptr;
   }
   const bool is_pattern = node.name.starts_with("intercept");
   const bool sends = (option.name == "uri" && !is_pattern) || option.name.ends_with("Uri") ||
                      option.name == "compensation" || option.name == "completion";
   return sends ? &option.text : nullptr;
+}
+
+// Empty if `node` sends to a single endpoint.
+std::string_view delimiter_of(const StepSpec& node) {
+  if (node.name != "recipientList" && node.name != "routingSlip") return {};
+  const OptionText* const given =
+      node.find(node.name == "routingSlip" ? "uriDelimiter" : "delimiter");
+  if (!given) return ",";
+  return given->text == "false" ? std::string_view() : given->text;
 }
 
 class Expansion {
@@ -156,10 +166,16 @@ class Expansion {
     for (OptionText& option : node.options) {
       std::string* const text = target_text(node, option);
       if (!text) continue;
-      const auto use = read_kamelet_uri(*text, node.parameters, option.where, context_);
-      if (!use) continue;
-      *text = add_route(target(*use, node, {}), *use);
-      node.parameters.clear();
+      const std::string written = *text;
+      for (const std::string_view uri : cut_uris(written, delimiter_of(node))) {
+        const auto use =
+            read_kamelet_uri(std::string(uri), node.parameters, option.where, context_);
+        if (!use) continue;
+        // Counted from the end, which earlier replacements have not changed.
+        const size_t rest = written.size() - static_cast<size_t>(uri.data() - written.data());
+        text->replace(text->size() - rest, uri.size(), add_route(target(*use, node, {}), *use));
+        node.parameters.clear();
+      }
     }
   }
 
