@@ -20,8 +20,9 @@ inline: |
   - route:
       id: import
       from:
-        uri: "file:{{test.dir}}/in?moveFailed=.failed"
+        uri: direct:import
         steps:
+          - to: "file:{{test.dir}}/in?operation=read&fileName=a.csv"
           - unmarshal: { csv: { useMaps: true, lazyLoad: true } }
           - split: { simple: "${body}", streaming: true, steps: [to: "mock:rows"] }
   - from:
@@ -56,7 +57,7 @@ tests:
   - name: rows above the header are not delivered as data
     do:
       - send: { to: direct:drop, body: "Account,4711\nPeriod,May\n\nday,amount,text\n1,2,tea\n" }
-      - advance: 10s
+      - send: { to: direct:import }
+        expect: { error: data, message: "line 4: the row has 3 fields" }
     expect:
       mocks: { rows: { count: 0 } }
-      routes: { import: { failed: 1 } }

@@ -21,6 +21,7 @@ ConfigSpec custom_spec() {
 }
 
 std::unique_ptr<DataFormat> make_custom(const Config& config, BuildContext& context) {
+  if (!config.has("ref")) return nullptr;  // reported
   const Registry& registry = context.registry();
   const std::string name(bean_name(config.text("ref")));
   if (const auto* const named = registry.find<NamedFormat>(name))
