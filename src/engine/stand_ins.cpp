@@ -19,6 +19,7 @@ struct Absence {
   std::string_view words;
 };
 constexpr Absence kAbsences[] = {{"E0207", "is not supported"},
+                                 {"E0207", "there is no expression named"},
                                  {"E0209", ""},
                                  {"E0213", "is not there"},
                                  {"E0303", "the component"},
@@ -26,6 +27,7 @@ constexpr Absence kAbsences[] = {{"E0207", "is not supported"},
                                  {"E0303", "the data format"},
                                  {"E0303", "the source"},
                                  {"E0303", "'beanType'"},
+                                 {"E0303", "'schemaResolver'"},
                                  {"E0303", "of a bean"},
                                  {"E0401", ""},
                                  {"E0402", "there is no "},
