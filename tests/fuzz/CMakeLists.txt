@@ -1,5 +1,9 @@
 # tests/fuzz/NAME_fuzz.cpp defines LLVMFuzzerTestOneInput; tests/fuzz/corpus/NAME_fuzz/ holds its seeds.
-# The preset fuzz links libFuzzer and searches; other builds link replay.cpp and run the seeds as a test.
+# The preset fuzz links libFuzzer and searches; other builds link replay.cpp and run the seeds and mutants as a test.
+set(cron_fuzz_mutants 250000)  # these four: about a minute each
+set(csv_fuzz_mutants 55000)
+set(formats_fuzz_mutants 150000)
+set(tokenize_fuzz_mutants 28000)
 file(GLOB targets CONFIGURE_DEPENDS *_fuzz.cpp)
 foreach(source ${targets})
   get_filename_component(name ${source} NAME_WE)
@@ -8,7 +12,10 @@ foreach(source ${targets})
     target_link_options(${name} PRIVATE -fsanitize=fuzzer)
   else()
     add_executable(${name} ${source} replay.cpp)
-    add_test(NAME fuzz.${name} COMMAND ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name})
+    if(NOT ${name}_mutants)
+      set(${name}_mutants 10000)
+    endif()
+    add_test(NAME fuzz.${name} COMMAND ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} ${${name}_mutants})
     set_tests_properties(fuzz.${name} PROPERTIES LABELS unit)
     add_dependencies(unit_tests ${name})
   endif()

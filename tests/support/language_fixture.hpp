@@ -4,10 +4,10 @@
 #include <dlfcn.h>
 #include <gtest/gtest.h>
 
+#include "config/test_support.hpp"
 #include "drom/app.hpp"
 #include "drom/base/json.hpp"
 #include "drom/config/language.hpp"
-#include "engine/engine_env.hpp"
 #include "support/eval_env.hpp"
 
 namespace drom::testing {
@@ -30,7 +30,7 @@ class LanguageTest : public ::testing::Test {
   std::string outcome(const Case& one) {
     ExpressionError error;
     const ExpressionPtr expression = registry.languages().compile(
-        {language, "", {}, nullptr, one.options}, one.text, use, NoProperties(), problems, error);
+        {language, "", {}, nullptr, one.options}, one.text, use, MapProperties(), problems, error);
     if (!expression) return "refused: " + error.what;
     const Result<Value> value = expression->evaluate(exchange, {env, "orders", "step"});
     return value ? to_json(*value)

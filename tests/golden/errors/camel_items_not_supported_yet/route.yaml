@@ -1,4 +1,4 @@
-- dataFormats:
+- validators:
     json: {}
 - routeTemplate:
     id: t
