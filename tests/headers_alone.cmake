@@ -1,10 +1,15 @@
-# Test headers_alone: each header compiles as the only include of ours in a file, so that nobody depends on
-# the order of includes. Internal headers get the standard library and Asio precompiled, which saves minutes.
+# Test headers_alone: each header compiles as the only include of a file, so that nobody depends on the order of
+# includes. Internal headers get the precompiled headers, as in every build; public ones get none.
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}
   ${PROJECT_SOURCE_DIR}/include/*.hpp ${PROJECT_SOURCE_DIR}/src/*.hpp ${PROJECT_SOURCE_DIR}/tests/support/*.hpp)
 if(NOT DROM_POSTGRES)
   list(FILTER headers EXCLUDE REGEX "postgres")
 endif()
+foreach(layer xml protobuf)
+  if(NOT TARGET drom_${layer})
+    list(FILTER headers EXCLUDE REGEX "^src/${layer}/")
+  endif()
+endforeach()
 set(sources)
 foreach(header ${headers})
   string(REPLACE "/" "__" name ${header})
@@ -21,7 +26,9 @@ add_library(headers_alone OBJECT EXCLUDE_FROM_ALL ${sources})
 target_link_libraries(headers_alone PRIVATE drom_options GTest::gtest)
 target_include_directories(headers_alone PRIVATE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/tests)
 target_compile_options(headers_alone PRIVATE -Wno-unused -g0)
-target_precompile_headers(headers_alone PRIVATE <algorithm> <chrono> <filesystem> <functional> <variant>
-  <boost/asio.hpp> <gtest/gtest.h>)
-add_test(NAME headers_alone COMMAND ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target headers_alone)
+target_precompile_headers(headers_alone REUSE_FROM drom_pch_test)
+if(DROM_XML)
+  target_include_directories(headers_alone SYSTEM PRIVATE ${DROM_XML_INCLUDE})
+endif()
+add_test(NAME headers_alone COMMAND ${CMAKE_COMMAND} --build ${PROJECT_BINARY_DIR} --target headers_alone -j 1)
 set_tests_properties(headers_alone PROPERTIES LABELS repository TIMEOUT 900)

@@ -87,6 +87,9 @@ class TreeBuilder final : public YAML::EventHandler {
   }
 
   void OnDocumentStart(const YAML::Mark& mark) override {
+    // yaml-cpp never consumes a stray ',' between documents, and would report empty ones for ever.
+    if (std::exchange(document_at_, mark.pos) == mark.pos)
+      throw YAML::ParserException(mark, "no value can begin here");
     // The first line of a JBang script, ///usr/bin/env ..., is not counted as a document.
     if (roots_.size() == 1 && roots_.front().text.starts_with("///")) {
       roots_.clear();
@@ -264,6 +267,7 @@ class TreeBuilder final : public YAML::EventHandler {
   bool ascii_ = false;
   size_t nodes_ = 0;
   size_t documents_ = 0;
+  int document_at_ = -1;
   Location start_;
   Location last_name_;
   std::vector<Open> open_;

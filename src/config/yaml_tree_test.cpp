@@ -97,6 +97,11 @@ TEST(YamlTree, RefusesFurtherDocuments) {
   EXPECT_EQ(parsed("- a\n...\n"), "[a]");
 }
 
+TEST(YamlTree, RefusesACommaOutsideAList) {
+  EXPECT_EQ(parsed(", a"), " E0101@r:1:1");
+  EXPECT_EQ(parsed("[a],"), " E0101@r:1:4");
+}
+
 TEST(YamlTree, RefusesWhatIsNoPlainUtf8) {
   EXPECT_EQ(parsed("- a\r- b\r"), " E0102@r:1:1");
   EXPECT_EQ(parsed("\xFF\xFE-\0a\0"sv), " E0102@r:1:1");

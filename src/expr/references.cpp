@@ -19,10 +19,11 @@ Operand read_named(Frame& frame, NamedPlace place, std::string_view name) {
   return out;
 }
 
-// A header falls back to the property, as in Camel, whose routes read `${header.CamelSplitIndex}`.
+// Camel routes read the engine's properties as headers: `${header.CamelSplitIndex}`. Other names do
+// not fall back, or a missing header would equal the property that a route checks it against.
 Operand read_plain_name(Frame& frame, NamedPlace place, std::string_view name) {
   Operand out = read_named(frame, place, name);
-  if (place == NamedPlace::header && out->is_null())
+  if (place == NamedPlace::header && out->is_null() && name.starts_with("Camel"))
     out = read_named(frame, NamedPlace::property, name);
   return out;
 }

@@ -13,8 +13,8 @@ constexpr size_t kRescanBytesMax = 4096;
 TextWindow TextWindow::from(size_t offset) const {
   const std::string_view head = text.substr(0, offset);
   auto ends = static_cast<size_t>(std::count(head.begin(), head.end(), '\n'));
-  for (size_t at = 0; (at = head.find('\r', at)) != std::string_view::npos;)
-    if (++at == text.size() || text[at] != '\n') ++ends;
+  for (size_t at = 0; (at = head.find('\r', at)) != std::string_view::npos; ++at)
+    if (at + 1 == text.size() || text[at + 1] != '\n') ++ends;
   return {text.substr(head.size()), last, line + ends};
 }
 

@@ -1,9 +1,9 @@
 # tests/fuzz/NAME_fuzz.cpp defines LLVMFuzzerTestOneInput; tests/fuzz/corpus/NAME_fuzz/ holds its seeds.
 # The preset fuzz links libFuzzer and searches; other builds link replay.cpp and run the seeds and mutants as a test.
-set(cron_fuzz_mutants 250000)  # these four: about a minute each
-set(csv_fuzz_mutants 55000)
-set(formats_fuzz_mutants 150000)
-set(tokenize_fuzz_mutants 28000)
+set(cron_fuzz_mutants 210000)  # these four: about a minute each
+set(csv_fuzz_mutants 34000)
+set(formats_fuzz_mutants 1200000)
+set(tokenize_fuzz_mutants 20000)
 file(GLOB targets CONFIGURE_DEPENDS *_fuzz.cpp)
 foreach(source ${targets})
   get_filename_component(name ${source} NAME_WE)

@@ -11,7 +11,7 @@ inline: |
                   aggregationStrategy: String
                   completionSizeExpression: { header: CamelSplitSize }
                   steps: [to: "mock:out"]
-  - from: { uri: "direct:both", steps: [setProperty: { name: x, constant: property }, transform: { header: x }] }
+  - from: { uri: "direct:both", steps: [setProperty: { name: x, constant: property }, transform: { simple: "[${header.x}]" }] }
   - from:
       uri: direct:gather
       steps:
@@ -48,10 +48,10 @@ tests:
   - name: the properties of a split can be read as headers
     do: [send: { to: direct:rejoin, body: "a,b,c" }, advance: 1s]
     expect: { mocks: { out: { bodies: [a0b1c2] } } }
-  - name: a header wins over the property of its name
+  - name: a missing header does not read a route's property of its name
     do:
-      - { send: { to: direct:both }, expect: { body: property } }
-      - { send: { to: direct:both, headers: { x: header } }, expect: { body: header } }
+      - { send: { to: direct:both }, expect: { body: "[]" } }
+      - { send: { to: direct:both, headers: { x: header } }, expect: { body: "[header]" } }
   - name: gathered messages split into messages
     do: [send: { to: direct:gather, body: a }]
     expect: { mocks: { out: { bodies: [a one, a two] } } }

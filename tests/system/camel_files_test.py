@@ -93,8 +93,10 @@ class Settings(Folder):
         self.write("v/db/word", "\ufeffa+b&{{c}}\r\n")
         self.write("v/kv/shop", '{"user": "ada"}')
         self.write("v/kv/shop@2", '{"user": "bob"}')
-        folders = {"drom.vault.secret.folder": "v", "camel.kubernetes-config.mount-path-configmaps": "v", "drom.vault.hashicorp.folder": "v"}
-        self.replies(body("{{secret:db/word}} {{configmap:db/no:d}} {{hashicorp:kv:shop#user}} {{hashicorp:kv:shop#user:d@2}} {{service:SHOP}}"),
+        folders = {"drom.vault.secret.folder": "v", "camel.kubernetes-config.mount-path-configmaps": "v",
+                   "drom.vault.hashicorp.folder": "v"}
+        self.replies(body("{{secret:db/word}} {{configmap:db/no:d}} {{hashicorp:kv:shop#user}} "
+                          "{{hashicorp:kv:shop#user:d@2}} {{service:SHOP}}"),
                      "a+b&{{c}} d ada bob h:1", folders)
         self.assertIn("no name of an entry", self.validate(78, route(body("{{secret:../r.yaml}}")), "-Ddrom.vault.secret.folder=v"))
 
@@ -104,7 +106,8 @@ class Settings(Folder):
     def test_a_failing_command_is_no_reason_for_the_default(self):
         for command, words in (("false", "exit code 1"), ("./absent", "cannot be started"), ("yes", "wrote more than")):
             self.assertIn(words, self.validate(78, route(body("{{aws:a:default}}")), f"-Ddrom.vault.aws.command={command}"))
-        self.assertIn("did not end", self.validate(78, route(body("{{aws:999}}")), "-Ddrom.vault.aws.command=sleep", "-Ddrom.vault.timeout=20ms"))
+        self.assertIn("did not end",
+                      self.validate(78, route(body("{{aws:999}}")), "-Ddrom.vault.aws.command=sleep", "-Ddrom.vault.timeout=20ms"))
 
     def test_files_cannot_name_a_command(self):
         self.validate(78, "# camel-k: property=drom.vault.aws.command=touch\n" + route(body("{{aws:made}}")))

@@ -34,7 +34,8 @@ size_t Table::skip_preamble(const TextWindow& window) {
   Reader reader(window, dialect_);
   for (; lines_to_skip_ > 0 && !reader.at_end(); --lines_to_skip_) reader.skip_line();
   const std::string_view rest = window.text.substr(reader.used());
-  const bool samples = !options_.guesses.empty() || options_.title != Title::none;
+  const bool samples =
+      !options_.guesses.empty() || options_.title != Title::none || (options_.maps && at_header_);
   in_preamble_ = lines_to_skip_ > 0 || (samples && !window.last && rest.size() < kSampleBytes);
   return reader.used() + (in_preamble_ ? 0 : find_layout(rest, options_, dialect_));
 }
