@@ -30,6 +30,14 @@ endif()
 # Libraries that nothing of ours calls are not loaded; relocations in the short form.
 add_link_options("$<$<CONFIG:Release>:-Wl,--as-needed,-z,pack-relative-relocs>")
 
+# drom_sources_are_hot(FILE...): code that runs for every message and step. By default clang leaves the copies
+# and destructors of Value out of line.
+function(drom_sources_are_hot)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+    set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS "$<$<CONFIG:Release>:-mllvm=-inline-threshold=1500>")
+  endif()
+endfunction()
+
 # drom_sources_are_cold(FILE...): code that runs once. Inlining would only make
 # the program larger. (Not -Os: that does not go with the shared precompiled headers.)
 set(DROM_COLD "$<$<CONFIG:Release>:-mllvm=-inline-threshold=20>")

@@ -152,8 +152,8 @@ class Aggregate final : public HoldingStep {
   }
 
   Result<void> keep(const Value& key, Exchange& exchange, const Scope& scope) override {
-    const SteadyTime time = now();
-    machine_.tick(time);
+    std::optional<SteadyTime> time;  // without timers, only a new group reads the clock
+    if (has_timer() || o_.timeout) machine_.tick(time.emplace(now()));
     const List* const signal = key.as_list();
     Result<void> out;
     if (!signal || !signal->empty())
@@ -169,8 +169,9 @@ class Aggregate final : public HoldingStep {
   }
 
   Result<void> join(const std::string& key, Exchange& exchange, const Scope& scope,
-                    SteadyTime time) {
+                    std::optional<SteadyTime> time) {
     Group* group = machine_.find(key);
+    if (!time) time = group ? group->count.opened_at : now();
     GroupArrival arrival{.bytes = group ? weight(exchange)
                                         : key.size() + bytes_of(exchange.message.body)};
     const GroupRefusal refusal = machine_.refusal(key, group, arrival.bytes);
@@ -212,7 +213,7 @@ class Aggregate final : public HoldingStep {
     if (is_new) group = &machine_.open(key, Open{std::move(fresh), {}});
     group->content.claim.add(exchange);
     if (facts().timed && (has_timer() || *timeout > 0)) group->content.claim.set_moving();
-    machine_.add(key, *group, arrival, time);
+    machine_.add(key, *group, arrival, *time);
     if (all && !is_new) machine_.complete_all(CompletedBy::force);
     return {};
   }

@@ -6,6 +6,7 @@
 #include "eip/fan_out.hpp"
 #include "eip/grouped_messages.hpp"
 #include "eip/lazy_rows.hpp"
+#include "eip/restore.hpp"
 #include "eip/split_pieces.hpp"
 #include "eip/written_targets.hpp"
 #include "expr/abilities.hpp"
@@ -56,7 +57,10 @@ class SplitParts final : public PartSource {
     renew(part);
     part.message.body = options_.group > 0 ? take_group() : pieces_.take();
     set_part_headers(part.message.body, part.message.headers);
-    std::prev(part.properties.end())->second = static_cast<int64_t>(next_++);
+    // The model gets the index too, so that it still equals the properties of this part.
+    const auto index = static_cast<int64_t>(next_++);
+    std::prev(part.properties.end())->second = index;
+    std::prev(properties_.end())->second = index;
     unwrap_grouped(part, next_ - 1);
     if (pieces_.done()) {
       part.properties.set("CamelSplitComplete", true);
@@ -66,13 +70,14 @@ class SplitParts final : public PartSource {
   }
 
  private:
-  // Assigning to the headers and properties of the previous part allocates nothing.
-  void renew(Exchange& part) const {
+  // Reusing the headers and properties of the previous part allocates nothing.
+  void renew(Exchange& part) const noexcept {
     Headers headers = std::move(part.message.headers);
     Properties properties = std::move(part.properties);
-    headers = headers_;
-    properties = properties_;
-    part = bare_.copy();
+    restore(headers, headers_);
+    restore(properties, properties_);
+    std::destroy_at(&part);
+    new (&part) Exchange(bare_.copy());  // in place: an assignment would move every member
     part.message.headers = std::move(headers);
     part.properties = std::move(properties);
   }
