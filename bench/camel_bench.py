@@ -12,7 +12,7 @@ from pathlib import Path
 
 ROUTES = Path(__file__).resolve().parent / "camel"
 LINES = int(1_000_000 * float(os.environ.get("DROM_BENCH_SCALE", "1")))
-ROUNDS = 5
+ROUNDS, SECONDS = 5, 15  # each side runs at least this much
 PROMISE = 3
 
 
@@ -27,7 +27,7 @@ def rate(command: list[str], folder: str) -> float:
             said += line
             if line.rstrip().endswith("round done"):
                 ends.append(time.perf_counter())
-            if len(ends) == ROUNDS or "ERROR" in line:
+            if (len(ends) >= ROUNDS and ends[-1] - ends[0] >= SECONDS) or "ERROR" in line:
                 break
         process.kill()
         limit.cancel()

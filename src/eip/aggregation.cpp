@@ -198,7 +198,11 @@ Result<void> Collector::add(Value& all, const Exchange& part) const {
     item.append("properties", part.properties);
     all.list().emplace_back(std::move(item));
   } else if (kind == Kind::bodies && !body.is_null()) {
-    all.list().push_back(body);
+    List& bodies = all.list();
+    // Small lists grow fourfold, which halves their moves.
+    if (bodies.size() == bodies.capacity() && bodies.size() < 128)
+      bodies.reserve(std::max<size_t>(2, 4 * bodies.size()));
+    bodies.push_back(body);
   } else if (!body.is_null()) {
     const Result<Value> text = convert(body, BodyType::text);
     if (!text) return text.error();

@@ -23,7 +23,6 @@ constexpr size_t kYieldEvery = 1024;  // parcels
 
 void GroupClaim::add(const Exchange& exchange) const {
   hold->add(attached<AckHold>(exchange));
-  if (!exchange.completions) return;
   for (const std::shared_ptr<AckHold>& taken : Completions::holds(exchange)) hold->add(taken);
 }
 
@@ -107,9 +106,19 @@ async<> HoldingStep::wait_for_room(const Exchange& exchange) {
   }
 }
 
+// A cheap test that holds for the parts of one split.
+bool HoldingStep::has_checked_hold(const Exchange& exchange) const {
+  return checked_ && exchange.attachments && exchange.attachments->value == checked_;
+}
+
+void HoldingStep::add_to(const GroupClaim& claim, const Exchange& exchange) const {
+  if (has_checked_hold(exchange) && !exchange.completions) return claim.hold->add(checked_);
+  claim.add(exchange);
+}
+
 // A message that comes again must not enter: it would overtake the one whose failure returned it.
 bool HoldingStep::must_return(const Exchange& exchange) {
-  if (checked_ && exchange.attachments && exchange.attachments->value == checked_) return false;
+  if (has_checked_hold(exchange)) return false;
   const std::shared_ptr<AckHold> hold = attached<AckHold>(exchange);
   // The parts of a split group share one check of its members, until something fails.
   if (!hold || hold == checked_) return false;

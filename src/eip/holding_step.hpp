@@ -74,6 +74,7 @@ class HoldingStep : public AsyncProcessor, public Holder {
   // Queues the parcel. The children never run inside this call.
   void send(Parcel parcel);
   void discard(const GroupClaim& claim);
+  void add_to(const GroupClaim& claim, const Exchange& exchange) const;
   SteadyTime now() const { return shard_.clock.steady(); }
 
  private:
@@ -82,6 +83,7 @@ class HoldingStep : public AsyncProcessor, public Holder {
   bool must_wait(const Exchange& exchange) const;
   async<> wait_for_room(const Exchange& exchange);
   bool must_return(const Exchange& exchange);
+  bool has_checked_hold(const Exchange& exchange) const;
   Result<void> enter(const Value& key, Exchange& exchange, const Scope& scope);
   async<> run_timer();
   async<> work();

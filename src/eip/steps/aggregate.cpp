@@ -211,7 +211,7 @@ class Aggregate final : public HoldingStep {
     const bool is_new = !group;
     if (all && is_new) machine_.complete_all(CompletedBy::force);
     if (is_new) group = &machine_.open(key, Open{std::move(fresh), {}});
-    group->content.claim.add(exchange);
+    add_to(group->content.claim, exchange);
     if (facts().timed && (has_timer() || *timeout > 0)) group->content.claim.set_moving();
     machine_.add(key, *group, arrival, *time);
     if (all && !is_new) machine_.complete_all(CompletedBy::force);

@@ -37,6 +37,7 @@ class SplitParts final : public PartSource {
     original.message.body = std::move(body);
     bare_.message.stream = nullptr;
     bare_.message.described = BodyMark();
+    std::swap(attachments_, bare_.attachments);
     std::swap(headers_, bare_.message.headers);
     std::swap(properties_, bare_.properties);
     properties_.erase("CamelSplitIndex");  // of a split around this one
@@ -74,12 +75,15 @@ class SplitParts final : public PartSource {
   void renew(Exchange& part) const noexcept {
     Headers headers = std::move(part.message.headers);
     Properties properties = std::move(part.properties);
+    std::shared_ptr<const Attachment> attachments = std::move(part.attachments);
+    if (attachments != attachments_) attachments = attachments_;
     restore(headers, headers_);
     restore(properties, properties_);
     std::destroy_at(&part);
     new (&part) Exchange(bare_.copy());  // in place: an assignment would move every member
     part.message.headers = std::move(headers);
     part.properties = std::move(properties);
+    part.attachments = std::move(attachments);
   }
 
   Value take_group() {
@@ -92,7 +96,8 @@ class SplitParts final : public PartSource {
   const SplitOptions& options_;
   const size_t per_part_;
   std::optional<size_t> size_;
-  Exchange bare_;  // without body, headers and properties
+  Exchange bare_;  // without body and the three below
+  std::shared_ptr<const Attachment> attachments_;
   Headers headers_;
   Properties properties_;  // the last is CamelSplitIndex
   size_t next_ = 0;
