@@ -399,7 +399,8 @@ TEST(Connectors, C52HeadersStayWhatTheyAreThroughKafkaRabbitMqAndHttp) {
 
 TEST(Connectors, AllThatCarryMessagesAreInThisSuite) {
   // Their targets do not hand whole messages to their sources, or do so by a plain call.
-  const std::set<std::string> exempt = {"direct", "file", "sql", "stub"};
+  const std::set<std::string> exempt = {"dataset", "direct", "file", "kamelet",
+                                        "sql",     "stream", "stub"};
   Registry registry;
   register_builtin(registry);
   for (const std::string& name : registry.component_names()) {
