@@ -64,6 +64,7 @@ drom_sources_are_hot(
   src/base/value.cpp src/model/exchange.cpp src/model/headers.cpp src/spi/pipeline.cpp
   src/expr/basic_nodes.cpp src/expr/languages.cpp src/expr/references.cpp
   src/eip/aggregation.cpp src/eip/fan_out.cpp src/eip/group_content.cpp src/eip/holding_step.cpp
+  src/eip/gathering.cpp src/eip/split_pieces.cpp
   src/eip/steps/aggregate.cpp src/eip/steps/set_value.cpp src/eip/steps/split.cpp)
 drom_layer(app COLD . WITHOUT ^main ^cli/)
 drom_plugins()

@@ -1,4 +1,7 @@
 #include "eip/group_content.hpp"
+
+#include <algorithm>
+
 #include "eip/grouped_messages.hpp"
 
 namespace drom {
@@ -13,7 +16,10 @@ Result<void> GroupContent::add(const MergeRule& rule, const Exchange& part, size
   if (rule.collector) {
     if (!merged_) {
       merged_ = part.detached();
-      merged_->properties.set(kCollected, rule.collector->empty());
+      Properties& properties = merged_->properties;
+      properties.set(kCollected, rule.collector->empty());
+      // Each arrival looks for it, so it goes to the front.
+      std::rotate(properties.begin(), std::prev(properties.end()), properties.end());
     }
     Value& all = *merged_->properties.find(kCollected);
     length_before_ = all.is_list() ? all.as_list()->size() : all.raw().size();

@@ -9,14 +9,18 @@
 
 namespace drom {
 
-// Comparisons of constant size need no library call.
+// For texts of N to 2N bytes. Comparisons of constant size need no library call.
+template <size_t N>
+bool same_ends(const char* a, const char* b, size_t size) {
+  return std::memcmp(a, b, N) == 0 && std::memcmp(a + size - N, b + size - N, N) == 0;
+}
+
 inline bool same_text(const std::string& a, const std::string& b) {
   const size_t size = a.size();
   if (size != b.size()) return false;
-  if (size < 8) return std::equal(a.begin(), a.end(), b.begin(), std::equal_to());
-  for (size_t at = 0; at + 8 < size; at += 8)
-    if (std::memcmp(&a[at], &b[at], 8) != 0) return false;
-  return std::memcmp(&a[size - 8], &b[size - 8], 8) == 0;
+  if (size >= 8 && size <= 16) return same_ends<8>(a.data(), b.data(), size);
+  if (size > 16 && size <= 32) return same_ends<16>(a.data(), b.data(), size);
+  return a == b;
 }
 
 // Can be false for equal entries.

@@ -36,8 +36,8 @@ Exchange Exchange::copy() const {
   if (caught) out.caught = std::make_unique<Error>(*caught);
   out.unit = unit;
   out.serial = serial;
-  out.key = key;
-  out.sequence = sequence;
+  if (!key.empty()) out.key = key;
+  if (!sequence.empty()) out.sequence = sequence;
   out.order_fixed_ = order_fixed_;
   out.transaction = transaction;
   out.created = created;

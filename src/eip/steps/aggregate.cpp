@@ -26,6 +26,10 @@ bool is_true(const Value* value) { return value && value->to_bool().value_or(fal
 // Removes a signal. Connectors drop such headers from the wire, so only a route can set them.
 template <class Values>
 bool take_flag(Values& values, std::string_view name) {
+  // Few names are as long as a signal's.
+  if (std::ranges::none_of(values,
+                           [&](const auto& one) { return one.first.size() == name.size(); }))
+    return false;
   const Value* const value = values.find(name);
   const bool set = is_true(value);
   if (value) values.erase(name);
@@ -132,11 +136,12 @@ class Aggregate final : public HoldingStep {
     Result<Value> key = o_.key->evaluate(exchange, scope.eval());
     if (!key) return key;
     if (!key->is_text()) *key = key->to_text();
-    const std::string& text = key->text();
+    const std::string& text = *key->as_text();
     if (text.size() > kKeyBytesMax)
       return Error(ErrorKind::data, "the correlation key is longer than 64 KB",
                    "use a part or a hash");
-    if (text.find_first_not_of(" \t\r\n") == std::string::npos) {
+    if (std::ranges::all_of(
+            text, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; })) {
       if (o_.ignores_invalid) return Value();
       return typed(Error(ErrorKind::data, "Invalid correlation key",
                          "correlationExpression gave nothing; ignoreInvalidCorrelationKeys lets "
@@ -160,7 +165,7 @@ class Aggregate final : public HoldingStep {
       out = join(*(signal ? signal->front() : key).as_text(), exchange, scope, time);
     if (signal && out) machine_.complete_all(CompletedBy::force);
     if (o_.from_batch && ends_batch(exchange)) machine_.complete_all(CompletedBy::consumer);
-    send_completed();
+    if (!machine_.completed.empty()) send_completed();
     return out;
   }
 
@@ -184,7 +189,7 @@ class Aggregate final : public HoldingStep {
     GroupContent fresh;
     GroupContent& content = group ? group->content.merged : fresh;
     const size_t size = group ? group->count.size : 0;
-    exchange.properties.erase(kCompleteCurrent);  // only a strategy gives this signal
+    take_flag(exchange.properties, kCompleteCurrent);  // only a strategy gives this signal
     Result<void> done = content.add(o_.merge, exchange, size);
     if (!done) {
       if (!o_.discards_on_failure) return done;
