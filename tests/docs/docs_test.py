@@ -1,6 +1,6 @@
 """What the docs show must work. Argument: the program `drom`.
 
-Each YAML example of README.md and docs/guide is a file (pages.py says how) that passes `drom validate` without a warning, and does
+Each YAML example of README.md and the guides is a file (pages.py says how) that passes `drom validate` without a warning, and does
 what its test in tests/docs/PAGE/ says. One without a test is started and stopped, unless it needs somebody outside. Commands are run
 in the folder of these files, code in SQL and Python on real databases, the program of docs/guide/cpp.md by tests/install."""
 import json

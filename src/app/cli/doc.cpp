@@ -96,7 +96,8 @@ int doc(const DocOptions& options) {
 
 void add_doc(CLI::App& app, int& exit_code) {
   auto* verb = app.add_subcommand(
-      "doc", "Explains a component, step, format or bean type; without a name lists them");
+      "doc",
+      "Explains a component, step, format, language or bean type; without a name lists them");
   auto options = std::make_shared<DocOptions>();
   verb->add_option("name", options->name,
                    "A scheme, a step, a format, a bean type, onException ...")
