@@ -46,3 +46,9 @@ function(drom_sources_are_cold)
     set_property(SOURCE ${ARGN} APPEND PROPERTY COMPILE_OPTIONS ${DROM_COLD})
   endif()
 endfunction()
+
+# The test build links the shared form from the same objects as the static one.
+if(DROM_CONNECTORS STREQUAL shared OR (DROM_TESTS AND NOT DROM_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Debug))
+  set(DROM_SHARED_FORM ON)
+  add_compile_options(-fPIC -fno-semantic-interposition)
+endif()

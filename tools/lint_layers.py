@@ -6,16 +6,16 @@ from collections.abc import Collection, Iterator
 from lint_text import LITERAL, line_of
 
 # Lowest first: a layer includes only itself and layers before it.
-MIDDLE = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe", "xml",
-          "net/stream", "net/http/wire", "net/http/client", "net/http/server", "codec", "protobuf", "sql",
-          "outbox/machine", "outbox/table", "outbox/operate", "outbox/relay",
+MIDDLE = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe", "resilience", "xml",
+          "net/stream", "net/http/wire", "net/http/client", "net/http/server", "codec", "protobuf", "amqp", "sql",
+          "outbox/machine", "outbox/table", "outbox/operate", "outbox/relay", "durable", "saga",
           "eip", "eip/steps", "engine", "dsl"]
 PLUGINS = ["formats", "languages", "connectors", "rest"]
 LAYERS = [*MIDDLE, *PLUGINS, "admin", "app"]
-HIGHEST_LIBRARY = "outbox/relay"
+HIGHEST_LIBRARY = "saga"
 PURE = {"machines": {"base", "machines"}, "outbox/machine": {"base", "machines", "outbox/machine"}}
 # A library can use the name of the connector that is built on it.
-OWN_NAMES = {"net": {"http"}, "sql": {"sql"}, "outbox": {"outbox"}}
+OWN_NAMES = {"net": {"http"}, "sql": {"sql"}, "outbox": {"outbox"}, "amqp": {"amqp"}, "saga": {"saga"}}
 # Also words of the middle: keys of the schema, placeholders, options of polling sources.
 COMMON_WORDS = {"bean", "language", "scheduler"}
 NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language",
@@ -46,7 +46,7 @@ def forbidden(path: str, target: str) -> str | None:
         return f"a state machine includes {other}: it can use only base and machines"
     above_libraries = LAYERS.index(other) > LAYERS.index(HIGHEST_LIBRARY)
     if layer in PLUGINS and above_libraries and plugin_of(target) != plugin_of(path):
-        return f"{plugin_of(path)} includes {plugin_of(target) or other}: a plugin uses only layers up to outbox"
+        return f"{plugin_of(path)} includes {plugin_of(target) or other}: a plugin uses only the libraries and the foundation"
     return None
 
 
