@@ -7,6 +7,7 @@
 #   server_start DIR       starts it below DIR, waits until it answers, exports DROM_TEST_NAME;
 #                          long-lived programs are started by `as_child USER PROGRAM ARGS... &`
 #   server_stop DIR        stops it; must be harmless when it was never started
+#   server_on_request=1    optional: it starts only where DROM_SERVERS names it
 # DROM_SERVERS="a b" starts only those; DROM_SERVERS="" none. What does not start is named in
 # DROM_SERVERS_FAILED, and its variables are not set: tests that need it are skipped. When nothing of
 # what DROM_SERVERS asks for has started, the command is not run, and the exit code is 77, which ctest
@@ -94,7 +95,7 @@ trap 'exit 130' INT
 trap 'exit 143' TERM
 trap 'exit 129' HUP
 
-names=${DROM_SERVERS-$(basename -s .sh "$src"/*/*/test/*.sh)}
+names=${DROM_SERVERS-$(grep -L '^server_on_request=1' "$src"/*/*/test/*.sh | xargs -rd '\n' basename -s .sh)}
 DROM_SERVERS_FAILED=
 running=0
 for name in $names; do

@@ -23,36 +23,7 @@ server_packages() {
 
 # kafka_jars: prints the folder with the jars, fetched on first use.
 kafka_jars() {
-  local cache=${XDG_CACHE_HOME:-$HOME/.cache}/dromedary/kafka jars new
-  jars=$cache/$kafka_version
-  if [[ ! -d $jars ]]; then
-    mkdir -p "$cache" && new=$(mktemp -d "$cache/new.XXXXXX") || return 1
-    cat >"$new/pom.xml" <<POM
-<project xmlns="http://maven.apache.org/POM/4.0.0">
-  <modelVersion>4.0.0</modelVersion>
-  <groupId>dromedary</groupId>
-  <artifactId>test-broker</artifactId>
-  <version>1</version>
-  <packaging>pom</packaging>
-  <dependencies>
-    <dependency>
-      <groupId>org.apache.kafka</groupId>
-      <artifactId>kafka_2.13</artifactId>
-      <version>$kafka_version</version>
-    </dependency>
-  </dependencies>
-</project>
-POM
-    if ! timeout 300 mvn -B -q -f "$new/pom.xml" dependency:copy-dependencies -DincludeScope=runtime \
-      -DoutputDirectory="$new/jars" >"$new/log" 2>&1; then
-      tail -n 3 "$new/log" >&2
-      rm -rf "$new"
-      return 1
-    fi
-    mv -T "$new/jars" "$jars" 2>/dev/null || [[ -d $jars ]] || return 1  # somebody else was faster
-    rm -rf "$new"
-  fi
-  echo "$jars"
+  "$(dirname "${BASH_SOURCE[0]}")/../../../../tests/support/maven_jars.sh" "org.apache.kafka:kafka_2.13:$kafka_version"
 }
 
 # kafka_certificate FILE DAYS: a self-signed certificate for 127.0.0.1 (FILE.crt), and FILE.pem as Kafka
