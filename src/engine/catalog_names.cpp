@@ -36,6 +36,7 @@ constexpr std::string_view kComponents = R"(
   scheduler Scheduler
   seda SEDA
   spring-rabbitmq Spring RabbitMQ
+  spring-redis Spring Redis
   sql SQL
   stream Stream
   stub Stub
@@ -151,7 +152,6 @@ constexpr std::string_view kComponents = R"(
   infinispan Infinispan
   infinispan-embedded Infinispan Embedded
   jcache JCache
-  spring-redis Spring Redis
 > use [direct] or [seda]
   reactive-streams Reactive Streams
   spring-event Spring Event

@@ -21,7 +21,8 @@ bool is_set_by_step(const Headers::Entry& entry) {
 bool may_keep(std::string_view name, const Value& value) {
   // Addresses of requests may hold credentials.
   if (begins(name, "CamelHttp") || is_private_header(name) || is_secret_name(name)) return false;
-  return !value.is_list() && !value.is_object();
+  // Camel's headers can be arguments of the send, such as the keys of a command.
+  return begins(name, "Camel") || (!value.is_list() && !value.is_object());
 }
 
 }  // namespace

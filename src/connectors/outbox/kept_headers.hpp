@@ -7,7 +7,7 @@ namespace drom {
 
 // Storing a message drops its route-local headers, as sending does. The target's options can refer
 // to them (`key=${header[kafka.key]}`), so they are stored under separate names, except lists and
-// objects.
+// objects in a connector's metadata.
 void keep_local_headers(Headers& headers);
 void restore_local_headers(Headers& headers);
 // Masks credentials in a row's headers (JSON text) for display.

@@ -1,0 +1,5 @@
+drom_connector(redis
+  LIBRARY hiredis hiredis/hiredis.h
+  PACKAGES libhiredis-dev
+  HEADERS redis.
+  SERVERS redis)

@@ -1,0 +1,73 @@
+// The entries that a source has fetched and not finished. Redis cannot take an entry back, so failed
+// ones wait here, and later entries of their key wait behind them. Pure.
+#pragma once
+
+#include <map>
+#include <string>
+#include <unordered_map>
+#include <unordered_set>
+#include <vector>
+
+#include "drom/base/time.hpp"
+
+namespace drom::redis {
+
+class Backlog {
+ public:
+  // Numbers rise in the order of the queue. An empty key asks for no order.
+  void add(uint64_t number, std::string key, SteadyTime due = {}) {
+    waiting_.emplace_hint(waiting_.end(), number, Waiting{std::move(key), due});
+  }
+
+  struct Taken {
+    std::vector<uint64_t> numbers;
+    SteadyTime next_due = SteadyTime::max();
+  };
+  // The route loop keeps order only within one poll, so a key is in one poll at a time.
+  Taken take(size_t max, SteadyTime now) {
+    Taken out;
+    std::unordered_set<std::string_view> delayed;
+    ++poll_;
+    for (auto at = waiting_.begin(); at != waiting_.end() && out.numbers.size() < max;) {
+      const auto& [key, due] = at->second;
+      if (due > now) {
+        out.next_due = std::min(out.next_due, due);
+        delayed.insert(key);
+      } else if (key.empty() || (!delayed.contains(key) && enter(key))) {
+        out.numbers.push_back(at->first);
+        at = waiting_.erase(at);
+        continue;
+      }
+      ++at;
+    }
+    return out;
+  }
+
+  // A taken entry has left the route. To repeat it, add() it again under its number.
+  void leave(const std::string& key) {
+    const auto at = running_.find(key);
+    if (at != running_.end() && --at->second.count == 0) running_.erase(at);
+  }
+
+ private:
+  struct Waiting {
+    std::string key;
+    SteadyTime due;
+  };
+  struct Running {
+    uint64_t poll = 0;
+    size_t count = 0;
+  };
+
+  bool enter(const std::string& key) {
+    Running& running = running_.try_emplace(key, Running{poll_, 0}).first->second;
+    if (running.poll == poll_) ++running.count;
+    return running.poll == poll_;
+  }
+
+  std::map<uint64_t, Waiting> waiting_;
+  std::unordered_map<std::string, Running> running_;
+  uint64_t poll_ = 0;
+};
+
+}  // namespace drom::redis

@@ -1,0 +1,328 @@
+#include "connectors/redis/connection.hpp"
+
+#include <array>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/ssl/stream.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <deque>
+
+#include "net/stream/addresses.hpp"
+#include "net/stream/tls.hpp"
+#include "rt/outside.hpp"
+#include "rt/virtual_time.hpp"
+
+namespace drom::redis {
+namespace {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using ErrorCode = boost::system::error_code;
+
+// hiredis moves the rest of its buffer after each KiB that it parses, so larger reads cost more.
+constexpr size_t kReadBytes = size_t{16} * 1024;
+constexpr size_t kKeptBytes = size_t{1024} * 1024;
+
+class Socket final : public Connection, public std::enable_shared_from_this<Socket> {
+ public:
+  Socket(const Shard& shard, Server server, Address address, Events events)
+      : shard_(shard),
+        server_(std::move(server)),
+        address_(std::move(address)),
+        events_(std::move(events)),
+        outside_(Outside::of(shard.io)),
+        socket_(shard.io),
+        reader_(server_.reply_bytes_max),
+        alarm_(shard.clock.make_alarm()),
+        heard_(shard.clock.steady()) {}
+
+  void start() {
+    note_waiting();
+    // The completion handlers keep this object alive.
+    const auto keep = [self = shared_from_this()](const std::exception_ptr&) {};
+    asio::co_spawn(shard_.io, connect(), keep);
+    asio::co_spawn(shard_.io, watch(), keep);
+  }
+
+  void send(CallPtr call) override {
+    DROM_ASSERT(!closed_);
+    // After a failed AUTH or SELECT, a command would run as another user or in another database.
+    if (!ready_) return unsent_.push_back(std::move(call));
+    enqueue(std::move(call));
+  }
+
+  void resume() override {
+    if (!std::exchange(paused_, false) || closed_) return;
+    heard_ = shard_.clock.steady();
+    note_waiting();
+    read();
+  }
+
+  void close(const Error& why) override {
+    if (std::exchange(closed_, true)) return;
+    const auto self = shared_from_this();
+    ErrorCode ignored;  // close errors cannot be handled
+    socket_.close(ignored);
+    awaited_.reset();
+    alarm_->ring();
+    events_.closed(why);
+    for (Calls* const calls : {&replicating_, &unreplicated_, &pending_, &unsent_})
+      end_all(*calls, why);
+  }
+
+ private:
+  using Calls = std::deque<CallPtr>;
+
+  Error lost(const std::string& what, std::string hint = {}) const {
+    return Error(ErrorKind::not_connected, "Redis at " + address_.place() + ": " + what,
+                 std::move(hint));
+  }
+
+  void broke(const ErrorCode& ec) {
+    if (closed_) return;
+    if (tls_)
+      if (const auto refused = http::refused_by_alert(address_.place(), ec)) return close(*refused);
+    close(lost("the connection was lost: " + ec.message(),
+               ready_ ? "" : "check whether the server needs ssl=true or a certificateFile"));
+  }
+
+  async<> connect() {
+    const Result<Endpoints> found =
+        co_await http::find_addresses(shard_.io, shard_.clock, address_, server_.connect_timeout);
+    if (!found) co_return close(found.error());
+    ErrorCode ec = asio::error::host_not_found;
+    for (size_t i = 0; i < found->size() && ec && !closed_; ++i) {
+      socket_.close(ec);
+      co_await socket_.async_connect((*found)[i], asio::redirect_error(asio::use_awaitable, ec));
+    }
+    if (ec || closed_)
+      co_return close(lost("cannot connect: " + ec.message(), "check the host and the port"));
+    socket_.set_option(tcp::no_delay(true), ec);
+    socket_.set_option(tcp::socket::keep_alive(true), ec);
+    if (server_.tls) {
+      tls_ = std::make_unique<asio::ssl::stream<tcp::socket&>>(socket_, *server_.tls);
+      http::expect_host(tls_->native_handle(), address_.host);
+      co_await tls_->async_handshake(asio::ssl::stream_base::client,
+                                     asio::redirect_error(asio::use_awaitable, ec));
+      if (ec) close(http::handshake_error(tls_->native_handle(), address_.place(), ec));
+    }
+    if (closed_) co_return;
+    enqueue(greeting());
+    read();
+  }
+
+  CallPtr greeting() const {
+    auto out = std::make_shared<Call>();
+    const auto& [user, password] = server_.login;
+    if (!user.empty())
+      out->add({"AUTH", user, password});
+    else if (!password.empty())
+      out->add({"AUTH", password});
+    if (server_.database != 0) out->add({"SELECT", std::to_string(server_.database)});
+    if (!server_.client_name.empty()) out->add({"CLIENT", "SETNAME", server_.client_name});
+    if (server_.topology == Topology::sentinel) out->add({"ROLE"});
+    if (out->commands == 0) out->add({"PING"});
+    return out;
+  }
+
+  void greeted(Call& call) {
+    if (call.error && call.error->kind == ErrorKind::rejected) call.error->kind = ErrorKind::denied;
+    if (call.error) return close(*call.error);
+    if (server_.topology == Topology::sentinel && call.reply[0].text != "master")
+      return close(lost("the sentinel names it, but it is not a master"));
+    ready_ = true;
+    for (CallPtr& waiting : std::exchange(unsent_, {})) enqueue(std::move(waiting));
+  }
+
+  // Calls of one turn of the event loop share a write.
+  void enqueue(CallPtr call) {
+    queued_ += call->wire;
+    pending_.push_back(std::move(call));
+    if (pending_.size() == 1) {
+      heard_ = shard_.clock.steady();
+      note_waiting();
+    }
+    if (!std::exchange(writing_, true))
+      asio::post(shard_.io, [self = shared_from_this()] { self->write(); });
+  }
+
+  void write() {
+    if (written_ == output_.size()) {
+      if (output_.capacity() > kKeptBytes) std::string().swap(output_);
+      output_.clear();
+      output_.swap(queued_);
+      written_ = 0;
+    } else {
+      heard_ = shard_.clock.steady();  // a large value is making progress
+    }
+    writing_ = !output_.empty() && !closed_;
+    if (!writing_) return;
+    auto done = [self = shared_from_this()](const ErrorCode& ec, size_t size) {
+      self->written_ += size;
+      // After an error the read fails too, but first receives the server's reason.
+      if (!ec) self->write();
+    };
+    const asio::const_buffer rest = asio::buffer(output_) + written_;
+    if (tls_) return tls_->async_write_some(rest, std::move(done));
+    socket_.async_write_some(rest, std::move(done));
+  }
+
+  void read() {
+    auto done = [self = shared_from_this()](const ErrorCode& ec, size_t size) {
+      if (ec || self->closed_) return self->broke(ec);
+      self->received(size);
+    };
+    if (tls_) return tls_->async_read_some(asio::buffer(input_), std::move(done));
+    socket_.async_read_some(asio::buffer(input_), std::move(done));
+  }
+
+  void received(size_t size) {
+    heard_ = shard_.clock.steady();
+    const Result<void> parsed = reader_.feed({input_.data(), size}, replies_);
+    for (Reply& reply : replies_)
+      if (!closed_) take(std::move(reply));
+    replies_.clear();
+    if (!parsed) {
+      const Error why = lost(parsed.error().what, parsed.error().hint);
+      if (!pending_.empty()) {  // only the first call is at fault
+        pending_.front()->error = why;
+        pending_.front()->error->kind = parsed.error().kind;
+      }
+      close(why);
+    }
+    if (closed_) return;
+    ask_replicas();
+    note_waiting();
+    if (!paused_) read();
+  }
+
+  void take(Reply&& reply) {
+    if (events_.published && (reply[0].text == "message" || reply[0].text == "pmessage")) {
+      paused_ = !events_.published(std::move(reply));
+      return;
+    }
+    if (pending_.empty()) return close(lost("it sent a reply without a command"));
+    if (Call& first = *pending_.front(); !first.error) {
+      if (const Reply* const failure = reply.failure())
+        first.error = error_of(failure->text, address_.place());
+      first.reply = std::move(reply);
+    }
+    if (++answered_ < pending_.front()->commands) return;
+    answered_ = 0;
+    const CallPtr call = std::move(pending_.front());
+    pending_.pop_front();
+    if (!ready_) return greeted(*call);
+    if (call == wait_) return replicated();
+    if (call->writes && server_.replicas > 0 && !call->error) return unreplicated_.push_back(call);
+    // A master has become a replica. A new connection resolves its name again.
+    if (call->error && call->error->kind == ErrorKind::not_connected) close(*call->error);
+    events_.ended(call);
+  }
+
+  // One WAIT covers all earlier writes of the connection.
+  void ask_replicas() {
+    if (wait_ || unreplicated_.empty()) return;
+    replicating_.swap(unreplicated_);
+    wait_ = make_call("", {"WAIT", std::to_string(server_.replicas),
+                           std::to_string(server_.replica_timeout.count())});
+    wait_->blocks = server_.replica_timeout;
+    enqueue(wait_);
+  }
+
+  void replicated() {
+    const CallPtr wait = std::exchange(wait_, nullptr);
+    if (!wait->error && wait->reply.integer < server_.replicas)
+      wait->error = lost("the write has reached " + std::to_string(wait->reply.integer) +
+                             " replicas, but minReplicas is " + std::to_string(server_.replicas),
+                         "check the replicas, or raise replicaTimeout");
+    if (wait->error) wait->error->kind = ErrorKind::not_connected;
+    end_all(replicating_, wait->error);
+  }
+
+  void end_all(Calls& calls, const std::optional<Error>& error) const {
+    for (const CallPtr& call : std::exchange(calls, {})) {
+      if (!call->error) call->error = error;
+      events_.ended(call);
+    }
+  }
+
+  SteadyTime deadline() const {
+    if (!ready_) return heard_ + server_.connect_timeout;
+    if (pending_.empty() || paused_) return SteadyTime::max();
+    const Call& first = *pending_.front();
+    if (first.listens && VirtualTime::of(shard_.io).passed_ms) return SteadyTime::max();
+    return heard_ + server_.timeout + first.blocks;
+  }
+
+  void note_waiting() {
+    awaited_.reset();
+    if (!ready_ || (!pending_.empty() && !pending_.front()->listens && !paused_))
+      awaited_.emplace(outside_.answers);
+    if (deadline() < wakes_) alarm_->ring();
+  }
+
+  async<> watch() {
+    while (!closed_) {
+      wakes_ = deadline();
+      const milliseconds left =
+          wakes_ == SteadyTime::max()
+              ? milliseconds::max()
+              : std::chrono::ceil<milliseconds>(wakes_ - shard_.clock.steady());
+      if (left.count() <= 0) co_return close(silence());
+      co_await alarm_->wait(left);
+    }
+  }
+
+  Error silence() const {
+    if (!ready_)
+      return lost("no connection within " + to_string(server_.connect_timeout),
+                  "check the address and the option ssl, or raise connectTimeout");
+    Error out = lost("no reply within " + to_string(server_.timeout) + "; the command can have run",
+                     "check the server, or raise commandTimeout");
+    out.kind = ErrorKind::timeout;
+    out.blame = Blame::nobody;
+    return out;
+  }
+
+  Shard shard_;
+  Server server_;
+  Address address_;
+  Events events_;
+  Outside& outside_;
+  tcp::socket socket_;
+  std::unique_ptr<asio::ssl::stream<tcp::socket&>> tls_;
+  ReplyReader reader_;
+  std::unique_ptr<Alarm> alarm_;
+  SteadyTime heard_;
+  SteadyTime wakes_{};
+  std::optional<Counted> awaited_;
+
+  Calls unsent_;        // wait for the login
+  Calls pending_;       // wait for replies
+  Calls unreplicated_;  // wait for the next WAIT
+  Calls replicating_;   // wait for `wait_`
+  CallPtr wait_;
+  size_t answered_ = 0;  // commands of the first pending call
+
+  std::string queued_;
+  std::string output_;
+  size_t written_ = 0;
+  std::array<char, kReadBytes> input_{};
+  std::vector<Reply> replies_;
+  bool ready_ = false;
+  bool writing_ = false;
+  bool paused_ = false;
+  bool closed_ = false;
+};
+
+}  // namespace
+
+std::shared_ptr<Connection> Connection::open(const Shard& shard, const Server& server,
+                                             const Address& address, Events events) {
+  auto out = std::make_shared<Socket>(shard, server, address, std::move(events));
+  out->start();
+  return out;
+}
+
+}  // namespace drom::redis

@@ -1,0 +1,124 @@
+// A list as a queue. LMOVE takes elements to a working list, from which acknowledgements remove
+// them. A sorted set has the time at which each working list counts as abandoned.
+#include "connectors/redis/message.hpp"
+#include "connectors/redis/queue.hpp"
+
+namespace drom::redis {
+namespace {
+
+// ZREM comes first because a full server lets a script continue once it has written.
+constexpr std::string_view kPrelude = R"(
+local queue, workers, working, side = KEYS[1], KEYS[2], KEYS[3], ARGV[1]
+local length, time = redis.call('LLEN', queue), redis.call('TIME')
+local now = time[1] * 1000 + math.floor(time[2] / 1000)
+redis.call('ZREM', workers, working)
+redis.call('ZADD', workers, now + ARGV[2], working)
+local function give_back(list)
+  local count = 0
+  while redis.call('LMOVE', list, queue, 'RIGHT', side) do count = count + 1 end
+  redis.call('ZREM', workers, list)
+  return count
+end
+)";
+constexpr std::string_view kTake = R"(
+local out = {}
+for i = 1, math.min(length, tonumber(ARGV[3])) do
+  out[i] = redis.call('LMOVE', queue, working, side, 'RIGHT')
+end
+return out)";
+// Returns the working lists whose names begin with ARGV[3].
+constexpr std::string_view kGiveBack = R"(
+for _, list in ipairs(redis.call('ZRANGE', workers, 0, -1)) do
+  if list:sub(1, #ARGV[3]) == ARGV[3] then give_back(list) end
+end)";
+constexpr std::string_view kMaintain = R"(
+local claimed = 0
+for _, list in ipairs(redis.call('ZRANGEBYSCORE', workers, 0, now)) do
+  claimed = claimed + give_back(list)
+end
+return {claimed, length + claimed + redis.call('LLEN', working)})";
+// One command, so that a redirection cannot repeat a part of it.
+constexpr std::string_view kRemove =
+    "for _, element in ipairs(ARGV) do redis.call('LREM', KEYS[1], 1, element) end";
+
+class ListQueue final : public Queue {
+ public:
+  // Each connection has its own working list: a delayed command of an earlier one must not add
+  // elements to a list that is still renewed.
+  explicit ListQueue(QueueServices services)
+      : s_(std::move(services)),
+        o_(s_.options),
+        workers_(prefix_beside(o_.key, o_.access.server) + "working"),
+        own_(workers_ + ":" + o_.consumer + ":"),
+        working_(own_ + s_.shard.rng.uuid()) {}
+
+  async<Result<void>> open() override {
+    const Result<Reply> reply = co_await s_.reader.ask(call(kGiveBack, own_));
+    if (!reply) co_return reply.error();
+    co_return Result<void>();
+  }
+
+  async<Result<Entries>> fetch(size_t count) override {
+    const std::string most = std::to_string(count);
+    Result<Reply> reply = co_await s_.reader.ask(call(kTake, most));
+    if (reply && reply->items.empty()) reply = co_await s_.reader.ask(arrival());
+    if (!reply) co_return reply.error();
+    Entries out;
+    for (Reply& element : reply->items)
+      out.emplace_back(std::make_shared<Entry>())->data = std::move(element);
+    co_return out;
+  }
+
+  void fill(Exchange& exchange, const EntryPtr& entry) const override {
+    set_body(exchange, Bytes(entry, entry->data.text), o_.access.serializer);
+  }
+
+  CallPtr acknowledgement(const Entries& entries) const override {
+    Command command = script(kRemove, working_);
+    for (const EntryPtr& entry : entries) command.add(entry->data.text);
+    return make_call(o_.key, command);
+  }
+
+  CallPtr dead_letter(const Entry& entry, const Error&) const override {
+    return make_write(o_.dead_letter_key, {"RPUSH", o_.dead_letter_key, entry.data.text});
+  }
+
+  async<Result<void>> maintain() override {
+    const Result<Reply> reply = co_await s_.writer.ask(call(kMaintain, ""));
+    if (!reply) co_return reply.error();
+    s_.state.claimed += static_cast<uint64_t>((*reply)[0].integer);
+    s_.state.lag = (*reply)[1].integer;
+    co_return Result<void>();
+  }
+
+  async<Result<Reply>> leave() override { return s_.writer.ask(call(kGiveBack, working_)); }
+
+ private:
+  CallPtr call(std::string_view code, std::string_view argument) const {
+    return make_call(o_.key, {"EVAL", std::string(kPrelude).append(code), "3", o_.key, workers_,
+                              working_, o_.side, std::to_string(o_.claim_idle.count()), argument});
+  }
+
+  // Waits for an element and leaves it in its place.
+  CallPtr arrival() const {
+    const Value seconds(std::chrono::duration<double>(o_.period()).count());
+    CallPtr out = make_call(o_.key, {"BLMOVE", o_.key, o_.key, o_.side, o_.side, seconds.to_text()});
+    out->blocks = o_.period();
+    out->listens = true;
+    return out;
+  }
+
+  QueueServices s_;
+  const SourceOptions& o_;
+  std::string workers_;
+  std::string own_;
+  std::string working_;
+};
+
+}  // namespace
+
+std::unique_ptr<Queue> make_list(QueueServices services) {
+  return std::make_unique<ListQueue>(std::move(services));
+}
+
+}  // namespace drom::redis

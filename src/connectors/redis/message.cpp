@@ -1,0 +1,92 @@
+#include "connectors/redis/message.hpp"
+
+#include <set>
+
+#include "base/utf8.hpp"
+#include "model/typed_body.hpp"
+
+namespace drom::redis {
+namespace {
+
+constexpr std::string_view kContentType = "Content-Type";
+constexpr std::string_view kJavaMagic("\xAC\xED\x00\x05", 4);
+// Holds a header that has the name of the body's field.
+constexpr std::string_view kDisplaced = "drom.header";
+constexpr size_t kHeadersMax = 1000;
+
+// Redis allows a name twice in one entry. The first one counts.
+Object as_map(const Reply& fields) {
+  Object out;
+  std::set<std::string_view> seen = {kKeyField};
+  for (size_t i = 0; i < fields.items.size(); i += 2)
+    if (seen.insert(fields[i].text).second)
+      out.append(fields[i].text, text_or_bytes(fields[i + 1].text));
+  return out;
+}
+
+}  // namespace
+
+void add_value(Command& command, const Value& value) {
+  if (value.is_text() || value.is_bytes())
+    command.add(value.raw());
+  else
+    command.add(value.to_text());
+}
+
+Value text_or_bytes(std::string data) {
+  if (find_invalid_utf8(data) == std::string::npos) return Value(std::move(data));
+  return Value(Bytes(std::move(data)));
+}
+
+Result<void> check_readable(std::string_view data, Serializer serializer) {
+  if (serializer == Serializer::bytes || !data.starts_with(kJavaMagic)) return {};
+  return Error(ErrorKind::data, "the Redis value was written by Java serialization",
+               "give its writer a StringRedisSerializer, or pass it on with serializer=bytes");
+}
+
+void set_body(Exchange& exchange, Bytes data, Serializer serializer) {
+  const Result<void> readable = check_readable(data.view(), serializer);
+  if (!readable) exchange.fail(readable.error());
+  exchange.message.body = Bytes::received(std::move(data));
+}
+
+void add_fields(Command& command, const Message& message, std::string_view body_field) {
+  const Value* const given = message.headers.find(kContentType);
+  std::string type = given ? given->to_text() : "";
+  if (!given && (message.body.is_list() || message.body.is_object())) type = "application/json";
+  const std::optional<Value> encoded =
+      type.empty() ? std::nullopt : fit_charset(message.body, type);
+  add_value(command.add(body_field), encoded ? *encoded : message.body);
+  if (!type.empty()) command.add(kContentType).add(type);
+  for (const Headers::Entry& entry : message.headers) {
+    const auto& [name, value] = entry;
+    if (&value == given || value.is_null() || stays_behind(entry)) continue;
+    add_value(command.add(name == body_field ? kDisplaced : name), value);
+  }
+}
+
+void read_fields(Exchange& exchange, const std::shared_ptr<const Reply>& fields,
+                 std::string_view body_field) {
+  Message& message = exchange.message;
+  const Reply& body = fields->field(body_field);
+  if (body.is_nil()) {
+    message.body = as_map(*fields);
+    return;
+  }
+  message.body = Bytes::received(Bytes(fields, body.text));
+  if (fields->items.size() > 2 * kHeadersMax)
+    return exchange.fail(Error(
+        ErrorKind::data, "the entry has more than " + std::to_string(kHeadersMax) + " headers",
+        "set bodyField to a name that it lacks, to read it as a map"));
+  for (size_t i = 0; i < fields->items.size(); i += 2) {
+    std::string_view name = (*fields)[i].text;
+    if (name == body_field) continue;
+    if (name == kDisplaced) name = body_field;
+    // Remote senders must not set engine metadata.
+    if (is_engine_header(name) || has_header_injection(name)) continue;
+    message.headers.set(name, text_or_bytes((*fields)[i + 1].text), received_origin(name));
+  }
+  read_by_type(message.body, message.headers.text(kContentType));
+}
+
+}  // namespace drom::redis

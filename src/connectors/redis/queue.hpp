@@ -1,0 +1,59 @@
+// A stream with a consumer group, or a list, as a queue whose entries stay in Redis until they are
+// acknowledged. One object serves one period from open to close. Event loop thread only.
+#pragma once
+
+#include "connectors/redis/client.hpp"
+#include "connectors/redis/endpoint.hpp"
+
+namespace drom::redis {
+
+struct Entry {
+  std::string id;   // of a stream entry
+  std::string key;  // of order
+  Reply data;       // the fields, or the element
+  int64_t deliveries = 1;
+};
+using EntryPtr = std::shared_ptr<Entry>;
+using Entries = std::vector<EntryPtr>;
+
+// What a source remembers across connections.
+struct SourceState {
+  std::optional<int64_t> lag;
+  uint64_t claimed = 0;
+  uint64_t lost = 0;
+  uint64_t dead = 0;
+  uint64_t last_number = 0;
+  bool was_open = false;
+  bool warned = false;
+};
+
+// The owner keeps all of these alive.
+struct QueueServices {
+  const SourceOptions& options;
+  Shard shard;
+  SourceState& state;
+  Client& reader;  // only for open() and fetch()
+  Client& writer;
+  std::function<Entries()> unacknowledged;
+};
+
+// fetch() can overlap with the later functions. After an error only leave() and writes follow.
+class Queue {
+ public:
+  virtual ~Queue() = default;
+  virtual async<Result<void>> open() = 0;
+  // Waits for at most one period. The result can be empty.
+  virtual async<Result<Entries>> fetch(size_t count) = 0;
+  virtual void fill(Exchange& exchange, const EntryPtr& entry) const = 0;
+  virtual CallPtr acknowledgement(const Entries& entries) const = 0;
+  virtual CallPtr dead_letter(const Entry& entry, const Error& why) const = 0;
+  // Once in each period: keeps other consumers from claiming the entries, and measures the lag.
+  virtual async<Result<void>> maintain() = 0;
+  // Offers the unacknowledged entries to other consumers.
+  virtual async<Result<Reply>> leave() = 0;
+};
+
+std::unique_ptr<Queue> make_stream(QueueServices services);
+std::unique_ptr<Queue> make_list(QueueServices services);
+
+}  // namespace drom::redis

@@ -1,0 +1,338 @@
+// The source for streams and lists. One coroutine fetches ahead, another one acknowledges and renews.
+// Any failure ends the session; the next one starts with what Redis still has as unacknowledged.
+#include <algorithm>
+
+#include "connectors/redis/backlog.hpp"
+#include "connectors/redis/queue.hpp"
+#include "observe/samples.hpp"
+#include "rt/hold.hpp"
+#include "rt/outside.hpp"
+
+namespace drom::redis {
+namespace {
+
+constexpr size_t kPollMax = 64;
+constexpr size_t kBufferBytesMax = size_t{32} << 20U;
+constexpr milliseconds kRetryDelayMax{30'000};
+constexpr milliseconds kCloseTimeout{5'000};
+
+size_t bytes_of(const Entry& entry) {
+  size_t out = sizeof(Entry) + entry.data.text.size();
+  for (const Reply& word : entry.data.items) out += sizeof(Reply) + word.text.size();
+  return out;
+}
+
+class Session : public std::enable_shared_from_this<Session> {
+ public:
+  Session(SourceOptions options, const Shard& shard, std::shared_ptr<SourceState> state)
+      : o_(std::move(options)), shard_(shard), state_(std::move(state)) {
+    QueueServices services{o_, shard_, *state_, *reader_, *writer_, [this] { return entries(); }};
+    queue_ = (o_.command == "BLMOVE" ? make_list : make_stream)(std::move(services));
+  }
+
+  async<Result<void>> open() {
+    Result<void> opened = co_await queue_->open();
+    if (!opened) co_return opened;
+    state_->was_open = writing_ = true;
+    spawn(shard_, shared_from_this(), read());
+    spawn(shard_, shared_from_this(), write());
+    co_return opened;
+  }
+
+  async<Result<Batch>> poll(size_t max) {
+    const Counted listening(Outside::of(shard_.io).news);
+    while (!stopped_) {
+      if (failure_) co_return *failure_;
+      const Backlog::Taken taken = backlog_.take(max, shard_.clock.steady());
+      if (!taken.numbers.empty()) co_return deliver(taken.numbers);
+      co_await changed_->wait(until(taken.next_due));
+    }
+    co_return Batch();
+  }
+
+  void settle(const std::vector<Receipt>& receipts) {
+    for (const Receipt& receipt : receipts) {
+      const uint64_t number = receipt.exchange.delivery;
+      Item* const item = leave_route(number);
+      if (!item) continue;
+      if (receipt.outcome == Outcome::done)
+        done_.push_back(number);
+      else if (receipt.outcome == Outcome::failed && receipt.exchange.error)
+        failed(number, *item, *receipt.exchange.error);
+      else
+        backlog_.add(number, item->entry->key);
+    }
+    work_->ring();
+    changed_->ring();
+  }
+
+  // An entry in a group does not count as buffered: the group can need more entries to complete.
+  void held(uint64_t number) {
+    if (Item* const item = leave_route(number)) bytes_ -= std::exchange(item->bytes, 0);
+    room_->ring();
+    changed_->ring();
+  }
+
+  bool broken() const { return failure_.has_value(); }
+
+  void stop() {
+    stopped_ = true;
+    reader_->close();
+    room_->ring();
+    changed_->ring();
+  }
+
+  async<> close() {
+    stop();
+    closing_ = true;
+    work_->ring();
+    if (writing_) co_await written_->wait(kCloseTimeout);
+    abandon();
+  }
+
+  void abandon() {
+    stop();
+    closing_ = true;
+    writer_->close();
+    work_->ring();
+  }
+
+ private:
+  struct Item {
+    EntryPtr entry;
+    size_t bytes = 0;
+    int failures = 0;
+    bool running = false;
+  };
+
+  void warn(const std::string& text) const { shard_.log.warn("redis", o_.uri + ": " + text); }
+
+  milliseconds until(SteadyTime time) const {
+    if (time == SteadyTime::max()) return milliseconds::max();
+    return std::chrono::ceil<milliseconds>(time - shard_.clock.steady());
+  }
+
+  Entries entries() const {
+    Entries out;
+    for (const auto& [number, item] : items_) out.push_back(item.entry);
+    return out;
+  }
+
+  void fail(Error error) {
+    if (failure_ || error.kind == ErrorKind::cancelled) return;
+    error.kind = ErrorKind::not_connected;
+    failure_ = std::move(error);
+    state_->lag.reset();
+    changed_->ring();
+  }
+
+  Batch deliver(const std::vector<uint64_t>& numbers) {
+    Batch batch;
+    batch.reserve(numbers.size());
+    for (const uint64_t number : numbers) {
+      Item& item = items_.at(number);
+      item.running = true;
+      Exchange& exchange = batch.emplace_back();
+      exchange.delivery = number;
+      exchange.key = item.entry->key;
+      queue_->fill(exchange, item.entry);
+      exchange.message.headers.append("redis.deliveryCount", item.entry->deliveries);
+    }
+    return batch;
+  }
+
+  // Null for an entry of an earlier session.
+  Item* leave_route(uint64_t number) {
+    const auto at = items_.find(number);
+    if (at == items_.end()) return nullptr;
+    if (std::exchange(at->second.running, false)) backlog_.leave(at->second.entry->key);
+    return &at->second;
+  }
+
+  void failed(uint64_t number, Item& item, const Error& error) {
+    const bool outage = error.kind == ErrorKind::not_connected || error.kind == ErrorKind::denied ||
+                        error.blame == Blame::nobody;
+    const bool hopeless =
+        !outage && (!error.retryable() || item.entry->deliveries >= o_.deliveries_max);
+    if (hopeless && !o_.dead_letter_key.empty())
+      return dead_.push_back({number, queue_->dead_letter(*item.entry, error)});
+    if (hopeless && !std::exchange(state_->warned, true))
+      warn("a failing message is repeated without end; set deadLetterKey, or give the route a "
+           "dead letter channel");
+    if (!outage) ++item.entry->deliveries;
+    const milliseconds delay = std::min(o_.retry_delay * (int64_t{1} << item.failures),
+                                        std::max(o_.retry_delay, kRetryDelayMax));
+    item.failures = std::min(item.failures + 1, 16);
+    backlog_.add(number, item.entry->key, shard_.clock.steady() + delay);
+  }
+
+  // Redis limits a reply by count only. The count starts at 1 and follows the size of the entries.
+  async<> read() {
+    const size_t reply_bytes = std::min(kBufferBytesMax, o_.access.server.reply_bytes_max) / 4;
+    size_t count = 1;
+    while (!stopped_ && !failure_) {
+      if (items_.size() >= o_.prefetch || bytes_ >= kBufferBytesMax) {
+        co_await room_->wait(milliseconds::max());
+        continue;
+      }
+      const size_t wanted = std::min(count, o_.prefetch - items_.size());
+      const Result<Entries> fetched = co_await queue_->fetch(wanted);
+      if (!fetched) co_return fail(fetched.error());
+      if (fetched->empty()) continue;
+      size_t largest = 1;
+      for (const EntryPtr& entry : *fetched) {
+        Item& item = items_[++state_->last_number];
+        item.entry = entry;
+        item.bytes = bytes_of(*entry);
+        bytes_ += item.bytes;
+        largest = std::max(largest, item.bytes);
+        backlog_.add(state_->last_number, entry->key);
+      }
+      count = std::clamp<size_t>(std::min(count * 4, reply_bytes / largest), 1, o_.prefetch / 2 + 1);
+      changed_->ring();
+    }
+  }
+
+  async<> write() {
+    SteadyTime maintain_at = shard_.clock.steady();
+    while (!closing_ || !done_.empty() || !dead_.empty()) {
+      if (!dead_.empty()) co_await bury();
+      if (!done_.empty()) co_await acknowledge();
+      if (!closing_ && shard_.clock.steady() >= maintain_at) {
+        const Result<void> maintained = co_await queue_->maintain();
+        if (!maintained) fail(maintained.error());
+        maintain_at = shard_.clock.steady() + o_.period();
+      }
+      if (!closing_) co_await work_->wait(until(maintain_at));
+    }
+    if (!failure_) {
+      const Result<Reply> left = co_await queue_->leave();
+      if (!left) warn("unfinished messages return after claimIdle: " + left.error().message());
+    }
+    writing_ = false;
+    written_->ring();
+  }
+
+  // Not one MULTI with the acknowledgement: Redis would run that even if the write fails.
+  async<> bury() {
+    const std::vector<Dead> dead = std::exchange(dead_, std::vector<Dead>());
+    std::vector<CallPtr> calls;
+    for (const Dead& one : dead) calls.push_back(one.call);
+    co_await writer_->run(std::move(calls));
+    for (const Dead& one : dead) {
+      if (std::optional<Error>& error = one.call->error) {
+        error->what = "cannot write to deadLetterKey: " + error->what;
+        fail(*error);
+      } else {
+        ++state_->dead;
+        done_.push_back(one.number);
+      }
+    }
+  }
+
+  async<> acknowledge() {
+    const std::vector<uint64_t> numbers = std::exchange(done_, std::vector<uint64_t>());
+    Entries finished;
+    finished.reserve(numbers.size());
+    for (const uint64_t number : numbers) finished.push_back(items_.at(number).entry);
+    const Result<Reply> reply = co_await writer_->ask(queue_->acknowledgement(finished));
+    if (!reply) {
+      warn("acknowledging has failed, so messages can come again: " + reply.error().message());
+      co_return fail(reply.error());
+    }
+    for (const uint64_t number : numbers) bytes_ -= items_.extract(number).mapped().bytes;
+    room_->ring();
+  }
+
+  struct Dead {
+    uint64_t number;
+    CallPtr call;
+  };
+
+  SourceOptions o_;
+  Shard shard_;
+  std::shared_ptr<SourceState> state_;
+  std::shared_ptr<Client> reader_ = std::make_shared<Client>(shard_, o_.access.server);
+  std::shared_ptr<Client> writer_ = std::make_shared<Client>(shard_, o_.access.server);
+  std::unique_ptr<Queue> queue_;
+  std::unique_ptr<Alarm> changed_ = shard_.clock.make_alarm();  // wakes poll()
+  std::unique_ptr<Alarm> room_ = shard_.clock.make_alarm();     // wakes read()
+  std::unique_ptr<Alarm> work_ = shard_.clock.make_alarm();     // wakes write()
+  std::unique_ptr<Alarm> written_ = shard_.clock.make_alarm();  // wakes close()
+
+  std::unordered_map<uint64_t, Item> items_;  // from the fetch to the acknowledgement
+  size_t bytes_ = 0;
+  Backlog backlog_;
+  std::vector<uint64_t> done_;
+  std::vector<Dead> dead_;
+  std::optional<Error> failure_;
+  bool stopped_ = false;
+  bool closing_ = false;
+  bool writing_ = false;
+};
+
+SampleSource samples_of(const SourceOptions& options, std::shared_ptr<SourceState> state) {
+  const auto read = [state, key = options.key](Samples& out, const Labels& source, int nth) {
+    Labels labels = {source.front(), {"nth", std::to_string(nth)}};
+    out.add(labels,
+            {{"drom_redis_claimed_total", "Messages that another consumer had abandoned.", state->claimed},
+             {"drom_redis_lost_total", "Pending entries that were deleted from the stream.", state->lost},
+             {"drom_redis_dead_letters_total", "Messages moved to deadLetterKey.", state->dead}});
+    labels.insert(labels.end(), {{"topic", key}, {"partition", "0"}});
+    out.add(labels, {{"drom_source_lag", "Records of a partition that are there and not done.", state->lag}});
+  };
+  return {.labels = {{"source", options.uri}}, .read = read};
+}
+
+class QueueConsumer final : public Consumer, public HoldAware {
+ public:
+  QueueConsumer(SourceOptions options, BuildContext& context)
+      : options_(std::move(options)), shard_(context.shard()), board_(SampleBoard::of(context)) {}
+  ~QueueConsumer() override { session_->abandon(); }
+
+  ConsumerTraits traits() const override {
+    return {.in_flight_max = options_.concurrent,
+            .keyed = true,
+            .poll_max = std::max(kPollMax, options_.concurrent),
+            .window = options_.prefetch,
+            .unsettled_max = options_.prefetch};
+  }
+  async<Result<void>> open() override {
+    stopped_ = false;
+    board_.add(state_.get(), samples_of(options_, state_));
+    session_->abandon();
+    session_ = std::make_shared<Session>(options_, shard_, state_);
+    return session_->open();
+  }
+  async<Result<Batch>> poll(size_t max) override { return session_->poll(max); }
+  bool wants(const Exchange&) const override { return !session_->broken(); }
+  void held(const Exchange& exchange) override { session_->held(exchange.delivery); }
+  async<Result<void>> settle(std::vector<Receipt> receipts) override {
+    session_->settle(receipts);
+    co_return Result<void>();
+  }
+  void stop() override {
+    stopped_ = true;
+    session_->stop();
+  }
+  async<> close() override {
+    if (stopped_) board_.remove(state_.get());
+    return session_->close();
+  }
+
+ private:
+  SourceOptions options_;
+  Shard shard_;
+  SampleBoard& board_;
+  std::shared_ptr<SourceState> state_ = std::make_shared<SourceState>();
+  std::shared_ptr<Session> session_ = std::make_shared<Session>(options_, shard_, state_);
+  bool stopped_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Consumer> make_queue_consumer(SourceOptions options, BuildContext& context) {
+  return std::make_unique<QueueConsumer>(std::move(options), context);
+}
+
+}  // namespace drom::redis

@@ -1,0 +1,174 @@
+#include <boost/asio/ip/host_name.hpp>
+
+#include "connectors/redis/endpoint.hpp"
+#include "connectors/redis/message.hpp"
+#include "spi/endpoint_support.hpp"
+
+namespace drom::redis {
+namespace {
+
+constexpr int64_t kDayMs = 86'400'000;
+
+std::vector<OptionSpec> own_options() {
+  using enum OptionType;
+  return {
+      option("transacted", boolean, "To: whether a write inside `transacted` can wait for the commit.", "true"),
+      option("bodyField", text, "The field of a stream entry that holds the body.", "body"),
+      option("channels", list, "From: the channels or patterns to subscribe to.", "", "news,sport"),
+      option("group", text, "From: the consumer group of a stream.", "", "shipping"),
+      option("consumerName", text,
+             "From: the name under which unfinished messages are kept, and resumed after a "
+             "restart; by default the host name and the route id."),
+      enum_option("autoOffsetReset", {"earliest", "latest"}, "From: where a new group starts.", "earliest"),
+      option("keyField", text, "From: stream entries keep their order if this field is equal.", std::string(kKeyField)),
+      option("trim", boolean, "From: deletes entries that all groups have acknowledged.", "false"),
+      enum_option("side", {"LEFT", "RIGHT"}, "From: the end of the list to take from; RIGHT if writers use LPUSH.", "LEFT"),
+      bounded(option("concurrentConsumers", integer, "From: messages that run at once.", "1"), 1, 1000),
+      bounded(option("prefetchCount", integer, "From: the most unacknowledged messages.", "250"), 1, 10'000),
+      bounded(option("claimIdle", duration, "From: how long a consumer can be silent before others take its messages.", "30s"), 100, kDayMs),
+      bounded(option("requeueDelay", duration, "From: the pause before a failed message runs again; it doubles up to 30s.", "1s"), 1, kDayMs),
+      option("deadLetterKey", text, "From: the stream or list for messages that cannot succeed.", "", "orders.dead"),
+      bounded(option("maxDeliveries", integer, "From: the delivery whose failure moves a message to deadLetterKey.", "5"), 1, INT32_MAX),
+      enum_option("bridgeErrorHandler", {"false"}, "Only false: a source logs its own errors and reconnects."),
+  };
+}
+
+ConfigSpec endpoint_spec() {
+  ConfigSpec spec;
+  spec.name = "redis";
+  spec.title = "Redis";
+  spec.doc =
+      "Runs Redis commands, and consumes channels, streams and lists. An argument comes from its "
+      "option, else from the header that a step has set, such as CamelRedis.Key. The reply becomes "
+      "the body. `spring-redis:` is the same component.";
+  spec.syntax = "redis:host";
+  spec.consumes = spec.produces = true;
+  add_server_options(spec);
+  spec.options.front().path = true;
+  add_command_options(spec);
+  for (OptionSpec& one : own_options()) spec.options.push_back(std::move(one));
+  spec.foreign = {{"exceptionHandler", "use `onException`"}};
+  spec.example =
+      "- route:\n"
+      "    from:\n"
+      "      uri: redis:localhost:6379?command=XREADGROUP&key=orders&group=cache\n"
+      "      steps:\n"
+      "        - to: \"redis:localhost:6379?command=SET&key=order:${header.orderId}\"\n";
+  return spec;
+}
+
+Error wrong(std::string what, std::string hint) {
+  return Error(ErrorKind::config, std::move(what), std::move(hint));
+}
+
+class RedisEndpoint final : public Endpoint {
+ public:
+  RedisEndpoint(Config config, Access access, BuildContext& context)
+      : config_(std::move(config)),
+        access_(std::move(access)),
+        command_(*find_command(config_.text("command"))),
+        context_(context) {}
+
+  // A send that is kept in an outbox finds its endpoint by this name.
+  std::string uri() const override {
+    std::string out = "redis:" + access_.name + "/" + std::string(command_.name);
+    for (const char* const name : {"key", "keys", "field", "channel", "group"})
+      if (config_.given(name)) out += "/" + config_.text(name);
+    for (const std::string& channel : config_.list("channels")) out += "/" + channel;
+    return out;
+  }
+
+  Result<std::unique_ptr<Producer>> make_producer() override {
+    TargetOptions options{access_, &command_, Arguments(config_), config_.flag("transacted")};
+    options.names_command = config_.given("command") || !options.arguments.options.empty();
+    Result<void> usable = check_target(command_, options);
+    if (usable) usable = check_options();
+    if (!usable) return usable.error();
+    return redis::make_producer(std::move(options), context_);
+  }
+
+  Result<std::unique_ptr<Consumer>> make_consumer() override {
+    const std::string name(command_.name);
+    if (command_.effect != Effect::source)
+      return wrong("the command " + name + " cannot start a route",
+                   "set command to SUBSCRIBE, PSUBSCRIBE, XREADGROUP (a stream) or BLMOVE (a list)");
+    if (const Result<void> usable = check_options(); !usable) return usable.error();
+    SourceOptions options = source_options();
+    if (name.ends_with("SUBSCRIBE")) {
+      if (options.channels.empty()) return wrong(name + " needs channels", "write channels=a,b");
+      return make_subscriber(std::move(options), context_);
+    }
+    if (options.key.empty() || options.key.find("${") != std::string::npos ||
+        options.key.find(',') != std::string::npos)
+      return wrong(name + " needs one constant key", "write key=orders, and a route for each key");
+    if (name == "XREADGROUP" && options.group.empty())
+      return wrong("XREADGROUP needs a group", "write group=NAME; each group gets every entry");
+    if (options.dead_letter_key == options.key)
+      return wrong("deadLetterKey is the key of the source", "write " + options.key + ".dead");
+    if (config_.given("maxDeliveries") && options.dead_letter_key.empty())
+      return wrong("maxDeliveries needs a place for the messages", "set deadLetterKey");
+    return make_queue_consumer(std::move(options), context_);
+  }
+
+ private:
+  // An option that the command would ignore promises something that does not happen.
+  Result<void> check_options() const {
+    const std::string name(command_.name);
+    for (const std::string given : {"group", "trim", "autoOffsetReset", "keyField"})
+      if (config_.given(given) && name != "XREADGROUP")
+        return wrong(name + " does not use the option " + given, "it belongs to XREADGROUP");
+    if (config_.given("deadLetterKey") && name != "XREADGROUP" && name != "BLMOVE")
+      return wrong(name + " does not use deadLetterKey", "give the route a dead letter channel");
+    return Arguments(config_).check(command_);
+  }
+
+  SourceOptions source_options() const {
+    SourceOptions out;
+    out.uri = uri();
+    out.access = access_;
+    out.command = command_.name;
+    out.channels = config_.list("channels");
+    out.key = config_.text("key");
+    out.group = config_.text("group");
+    out.consumer = config_.text("consumerName");
+    if (out.consumer.empty())
+      out.consumer = boost::asio::ip::host_name() + "/" + std::string(context_.route_id());
+    out.body_field = config_.text("bodyField");
+    out.key_field = config_.text("keyField");
+    out.dead_letter_key = config_.text("deadLetterKey");
+    out.side = config_.text("side");
+    out.from_start = config_.text("autoOffsetReset") == "earliest";
+    out.trim = config_.flag("trim");
+    out.concurrent = static_cast<size_t>(config_.integer("concurrentConsumers"));
+    out.prefetch = std::max(out.concurrent, static_cast<size_t>(config_.integer("prefetchCount")));
+    out.deliveries_max = config_.integer("maxDeliveries");
+    out.retry_delay = config_.duration("requeueDelay");
+    out.claim_idle = config_.duration("claimIdle");
+    return out;
+  }
+
+  Config config_;
+  Access access_;
+  const CommandInfo& command_;
+  BuildContext& context_;
+};
+
+Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildContext& context) {
+  Result<Access> access = read_access(config, context);
+  if (!access) return access.error();
+  return std::unique_ptr<Endpoint>(
+      std::make_unique<RedisEndpoint>(config, std::move(*access), context));
+}
+
+}  // namespace
+}  // namespace drom::redis
+
+namespace drom {
+
+void register_redis_connector(Registry& registry) {
+  registry.add(ComponentInfo{"redis", redis::endpoint_spec, redis::make_endpoint, {"spring-redis"}});
+  redis::register_server_beans(registry);
+  redis::register_idempotent_repository(registry);
+}
+
+}  // namespace drom

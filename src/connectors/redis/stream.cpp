@@ -1,0 +1,221 @@
+#include <algorithm>
+
+#include "base/to_number.hpp"
+#include "connectors/redis/message.hpp"
+#include "connectors/redis/queue.hpp"
+
+namespace drom::redis {
+namespace {
+
+// Removes consumers that have been idle for a day. DELCONSUMER discards pending entries, so the
+// check must be atomic with it.
+constexpr std::string_view kForget = R"(
+for _, c in ipairs(redis.call('XINFO', 'CONSUMERS', KEYS[1], ARGV[1])) do
+  if c[3] == 'pending' and c[4] == 0 and c[6] > 86400000 then
+    redis.call('XGROUP', 'DELCONSUMER', KEYS[1], ARGV[1], c[2])
+  end
+end)";
+
+using Id = std::pair<uint64_t, uint64_t>;
+
+// 0-0 for a malformed id, so that nothing is trimmed.
+Id parse_id(std::string_view text) {
+  const size_t dash = text.find('-');
+  Id out;
+  const bool valid =
+      to_number(text.substr(0, dash), out.first) && to_number(text.substr(dash + 1), out.second);
+  return valid ? out : Id();
+}
+
+class Stream final : public Queue {
+ public:
+  explicit Stream(QueueServices services) : s_(std::move(services)), o_(s_.options) {}
+
+  // A full server refuses XGROUP CREATE even for an existing group, so look first.
+  async<Result<void>> open() override {
+    Result<Reply> reply =
+        co_await s_.reader.command(o_.key, "XPENDING", o_.key, o_.group, "IDLE", "0", "-", "+", "1");
+    if (!reply && reply.error().type == "ERR") reply.error().hint = "use Redis 6.2 or later";
+    if (!reply && reply.error().type == "NOGROUP") {
+      const char* const start = o_.from_start || s_.state.was_open ? "0" : "$";
+      reply = co_await s_.reader.command(o_.key, "XGROUP", "CREATE", o_.key, o_.group, start,
+                                         "MKSTREAM");
+      if (reply && s_.state.was_open)
+        warn("the group was gone and is created again; Redis can have lost entries");
+    }
+    if (!reply && reply.error().type != "BUSYGROUP") co_return reply.error();
+    // This only tidies up, so a user without the right to run scripts can still read.
+    s_.reader.send(make_call(o_.key, script(kForget, o_.key).add(o_.group)));
+    co_return Result<void>();
+  }
+
+  async<Result<Entries>> fetch(size_t count) override {
+    if (s_.shard.clock.steady() >= claim_at_) co_return co_await claim(count);
+    Result<Reply> reply = co_await s_.reader.ask(read(count));
+    if (!reply) co_return reply.error();
+    if ((*reply)[0][1].is_nil()) co_return Entries();
+    co_return entries_of(reply->items[0].items[1]);
+  }
+
+  void fill(Exchange& exchange, const EntryPtr& entry) const override {
+    Headers& headers = exchange.message.headers;
+    headers.reserve(4);
+    read_fields(exchange, std::shared_ptr<const Reply>(entry, &entry->data), o_.body_field);
+    headers.append("redis.id", entry->id);
+    if (!entry->key.empty()) headers.append("redis.messageKey", text_or_bytes(entry->key));
+  }
+
+  CallPtr acknowledgement(const Entries& entries) const override {
+    Command command{"XACK", o_.key, o_.group};
+    for (const EntryPtr& entry : entries) command.add(entry->id);
+    return make_call(o_.key, command);
+  }
+
+  CallPtr dead_letter(const Entry& entry, const Error& why) const override {
+    Command command{"XADD", o_.dead_letter_key, "*"};
+    for (const Reply& word : entry.data.items) command.add(word.text);
+    command.add("deadLetterId").add(entry.id).add("deadLetterReason").add(why.what);
+    return make_write(o_.dead_letter_key, command);
+  }
+
+  async<Result<void>> maintain() override {
+    Result<Reply> reply = co_await touch("IDLE");
+    if (reply) reply = co_await s_.writer.command(o_.key, "XINFO", "GROUPS", o_.key);
+    if (!reply) co_return reply.error();
+    s_.state.lag.reset();
+    for (const Reply& group : reply->items)
+      if (group.field("name").text == o_.group && !group.field("lag").is_nil())
+        s_.state.lag = group.field("lag").integer + group.field("pending").integer;
+    if (!o_.trim || reply->items.empty()) co_return Result<void>();
+    co_return co_await trim(*reply);
+  }
+
+  async<Result<Reply>> leave() override { return touch("TIME"); }
+
+ private:
+  void warn(const std::string& text) const { s_.shard.log.warn("redis", o_.uri + ": " + text); }
+
+  CallPtr read(size_t count) const {
+    CallPtr out = make_call(
+        o_.key, {"XREADGROUP", "GROUP", o_.group, o_.consumer, "COUNT", std::to_string(count),
+                 "BLOCK", std::to_string(o_.period().count()), "STREAMS", o_.key, ">"});
+    out->blocks = o_.period();
+    out->listens = true;
+    return out;
+  }
+
+  // Before Redis 7, a deleted entry appears as nil.
+  Entries entries_of(Reply& list) const {
+    Entries out;
+    out.reserve(list.items.size());
+    for (Reply& item : list.items) {
+      if (item[1].is_nil()) continue;
+      Entry& entry = *out.emplace_back(std::make_shared<Entry>());
+      entry.id = std::move(item.items[0].text);
+      entry.data = std::move(item.items[1]);
+      entry.key = entry.data.field(o_.key_field).text;
+    }
+    return out;
+  }
+
+  // "IDLE 1" makes the entries fresh, "TIME 1" makes them old. JUSTID keeps their delivery counts.
+  async<Result<Reply>> touch(std::string_view what) {
+    const Entries entries = s_.unacknowledged();
+    if (entries.empty()) co_return Reply();
+    Command command{"XCLAIM", o_.key, o_.group, o_.consumer, "0"};
+    for (const EntryPtr& entry : entries) command.add(entry->id);
+    command.add(what).add("1").add("JUSTID");
+    co_return co_await s_.writer.ask(make_call(o_.key, command));
+  }
+
+  // One page of a round. The first round takes what this consumer left, the others what anybody
+  // has abandoned. XAUTOCLAIM is not used because it omits the delivery counts.
+  async<Result<Entries>> claim(size_t count) {
+    const bool own = first_round_;
+    const std::string idle = std::to_string(own ? 0 : o_.claim_idle.count());
+    const std::string most = std::to_string(count);
+    const Entries held = s_.unacknowledged();
+    Command list{"XPENDING", o_.key, o_.group, "IDLE", idle, cursor_, "+", most};
+    if (own) list.add(o_.consumer);
+    const Result<Reply> page = co_await s_.reader.ask(make_call(o_.key, list));
+    if (!page) co_return page.error();
+    turn_page(*page, count);
+    std::map<std::string, int64_t> wanted;
+    for (const Reply& item : page->items) wanted[item[0].text] = item[3].integer;
+    for (const EntryPtr& entry : held) wanted.erase(entry->id);
+    if (wanted.empty()) co_return Entries();
+
+    Command take{"XCLAIM", o_.key, o_.group, o_.consumer, idle};
+    for (const Reply& item : page->items)
+      if (wanted.contains(item[0].text)) take.add(item[0].text);
+    Result<Reply> taken = co_await s_.reader.ask(make_call(o_.key, take));
+    if (!taken) co_return taken.error();
+    Entries out = entries_of(*taken);
+    for (const EntryPtr& entry : out) {
+      entry->deliveries += std::clamp<int64_t>(wanted[entry->id], 0, INT32_MAX);
+      wanted.erase(entry->id);
+    }
+    if (!own) s_.state.claimed += out.size();
+    co_await drop_deleted(wanted);
+    co_return out;
+  }
+
+  void turn_page(const Reply& page, size_t count) {
+    if (page.items.size() >= count) {
+      cursor_ = "(" + page.items.back()[0].text;
+      return;
+    }
+    cursor_ = "-";
+    if (!std::exchange(first_round_, false)) claim_at_ = s_.shard.clock.steady() + o_.period();
+  }
+
+  // An entry that XCLAIM has not returned was deleted, or another consumer was faster.
+  async<> drop_deleted(const std::map<std::string, int64_t>& missing) {
+    Command acknowledge{"XACK", o_.key, o_.group};
+    size_t lost = 0;
+    for (const auto& one : missing) {
+      const std::string& id = one.first;
+      const Result<Reply> found = co_await s_.reader.command(o_.key, "XRANGE", o_.key, id, id);
+      if (!found) break;  // the next fetch reports the failure
+      if (!found->items.empty()) continue;
+      acknowledge.add(id);
+      ++lost;
+    }
+    if (lost == 0) co_return;
+    s_.reader.send(make_call(o_.key, acknowledge));
+    s_.state.lost += lost;
+    warn(std::to_string(lost) + " entries were deleted before they were acknowledged; " +
+         "use trim=true instead of MAXLEN");
+  }
+
+  // The positions were read before the pending entries, so a delivery in between is not trimmed.
+  async<Result<void>> trim(const Reply& groups) {
+    Id keep(UINT64_MAX, UINT64_MAX);
+    for (const Reply& group : groups.items) {
+      const Id last = parse_id(group.field("last-delivered-id").text);
+      keep = std::min(keep, Id(last.first, last.second + 1));
+      const Result<Reply> pending =
+          co_await s_.writer.command(o_.key, "XPENDING", o_.key, group.field("name").text);
+      if (!pending) co_return pending.error();
+      if ((*pending)[0].integer > 0) keep = std::min(keep, parse_id((*pending)[1].text));
+    }
+    const std::string id = std::to_string(keep.first) + "-" + std::to_string(keep.second);
+    const Result<Reply> trimmed = co_await s_.writer.command(o_.key, "XTRIM", o_.key, "MINID", id);
+    if (!trimmed) co_return trimmed.error();
+    co_return Result<void>();
+  }
+
+  QueueServices s_;
+  const SourceOptions& o_;
+  SteadyTime claim_at_{};
+  std::string cursor_ = "-";
+  bool first_round_ = true;
+};
+
+}  // namespace
+
+std::unique_ptr<Queue> make_stream(QueueServices services) {
+  return std::make_unique<Stream>(std::move(services));
+}
+
+}  // namespace drom::redis
