@@ -19,6 +19,10 @@ option(DROM_MYSQL "MariaDB and MySQL data sources (libmariadb, where it is insta
 option(DROM_BROTLI "HTTP bodies in the coding br (libbrotlidec, where it is installed)" ON)
 option(DROM_XML "The plugins for XML (libxml2, where it is installed)" ON)
 option(DROM_PROTOBUF "Protocol Buffers (libprotobuf, where it is installed)" ON)
+set(DROM_CONNECTORS static CACHE STRING "shared: connectors with a client library are files of their own")
+if(NOT DROM_CONNECTORS MATCHES "^(static|shared)$")
+  message(FATAL_ERROR "DROM_CONNECTORS is '${DROM_CONNECTORS}'; expected static or shared")
+endif()
 set(DROM_SANITIZE "" CACHE STRING "Comma separated sanitizers: address,undefined or thread")
 
 include(cmake/DromCompiler.cmake)
@@ -26,6 +30,7 @@ include(cmake/DromDependencies.cmake)
 include(cmake/DromLayer.cmake)
 include(cmake/DromPlugin.cmake)
 include(cmake/DromProgram.cmake)
+include(cmake/DromShared.cmake)
 
 set(without_drivers)
 if(NOT DROM_POSTGRES)

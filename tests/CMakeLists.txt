@@ -74,6 +74,11 @@ drom_gtest(patterns_test NAME unit.patterns LABEL unit SOURCES ${CMAKE_CURRENT_B
 # Operators, the machines that watch, and what operators rely on.
 drom_system_tests(${CMAKE_CURRENT_SOURCE_DIR}/system)
 
+if(TARGET drom-core AND TARGET drom-rabbitmq)
+  drom_python_test(shared_connectors tests/install/shared_connectors_test.py $<TARGET_FILE:drom-core> $<TARGET_FILE:drom_exe>)
+  set_tests_properties(shared_connectors PROPERTIES ENVIRONMENT PYTHONPATH=${CMAKE_CURRENT_SOURCE_DIR}/system)
+endif()
+
 # docs/reference/ is what the option specs say; `./dev docs` writes it anew.
 add_test(NAME reference_drift COMMAND ${CMAKE_COMMAND} -D PROGRAM=$<TARGET_FILE:drom_exe>
   -D PAGES=${PROJECT_SOURCE_DIR}/docs/reference -D FRESH=${PROJECT_BINARY_DIR}/reference

@@ -3,6 +3,7 @@
 #include <fstream>
 
 #include "drom/base/json.hpp"
+#include "drom/spi/data_format.hpp"
 #include "model/body_text.hpp"
 
 namespace drom::codec {
@@ -73,6 +74,29 @@ bool check_tree_type(const Config& config, std::string_view option, BuildContext
 std::nullptr_t refuse(const Error& error, const Location& where, BuildContext& context) {
   context.diagnostics().error("E0505", where, error.what, error.hint);
   return nullptr;
+}
+
+Result<std::unique_ptr<DataFormat>> format_from(const FormatInfo& info, const Config& options,
+                                                BuildContext& context) {
+  if (std::unique_ptr<DataFormat> format = info.make(options, context)) return format;
+  return Error(ErrorKind::config, "the data format " + info.name + " cannot be used");
+}
+
+Result<std::unique_ptr<DataFormat>> format_from_texts(
+    const FormatInfo& info, const std::vector<std::pair<std::string, std::string>>& texts,
+    const Location& where, BuildContext& context) {
+  std::vector<OptionText> options;
+  for (const auto& [name, text] : texts) {
+    OptionText& written = options.emplace_back();
+    written.name = name;
+    written.text = text;
+    written.where = where;
+    written.data = true;
+  }
+  Diagnostics problems;
+  const Config own = Config::validate(info.spec(), options, where, context.properties(), problems);
+  if (!problems.has_errors()) return format_from(info, own, context);
+  return Error(ErrorKind::config, problems.items().front().what, problems.items().front().hint);
 }
 
 Result<fs::path> find_schema(std::string_view name, const Location& where) {

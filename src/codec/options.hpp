@@ -19,6 +19,13 @@ void add_mapper_options(ConfigSpec& spec, const std::string& content_type);
 bool check_tree_type(const Config& config, std::string_view option, BuildContext& context);
 std::nullptr_t refuse(const Error& error, const Location& where, BuildContext& context);
 
+// Makes a format for an endpoint. `texts` are options whose placeholders are resolved.
+Result<std::unique_ptr<DataFormat>> format_from(const FormatInfo& info, const Config& options,
+                                                BuildContext& context);
+Result<std::unique_ptr<DataFormat>> format_from_texts(
+    const FormatInfo& info, const std::vector<std::pair<std::string, std::string>>& texts,
+    const Location& where, BuildContext& context);
+
 // Finds `file:NAME` in the working directory, then beside the route file; `classpath:NAME` and a
 // bare name in the opposite order.
 Result<std::filesystem::path> find_schema(std::string_view name, const Location& where);

@@ -38,31 +38,30 @@ class Check final : public Processor {
   bool fails_on_null_;
 };
 
-class ProcessorProducer final : public Producer {
+class StepProducer final : public Producer {
  public:
-  explicit ProcessorProducer(Processor& processor) : processor_(processor) {}
+  explicit StepProducer(Step& step) : step_(step) {}
   async<> run(Batch& batch, Scope& scope) override {
-    processor_.run(batch, scope);
-    co_return;
+    if (step_.waiting) co_return co_await step_.waiting->run(batch, scope);
+    step_.plain->run(batch, scope);
   }
   bool takes_batches() const override { return true; }
 
  private:
-  Processor& processor_;
+  Step& step_;
 };
 
-class ProcessorEndpoint final : public Endpoint {
+class StepEndpoint final : public Endpoint {
  public:
-  ProcessorEndpoint(std::string uri, std::unique_ptr<Processor> processor)
-      : uri_(std::move(uri)), processor_(std::move(processor)) {}
+  StepEndpoint(std::string uri, Step step) : uri_(std::move(uri)), step_(std::move(step)) {}
   std::string uri() const override { return uri_; }
   Result<std::unique_ptr<Producer>> make_producer() override {
-    return std::unique_ptr<Producer>(std::make_unique<ProcessorProducer>(*processor_));
+    return std::unique_ptr<Producer>(std::make_unique<StepProducer>(step_));
   }
 
  private:
   std::string uri_;
-  std::unique_ptr<Processor> processor_;
+  Step step_;
 };
 
 }  // namespace
@@ -98,12 +97,11 @@ ConfigSpec validator_spec(const std::string& scheme, const std::string& example_
 
 std::unique_ptr<Endpoint> validator_endpoint(Validator validator, const Config& config) {
   std::string uri = validator.scheme + ":" + config.text("resourceUri");
-  return processor_endpoint(std::move(uri), std::make_unique<Check>(std::move(validator), config));
+  return step_endpoint(std::move(uri), Step(std::make_unique<Check>(std::move(validator), config)));
 }
 
-std::unique_ptr<Endpoint> processor_endpoint(std::string uri,
-                                             std::unique_ptr<Processor> processor) {
-  return std::make_unique<ProcessorEndpoint>(std::move(uri), std::move(processor));
+std::unique_ptr<Endpoint> step_endpoint(std::string uri, Step step) {
+  return std::make_unique<StepEndpoint>(std::move(uri), std::move(step));
 }
 
 }  // namespace drom::codec

@@ -34,7 +34,7 @@ struct Validator {
 ConfigSpec validator_spec(const std::string& scheme, const std::string& example_file);
 std::unique_ptr<Endpoint> validator_endpoint(Validator validator, const Config& config);
 
-// An endpoint whose sends run `processor`.
-std::unique_ptr<Endpoint> processor_endpoint(std::string uri, std::unique_ptr<Processor> processor);
+// An endpoint whose sends run `step`.
+std::unique_ptr<Endpoint> step_endpoint(std::string uri, Step step);
 
 }  // namespace drom::codec

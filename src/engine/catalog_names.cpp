@@ -767,6 +767,8 @@ constexpr std::string_view kTargets = R"(
 )";
 
 constexpr std::string_view kOthers = R"(
+> not supported yet; [sql] and [outbox] work on PostgreSQL, MariaDB, MySQL and SQLite
+  sqlserver Microsoft SQL Server
 > use [to]; for many receivers, with a topic or an exchange
   publish MassTransit
   send MassTransit

@@ -5,8 +5,17 @@
 #include "drom/rt/body_stream.hpp"
 #include "engine/around/on_completion.hpp"
 #include "rt/completions.hpp"
+#include "spi/unreadable.hpp"
 
 namespace drom {
+namespace {
+
+async<> handle_unreadable(ErrorPolicy& policy, Exchange& exchange, Scope& scope) {
+  Step none;  // without a copy from before, no step is repeated
+  co_await policy.handle(exchange, nullptr, none, scope);
+}
+
+}  // namespace
 
 void RouteRunner::set_body(std::unique_ptr<Pipeline> pipeline,
                            std::unique_ptr<RoutePolicy> policy) {
@@ -52,6 +61,9 @@ async<> RouteRunner::run_batch(Batch& batch) {
   Scope inner = scope();
   if (keeps_original_ && has_streams(batch)) co_await read_in(batch);
   begin(batch);
+  for (Exchange& exchange : batch)
+    if (exchange.failed() && policy_ && attached<Unreadable>(exchange))
+      co_await handle_unreadable(*policy_, exchange, inner);
   co_await pipeline_->run(batch, inner);
   if (!completions_.empty()) co_await leave(batch, inner);
   co_await Completions::run(batch);

@@ -4,6 +4,7 @@
 #include "rt/virtual_time.hpp"
 #include "sql/send_keeper.hpp"
 #include "sql/sql.hpp"
+#include "sql/sql_server.hpp"
 #include "sql/sqlite/sqlite_clock.hpp"
 #include "sql/sqlite/sqlite_database.hpp"
 
@@ -170,6 +171,7 @@ Result<std::shared_ptr<Database>> make_jdbc(const std::string& name, const std::
   if (url.starts_with("jdbc:mysql:") || url.starts_with("jdbc:mariadb:"))
     return make_mysql_from(name, url, config, context);
 #endif
+  if (names_sql_server(url)) return no_sql_server();
   // The url may hold a password, so it is not repeated here.
   return Error(ErrorKind::config, "the url of data source '" + name + "' names no known database",
                "write jdbc:postgresql://host:5432/database, jdbc:mariadb://host:3306/database or "

@@ -46,6 +46,17 @@ Value with_logical(int64_t number, Logical logical) {
   return logical == Logical::date ? Value(to_iso8601(time).substr(0, 10)) : Value(time);
 }
 
+// The field with this name, else with this alias. Fields mostly keep their order, hence `guess`.
+size_t index_in(const Type& record, const std::string& name, size_t guess) {
+  const std::vector<Field>& fields = record.fields;
+  if (guess < fields.size() && fields[guess].name == name) return guess;
+  const auto renamed = [&](const Field& field) {
+    return std::ranges::count(field.aliases, name) > 0;
+  };
+  const auto found = std::ranges::find(fields, name, &Field::name);
+  return (found != fields.end() ? found : std::ranges::find_if(fields, renamed)) - fields.begin();
+}
+
 class Reader {
  public:
   Reader(std::string_view bytes, Walk& walk) : rest_(bytes), walk_(walk) {}
@@ -73,14 +84,32 @@ class Reader {
         const Type* const* const branch = one_of(type.parts);
         return branch ? datum(**branch) : Value();
       }
-      case Kind::array: {
-        List out;
-        while (const uint64_t count = block()) items(*type.parts[0], count, out);
-        return out;
-      }
+      case Kind::array: return array(*type.parts[0], nullptr);
       case Kind::map: return map(*type.parts[0]);
     }
     return {};
+  }
+
+  // Reads a datum of `writer` as one of `wanted`, unless that is null.
+  Value datum(const Type& writer, const Type* wanted) {
+    if (!wanted || !walk_.ok()) return datum(writer);
+    if (writer.kind == Kind::choice) {
+      const Type* const* const branch = one_of(writer.parts);
+      return branch ? datum(**branch, wanted) : Value();
+    }
+    const Type* const reader = match(writer, *wanted);
+    if (!reader) {
+      walk_.fail("the data has " + writer.name + "; the reader's schema expects " + wanted->name,
+                 "a type can only widen, and a renamed one needs its old name in `aliases`");
+      return {};
+    }
+    switch (writer.kind) {
+      case Kind::record: return record(writer, *reader);
+      case Kind::enumeration: return symbol(datum(writer), *reader);
+      case Kind::array: return array(*writer.parts[0], reader->parts[0]);
+      case Kind::map: return map(*writer.parts[0], reader->parts[0]);
+      default: return scalar(writer, *reader);
+    }
   }
 
   Result<Value> container(size_t bytes_max) {
@@ -170,21 +199,26 @@ class Reader {
     number();
     return -static_cast<uint64_t>(count);
   }
-  void items(const Type& type, uint64_t count, List& out) {
+  void items(const Type& type, uint64_t count, List& out, const Type* wanted = nullptr) {
     // Items can take no bytes at all, so a false count must fail before it fills the memory.
     if (count > rest_.size()) walk_.spend(std::min<uint64_t>(count, UINT32_MAX) * 1024);
     for (; count > 0 && walk_.ok(); --count) {
       const Walk::Level level(walk_, out.size());
-      out.push_back(datum(type));
+      out.push_back(datum(type, wanted));
     }
   }
-  Value map(const Type& type) {
+  Value array(const Type& type, const Type* wanted) {
+    List out;
+    while (const uint64_t count = block()) items(type, count, out, wanted);
+    return out;
+  }
+  Value map(const Type& type, const Type* wanted = nullptr) {
     codec::ObjectBuilder out;
     while (uint64_t count = block()) {
       for (; count > 0 && walk_.ok(); --count) {
         const std::string_view key = text();
         const Walk::Level level(walk_, key);
-        out.slot(key).first = datum(type);
+        out.slot(key).first = datum(type, wanted);
       }
     }
     return out.take();
@@ -200,17 +234,62 @@ class Reader {
     return out;
   }
 
+  // Where both have a logical type, the writer's unit or scale tells what the number means.
+  Value scalar(const Type& writer, const Type& reader) {
+    if (writer.logical != Logical::none && reader.logical != Logical::none) return datum(writer);
+    const bool is_real = reader.kind == Kind::float32 || reader.kind == Kind::float64;
+    if (!is_real) return datum(reader);  // the encodings are the same
+    return writer.kind <= Kind::int64 ? Value(static_cast<double>(number())) : datum(writer);
+  }
+  Value symbol(Value name, const Type& reader) {
+    if (std::ranges::count(reader.fields, name.raw(), &Field::name) > 0) return name;
+    if (reader.fallback.empty())
+      walk_.fail("the reader's " + reader.name + " has no symbol " + in_quotes(name.raw()),
+                 "add it, or give the enum a default");
+    return reader.fallback;
+  }
+  Value record(const Type& writer, const Type& reader) {
+    std::vector<std::optional<Value>> values(reader.fields.size());
+    size_t next = 0;
+    for (const Field& field : writer.fields) {
+      const Walk::Level level(walk_, field.name);
+      const size_t at = index_in(reader, field.name, next);
+      const bool kept = at < values.size() && (!values[at] || reader.fields[at].name == field.name);
+      Value value = datum(*field.type, kept ? reader.fields[at].type : nullptr);
+      if (!kept) continue;
+      values[at] = std::move(value);
+      next = at + 1;
+    }
+    Object out;
+    for (const Field& field : reader.fields) {
+      std::optional<Value>& value = values[out.size()];
+      out.append(field.name, value ? std::move(*value) : fallback(field));
+    }
+    return out;
+  }
+  Value fallback(const Field& field) {
+    const Walk::Level level(walk_, field.name);
+    if (!field.fallback)
+      walk_.fail("the data lacks this field", "give it a default in the reader's schema");
+    if (!walk_.ok()) return {};
+    const Result<Value> bytes = write_default(field);
+    if (bytes) return Reader(bytes->raw(), walk_).datum(*field.type);
+    walk_.fail("the default is not valid: " + bytes.error().what);
+    return {};
+  }
+
   std::string_view rest_;
   Walk& walk_;
 };
 
 }  // namespace
 
-Result<Value> read_datum(const Schema& schema, std::string_view bytes, size_t bytes_max) {
+Result<Value> read_datum(const Schema& schema, std::string_view bytes, size_t bytes_max,
+                         const Schema* reader) {
   Walk walk("invalid Avro", bytes_max);
-  Reader reader(bytes, walk);
-  Value out = reader.datum(*schema.types[0]);
-  reader.finish();
+  Reader input(bytes, walk);
+  Value out = input.datum(*schema.types[0], reader ? reader->types[0].get() : nullptr);
+  input.finish();
   return walk.result(std::move(out));
 }
 

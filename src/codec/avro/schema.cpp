@@ -28,11 +28,41 @@ std::string full_name(const std::string& name, const std::string& space) {
   return space.empty() || name.find('.') != std::string::npos ? name : space + "." + name;
 }
 
+std::vector<std::string> aliases_of(const Value& node) {
+  std::vector<std::string> out;
+  if (const Value names = member(node, "aliases"); names.is_list())
+    for (const Value& name : *names.as_list()) out.push_back(name.to_text());
+  return out;
+}
+
+// Lower is better; 3 is no match.
+int distance(const Type& writer, const Type& reader) {
+  const Kind from = writer.kind;
+  const Kind to = reader.kind;
+  if (from != to) {
+    const bool wider = from >= Kind::int32 && from < to && to <= Kind::float64;
+    const bool letters = std::min(from, to) == Kind::bytes && std::max(from, to) == Kind::string;
+    return wider || letters ? 2 : 3;
+  }
+  if (writer.size != reader.size) return 3;
+  if (writer.name == reader.name) return 0;
+  const auto bare = [](std::string_view name) { return name.substr(name.rfind('.') + 1); };
+  const auto same = [&](std::string_view name) { return bare(name) == bare(writer.name); };
+  return same(reader.name) || std::ranges::any_of(reader.aliases, same) ? 1 : 3;
+}
+
 class Parser {
  public:
-  Result<Schema> parse(const Value& document) {
-    type(document, "");
+  Result<Schema> parse(const Value& document, const Object& before) {
+    for (const auto& [name, other] : before) {
+      const Walk::Level level(walk_, name);
+      type(other, "");
+      defined_.clear();
+    }
+    const Type* const root = type(document, "");
     if (!walk_.ok()) return walk_.result({}).error();
+    const auto is_root = [&](const auto& one) { return one.get() == root; };
+    std::swap(schema_.types.front(), *std::ranges::find_if(schema_.types, is_root));
     schema_.json = to_json(document);
     return std::move(schema_);
   }
@@ -74,8 +104,10 @@ class Parser {
   void define(Type& out, const Value& node, const std::string& outer) {
     const Value own = member(node, "namespace");
     out.name = full_name(text(node, "name"), own.is_null() ? outer : own.to_text());
-    if (!named_.emplace(out.name, &out).second)
-      walk_.fail(in_quotes(out.name) + " is defined twice");
+    out.aliases = aliases_of(node);
+    out.fallback = member(node, "default").to_text();
+    named_[out.name] = &out;
+    if (!defined_.insert(out.name).second) walk_.fail(in_quotes(out.name) + " is defined twice");
     if (out.kind == Kind::fixed) {
       out.size = integer(node, "size", 0, INT32_MAX);
       return;
@@ -94,6 +126,7 @@ class Parser {
       if (!names.insert(field.name).second) walk_.fail(in_quotes(field.name) + " is defined twice");
       if (!walk_.ok()) return;
       if (is_record) {
+        field.aliases = aliases_of(item);
         field.type = type_at(item, "type", space);
         if (const Value* const fallback = item.as_object()->find("default"))
           field.fallback = *fallback;
@@ -130,11 +163,21 @@ class Parser {
   Walk walk_{"invalid Avro schema", size_t{64} << 20};
   Schema schema_;
   std::map<std::string, const Type*> named_;
+  std::set<std::string> defined_;  // by the current document
 };
 
 }  // namespace
 
-Result<Schema> parse_schema(const Value& document) { return Parser().parse(document); }
+Result<Schema> parse_schema(const Value& document, const Object& before) {
+  return Parser().parse(document, before);
+}
+
+const Type* match(const Type& writer, const Type& reader) {
+  const auto rank = [&](const Type* type) { return distance(writer, *type); };
+  const bool has_branches = reader.kind == Kind::choice && !reader.parts.empty();
+  const Type* const best = has_branches ? std::ranges::min(reader.parts, {}, rank) : &reader;
+  return rank(best) < 3 ? best : nullptr;
+}
 
 void negate(std::string& number) {
   unsigned carry = 1;

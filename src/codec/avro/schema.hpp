@@ -35,6 +35,7 @@ struct Field {
   std::string name;
   const Type* type = nullptr;
   std::optional<Value> fallback = {};  // as the schema writes it
+  std::vector<std::string> aliases = {};
 };
 
 struct Type {
@@ -46,6 +47,8 @@ struct Type {
   size_t size = 0;                 // of fixed
   int64_t precision = 0;
   int64_t scale = 0;
+  std::vector<std::string> aliases;
+  std::string fallback;  // of an enumeration: replaces the symbols that it lacks
 };
 
 struct Schema {
@@ -53,10 +56,12 @@ struct Schema {
   std::string json;
 };
 
-Result<Schema> parse_schema(const Value& document);
+// `before` has documents whose named types `document` can use.
+Result<Schema> parse_schema(const Value& document, const Object& before = {});
 
-// One datum, without a header.
-Result<Value> read_datum(const Schema& schema, std::string_view bytes, size_t bytes_max);
+// One datum, without a header. With `reader` it is converted as "Schema Resolution" specifies.
+Result<Value> read_datum(const Schema& schema, std::string_view bytes, size_t bytes_max,
+                         const Schema* reader = nullptr);
 Result<Value> write_datum(const Schema& schema, const Value& value, size_t bytes_max);
 
 // An object container file: its schema and a list of data.
@@ -65,6 +70,11 @@ inline constexpr size_t kMarkerSize = 16;
 Result<Value> read_container(std::string_view bytes, size_t bytes_max);
 Result<Value> write_container(const Schema& schema, const List& values, std::string_view marker,
                               size_t bytes_max);
+
+// The encoding of a field's default, which must exist.
+Result<Value> write_default(const Field& field);
+// `reader`, or its branch, that takes data of `writer`, which is no union; null if none does.
+const Type* match(const Type& writer, const Type& reader);
 
 // Negates a big-endian two's complement number.
 void negate(std::string& number);

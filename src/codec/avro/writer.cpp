@@ -95,6 +95,11 @@ class Writer {
     out_ += marker;
   }
 
+  void fallback(const Field& field) {
+    in_default_ = true;
+    datum(*field.type, field.fallback.value_or(Value()));
+  }
+
   Result<Value> result() { return walk_.result(Bytes(std::move(out_))); }
 
  private:
@@ -216,6 +221,12 @@ class Writer {
 Result<Value> write_datum(const Schema& schema, const Value& value, size_t bytes_max) {
   Writer writer(bytes_max);
   writer.datum(*schema.types[0], value);
+  return writer.result();
+}
+
+Result<Value> write_default(const Field& field) {
+  Writer writer(size_t{16} << 20);
+  writer.fallback(field);
   return writer.result();
 }
 

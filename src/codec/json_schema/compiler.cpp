@@ -75,6 +75,16 @@ Compiler::Compiler(std::optional<bool> formats) : asserts_formats(formats) {
 
 Result<void> Compiler::compile(const fs::path& file) {
   load(file, file.lexically_normal(), {.file = file, .base = ""});
+  return link();
+}
+
+Result<void> Compiler::compile(const Value& document, const Object& references) {
+  given_ = &references;
+  add(document, {.file = "", .base = "(schema)", .draft = 7});
+  return link();
+}
+
+Result<void> Compiler::link() {
   for (; !references_.empty() && !error_; references_.pop_front())
     *references_.front().target = resolve(references_.front());
   return error_ ? *error_ : Result<void>();
@@ -92,7 +102,26 @@ void Compiler::load(const fs::path& file, const std::string& uri, const Place& f
   if (!read) return fail(from, read.error().what);
   const Value& document =
       documents_.emplace(file.lexically_normal(), std::move(*read)).first->second;
-  Place place{.file = file, .base = uri, .draft = from.draft};
+  add(document, {.file = file, .base = uri, .draft = from.draft});
+}
+
+void Compiler::load_reference(const std::string& address, const std::string& uri,
+                              const Place& from) {
+  if (given_) {
+    for (const auto& [name, document] : *given_)
+      if (absolute(from.base, name) == uri || absolute("", name) == uri)
+        return add(document, {.file = name, .base = uri, .draft = from.draft});
+    return fail(from, in_quotes(address) + " is not among the references of the schema");
+  }
+  const Location beside{.file = std::make_shared<std::string>(from.file)};
+  const Result<fs::path> file = has_scheme(address) ? codec::find_schema(address, beside)
+                                                    : from.file.parent_path() / unescaped(address);
+  file ? load(*file, uri, from)
+       : fail(from, file.error().what, "refer to a local file by a relative path");
+}
+
+void Compiler::add(const Value& document, Place place) {
+  const std::string uri = place.base;
   node(document, place);
   if (document.is_object()) identify(document, place);
   resources_.emplace(uri, Resource{&document, place});
@@ -148,7 +177,7 @@ Check Compiler::check_of(const Keyword& keyword) {
   }
   if (const auto found = keywords_.find(keyword.name); found != keywords_.end())
     return found->second ? found->second(keyword) : nullptr;
-  if (keyword.name.starts_with("x-")) return nullptr;
+  if (given_ ? !keyword.name.starts_with('$') : keyword.name.starts_with("x-")) return nullptr;
   std::vector<std::string> names;
   for (const auto& entry : keywords_) names.push_back(entry.first);
   const std::string near = did_you_mean(keyword.name, names);
@@ -160,15 +189,8 @@ const Node* Compiler::resolve(const Reference& reference) {
   const Place& from = reference.place;
   const auto [address, fragment] = split_uri(reference.text);
   const std::string uri = absolute(from.base, address);
-  if (!resources_.contains(uri)) {
-    const Location beside{.file = std::make_shared<std::string>(from.file)};
-    const Result<fs::path> file = has_scheme(address)
-                                      ? codec::find_schema(address, beside)
-                                      : from.file.parent_path() / unescaped(address);
-    file ? load(*file, uri, from)
-         : fail(from, file.error().what, "refer to a local file by a relative path");
-    if (error_) return nullptr;
-  }
+  if (!resources_.contains(uri)) load_reference(address, uri, from);
+  if (error_) return nullptr;
   auto [schema, place] = resources_.at(uri);
   if (fragment.empty() || fragment.starts_with('/')) {
     schema = at_pointer(schema, fragment);

@@ -76,6 +76,7 @@ class Compiler {
  public:
   explicit Compiler(std::optional<bool> formats);
   Result<void> compile(const std::filesystem::path& file);
+  Result<void> compile(const Value& document, const Object& references);
   const Node* node(const Value& schema, Place place);
   void fail(const Place& place, const std::string& what, std::string hint = {});
 
@@ -94,10 +95,14 @@ class Compiler {
   };
 
   void load(const std::filesystem::path& file, const std::string& uri, const Place& from);
+  void add(const Value& document, Place place);
+  void load_reference(const std::string& address, const std::string& uri, const Place& from);
+  Result<void> link();
   void identify(const Value& schema, Place& place);
   Check check_of(const Keyword& keyword);
   const Node* resolve(const Reference& reference);
 
+  const Object* given_ = nullptr;  // replaces the files
   Keywords keywords_;
   std::map<std::filesystem::path, Value> documents_;
   std::map<std::string, Resource> resources_;  // by URI, anchors included

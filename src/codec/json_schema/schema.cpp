@@ -25,6 +25,14 @@ Result<Schema> Schema::load(const std::filesystem::path& file,
   return out;
 }
 
+Result<Schema> Schema::of(const Value& document, const Object& references) {
+  Compiler compiler(false);
+  if (const Result<void> done = compiler.compile(document, references); !done) return done.error();
+  Schema out;
+  out.compiled_ = compiler.out;
+  return out;
+}
+
 bool Schema::skips_formats() const { return compiled_->skips_formats; }
 
 Result<void> Schema::validate(const Value& value) const {

@@ -1,6 +1,6 @@
 // dataformat: the steps marshal and unmarshal as an endpoint.
 #include "codec/validator.hpp"
-#include "drom/spi/data_format.hpp"
+#include "spi/fetching_format.hpp"
 #include "spi/named_format.hpp"
 
 namespace drom {
@@ -83,25 +83,16 @@ Result<std::unique_ptr<Endpoint>> make_dataformat(const Config& config, BuildCon
   if (!info)
     return Error(ErrorKind::config, "unknown data format '" + name + "'",
                  did_you_mean(name, context.registry().format_names()));
-  std::vector<OptionText> options;
-  for (const auto& [key, text] : config.extra()) {
-    OptionText& written = options.emplace_back();
-    written.name = key;
-    written.text = text;
-    written.where = config.where();
-    written.data = true;  // its placeholders are resolved already
-  }
-  Diagnostics problems;
-  const Config own = named ? named->options
-                           : Config::validate(info->spec(), options, config.where(),
-                                              context.properties(), problems);
-  if (problems.has_errors())
-    return Error(ErrorKind::config, problems.items().front().what, problems.items().front().hint);
-  std::unique_ptr<DataFormat> format = info->make(own, context);
-  if (!format) return Error(ErrorKind::config, "the data format " + name + " cannot be used");
-  return codec::processor_endpoint(
-      "dataformat:" + name + ":" + operation,
-      std::make_unique<Convert>(std::move(format), operation == "marshal"));
+  Result<std::unique_ptr<DataFormat>> format =
+      named ? codec::format_from(*info, named->options, context)
+            : codec::format_from_texts(*info, config.extra(), config.where(), context);
+  if (!format) return format.error();
+  DataFormat& used = **format;
+  const bool writes = operation == "marshal";
+  Result<Step> step = after_fetch(Step(std::make_unique<Convert>(std::move(*format), writes)), used,
+                                  writes ? Conversion::marshal : Conversion::unmarshal);
+  if (!step) return step.error();
+  return codec::step_endpoint("dataformat:" + name + ":" + operation, std::move(*step));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "connectors/kafka/kafka.hpp"
 
 #include "connectors/kafka/kafka_endpoint.hpp"
+#include "connectors/kafka/kafka_serde.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "spi/step_support.hpp"
@@ -33,6 +34,7 @@ class KafkaEndpoint final : public Endpoint {
     Result<Options> options = read_options(config_, factory_, Role::source);
     if (!options) return options.error();
     Result<void> fit = check_consumer(*options);
+    if (fit) fit = add_serde(*options, Conversion::unmarshal);
     if (!fit) return fit.error();
     Result<ClientSettings> settings = ClientSettings::make(uri_, options->consumer_settings);
     if (!settings) return settings.error();
@@ -51,6 +53,7 @@ class KafkaEndpoint final : public Endpoint {
         read_options(config_, factory_, Role::target, context_.env().instance());
     if (!options) return options.error();
     Result<void> fit = check_producer(*options);
+    if (fit) fit = add_serde(*options, Conversion::marshal);
     if (!fit) return fit.error();
     warn_target(config_, *options, context_.diagnostics());
     Result<ClientSettings> settings = ClientSettings::make(uri_, options->producer_settings);
@@ -70,6 +73,13 @@ class KafkaEndpoint final : public Endpoint {
   }
 
  private:
+  Result<void> add_serde(Options& options, Conversion conversion) {
+    Result<std::shared_ptr<Serde>> made = Serde::make(config_, options, conversion, context_);
+    if (!made) return made.error();
+    options.serde = std::move(*made);
+    return {};
+  }
+
   Config config_;
   const ConnectionFactory* factory_;  // of the registry, or null
   std::string uri_;

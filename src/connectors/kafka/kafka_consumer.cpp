@@ -5,6 +5,7 @@
 
 #include "connectors/kafka/kafka_endpoint.hpp"
 #include "connectors/kafka/kafka_message.hpp"
+#include "connectors/kafka/kafka_serde.hpp"
 #include "rt/hold.hpp"
 
 namespace drom::kafka {
@@ -76,6 +77,7 @@ class KafkaConsumer final : public Consumer, public HoldAware {
     while (!stopped_) {
       if (std::optional<Error> told = subscription_.told()) co_return std::move(*told);
       Batch batch = options_.batching ? co_await next_batch() : hand_out(max);
+      if (!batch.empty() && options_.serde) co_return co_await deserialize(std::move(batch));
       if (!batch.empty()) co_return batch;
       const SteadyTime now = s_.clock.steady();
       if (now >= deadline) {
@@ -130,6 +132,18 @@ class KafkaConsumer final : public Consumer, public HoldAware {
   }
 
  private:
+  // While the registry fails, the records stay in their topic and reach no error handler.
+  async<Result<Batch>> deserialize(Batch batch) {
+    Result<void> read = co_await options_.serde->read(batch);
+    if (read) co_return batch;
+    std::vector<Receipt> receipts;
+    for (Exchange& exchange : batch) receipts.push_back({std::move(exchange), Outcome::released});
+    static_cast<void>(co_await settle(std::move(receipts)));
+    // not_connected would make the consumer leave its group.
+    if (read.error().retryable()) read.error().kind = ErrorKind::transient;
+    co_return std::move(read.error());
+  }
+
   // Uses larger default sizes when records share transactions, to amortise the commit.
   Options sized() const {
     Options out = options_;
@@ -198,6 +212,7 @@ class KafkaConsumer final : public Consumer, public HoldAware {
     BodyReader reader;
     List bodies, keys, records;
     bool keyed = false;
+    const bool describes = options_.record_metadata || options_.serde;  // ids can be in headers
     std::vector<uint64_t> handles;
     bodies.reserve(taken.size());
     handles.reserve(taken.size());
@@ -206,14 +221,14 @@ class KafkaConsumer final : public Consumer, public HoldAware {
       bodies.push_back(reader.read(record));
       keys.push_back(key_value_of(record));
       keyed = keyed || record.key;
-      if (options_.record_metadata) records.push_back(describe(record));
+      if (describes) records.push_back(describe(record));
       handles.push_back(one.handle);
     }
     Message message;
     message.headers.append(kBatchSize, Value(static_cast<int64_t>(bodies.size())));
     message.headers.append(kTopic, Value(rd_kafka_topic_name(record_of(taken.front()).rkt)));
     if (keyed) message.headers.append(kKey, Value(std::move(keys)));
-    if (options_.record_metadata) message.headers.append(kRecords, Value(std::move(records)));
+    if (describes) message.headers.append(kRecords, Value(std::move(records)));
     message.body = Value(std::move(bodies));
     Exchange exchange(std::move(message));
     exchange.delivery = kBatchBit | ++last_batch_;

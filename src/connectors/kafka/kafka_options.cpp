@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/to_number.hpp"
+#include "connectors/kafka/kafka_serde.hpp"
 
 namespace drom::kafka {
 namespace {
@@ -372,6 +373,9 @@ Result<Options> read_options(const Config& config, const ConnectionFactory* fact
   producer_settings(r, out, out.producer_settings);
   Result<Settings> more = additional(r, config);
   if (!more) return more.error();
+  const auto is_serde = [](const auto& setting) { return is_serde_setting(setting.first); };
+  std::ranges::copy_if(*more, std::back_inserter(out.serde_settings), is_serde);
+  std::erase_if(*more, is_serde);
   for (Settings* to : {&out.consumer_settings, &out.producer_settings})
     to->insert(to->end(), more->begin(), more->end());
   return out;

@@ -29,12 +29,16 @@ struct SeekTo {
   int64_t value = 0;  // an offset, or milliseconds since 1970
 };
 
+class Serde;
+
 struct Options {
   std::string uri;  // for texts and metrics
   std::vector<std::string> topics;
   bool pattern = false;
   Settings consumer_settings;
   Settings producer_settings;
+  Settings serde_settings;
+  std::shared_ptr<Serde> serde;  // null: keys and values are plain
 
   // Consumer.
   std::string group;

@@ -2,6 +2,7 @@
 
 #include "connectors/kafka/kafka_error.hpp"
 #include "connectors/kafka/kafka_message.hpp"
+#include "connectors/kafka/kafka_serde.hpp"
 #include "rt/lane.hpp"
 #include "rt/outside.hpp"
 
@@ -141,21 +142,28 @@ async<> Sender::issue(Flight& flight, const Batch& batch, const Options& target,
                       const Scope& scope) {
   std::vector<Place> places;  // the records point into them
   places.reserve(batch.size());
+  std::forward_list<Message> serialized;
   Texts texts;
   Records records;
   records.reserve(batch.size());
   for (size_t i = 0; i < batch.size(); ++i) {
     Part& part = flight.parts[i];
     Result<Place> place = place_of(batch[i], target, scope);
+    const Message* message = &batch[i].message;
+    if (place && target.serde) {
+      message = &serialized.emplace_front(*message);
+      Result<void> written = co_await target.serde->convert(serialized.front(), place->key);
+      if (!written) place = std::move(written.error());
+    }
     if (!place) {
       part.error = std::make_unique<Error>(std::move(place.error()));
       continue;
     }
     const auto& [key, partition] = places.emplace_back(std::move(*place));
-    const Value& body = batch[i].message.body;
+    const Value& body = message->body;
     const List* const list = body.as_list();
     const List* const keys = key.as_list();
-    HeadersPtr headers = to_headers(batch[i].message);
+    HeadersPtr headers = to_headers(*message);
     if (headers) co_await put(records, target);  // preserves the order
     const size_t count = list ? list->size() : 1;
     for (size_t at = 0; at < count && !part.error; ++at) {
@@ -179,37 +187,6 @@ async<> Sender::issue(Flight& flight, const Batch& batch, const Options& target,
     }
   }
   co_await put(records, target);
-}
-
-Result<Sender::Place> Sender::place_of(const Exchange& exchange, const Options& target,
-                                       const Scope& scope) const {
-  Place out;
-  if (target.key) {
-    Result<Value> key = target.key->evaluate(exchange, scope.eval());
-    if (!key) return std::move(key.error());
-    out.key = std::move(*key);
-  } else {
-    out.key = inherited_key(exchange);
-  }
-  out.partition = target.fixed_partition.value_or(RD_KAFKA_PARTITION_UA);
-  if (target.partition) {
-    Result<Value> value = target.partition->evaluate(exchange, scope.eval());
-    if (!value) return std::move(value.error());
-    const auto number = value->to_int();
-    const bool none = value->is_null() || value->to_text().empty();  // a missing header
-    if (!none && (!number || *number < 0 || *number > INT32_MAX))
-      return Error(ErrorKind::data, target.uri + ": partitionKey gives '" + value->to_text() + "'",
-                   "it must give a number from 0 on, or nothing");
-    if (number) out.partition = static_cast<int32_t>(*number);
-  }
-  const List* const list = exchange.message.body.as_list();
-  const List* const keys = out.key.as_list();
-  if (keys && (!list || keys->size() != list->size()))
-    return Error(ErrorKind::data,
-                 target.uri + ": there are " + std::to_string(keys->size()) + " keys for " +
-                     (list ? std::to_string(list->size()) + " records" : "one record"),
-                 "key must give one value, or a list with as many as the body");
-  return out;
 }
 
 // Leaves `records` empty.

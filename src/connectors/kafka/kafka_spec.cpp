@@ -1,4 +1,5 @@
 #include "connectors/kafka/kafka_options.hpp"
+#include "connectors/kafka/kafka_serde.hpp"
 
 namespace drom::kafka {
 namespace {
@@ -259,14 +260,10 @@ std::vector<OptionSpec> producer_options() {
 
 // Aliases and no-op settings, accepted for compatibility with Camel routes.
 std::vector<OptionSpec> camels_options() {
-  const char* const plain =
-      "Accepted for Camel's sake: keys and values are texts and bytes here. For other formats, use "
-      "marshal and unmarshal.";
-  const std::string package = "org.apache.kafka.common.serialization.";
-  const std::vector<std::string> readers = {package + "StringDeserializer",
-                                            package + "ByteArrayDeserializer"};
-  const std::vector<std::string> writers = {package + "StringSerializer",
-                                            package + "ByteArraySerializer"};
+  const char* const serde =
+      "Confluent's classes use the schema registry. Kafka's own leave texts and bytes unchanged.";
+  const std::vector<std::string> readers = serde_classes("Deserializer");
+  const std::vector<std::string> writers = serde_classes("Serializer");
   return {
       choice("requestRequiredAcks", "Camel's name of acks.", "", {"all", "-1", "1", "0"}),
       choice("compressionCodec", "Camel's name of compressionType.", "",
@@ -275,10 +272,18 @@ std::vector<OptionSpec> camels_options() {
       {.name = "autoCommitEnable",
        .type = OptionType::boolean,
        .doc = "Camel's name of enableAutoCommit."},
-      choice("keyDeserializer", plain, "", readers),
-      choice("valueDeserializer", plain, "", readers),
-      choice("keySerializer", plain, "", writers),
-      choice("valueSerializer", plain, "", writers),
+      choice("keyDeserializer", serde, "", readers),
+      choice("valueDeserializer", serde, "", readers),
+      choice("keySerializer", serde, "", writers),
+      choice("valueSerializer", serde, "", writers),
+      text("schemaRegistryURL", "The registry of Confluent's classes; several with commas.",
+           "http://localhost:8081"),
+      text("valueSchema",
+           "A schema file. A target writes it instead of the subject's latest version; a source "
+           "converts each value to it.",
+           "order.avsc"),
+      text("keySchema", "The same for keys."),
+      flag("specificAvroReader", "Has no effect: valueSchema replaces the generated class.", ""),
   };
 }
 
@@ -294,7 +299,6 @@ std::vector<ForeignOption> foreign_options() {
       {"pollOnError", "leave it out: what cannot be read is tried again"},
       {"producerBatchSize", "write batchSize"},
       {"saslJaasConfig", "write saslUsername and saslPassword"},
-      {"schemaRegistryURL", "there is no schema registry here; use unmarshal"},
       {"sslContextParameters", "write sslCaLocation, sslCertificateLocation and sslKeyLocation"},
       {"sslEndpointAlgorithm", "write sslEndpointIdentificationAlgorithm"},
       {"sslKeystoreLocation", "write sslCertificateLocation and sslKeyLocation, PEM files"},
@@ -335,7 +339,6 @@ std::vector<ForeignOption> foreign_options() {
                                  "saslKerberosServiceName",
                                  "sendBufferBytes",
                                  "shutdownTimeout",
-                                 "specificAvroReader",
                                  "sslCipherSuites",
                                  "sslEnabledProtocols",
                                  "sslKeymanagerAlgorithm",

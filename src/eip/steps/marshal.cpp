@@ -1,7 +1,7 @@
-// marshal and unmarshal: write and read the body in one of the registered data formats. Plain.
-#include "drom/spi/data_format.hpp"
+// marshal and unmarshal: write and read the body in one of the registered data formats.
 #include "eip/lazy_rows.hpp"
 #include "eip/through_variables.hpp"
+#include "spi/fetching_format.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -109,22 +109,31 @@ FormatPtr make_format(const StepSpec& spec, BuildContext& context) {
   return format->make(clause_config(format->spec(), clause, context), context);
 }
 
-Step make_marshal(const StepSpec& spec, const Config& config, BuildContext& context) {
-  FormatPtr format = make_format(spec, context);
-  return format ? through_variables(std::make_unique<Marshal>(std::move(format)), config) : Step();
-}
-Step make_unmarshal(const StepSpec& spec, const Config& config, BuildContext& context) {
+template <Conversion conversion>
+Step make_step(const StepSpec& spec, const Config& config, BuildContext& context) {
   FormatPtr format = make_format(spec, context);
   if (!format) return {};
-  return through_variables(
-      std::make_unique<Unmarshal>(std::move(format), config.flag("allowNullBody")), config);
+  DataFormat& used = *format;
+  std::unique_ptr<Processor> plain;
+  if constexpr (conversion == Conversion::marshal) {
+    plain = std::make_unique<Marshal>(std::move(format));
+  } else {
+    plain = std::make_unique<Unmarshal>(std::move(format), config.flag("allowNullBody"));
+  }
+  Result<Step> step = after_fetch(through_variables(std::move(plain), config), used, conversion,
+                                  config.text("variableSend"));
+  if (step) return std::move(*step);
+  context.diagnostics().error("E0505", spec.where, step.error().what, step.error().hint);
+  return {};
 }
 
 }  // namespace
 
 void register_marshal_step(Registry& registry) {
-  registry.add(StepInfo{"marshal", marshal_spec, make_marshal, {.takes_format = true}});
-  registry.add(StepInfo{"unmarshal", unmarshal_spec, make_unmarshal, {.takes_format = true}});
+  registry.add(
+      StepInfo{"marshal", marshal_spec, make_step<Conversion::marshal>, {.takes_format = true}});
+  registry.add(StepInfo{
+      "unmarshal", unmarshal_spec, make_step<Conversion::unmarshal>, {.takes_format = true}});
 }
 
 }  // namespace drom

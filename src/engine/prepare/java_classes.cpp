@@ -3,6 +3,7 @@
 #include "config/option_value.hpp"
 #include "spi/bean_type_hint.hpp"
 #include "spi/named_format.hpp"
+#include "sql/sql_server.hpp"
 
 namespace drom {
 namespace {
@@ -68,6 +69,8 @@ const FormatInfo* format_of_type(const Registry& registry, std::string_view type
 }
 
 catalog::Report unknown_bean_type(const Registry& registry, const std::string& type) {
+  if (sql::names_sql_server(type))
+    return {"E0408", sql::no_sql_server().what, sql::no_sql_server().hint};
   if (type.starts_with("drom.") || type.find('.') == std::string::npos)
     return {"E0408", "unknown bean type '" + type + "'", bean_type_hint(type, registry)};
   std::string hint =

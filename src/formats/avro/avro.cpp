@@ -37,7 +37,8 @@ class AvroFormat final : public DataFormat {
     Result<Value> out = avro::read_datum(schema_, *bytes, bytes_max_);
     if (!out && bytes->starts_with(avro::kMagic)) out.error().hint = "set container: true";
     if (!out && bytes->starts_with(std::string(2, '\0')))
-      out.error().hint += "; it seems to begin with the prefix of a schema registry";
+      out.error().hint +=
+          "; it seems to begin with the prefix of a schema registry: use the format schemaRegistry";
     return out;
   }
   std::string_view content_type() const override {

@@ -1,0 +1,38 @@
+// Chooses the key and the partition of a message.
+#include "connectors/kafka/kafka_message.hpp"
+#include "connectors/kafka/kafka_sender.hpp"
+
+namespace drom::kafka {
+
+Result<Sender::Place> Sender::place_of(const Exchange& exchange, const Options& target,
+                                       const Scope& scope) const {
+  Place out;
+  if (target.key) {
+    Result<Value> key = target.key->evaluate(exchange, scope.eval());
+    if (!key) return std::move(key.error());
+    out.key = std::move(*key);
+  } else {
+    out.key = inherited_key(exchange);
+  }
+  out.partition = target.fixed_partition.value_or(RD_KAFKA_PARTITION_UA);
+  if (target.partition) {
+    Result<Value> value = target.partition->evaluate(exchange, scope.eval());
+    if (!value) return std::move(value.error());
+    const auto number = value->to_int();
+    const bool none = value->is_null() || value->to_text().empty();  // a missing header
+    if (!none && (!number || *number < 0 || *number > INT32_MAX))
+      return Error(ErrorKind::data, target.uri + ": partitionKey gives '" + value->to_text() + "'",
+                   "it must give a number from 0 on, or nothing");
+    if (number) out.partition = static_cast<int32_t>(*number);
+  }
+  const List* const list = exchange.message.body.as_list();
+  const List* const keys = out.key.as_list();
+  if (keys && (!list || keys->size() != list->size()))
+    return Error(ErrorKind::data,
+                 target.uri + ": there are " + std::to_string(keys->size()) + " keys for " +
+                     (list ? std::to_string(list->size()) + " records" : "one record"),
+                 "key must give one value, or a list with as many as the body");
+  return out;
+}
+
+}  // namespace drom::kafka

@@ -1,0 +1,3 @@
+if(DROM_PROTOBUF)
+  drom_format(schema_registry)
+endif()

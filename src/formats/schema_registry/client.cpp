@@ -1,0 +1,237 @@
+#include "formats/schema_registry/client.hpp"
+
+#include <boost/url/encode.hpp>
+#include <boost/url/rfc/unreserved_chars.hpp>
+
+#include "base/base64.hpp"
+#include "config/option_value.hpp"
+#include "drom/base/json.hpp"
+#include "net/http/client/status_error.hpp"
+#include "net/http/wire/url.hpp"
+
+namespace drom::schema_registry {
+namespace {
+
+constexpr size_t kAnswerBytesMax = size_t{2} << 20;
+constexpr size_t kReferencesMax = 100;
+constexpr size_t kReferenceDepthMax = 20;
+
+Value member(const Value& node, std::string_view name) {
+  const Value* const found = node.is_object() ? node.as_object()->find(name) : nullptr;
+  return found ? *found : Value();
+}
+
+std::string subject_path(const std::string& subject) {
+  return "/subjects/" + boost::urls::encode(subject, boost::urls::unreserved_chars);
+}
+
+Document document_of(const Value& answer) {
+  const int64_t id = member(answer, "id").to_int().value_or(0);
+  Document out{.type = member(answer, "schemaType").to_text(),
+               .text = member(answer, "schema").to_text(),
+               .id = id > 0 && id <= INT32_MAX ? static_cast<uint32_t>(id) : 0,
+               .guid = member(answer, "guid").to_text(),
+               .version = member(answer, "version").to_text()};
+  if (out.type.empty()) out.type = kAvro;
+  const Value references = member(answer, "references");
+  if (references.is_list())
+    for (const Value& one : *references.as_list())
+      out.references.push_back({member(one, "name").to_text(), member(one, "subject").to_text(),
+                                std::to_string(member(one, "version").to_int().value_or(0))});
+  return out;
+}
+
+std::string request_of(const Document& schema) {
+  Object out;
+  out.set("schema", schema.text);
+  if (schema.type != kAvro) out.set("schemaType", schema.type);
+  List references;
+  for (const Reference& reference : schema.references) {
+    Object one;
+    one.set("name", reference.name);
+    one.set("subject", reference.subject);
+    one.set("version", Value(reference.version).to_int().value_or(-1));
+    references.emplace_back(std::move(one));
+  }
+  if (!references.empty()) out.set("references", std::move(references));
+  return to_json(std::move(out));
+}
+
+// A registry's own refusals have a code such as 40403. A bare 404 means a wrong URL, which must not
+// turn every message into a dead letter.
+Result<Document> read_answer(const std::string& name, const http::Response& response,
+                             WallTime now) {
+  const Result<Value> parsed = parse_json(response.body);
+  const Value answer = parsed ? *parsed : Value();
+  if (response.status == 200) {
+    Document out = document_of(answer);
+    if (!out.text.empty() || out.id != 0) return out;
+  }
+  Error error = http::status_error(name, response, now);
+  error.status = response.status;
+  error.blame = Blame::unclear;
+  const int64_t code = member(answer, "error_code").to_int().value_or(404);
+  if (error.kind == ErrorKind::denied)
+    error.hint = "check username and password, or the token, and their right to this subject";
+  if (error.kind == ErrorKind::rejected && code == 404)
+    return Error(ErrorKind::denied, error.what + ", but not as a schema registry does",
+                 "check the url, with its path; GUIDs need Confluent Platform 8");
+  return error;
+}
+
+Result<std::string> fields_of(const Config& config) {
+  int logins = 0;
+  for (const char* option : {"username", "bearerToken", "oauth2TokenEndpoint"})
+    if (config.has(option)) ++logins;
+  if (logins > 1 || (config.has("password") && !config.has("username")))
+    return Error(ErrorKind::config, "the login to the schema registry is ambiguous or incomplete",
+                 "set one of: username with password, bearerToken, oauth2TokenEndpoint");
+  std::string out = "User-Agent: drom/" DROM_VERSION
+                    "\r\nAccept: application/vnd.schemaregistry.v1+json, application/json\r\n";
+  if (config.has("username"))
+    out += "Authorization: Basic " +
+           encode_base64(config.text("username") + ":" + config.text("password")) + "\r\n";
+  for (const auto& [option, field] : {std::pair{"bearerToken", "Authorization: Bearer "},
+                                      {"logicalCluster", "target-sr-cluster: "},
+                                      {"identityPoolId", "Confluent-Identity-Pool-Id: "}}) {
+    if (has_header_injection(config.text(option)))
+      return Error(ErrorKind::config, std::string(option) + " contains a line break", "remove it");
+    if (config.has(option)) out += field + config.text(option) + "\r\n";
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string version_path(const std::string& subject, const std::string& version) {
+  return subject_path(subject) + "/versions/" + version;
+}
+
+Result<Client> Client::make(const Config& config, BuildContext& context) {
+  Client out;
+  out.http_ = http::HttpClient::of(context).shared_from_this();
+  out.normalizes_ = config.flag("normalizeSchemas");
+  Result<std::string> fields = fields_of(config);
+  if (!fields) return fields.error();
+  out.fields_ = std::move(*fields);
+  for (const std::string& url : config.list("url")) {
+    Result<Server> server = out.server(url, config);
+    if (!server) return server.error();
+    while (server->base.ends_with('/')) server->base.pop_back();
+    out.servers_.push_back(std::move(*server));
+  }
+  if (out.servers_.empty())
+    return Error(ErrorKind::config, "the schema registry has no url", "write http://host:8081");
+  if (!config.has("oauth2TokenEndpoint")) return out;
+  const Result<Server> issuer = out.server(config.text("oauth2TokenEndpoint"), config);
+  if (!issuer) return issuer.error();
+  http::OAuthOptions login;
+  login.client = issuer->options;
+  login.path = issuer->base;
+  login.client_id = config.text("oauth2ClientId");
+  login.client_secret = config.text("oauth2ClientSecret");
+  login.scope = config.text("oauth2Scope");
+  login.uri = issuer->options.target.place();
+  out.tokens_ = std::make_shared<http::TokenSource>(out.http_, std::move(login));
+  return out;
+}
+
+Result<Client::Server> Client::server(const std::string& url, const Config& config) const {
+  const Result<http::Url> parsed = http::parse_url(url);
+  if (!parsed)
+    return Error(ErrorKind::config, parsed.error().what,
+                 "write https://host:8081, and credentials as username and password");
+  http::ClientOptions options;
+  options.target = parsed->target;
+  options.tls.ca_file = config.text("sslCaLocation");
+  options.tls.certificate_file = config.text("sslCertificateLocation");
+  options.tls.key_file = config.text("sslKeyLocation");
+  options.tls.key_password = config.text("sslKeyPassword");
+  options.connect_timeout = options.response_timeout = config.duration("timeout");
+  options.body_bytes_max = kAnswerBytesMax;
+  if (const Result<void> ready = http_->prepare(options); !ready) return ready.error();
+  return Server{std::move(options), parsed->path};
+}
+
+async<Result<Document>> Client::get(std::string path) { return call(std::move(path), ""); }
+
+// Looking first needs no right to write where the schema is registered already.
+async<Result<Document>> Client::find(std::string subject, Document schema, bool registers) {
+  const std::string query = normalizes_ ? "?normalize=true" : "";
+  const std::string lookup = subject_path(subject) + query;
+  const std::string request = request_of(schema);
+  Result<Document> found = co_await call(lookup, request);
+  if (found || found.error().status != 404) co_return found;
+  found.error().hint = "register the schema in this subject, or set autoRegisterSchemas: true";
+  if (!registers) co_return found;
+  found = co_await call(subject_path(subject) + "/versions" + query, request);
+  if (!found || !found->version.empty()) co_return found;
+  co_return co_await call(lookup, request);  // older registries answer with the id alone
+}
+
+async<Result<void>> Client::resolve(std::vector<Reference>& references, Texts& texts,
+                                    size_t depth) {
+  for (Reference& reference : references) {
+    const auto known = [&] {
+      return std::ranges::count(texts, reference.name, &Texts::value_type::first) > 0;
+    };
+    const bool latest = reference.version == "latest";
+    if (known() && !latest) continue;
+    if (texts.size() >= kReferencesMax || depth == kReferenceDepthMax)
+      co_return Error(ErrorKind::rejected, "a schema has more than 100 references, or 20 levels",
+                      "look for a circle through the subject " + in_quotes(reference.subject));
+    // Old records can still need a version that was deleted.
+    std::string path = version_path(reference.subject, reference.version);
+    if (!latest) path += "?deleted=true";
+    Result<Document> found = co_await get(std::move(path));
+    if (!found) {
+      found.error().what.insert(0, "the reference " + in_quotes(reference.name) + " is missing: ");
+      co_return std::move(found.error());
+    }
+    reference.version = found->version;
+    Result<void> deeper = co_await resolve(found->references, texts, depth + 1);
+    if (!deeper) co_return deeper;
+    if (!known()) texts.emplace_back(reference.name, std::move(found->text));
+  }
+  co_return Result<void>();
+}
+
+async<Result<Document>> Client::call(std::string path, std::string body) {
+  for (size_t left = servers_.size();; --left) {
+    Result<Document> out = co_await ask(servers_.front(), path, body);
+    if (out || !out.error().retryable()) co_return out;
+    std::ranges::rotate(servers_, servers_.begin() + 1);
+    if (left == 1) co_return out;
+  }
+}
+
+async<Result<Document>> Client::ask(const Server& server, const std::string& path,
+                                    const std::string& body) {
+  const milliseconds budget = server.options.response_timeout;
+  http::WireRequest request;
+  request.idempotent = true;
+  request.head = (body.empty() ? "GET " : "POST ") + server.base + path +
+                 " HTTP/1.1\r\nHost: " + server.options.target.authority() + "\r\n" + fields_;
+  Result<std::string> token = std::string();
+  if (tokens_) token = co_await tokens_->token(budget);
+  if (!token) co_return std::move(token.error());
+  if (tokens_) request.head += "Authorization: Bearer " + *token + "\r\n";
+  if (!body.empty()) {
+    request.head += "Content-Type: application/vnd.schemaregistry.v1+json\r\nContent-Length: " +
+                    std::to_string(body.size()) + "\r\n";
+    request.body = body;
+  }
+  request.head += "\r\n";
+  Result<http::Response> response = co_await http_->send(server.options, request, budget);
+  const std::string name =
+      "the schema registry " + server.options.target.place() + server.base + path;
+  if (!response) {
+    response.error().what.insert(0, name + ": ");
+    if (response.error().refused()) response.error().kind = ErrorKind::denied;
+    co_return std::move(response.error());
+  }
+  if (tokens_ && response->status == 401) tokens_->refused(*token);
+  co_return read_answer(name, *response, http_->clock().wall());
+}
+
+}  // namespace drom::schema_registry

@@ -1,0 +1,59 @@
+// The REST calls of a Confluent-compatible schema registry. Redirects are not followed, so the
+// credentials go only to the configured servers. One call at a time; event loop thread.
+#pragma once
+
+#include "drom/spi/build_context.hpp"
+#include "formats/schema_registry/codec.hpp"
+#include "net/http/client/oauth.hpp"
+
+namespace drom::schema_registry {
+
+struct Reference {
+  std::string name;
+  std::string subject;
+  std::string version;  // a number, or "latest"
+};
+
+struct Document {
+  std::string type;
+  std::string text;
+  std::vector<Reference> references = {};
+  // Zero or empty where an answer omits them.
+  uint32_t id = 0;
+  std::string guid = {};
+  std::string version = {};
+};
+
+std::string version_path(const std::string& subject, const std::string& version);
+
+// Errors: rejected for what the registry lacks or refuses, denied for wrong credentials or a server
+// that is no registry, and the retryable kinds.
+class Client {
+ public:
+  static Result<Client> make(const Config& config, BuildContext& context);
+
+  async<Result<Document>> get(std::string path);
+  // Finds the schema in the subject. With `registers` it is added if it is missing.
+  async<Result<Document>> find(std::string subject, Document schema, bool registers);
+  // Adds the texts of all references, direct or not, and replaces "latest" by a number.
+  async<Result<void>> resolve(std::vector<Reference>& references, Texts& texts, size_t depth = 0);
+
+ private:
+  struct Server {
+    http::ClientOptions options;
+    std::string base;
+  };
+
+  Result<Server> server(const std::string& url, const Config& config) const;
+  async<Result<Document>> call(std::string path, std::string body);
+  async<Result<Document>> ask(const Server& server, const std::string& path,
+                              const std::string& body);
+
+  std::shared_ptr<http::HttpClient> http_;
+  std::shared_ptr<http::TokenSource> tokens_;
+  std::vector<Server> servers_;  // the one that has answered last is the first
+  std::string fields_;           // secret
+  bool normalizes_ = false;
+};
+
+}  // namespace drom::schema_registry

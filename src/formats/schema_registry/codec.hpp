@@ -1,0 +1,46 @@
+// A compiled schema of one of the registry's three types. Event loop thread only.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "drom/base/value.hpp"
+#include "protobuf/proto_text.hpp"
+
+namespace drom::schema_registry {
+
+inline constexpr std::string_view kAvro = "AVRO";
+inline constexpr std::string_view kProtobuf = "PROTOBUF";
+inline constexpr std::string_view kJson = "JSON";
+
+// The texts of references by their names. Each follows those that it refers to.
+using Texts = std::vector<std::pair<std::string, std::string>>;
+
+struct CodecOptions {
+  std::string message_type;  // Protobuf; empty: the first of the file
+  bool validates = true;     // JSON
+  size_t bytes_max = 0;
+};
+
+class Codec {
+ public:
+  virtual ~Codec() = default;
+  // `after_id` is the rest of the header that has the id, else the same object as `data`.
+  // `reader` is null or of the same class.
+  virtual Result<Value> read(std::string_view& after_id, std::string_view& data, Codec* reader) = 0;
+  // Appends to `id` what belongs after it.
+  virtual Result<Value> write(const Value& body, std::string& id) = 0;
+  virtual std::string record_name() const = 0;  // empty: it has none
+};
+
+Result<std::unique_ptr<Codec>> make_codec(std::string_view type, const std::string& text,
+                                          const Texts& references, const CodecOptions& options);
+
+// The name of the first file in compile_proto().
+inline constexpr const char* kOwnProto = "(schema)";
+// Adds the imports that clients of a registry do not register.
+Result<protobuf::CompiledText> compile_proto(const std::string& text,
+                                             const protobuf::TextReader& imports);
+
+}  // namespace drom::schema_registry

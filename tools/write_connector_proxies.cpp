@@ -1,0 +1,63 @@
+// drom_write_proxies FILE: writes register_plugins for the shared form (cmake/DromShared.cmake). It
+// registers the names of the installed connectors without loading them.
+#include <fstream>
+#include <iomanip>
+#include <iostream>
+
+#include "drom/spi/registry.hpp"
+
+namespace drom {
+
+std::map<std::string, void (*)(Registry&)> separate_connectors();  // written by the build
+
+namespace {
+
+void write_component(std::ostream& out, const ComponentInfo& info) {
+  const auto scheme = std::quoted(info.scheme);
+  out << "    into.add(ComponentInfo{" << scheme << ", [] { return file.endpoint_spec(" << scheme
+      << "); },\n      [](const Config& c, BuildContext& b) { return file.make_endpoint(" << scheme
+      << ", c, b); },\n      {";
+  for (const std::string& alias : info.aliases) out << std::quoted(alias) << ", ";
+  out << "}, " << info.path_is_code << ", {";
+  for (const SteeringHeader& header : info.steering)
+    out << "{" << std::quoted(header.prefix) << ", " << std::quoted(header.instead) << ", "
+        << header.with_bridge << "}, ";
+  out << "}, " << info.calls_route << ", " << info.stands_in << "});\n";
+}
+
+void write_bean(std::ostream& out, const BeanInfo& info) {
+  const auto type = std::quoted(info.type);
+  out << "    into.add(BeanInfo{" << type << ", [] { return file.bean_spec(" << type << "); },\n"
+      << "      [](const std::string& n, const Config& c, BuildContext& b) { return file.make_bean("
+      << type << ", n, c, b); },\n      {";
+  for (const std::string& alias : info.aliases) out << std::quoted(alias) << ", ";
+  out << "}});\n";
+}
+
+bool write(std::ostream& out) {
+  out << std::boolalpha << "#include \"app/shared_connector.hpp\"\nnamespace drom {\n"
+      << "void register_inner_plugins(Registry&);\n"
+      << "void register_plugins(Registry& into) {\n  register_inner_plugins(into);\n";
+  for (const auto& [name, fill] : separate_connectors()) {
+    Registry own;
+    fill(own);
+    if (!own.step_names().empty() || !own.format_names().empty() || !own.expanders().empty()) {
+      std::cerr << name << ": a shared connector can register only components and bean types\n";
+      return false;
+    }
+    out << "  if (static SharedConnector file(" << std::quoted(name) << "); file.installed()) {\n";
+    for (const std::string& scheme : own.component_names())
+      write_component(out, *own.component(scheme));
+    for (const std::string& type : own.bean_types()) write_bean(out, *own.bean_type(type));
+    out << "  }\n";
+  }
+  return (out << "}\n}\n").flush().good();
+}
+
+}  // namespace
+}  // namespace drom
+
+int main(int count, char** arguments) {
+  std::ofstream out(count == 2 ? arguments[1] : "");
+  return drom::write(out) ? 0 : 1;
+}
