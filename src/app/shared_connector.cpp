@@ -8,7 +8,7 @@ SharedConnector::SharedConnector(const std::string& name) {
   std::error_code error;
   const std::filesystem::path program = std::filesystem::read_symlink("/proc/self/exe", error);
   if (!error)
-    file_ = program.parent_path().parent_path() / "lib/dromedary" / ("libdrom-" + name + ".so");
+    file_ = program.parent_path().parent_path() / "lib/drom" / ("libdrom-" + name + ".so");
 }
 
 bool SharedConnector::installed() const {

@@ -7,6 +7,11 @@
 
 namespace drom::catalog {
 
+// Begins the advice for the names of plugins, which a build can leave out.
+inline constexpr std::string_view kOptional = "Dromedary has it";
+// Those among them that Camel lacks.
+inline constexpr std::string_view kOwnOptional[] = {"ibmmq", "rabbitmq", "redis"};
+
 std::string_view rows(Kind kind);
 
 }  // namespace drom::catalog

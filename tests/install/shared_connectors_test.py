@@ -7,11 +7,12 @@ import sys
 import unittest
 import uuid
 from pathlib import Path
+from urllib.parse import urlsplit
 
 from service import Service, data_folder
 
 STATIC, CORE = Path(sys.argv.pop()), Path(sys.argv.pop())
-MODULE = "lib/dromedary/libdrom-rabbitmq.so"
+MODULE = "lib/drom/libdrom-rabbitmq.so"
 ROUTES = """
 - from:
     uri: platform-http:/send
@@ -42,13 +43,13 @@ class SharedConnectors(unittest.TestCase):
 
     def refusal(self, module):
         """What a copy of the program says about rabbitmq: when the connector's file has this content."""
-        for folder in ("bin", "lib/dromedary"):
+        for folder in ("bin", "lib/drom"):
             (self.folder / folder).mkdir(parents=True)
         if module:
             (self.folder / MODULE).write_bytes(module)
         done = subprocess.run([shutil.copy(CORE, self.folder / "bin"), "validate", self.routes, "-D", "source=seda:a",
                                "-D", "target=rabbitmq:a?routingKey=b"], capture_output=True, text=True, check=False)
-        self.assertEqual(done.returncode, 2, done.stderr)
+        self.assertEqual(done.returncode, 78, done.stderr)
         return done.stderr
 
     def test_unused_connectors_are_not_loaded(self):
@@ -57,7 +58,9 @@ class SharedConnectors(unittest.TestCase):
     @unittest.skipUnless(os.environ.get("DROM_TEST_RABBITMQ") or os.environ.get("DROM_CI"), "no RabbitMQ")
     def test_a_used_connector_is_loaded_and_carries_a_message(self):
         name = uuid.uuid4().hex
-        uri = f"rabbitmq:{name}?routingKey=k&url=RAW({os.environ['DROM_TEST_RABBITMQ']})"
+        port = urlsplit(os.environ["DROM_TEST_RABBITMQ"]).port
+        self.routes.write_text(ROUTES + f"- beans: [{{name: b, type: drom.rabbitmq, properties: {{addresses: '127.0.0.1:{port}'}}}}]")
+        uri = f"rabbitmq:{name}?routingKey=k"
         self.assertEqual(self.loaded_for(uri, f"{uri}&queues={name}"), {"rabbitmq"})
 
     def test_all_connectors_load_and_have_the_options_of_the_static_form(self):
@@ -66,7 +69,7 @@ class SharedConnectors(unittest.TestCase):
         subprocess.run(["diff", "-rq", CORE.name, STATIC.name], cwd=self.folder, check=True)
 
     def test_a_missing_connector_is_named(self):
-        self.assertRegex(self.refusal(None), r"(?s)rabbitmq.*without it")
+        self.assertRegex(self.refusal(None), "this build was made without the component 'rabbitmq'")
 
     def test_a_damaged_file_is_named(self):
         self.assertRegex(self.refusal(b"text"), "rabbitmq cannot be loaded: .*libdrom-rabbitmq.so")

@@ -15,7 +15,7 @@ from service import PATIENCE_S
 
 BROKERS = {"bootstrap.servers": os.environ.get("DROM_TEST_KAFKA")}
 AVRO = "io.confluent.kafka.serializers.KafkaAvro"
-ORDERS = [{"id": number, "note": "é"} for number in range(6)]
+ORDERS = [{"id": number, "note": "café"} for number in range(6)]  # Confluent's client refuses values below 6 bytes
 HTTP = {"from": {"uri": "platform-http:/up", "steps": [{"log": "up"}]}}
 
 
@@ -102,7 +102,7 @@ class Kafka(WithRegistry):
         login = {"additionalProperties.basic.auth.credentials.source": "USER_INFO", "additionalProperties.basic.auth.user.info": "u:p"}
         inbox = {"idempotentConsumer": {"simple": "${body[id]}", "idempotentRepository": "inbox", "steps": [{"log": "got <${body[id]}>"}]}}
         self.run_routes([
-            {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"path": "{{data}}/shop.db"}},
+            {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/shop.db"}},
                        {"name": "inbox", "type": "drom.sqlIdempotentRepository", "properties": {"dataSource": "db"}}]},
             {"from": {"uri": "platform-http:/orders", "steps": [{"transacted": {}}, {"to": "outbox:orders?key=k"}]}},
             {"from": {"uri": "outbox:orders", "steps": [{"to": self.endpoint(self.topic, login | {"valueSerializer": AVRO + "Serializer"})}]}},
