@@ -201,10 +201,11 @@ class Registry(WithFormat):
 
     def test_logins(self):
         self.registry.add("orders-value", ORDER)
-        for self.registry.authorization, options in (
+        for expected, options in (
                 ("Basic " + base64.b64encode(b"u:p:+/").decode(), {"username": "u", "password": "p:+/"}),
                 ("Bearer t", {"bearerToken": "t"}),
                 ("Bearer issued", {"oauth2TokenEndpoint": self.registry.url + "/token", "oauth2ClientId": "c"})):
+            self.registry.authorization = expected
             self.start(**options)
             self.assertEqual(self.write(ONE), prefix(200) + ONE_BYTES)
 
@@ -243,7 +244,8 @@ class Registry(WithFormat):
                               ({"schema": self.file("b.proto", "message A {}"), "messageType": "B"}, "no message 'B'"),
                               ({"useLatestVersion": True, "autoRegisterSchemas": True}, "excludes"),
                               ({"subject": ":.test:s"}, "/contexts/"), ({"url": "http://u:hunter2@127.0.0.1"}, "username")):
-            done = subprocess.run([PROGRAM, "validate", self.file("bad.yaml", self.routes(**options))], capture_output=True, text=True, check=False)
+            done = subprocess.run([PROGRAM, "validate", self.file("bad.yaml", self.routes(**options))],
+                                  capture_output=True, text=True, check=False)
             self.assertIn(said, done.stderr)
             self.assertNotIn("hunter2", done.stderr)
         self.assertEqual(self.registry.calls, [])

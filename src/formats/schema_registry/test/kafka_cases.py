@@ -105,7 +105,8 @@ class Kafka(WithRegistry):
             {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/shop.db"}},
                        {"name": "inbox", "type": "drom.sqlIdempotentRepository", "properties": {"dataSource": "db"}}]},
             {"from": {"uri": "platform-http:/orders", "steps": [{"transacted": {}}, {"to": "outbox:orders?key=k"}]}},
-            {"from": {"uri": "outbox:orders", "steps": [{"to": self.endpoint(self.topic, login | {"valueSerializer": AVRO + "Serializer"})}]}},
+            {"from": {"uri": "outbox:orders",
+                      "steps": [{"to": self.endpoint(self.topic, login | {"valueSerializer": AVRO + "Serializer"})}]}},
             self.source([{"transacted": {}}, inbox], **login)])
         for order in ORDERS[:1] + ORDERS:
             self.assertEqual(self.service.request("POST", "/orders", json.dumps(order), {"Content-Type": "application/json"})[0], 200)
