@@ -9,6 +9,8 @@
 
 namespace drom::cli {
 
+// Columns as wide as their widest cell; the last one is not padded.
+void print_table(const std::vector<std::vector<std::string>>& rows);
 void print_status(const outbox::Status& status);
 void print_rows(const std::vector<Object>& rows, WallTime now);
 void print_findings(const std::vector<outbox::Finding>& findings);
