@@ -57,7 +57,9 @@ std::string comment(const OptionSpec& option) {
 }
 
 // The inline namespace keeps these names apart from those inside the connector.
-std::string header_text(const std::string& scheme, const ConfigSpec& spec) {
+std::string header_text(const std::string& scheme, ConfigSpec spec) {
+  if (spec.produces)
+    spec.options.push_back({.name = "resilience", .doc = "The name of a resilience policy."});
   constexpr const char* kEnd = ", std::move(value.option));\n    return *this;\n  }\n";
   std::ostringstream out;
   out << "// Typed builder of `" << spec.syntax << "`, written by the build.\n#pragma once\n\n"

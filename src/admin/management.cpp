@@ -1,8 +1,11 @@
 #include "admin/management.hpp"
 
+#include "admin/breaker_orders.hpp"
+#include "drom/base/json.hpp"
 #include "observe/exposition.hpp"
 #include "observe/health.hpp"
 #include "observe/metrics.hpp"
+#include "resilience/breaker_board.hpp"
 #include "rt/process_stats.hpp"
 
 namespace drom {
@@ -10,11 +13,7 @@ namespace {
 
 using http::HttpServer;
 
-struct Page {
-  int status = 200;
-  std::string_view content_type;
-  std::string text;
-};
+using MakePage = std::function<Page(const http::Request&)>;
 
 Page health_page(const HealthReport& report) {
   return Page{report.up() ? 200 : 503, "application/json", report.json()};
@@ -22,10 +21,10 @@ Page health_page(const HealthReport& report) {
 
 class PageSink final : public http::RequestSink {
  public:
-  explicit PageSink(std::function<Page()> make) : make_(std::move(make)) {}
-  void accept(std::shared_ptr<http::Responder> responder, http::Request&,
+  explicit PageSink(MakePage make) : make_(std::move(make)) {}
+  void accept(std::shared_ptr<http::Responder> responder, http::Request& request,
               http::Router::Parameters&) override {
-    Page page = make_();
+    Page page = make_(request);
     std::string lines = "Content-Type: ";
     lines.append(page.content_type).append("\r\nCache-Control: no-store\r\n");
     http::Reply reply;
@@ -36,7 +35,7 @@ class PageSink final : public http::RequestSink {
   }
 
  private:
-  std::function<Page()> make_;
+  MakePage make_;
 };
 
 // Owned by the engine as a shared object, so that it outlives its server's callbacks.
@@ -55,19 +54,29 @@ class Management {
     add("/health/ready", [this] { return health_page(readiness(counters_, board_)); });
     add("/health", [this] { return health_page(readiness(counters_, board_)); });
     add("/metrics", [this] { return metrics(); });
+    BuildContext& context = engine.context();
+    add("/breakers", [&context] {
+      return Page{200, "application/json",
+                  to_json(Value(BreakerBoard::of(context).list(context.clock().steady())))};
+    });
+    add("/breakers/state", http::Method::post, BreakerOrders(context));
   }
 
   const std::shared_ptr<HttpServer>& server() const { return server_; }
 
  private:
   void add(const std::string& path, std::function<Page()> make) {
+    add(path, http::Method::get, [make = std::move(make)](const http::Request&) { return make(); });
+  }
+
+  void add(const std::string& path, http::Method method, MakePage make) {
     sinks_.push_back(std::make_unique<PageSink>(std::move(make)));
     for (const std::string prefix : {"", "/observe"}) {
       auto route = std::make_shared<http::Route>();
       route->sink = sinks_.back().get();
       route->path = prefix + path;
-      route->methods.add(http::Method::get);
-      route->body_bytes_max = 0;
+      route->methods.add(method);
+      route->body_bytes_max = method == http::Method::get ? 0 : 4096;
       const Result<void> added = server_->add(route);
       DROM_ASSERT(added.ok());
     }

@@ -1,5 +1,5 @@
-// The management HTTP server: /health/live, /health/ready, /health/startup and /metrics, also under
-// /observe as in Camel. Enabled by a property (read_management_settings). It listens before the
+// The management HTTP server: /health/live, /health/ready, /health/startup, /metrics and /breakers,
+// also under /observe as in Camel. Enabled by a property (read_management_settings). It listens before the
 // first route starts, so that startup can be observed. Exposes no secrets or message data. Event
 // loop thread only.
 #pragma once

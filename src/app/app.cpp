@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "admin/breaker_orders.hpp"
 #include "admin/management.hpp"
 #include "config/properties.hpp"
 #include "dsl/yaml_reader.hpp"
+#include "resilience/policies.hpp"
 #include "rt/environment.hpp"
 #include "rt/files/text_file.hpp"
 
@@ -13,11 +15,13 @@ namespace drom {
 
 namespace {
 
-// Property names are free, except those of the server, which must be known ones.
+// Property names are free, except those of the engine, which must be known ones.
 void refuse_typos(const PropertyTable& table, Diagnostics& diagnostics) {
-  const std::vector<std::string> known = http::server_property_names();
+  std::vector<std::string> known = http::server_property_names();
+  known.insert(known.end(), {kManagementToken, Policies::kStandardProperty});
   for (const std::string& name : table.names())
-    if ((name.starts_with("drom.http.") || name.starts_with("drom.management.")) &&
+    if ((name.starts_with("drom.http.") || name.starts_with("drom.management.") ||
+         name.starts_with("drom.resilience.")) &&
         std::ranges::find(known, name) == known.end())
       diagnostics.error("E0212", Location(), "there is no property " + name,
                         did_you_mean(name, known));

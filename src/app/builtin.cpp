@@ -1,6 +1,7 @@
 #include "app/kamelet_finder.hpp"
 #include "drom/app.hpp"
 #include "eip/steps.hpp"
+#include "resilience/policies.hpp"
 #include "rest/routes.hpp"
 #include "spi/memory_idempotent_repository.hpp"
 #include "sql/inbox/sql_idempotent_repository.hpp"
@@ -14,6 +15,7 @@ void register_plugins(Registry& registry);
 void register_builtin(Registry& registry) {
   register_steps(registry);
   register_plugins(registry);
+  register_resilience(registry);
   registry.add_expander({"rest", expand_rests});
   register_kamelet_finder(registry);
   sql::register_sql(registry);

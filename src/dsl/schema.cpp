@@ -61,6 +61,9 @@ Value endpoint_parameters(const ConfigSpec& spec) {
     for (const OptionSpec& option : spec.options) options.set(option.name, schema::option(option));
   else
     options = schema::options(spec.options);
+  if (spec.produces)
+    options.set("resilience",
+                schema::option({.name = "resilience", .doc = "The name of a resilience policy."}));
   Object out = closed_object(std::move(options));
   const Value any_scalar = schema::one_of_types({"string", "number", "boolean", "null"});
   if (spec.free_parameters) out.set("additionalProperties", any_scalar);

@@ -4,7 +4,6 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "expr/variables.hpp"
 #include "model/header_nature.hpp"
-#include "observe/timed_producer.hpp"
 #include "spi/intercepted_producer.hpp"
 #include "spi/step_support.hpp"
 
@@ -64,11 +63,6 @@ class Deferral final : public AsyncProcessor {
   SendOptions options_;
 };
 
-InterceptedProducer* as_intercepted(Producer& producer) {
-  auto* const timed = dynamic_cast<TimedProducer*>(&producer);
-  return dynamic_cast<InterceptedProducer*>(timed ? &timed->inner() : &producer);
-}
-
 bool deferred(const Exchange& exchange, const Producer& producer, const SendOptions& options) {
   return exchange.unit && may_wait(producer, options);
 }
@@ -116,7 +110,7 @@ async<> send(Exchange& exchange, Producer& producer, const SendOptions& options,
   if (options.pattern) exchange.pattern = *options.pattern;
 
   const bool later = deferred(exchange, producer, options);
-  if (InterceptedProducer* const intercepted = later ? as_intercepted(producer) : nullptr) {
+  if (auto* const intercepted = later ? interface_of<InterceptedProducer>(producer) : nullptr) {
     Deferral deferral(intercepted->target(), options, std::move(lease));
     co_await intercepted->run_around(deferral, exchange, scope);
   } else if (later) {

@@ -8,7 +8,7 @@
 namespace drom {
 namespace {
 
-class PatternProducer final : public Producer {
+class PatternProducer final : public Producer, public Wrapper<Producer> {
  public:
   PatternProducer(std::unique_ptr<Producer> inner, ExchangePattern pattern)
       : inner_(std::move(inner)), pattern_(pattern) {}
@@ -19,6 +19,7 @@ class PatternProducer final : public Producer {
     co_await inner_->run(batch, scope);
     for (size_t i = 0; i < batch.size(); ++i) batch[i].pattern = before[i];
   }
+  Producer& wrapped() const override { return *inner_; }
   async<Result<void>> open() override { return inner_->open(); }
   async<> close() override { return inner_->close(); }
   std::string data_source() const override { return inner_->data_source(); }
@@ -104,9 +105,15 @@ CommonEndpointOptions::CommonEndpointOptions(const std::vector<OptionText>& writ
   };
   pattern_ = add(
       {.name = "exchangePattern", .type = OptionType::enumeration, .values = {"InOnly", "InOut"}});
+  policy_ = add({.name = "resilience"});
+  retries_ = std::ranges::count(spec.options, "maxRetries", &OptionSpec::name) > 0;
   // These have no effect: targets connect when they are used, and waiting blocks no thread.
   add({.name = "lazyStartProducer", .type = OptionType::boolean});
   if (!spec.free_parameters) add({.name = "synchronous", .type = OptionType::boolean});
+}
+
+PolicyChoice CommonEndpointOptions::policy(const Config& config) const {
+  return {policy_ ? config.text("resilience") : "", retries_ && config.given("maxRetries")};
 }
 
 std::unique_ptr<Endpoint> CommonEndpointOptions::apply(const Config& config,

@@ -1,6 +1,7 @@
 #include "engine/context.hpp"
 
 #include "engine/around/arounds.hpp"
+#include "resilience/guarded_endpoint.hpp"
 #include "spi/run_services.hpp"
 
 namespace drom {
@@ -39,6 +40,7 @@ Producer* EngineContext::producer(const std::string& uri, const std::vector<Opti
   Producer* const found = endpoints_.producer(uri, parameters, where);
   if (!found) return nullptr;
   joins(found->data_source(), where);
+  note_guarded_send(*found, where, *this);
   Holders::current_route(*this).calls.insert(endpoint(uri, parameters, where)->source());
   return arounds_->wrap(*found, uri, parameters);
 }

@@ -1,6 +1,7 @@
 #include "engine/endpoint_table.hpp"
 
 #include "base/lazy_library.hpp"
+#include "config/option_value.hpp"
 #include "engine/catalog.hpp"
 #include "engine/common_options.hpp"
 #include "engine/context.hpp"
@@ -26,6 +27,22 @@ std::string cache_key(const std::string& uri, const std::vector<OptionText>& par
     for (const auto& [name, value] : expression.options) add(name + '=' + value);
   }
   return key;
+}
+
+PolicyChoice written_policy(const OptionText& uri, const std::vector<OptionText>& parameters,
+                            const PropertySource& properties) {
+  PolicyChoice out;
+  Diagnostics ignored;  // the step reports its placeholders
+  auto options =
+      split_uri(resolve_placeholders(uri.text, properties, {}, ignored).value_or("")).query;
+  for (const OptionText& parameter : parameters)
+    if (const auto text = resolve_placeholders(parameter.text, properties, {}, ignored))
+      options.emplace_back(parameter.name, *text);
+  for (const auto& [name, value] : options) {
+    if (same_option(name, "resilience")) out.name = value;
+    if (same_option(name, "maxRetries")) out.own_retries = true;
+  }
+  return out;
 }
 
 }  // namespace
@@ -86,6 +103,9 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
     stub_schemes_.pop_back();
     return stand_in;
   }
+  if (made)
+    made = guard_endpoint(std::move(*made), common.policy(config), cache_key(uri, parameters),
+                          context_);
   if (!made) {
     problems.error("E0402", where, made.error().what, made.error().hint);
     return nullptr;
@@ -166,7 +186,7 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
   if (!data || (uri.find("{{") == std::string::npos && uri.find("${") == std::string::npos)) {
     const auto producer = producers_.find(cache_key(uri, {}));
     // The step that built the URI records its sends under its own name.
-    if (producer != producers_.end()) out.known = &producer->second.producer->inner();
+    if (producer != producers_.end()) out.known = &producer->second.producer->wrapped();
     const auto known = endpoints_.find(cache_key(uri, {}));
     if (known != endpoints_.end()) endpoint = known->second.endpoint.get();
   }
@@ -187,6 +207,9 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
 // `toD: jms:${header.queue}` would fail at the first message.
 void EndpointTable::check_dynamic_scheme(const StepSpec& spec) {
   const OptionText* const uri = spec.find("uri");
+  if (uri && spec.name == "toD" && !stubbed(split_uri(uri->text).scheme))
+    check_computed_send(written_policy(*uri, spec.parameters, context_.properties()), uri->where,
+                        context_);
   if (!uri || uri->text.find("${") == std::string::npos) return;
   const std::string scheme = split_uri(uri->text).scheme;
   if (scheme.find_first_of("{$") != std::string::npos) return;

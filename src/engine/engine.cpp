@@ -18,6 +18,7 @@
 #include "engine/start_when_there.hpp"
 #include "observe/listening.hpp"
 #include "observe/spd_log.hpp"
+#include "resilience/policies.hpp"
 #include "rt/completions.hpp"
 #include "rt/lane.hpp"
 #include "rt/outside.hpp"
@@ -306,6 +307,7 @@ bool Engine::build() {
   impl_->built = true;
   Diagnostics earlier = impl_->diagnostics;
   prepare(impl_->spec, *impl_->properties, *impl_->context);
+  Policies::of(*impl_->context).link();
   for (BuiltRoute& route : impl_->context->planner().build(impl_->spec))
     impl_->routes.add(std::move(route));
   impl_->context->endpoints().verify();

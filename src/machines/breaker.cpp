@@ -45,7 +45,18 @@ void Breaker::enter(State state, SteadyTime now) {
   ++epoch_;
   probes_ = 0;
   slots_.clear();
+  cause_ = tally_;
   tally_ = {};
+  failed_in_row_ = 0;
+}
+
+Breaker::Tally Breaker::tally_at(SteadyTime now) const {
+  Tally out = tally_;
+  if (rules_.unit == BreakerRules::Unit::calls) return out;
+  for (const Slot& slot : slots_)
+    if (slot.position <= now.time_since_epoch() / std::chrono::seconds(1) - rules_.window)
+      add(out, slot.tally, -1);
+  return out;
 }
 
 int64_t Breaker::calls_to_judge() const {
@@ -68,6 +79,7 @@ void Breaker::expire_half_open(SteadyTime now) {
 void Breaker::record(const Tally& call, SteadyTime now) {
   add(tally_, call, 1);
   if (state_ == State::half_open) return;
+  failed_in_row_ = call.failed > 0 ? failed_in_row_ + 1 : 0;
   const int64_t position = rules_.unit == BreakerRules::Unit::calls
                                ? ++recorded_
                                : now.time_since_epoch() / std::chrono::seconds(1);
@@ -80,6 +92,10 @@ void Breaker::record(const Tally& call, SteadyTime now) {
 void Breaker::judge(SteadyTime now) {
   const bool probing = state_ == State::half_open;
   if (probing && rules_.every_probe_must_pass && tally_.failed > 0) return enter(State::open, now);
+  if (failed_in_row_ > 0 && failed_in_row_ == rules_.failures_in_row) {
+    tally_ = {failed_in_row_, failed_in_row_, 0};
+    return enter(State::open, now);
+  }
   if (tally_.calls < calls_to_judge()) return;
   const auto reaches = [this](int64_t part, double percent) {
     return static_cast<double>(part) * 100 >= percent * static_cast<double>(tally_.calls);

@@ -26,6 +26,7 @@ struct BreakerRules {
   milliseconds half_open_max{0};       // then it opens again; 0: no limit
   // When all probes are out for this long, they are written off and new ones are admitted.
   milliseconds probe_term{60'000};
+  int64_t failures_in_row = 0;  // this many open it, however far apart; 0: no such rule
 };
 
 class Breaker {
@@ -54,6 +55,9 @@ class Breaker {
 
   State state() const { return state_; }
   const Tally& tally() const { return tally_; }  // the window as of the latest end()
+  Tally tally_at(SteadyTime now) const;
+  const Tally& cause() const { return cause_; }  // the calls for which it is open
+  bool forced() const { return state_ == State::forced_open || state_ == State::forced_closed; }
   int64_t calls_to_judge() const;
   // The time until an open breaker admits probes; 0 in other states.
   milliseconds time_left(SteadyTime now) const;
@@ -75,7 +79,8 @@ class Breaker {
   int64_t probes_ = 0;  // running or counted
   int64_t recorded_ = 0;
   std::deque<Slot> slots_;
-  Tally tally_;
+  Tally tally_, cause_;
+  int64_t failed_in_row_ = 0;
 };
 
 }  // namespace drom

@@ -4,9 +4,13 @@ namespace drom {
 
 void Gate::Permit::release() {
   if (!gate_) return;
-  gate_->limiter_.release();
-  gate_->wake_first();
+  gate_->leave();
   gate_ = nullptr;
+}
+
+void Gate::leave() {
+  limiter_.release();
+  wake_first();
 }
 
 async<bool> Gate::enter(milliseconds timeout) {

@@ -26,6 +26,8 @@ class Gate {
   Gate(Clock& clock, size_t limit, milliseconds period) : clock_(clock), limiter_(limit, period) {}
 
   bool try_enter() { return limiter_.take(clock_.steady()); }
+  bool try_enter(SteadyTime now) { return limiter_.take(now); }
+  void leave();  // returns a permit that no Permit holds
   // False: no permit within `timeout`, which can be max(). The caller keeps the gate alive.
   async<bool> enter(milliseconds timeout);
   void set_limit(size_t limit);

@@ -18,6 +18,7 @@ struct Attempt {
   // The target sets these when the attempt fails.
   bool sent = true;         // false: no byte has left
   bool repeatable = false;  // as in RemoteCall
+  bool last = false;        // no retry, whatever the policy declares
   // For an error reply that the route wants as its message. It is called if the policy gives up.
   ProcessFunction accept;
 };

@@ -3,12 +3,13 @@
 #pragma once
 
 #include "drom/spi/endpoint.hpp"
+#include "spi/wrapper.hpp"
 
 namespace drom {
 
-class InterceptedProducer : public Producer {
+class InterceptedProducer : public Producer, public Wrapper<Producer> {
  public:
-  virtual Producer& target() = 0;
+  Producer& target() const { return wrapped(); }
   // Runs the interceptors, with `send` in place of the target.
   virtual async<> run_around(AsyncProcessor& send, Exchange& exchange, Scope& scope) = 0;
 };

@@ -68,6 +68,7 @@ void add_validate(CLI::App& app, int& exit_code);
 void add_test(CLI::App& app, int& exit_code);
 void add_eval(CLI::App& app, int& exit_code);
 void add_doc(CLI::App& app, int& exit_code);
+void add_breaker(CLI::App& app, int& exit_code);
 void add_schema(CLI::App& app, int& exit_code);
 void add_outbox(CLI::App& app, int& exit_code);
 

@@ -61,6 +61,7 @@ int run_program(int argc, char** argv) {
   add_test(app, exit_code);
   add_eval(app, exit_code);
   add_doc(app, exit_code);
+  add_breaker(app, exit_code);
   add_schema(app, exit_code);
   add_outbox(app, exit_code);
   app.add_subcommand("version", "Prints the version")->callback([] {

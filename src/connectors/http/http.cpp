@@ -9,6 +9,8 @@
 #include "net/http/wire/decoded_stream.hpp"
 #include "net/http/wire/header_rules.hpp"
 #include "rt/files/file_source.hpp"
+#include "spi/bounded_call.hpp"
+#include "spi/remote_call.hpp"
 
 namespace drom::http {
 namespace {
@@ -17,17 +19,26 @@ constexpr size_t kErrorBodyMax = 64 * 1024;
 
 // State shared by the attempts of one request.
 struct Course {
+  CallRecord& record;
+  milliseconds limit;
+  Attempt* of_policy;  // null: no policy
   SteadyTime begin{};
   int attempts = 0;
   int redirects = 0;
   bool renewed = false;  // the token, after a 401
 };
 
-class HttpProducer final : public Producer {
+// The server has not acted on the request and will not.
+bool refuses_for_good(int status) {
+  return status >= 400 && status <= 499 && status != 409 && !says_later(status);
+}
+
+class HttpProducer final : public Producer, public RemoteCall, public BoundedCall {
  public:
   HttpProducer(std::shared_ptr<HttpClient> client, std::shared_ptr<TokenSource> tokens,
-               std::shared_ptr<Lane> lane, ProducerOptions options)
-      : client_(std::move(client)),
+               std::shared_ptr<Lane> lane, ProducerOptions options, const Shard& shard)
+      : shard_(shard),
+        client_(std::move(client)),
         tokens_(std::move(tokens)),
         lane_(std::move(lane)),
         options_(std::move(options)),
@@ -39,21 +50,59 @@ class HttpProducer final : public Producer {
   bool defers_when_in_only() const override { return true; }
 
   async<> run(Batch& batch, Scope& scope) override {
-    for (Exchange& exchange : batch) {
-      if (!exchange.running()) continue;
-      Result<void> done = co_await handle(exchange, scope);
-      if (!done) exchange.fail(std::move(done.error()));
-    }
+    if (batch.size() == 1 && batch.front().running()) return call(batch.front(), scope, nullptr);
+    return call_each(batch, scope);
   }
 
+  async<> attempt(Exchange& exchange, Scope& scope, Attempt& attempt) override {
+    if (attempt.number > 1) forget_failed_answer(exchange);
+    return call(exchange, scope, &attempt);
+  }
+
+  bool repeatable(const Exchange& exchange) const override {
+    Scope scope{shard_.clock, shard_.log, shard_.rng, shard_.env, "", ""};
+    const Result<Outgoing> out = begin_request(options_, exchange, scope);
+    return out && can_repeat(options_, *out, exchange.message.headers);
+  }
+  std::string service() const override { return options_.client.target.place(); }
+
  private:
+  static void forget_failed_answer(Exchange& exchange) {
+    exchange.properties.erase("CamelHttpResponseCode");
+    exchange.properties.erase("CamelHttpResponseBody");
+  }
+
   static bool reads_body(const ExpressionPtr& expression) {
     return expression && expression->reads_body();
   }
 
-  async<Result<void>> handle(Exchange& exchange, Scope& scope) {
+  async<> call_each(Batch& batch, Scope& scope) {
+    for (Exchange& exchange : batch)
+      if (exchange.running()) co_await call(exchange, scope, nullptr);
+  }
+
+  async<> call(Exchange& exchange, Scope& scope, Attempt* attempt) {
+    const std::shared_ptr<CallRecord> callers = attached<CallRecord>(exchange);
+    CallRecord own;
+    Course course{callers ? *callers : own, options_.total_timeout, attempt};
+    if (attempt) course.limit = std::min(course.limit, attempt->timeout);
+    const size_t sent_before = course.record.sent;
+    Result<void> done = co_await handle(exchange, course, scope);
+    if (done) co_return;
+    exchange.fail(std::move(done.error()));
+    if (course.record.sent > sent_before) co_return;
+    ++course.record.unsent;
+    if (attempt) attempt->sent = false;
+  }
+
+  async<Result<void>> handle(Exchange& exchange, Course& course, Scope& scope) {
     Result<Outgoing> out = begin_request(options_, exchange, scope);
     if (!out) co_return std::move(out.error());
+    if (Attempt* const attempt = course.of_policy) {
+      if (attempt->key.empty()) attempt->key = out->idempotency_key;
+      out->idempotency_key = attempt->key;
+      attempt->repeatable = can_repeat(options_, *out, exchange.message.headers);
+    }
     if (out->leaves_body && !std::exchange(told_, true))
       scope.log.warn(scope.route, options_.uri +
                                       " has a query, which makes the method GET, and the body is "
@@ -63,7 +112,7 @@ class HttpProducer final : public Producer {
       Result<void> opened = co_await open_files(exchange, *out, sink, scope);
       if (!opened) co_return opened;
     }
-    Result<Response> response = co_await send(*out, exchange.message, scope);
+    Result<Response> response = co_await send(*out, exchange.message, course, scope);
     keep_from_callers(exchange.message.headers);
     if (!response) {
       response.error().what = out->method + " " + options_.uri + ": " + response.error().what;
@@ -76,7 +125,13 @@ class HttpProducer final : public Producer {
       path = std::move(*kept);
       if (sink->decoded()) forget_coding(response->headers);
     }
-    take(exchange, std::move(*response), scope);
+    if (!options_.is_ok(response->status) && course.of_policy) {
+      fail_attempt(exchange, std::move(*response), *course.of_policy, scope);
+    } else if (!options_.is_ok(response->status) && options_.throw_on_failure) {
+      fail(exchange, std::move(*response), scope);
+    } else {
+      take(exchange, std::move(*response));
+    }
     if (!path.empty() && exchange.running()) {
       exchange.message.body = Value(std::move(path));
       exchange.message.stream = nullptr;
@@ -119,9 +174,9 @@ class HttpProducer final : public Producer {
   }
 
   // Repeats until a final response arrives or no attempt is left.
-  async<Result<Response>> send(Outgoing& out, const Message& message, Scope& scope) {
-    Course course;
-    if (is_limited()) course.begin = scope.clock.steady();
+  async<Result<Response>> send(Outgoing& out, const Message& message, Course& course,
+                               Scope& scope) {
+    if (course.limit != milliseconds::max()) course.begin = scope.clock.steady();
     while (true) {
       std::string authorization = out.credentials ? options_.authorization : std::string();
       std::string token;
@@ -137,10 +192,12 @@ class HttpProducer final : public Producer {
         token = std::move(*got);
         authorization = "Bearer " + token;
       }
-      const WireRequest request = write_request(options_, out, message, authorization, scope);
+      WireRequest request = write_request(options_, out, message, authorization, scope);
+      request.sent = &course.record.sent;
       ++course.attempts;
       Result<Response> response =
           co_await client_->send(*out.client, request, left(course, scope.clock));
+      if (response && refuses_for_good(response->status)) ++course.record.refused;
       if (response && options_.decode) decode(response);
       // Rewind only for a resend: the upload might still be reading the source.
       BodyStream* const source = out.takes_body ? out.source.get() : nullptr;
@@ -183,12 +240,10 @@ class HttpProducer final : public Producer {
     co_return waited;
   }
 
-  bool is_limited() const { return options_.total_timeout != milliseconds::max(); }
-
-  milliseconds left(const Course& course, Clock& clock) const {
-    if (!is_limited()) return milliseconds::max();
+  static milliseconds left(const Course& course, Clock& clock) {
+    if (course.limit == milliseconds::max()) return course.limit;
     const auto used = std::chrono::floor<milliseconds>(clock.steady() - course.begin);
-    return std::max(options_.total_timeout - used, milliseconds(0));
+    return std::max(course.limit - used, milliseconds(0));
   }
 
   // Decompresses the body.
@@ -217,11 +272,22 @@ class HttpProducer final : public Producer {
     forget_coding(response->headers);
   }
 
-  void take(Exchange& exchange, Response response, Scope& scope) const {
-    if (options_.throw_on_failure && !options_.is_ok(response.status)) {
-      fail(exchange, std::move(response), scope);
-      return;
-    }
+  void fail_attempt(Exchange& exchange, Response response, Attempt& attempt, Scope& scope) const {
+    if (!options_.throw_on_failure)
+      attempt.accept = [this, response](Exchange& given_up) {
+        forget_failed_answer(given_up);
+        take(given_up, response);
+      };
+    // A server that knows idempotency keys says this while an earlier attempt still runs.
+    const auto later = parse_retry_after(response.headers.text("Retry-After"), scope.clock.wall());
+    const bool busy = response.status == 409 && attempt.repeatable && later;
+    fail(exchange, std::move(response), scope);
+    if (!busy) return;
+    exchange.error->kind = ErrorKind::transient;
+    exchange.error->retry_after = later;
+  }
+
+  void take(Exchange& exchange, Response response) const {
     Message& message = exchange.message;
     if (!options_.copy_headers) message.headers.clear();
     forget_answered(message.headers);
@@ -256,6 +322,7 @@ class HttpProducer final : public Producer {
     exchange.fail(std::move(error));
   }
 
+  Shard shard_;
   std::shared_ptr<HttpClient> client_;
   std::shared_ptr<TokenSource> tokens_;  // null: no OAuth
   std::shared_ptr<Lane> lane_;           // null: no body is a file
@@ -287,7 +354,7 @@ class HttpEndpoint final : public Endpoint {
     if (!options_.upload_directory.empty() || !options_.download_directory.empty())
       lane = file_lane(context_);
     std::unique_ptr<Producer> producer = std::make_unique<HttpProducer>(
-        client.shared_from_this(), tokens_, std::move(lane), options_);
+        client.shared_from_this(), tokens_, std::move(lane), options_, context_.shard());
     return producer;
   }
 

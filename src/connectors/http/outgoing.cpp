@@ -6,6 +6,7 @@
 #include "net/http/wire/content_coding.hpp"
 #include "net/http/wire/header_rules.hpp"
 #include "net/http/wire/multipart.hpp"
+#include "spi/remote_call.hpp"
 
 namespace drom::http {
 namespace {
@@ -136,6 +137,7 @@ Result<Outgoing> begin_request(const ProducerOptions& options, const Exchange& e
   out.takes_body = has_body(options, out.method, empty);
   Result<std::string> key = evaluate(options.idempotency_key, exchange, scope);
   if (!key) return std::move(key.error());
+  if (const auto given = attached<CallKey>(exchange); given && key->empty()) *key = given->value;
   if (key->size() > kKeyMax || has_header_injection(*key))
     return Error(ErrorKind::data, "idempotencyKey gives no fit key",
                  "it must be 1 to 256 characters without line breaks");
@@ -165,6 +167,18 @@ Result<Outgoing> begin_request(const ProducerOptions& options, const Exchange& e
   }
   fit_to_type(options, exchange.message, out);
   return out;
+}
+
+// A key that only passes through from an HTTP caller does not say that the target honours keys.
+bool can_repeat(const ProducerOptions& options, const Outgoing& out, const Headers& headers) {
+  if (is_repeatable(out.method) || !out.idempotency_key.empty()) return true;
+  return !options.skip_request_headers &&
+         std::ranges::any_of(headers, [](const Headers::Entry& entry) {
+           if (entry.origin != HeaderOrigin::route || !iequals(entry.first, "Idempotency-Key"))
+             return false;
+           std::string line;
+           return !entry.second.to_text().empty() && append_header(line, entry.first, entry.second);
+         });
 }
 
 WireRequest write_request(const ProducerOptions& options, const Outgoing& out,

@@ -33,6 +33,8 @@ struct Outgoing {
 // expressions of the options.
 Result<Outgoing> begin_request(const ProducerOptions& options, const Exchange& exchange,
                                Scope& scope);
+// As RemoteCall::repeatable().
+bool can_repeat(const ProducerOptions& options, const Outgoing& out, const Headers& headers);
 // `out` outlives the request. `authorization` is the value of the header; empty: none. Headers that
 // cannot be sent are logged.
 WireRequest write_request(const ProducerOptions& options, const Outgoing& out,

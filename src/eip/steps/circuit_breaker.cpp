@@ -1,14 +1,15 @@
 // Circuit Breaker: runs its steps on a copy of the exchange, unless too many calls have failed. From
-// the outside in: fallback, bulkhead, breaker (machines/breaker.hpp), timeout.
+// the outside in: fallback, bulkhead, breaker (machines/breaker.hpp), timeout. A resilience policy can
+// replace the last three.
 #include <algorithm>
+#include <array>
 
 #include "base/refusal.hpp"
 #include "eip/breaker_options.hpp"
 #include "eip/step_samples.hpp"
-#include "rt/completions.hpp"
+#include "resilience/guarded.hpp"
+#include "resilience/policies.hpp"
 #include "rt/gate.hpp"
-#include "rt/run_all.hpp"
-#include "spi/background_work.hpp"
 #include "spi/exception_match.hpp"
 #include "spi/left_to_caller.hpp"
 #include "spi/recall.hpp"
@@ -21,7 +22,6 @@ namespace {
 constexpr size_t kLateMax = 1000;  // calls of one step that still run after their timeout
 
 constexpr std::string_view kSuccessful = "CamelCircuitBreakerSuccessfulExecution";
-constexpr std::string_view kFromFallback = "CamelCircuitBreakerResponseFromFallback";
 constexpr std::string_view kShortCircuited = "CamelCircuitBreakerResponseShortCircuited";
 constexpr std::string_view kTimedOut = "CamelCircuitBreakerResponseTimedOut";
 constexpr std::string_view kRejected = "CamelCircuitBreakerResponseRejected";
@@ -36,26 +36,8 @@ enum class Verdict : uint8_t {
   full,
   ignored,
   unrecorded,
+  degraded,  // the policy's fallback has answered
   cancelled
-};
-
-// One run of the steps. It outlives its exchange after a timeout.
-struct Call {
-  Exchange exchange;
-  std::optional<Gate::Permit> permit;
-  std::shared_ptr<Recall> recall;
-  std::unique_ptr<Alarm> ended;
-  bool done = false;
-  bool late = false;
-};
-
-// Returns the ticket also when the coroutine is cancelled.
-struct Loan {
-  Breaker& breaker;
-  Clock& clock;
-  Breaker::Ticket ticket;
-  Breaker::End end = Breaker::End::ignored;
-  ~Loan() { breaker.end(ticket, end, clock.steady()); }
 };
 
 bool names(const std::vector<std::string>& exceptions, const Error& error) {
@@ -67,16 +49,20 @@ class CircuitBreaker final : public AsyncProcessor {
  public:
   struct Parts {
     BreakerOptions options;
-    std::unique_ptr<Pipeline> steps;
+    std::shared_ptr<Pipeline> steps;
     std::unique_ptr<Pipeline> fallback;  // null: none
     bool inherits_handler = false;
+    std::unique_ptr<Guarded> guarded{};  // null: the step has its own breaker
   };
 
   CircuitBreaker(Parts parts, const StepSpec& spec, BuildContext& context)
       : parts_(std::move(parts)),
         breaker_(options().rules),
-        background_(BackgroundWork::of(context)),
+        runs_(context),
         samples_(spec, context, [this](Samples& out, const Labels& labels) { read(out, labels); }) {
+    const std::string id = spec.text("id").empty() ? spec.name : std::string(spec.text("id"));
+    if (!parts_.guarded)
+      listed_.emplace(context, std::string(context.route_id()) + "/" + id, breaker_);
     if (options().concurrent_max > 0)
       bulkhead_ =
           std::make_shared<Gate>(context.clock(), options().concurrent_max, milliseconds(0));
@@ -87,12 +73,14 @@ class CircuitBreaker final : public AsyncProcessor {
     for (Exchange& exchange : batch) {
       Scope inner = scope;
       inner.errors = nullptr;
-      const Verdict verdict = co_await attempt(exchange, inner);
+      async<Verdict> call =
+          parts_.guarded ? attempt_by_policy(exchange, inner) : attempt(exchange, inner);
+      const Verdict verdict = co_await std::move(call);
       log_change(scope);
       if (verdict == Verdict::cancelled) continue;
       const bool excused = verdict == Verdict::ignored || verdict == Verdict::unrecorded;
       const bool falls_back = parts_.fallback && exchange.failed() && !excused;
-      describe(exchange.properties, verdict, excused, falls_back);
+      describe(exchange.properties, verdict, excused, falls_back || verdict == Verdict::degraded);
       if (falls_back) {
         ++fallbacks_;
         exchange.catch_error();
@@ -115,33 +103,45 @@ class CircuitBreaker final : public AsyncProcessor {
   const BreakerOptions& options() const { return parts_.options; }
   std::string title() const { return "CircuitBreaker '" + name_ + "'"; }
   const char* state_name() const {
-    if (breaker_.state() == Breaker::State::half_open) return "HALF_OPEN";
-    return breaker_.state() == Breaker::State::open ? "OPEN" : "CLOSED";
+    constexpr std::array kNames{"CLOSED", "OPEN", "HALF_OPEN", "FORCED_OPEN", "DISABLED"};
+    const Breaker& breaker = parts_.guarded ? parts_.guarded->policy().breaker() : breaker_;
+    return kNames.at(static_cast<size_t>(breaker.state()));
+  }
+
+  async<Verdict> attempt_by_policy(Exchange& exchange, Scope& scope) {
+    exchange.properties.erase(kFromFallback);
+    co_await parts_.guarded->call(exchange, scope);
+    const Value* const degraded = exchange.properties.find(kFromFallback);
+    if (!exchange.failed())
+      co_return degraded && *degraded == Value(true) ? Verdict::degraded : Verdict::succeeded;
+    const Error& error = *exchange.error;
+    if (error.kind == ErrorKind::cancelled || Recall::reason_for(exchange))
+      co_return Verdict::cancelled;
+    if (is_refusal(error)) co_return error.type == kBreakerOpen ? Verdict::open : Verdict::full;
+    co_return error.kind == ErrorKind::timeout ? Verdict::timed_out : Verdict::failed;
   }
 
   // Unless the call succeeds, the exchange fails and keeps its message.
   async<Verdict> attempt(Exchange& exchange, Scope& scope) {
-    const auto call = std::make_shared<Call>();
-    bool room = late_ < kLateMax;
+    std::shared_ptr<Gate::Permit> permit;
+    bool room = runs_.late() < kLateMax;
     if (room && bulkhead_) {
       room = bulkhead_->try_enter();
       if (!room && bulkhead_->waiting() < options().waiting_max)
         room = co_await bulkhead_->enter(options().wait_max);
-      if (room) call->permit.emplace(bulkhead_);
+      if (room) permit = std::make_shared<Gate::Permit>(bulkhead_);
     }
     if (!room) co_return refuse(exchange, Verdict::full, scope.clock);
     const std::optional<Breaker::Ticket> ticket = breaker_.ask(scope.clock.steady());
     if (!ticket) co_return refuse(exchange, Verdict::open, scope.clock);
-    Loan loan{breaker_, scope.clock, *ticket};
+    BreakerLoan loan{breaker_, scope.clock, *ticket};
     log_change(scope);
     ++calls_;
-    call->exchange = exchange.copy();
-    Completions::begin_branch(call->exchange);
-    if (options().timeout) {
-      co_await perform_in_time(call, scope);
-    } else {
-      co_await perform(call, scope);
-    }
+    const auto call = std::make_shared<TimedRun>(parts_.steps, exchange);
+    call->held = std::move(permit);
+    call->timeout = options().timeout.value_or(milliseconds::max());
+    if (options().timeout_recalls) call->recall_reason = [this] { return timeout_error(); };
+    co_await runs_.run(call, scope);
     const Verdict verdict = take_result(*call, exchange);
     if (verdict == Verdict::failed || verdict == Verdict::timed_out) {
       ++failures_;
@@ -154,43 +154,13 @@ class CircuitBreaker final : public AsyncProcessor {
 
   Verdict refuse(Exchange& exchange, Verdict why, const Clock& clock) {
     ++refused_;
+    if (const auto record = attached<CallRecord>(exchange)) ++record->barred;
     exchange.fail(why == Verdict::full ? refusal(kBulkheadFull, "Bulkhead '" + name_ + "' is full")
                                        : refusal(kBreakerOpen, title() + " is " + state_name()));
     exchange.error->what += " and does not permit further calls";
     const milliseconds left = breaker_.time_left(clock.steady());
     if (left.count() > 0) exchange.error->retry_after = left;
     return why;
-  }
-
-  async<> perform(std::shared_ptr<Call> call, Scope scope) {
-    co_await run_one(*parts_.steps, call->exchange, scope);
-    if (call->exchange.completions) co_await Completions::end_branch(call->exchange);
-    call->permit.reset();
-    call->done = true;
-    if (call->late) --late_;
-    if (call->ended) call->ended->ring();
-  }
-
-  async<> watch(Call& call) {
-    co_await call.ended->wait(*options().timeout);
-    if (call.done) co_return;
-    call.late = true;
-    ++late_;
-    if (options().timeout_recalls) call.recall->reason = timeout_error();
-  }
-
-  async<> perform_in_time(std::shared_ptr<Call> call, Scope& scope) {
-    call->recall = Recall::attach_to(call->exchange);
-    call->ended = scope.clock.make_alarm();
-    if (!call->exchange.unit && call->exchange.transaction == 0) {
-      background_.tasks.spawn(name_, perform(call, scope));
-      co_return co_await watch(*call);
-    }
-    // A step must not outlive the transaction that it uses.
-    std::vector<async<>> both;
-    both.push_back(watch(*call));
-    both.push_back(perform(call, scope));
-    co_await run_all(std::move(both));
   }
 
   Error timeout_error() const {
@@ -201,22 +171,14 @@ class CircuitBreaker final : public AsyncProcessor {
     return error;
   }
 
-  Verdict take_result(Call& call, Exchange& exchange) {
-    Exchange& result = call.exchange;
+  Verdict take_result(TimedRun& call, Exchange& exchange) {
     if (call.late) {
       ++timeouts_;
       exchange.fail(timeout_error());
       return Verdict::timed_out;
     }
-    if (!result.failed()) {
-      if (call.recall) detach<Recall>(result);
-      Completions::inherit(result, std::move(exchange.completions));
-      exchange = std::move(result);
-      return Verdict::succeeded;
-    }
-    exchange.fail(std::move(*result.error));
-    exchange.error_exhausted = result.error_exhausted;
-    exchange.sent_to = result.sent_to;
+    call.hand_over(exchange);
+    if (!exchange.failed()) return Verdict::succeeded;
     const Error& error = *exchange.error;
     if (error.kind == ErrorKind::cancelled || Recall::reason_for(exchange))
       return Verdict::cancelled;
@@ -256,6 +218,9 @@ class CircuitBreaker final : public AsyncProcessor {
 
   void read(Samples& out, const Labels& labels) const {
     out.add(labels,
+            {{"drom_breaker_fallbacks_total", "Messages that took the fallback.", fallbacks_}});
+    if (parts_.guarded) return;
+    out.add(labels,
             {{"drom_breaker_state", "0 closed, 1 open, 2 half open.",
               static_cast<int>(breaker_.state())},
              {"drom_breaker_window_calls", "Calls in the sliding window.", breaker_.tally().calls},
@@ -263,17 +228,16 @@ class CircuitBreaker final : public AsyncProcessor {
              {"drom_breaker_calls_total", "Calls that were admitted.", calls_},
              {"drom_breaker_failures_total", "Calls that failed or timed out.", failures_},
              {"drom_breaker_timeouts_total", "Calls that timed out.", timeouts_},
-             {"drom_breaker_refused_total", "Calls that breaker or bulkhead refused.", refused_},
-             {"drom_breaker_fallbacks_total", "Messages that took the fallback.", fallbacks_}});
+             {"drom_breaker_refused_total", "Calls that breaker or bulkhead refused.", refused_}});
   }
 
   Parts parts_;
   Breaker breaker_;
   std::shared_ptr<Gate> bulkhead_;  // null: none
-  BackgroundWork& background_;
+  std::optional<BreakerBoard::Entry> listed_;
+  TimedRuns runs_;
   std::string name_;  // the planner names a step after it is made
   Breaker::State logged_ = Breaker::State::closed;
-  size_t late_ = 0;
   uint64_t openings_ = 0, calls_ = 0, failures_ = 0, timeouts_ = 0, refused_ = 0, fallbacks_ = 0;
   StepSamples samples_;
 };
@@ -298,19 +262,43 @@ ConfigSpec circuit_breaker_spec() {
   spec.doc =
       "Stops running its steps for a while when too many calls fail or are slow, then tries a few "
       "calls again. It can also limit the time of a call and the number of calls at once.";
-  spec.options = {{.name = "configuration",
-                   .type = OptionType::reference,
-                   .doc = "A bean with settings; each breaker still has its own state."},
-                  {.name = "inheritErrorHandler",
-                   .type = OptionType::boolean,
-                   .doc = "Gives an error that leaves the breaker to the route's error handler.",
-                   .fallback = "false"}};
+  spec.options = {
+      {.name = "configuration",
+       .type = OptionType::reference,
+       .doc = "A bean with settings; each breaker still has its own state."},
+      {.name = "resilience",
+       .type = OptionType::reference,
+       .doc = "A drom.resilience bean, whose limits, retries and breaker the step shares."},
+      {.name = "inheritErrorHandler",
+       .type = OptionType::boolean,
+       .doc = "Gives an error that leaves the breaker to the route's error handler.",
+       .fallback = "false"}};
   spec.steps = StepsRule::required;
   spec.clauses = {resilience4j_spec(), fault_tolerance_spec(), fallback_spec()};
   spec.example =
       "- circuitBreaker:\n    steps:\n      - to: mock:prices\n    onFallback:\n      steps:\n"
       "        - setBody: {constant: unknown}\n";
   return spec;
+}
+
+// Null: reported.
+std::unique_ptr<Guarded> guard_steps(std::shared_ptr<Pipeline> steps, const StepSpec& spec,
+                                     const Config& config, BuildContext& context) {
+  const Location where = config.where("resilience");
+  const auto configures = [](const StepSpec& clause) { return clause.name != "onFallback"; };
+  if (config.has("configuration") || std::ranges::any_of(spec.clauses, configures))
+    context.diagnostics().error("E0505", where,
+                                "the circuit breaker has both a policy and settings of its own",
+                                "keep one of the two");
+  Policies& policies = Policies::of(context);
+  const Result<std::shared_ptr<Policy>> policy = policies.named(config.text("resilience"));
+  if (!policy) {
+    context.diagnostics().error("E0502", where, policy.error().what, policy.error().hint);
+    return nullptr;
+  }
+  policies.note_use(**policy, {.redelivered = config.flag("inheritErrorHandler")}, where);
+  return std::make_unique<Guarded>(**policy, Guarded::Target{std::move(steps), policies.next_id(),
+                                                             "the steps of the circuit breaker"});
 }
 
 Step make_circuit_breaker(const StepSpec& spec, const Config& config, BuildContext& context) {
@@ -325,6 +313,10 @@ Step make_circuit_breaker(const StepSpec& spec, const Config& config, BuildConte
                                   "fallbackViaNetwork must be false",
                                   "leave it out: any fallback can use the network");
     parts.fallback = context.build_pipeline(clause.steps);
+  }
+  if (config.has("resilience")) {
+    parts.guarded = guard_steps(parts.steps, spec, config, context);
+    parts.options.fails_when_open = true;
   }
   if (!parts.fallback && !parts.options.fails_when_open.has_value())
     context.diagnostics().warning("E0511", spec.where,

@@ -67,7 +67,7 @@ class InterceptedSend final : public InterceptedProducer {
   bool defers_in_transaction() const override { return target_.defers_in_transaction(); }
   bool defers_when_in_only() const override { return target_.defers_when_in_only(); }
   bool takes_streams() const override { return !reads_body_ && target_.takes_streams(); }
-  Producer& target() override { return target_; }
+  Producer& wrapped() const override { return target_; }
 
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) co_await run_around(target_, exchange, scope);

@@ -186,6 +186,7 @@ async<Result<Response>> Connection::exchange(const WireRequest& request, millise
   expired_ = false;
   unanswered_ = true;
   patience_.begin(timeout, total);
+  if (request.sent) ++*request.sent;
   ErrorCode written;
   const Unsent unsent = write_at_once(request, written);
   const bool small = !request.source && unsent.whole && unsent.body.size() <= kSmallBytes;

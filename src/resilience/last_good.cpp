@@ -1,0 +1,62 @@
+#include "resilience/last_good.hpp"
+
+namespace drom {
+namespace {
+
+size_t bytes_of(const Value& value) {
+  size_t out = sizeof(Value) + value.raw().size();
+  if (const List* const list = value.as_list())
+    for (const Value& item : *list) out += bytes_of(item);
+  if (const Object* const object = value.as_object())
+    for (const auto& [name, item] : *object)
+      out += sizeof(std::string) + name.size() + bytes_of(item);
+  return out;
+}
+
+}  // namespace
+
+void LastGood::keep(const std::string& key, const Headers& before, const Message& reply,
+                    SteadyTime now) {
+  if (reply.headers.find(kAgeHeader)) return;  // the target's own old reply must not become young
+  forget(key);
+  Reply kept{key, reply.body, {}, now, sizeof(Reply) + key.size() + bytes_of(reply.body)};
+  for (const Headers::Entry& entry : reply.headers) {
+    const Value* const earlier = before.find(entry.first);
+    const bool unchanged = earlier && *earlier == entry.second;
+    if (!iequals(entry.first, "Content-Type") && (unchanged || is_private_header(entry.first)))
+      continue;
+    if (entry.origin == HeaderOrigin::request || entry.origin == HeaderOrigin::parameter) continue;
+    kept.headers.append(entry.first, entry.second, entry.origin);
+    kept.bytes += sizeof(std::string) + entry.first.size() + bytes_of(entry.second);
+  }
+  if (kept.bytes > bytes_max_) return;
+  bytes_ += kept.bytes;
+  const auto place = replies_.insert(replies_.end(), std::move(kept));
+  by_key_.emplace(place->key, place);
+  while (bytes_ > bytes_max_ || now - replies_.front().at > age_max_) forget(replies_.front().key);
+}
+
+void LastGood::forget(const std::string& key) {
+  const auto found = by_key_.find(key);
+  if (found == by_key_.end()) return;
+  const auto place = found->second;
+  bytes_ -= place->bytes;
+  by_key_.erase(found);
+  replies_.erase(place);
+}
+
+bool LastGood::answer(const std::string& key, Message& message, SteadyTime now) const {
+  const auto found = by_key_.find(key);
+  if (found == by_key_.end() || now - found->second->at > age_max_) return false;
+  const Reply& reply = *found->second;
+  message.body = reply.body;
+  message.stream = nullptr;
+  message.answer = true;
+  message.headers.erase("Content-Type");
+  for (const Headers::Entry& entry : reply.headers)
+    message.headers.set(entry.first, entry.second, entry.origin);
+  message.headers.set(kAgeHeader, Value((now - reply.at) / std::chrono::seconds(1)));
+  return true;
+}
+
+}  // namespace drom
