@@ -1,6 +1,7 @@
 // What a policy with the default settings adds to a call that succeeds, on the real clock. Promise:
 // below 200 ns for a target that keeps its own deadline, as http: does. Other targets pay for a copy
 // of the exchange and a timer; that figure is only printed.
+#include <algorithm>
 #include <cstdio>
 #include <cstdlib>
 

@@ -3,6 +3,11 @@
 #include "model/header_nature.hpp"
 
 namespace drom {
+namespace {
+
+size_t entries(const CallRecord& record) { return record.sent + record.unsent + record.barred; }
+
+}  // namespace
 
 async<> Guarded::call(Exchange& exchange, Scope& scope) {
   // A policy inside itself would wait for its own permit, or refuse its own probe.
@@ -49,6 +54,8 @@ async<> Guarded::attempt(Exchange& exchange, Scope& scope, Attempt& attempt) {
   }
   if (!exchange.failed()) co_return;
   keep_from_callers(exchange.message.headers);
+  // Else a barred retry would suggest that a target which keeps no record has seen nothing.
+  if (record && exchange.error->retryable() && entries(*record) == entries(before)) ++record->sent;
   if (!target_.remote) co_return;
   attempt.sent = run->late || record->sent > before.sent || record->unsent == before.unsent;
   attempt.repeatable = target_.remote->repeatable(exchange);

@@ -127,6 +127,7 @@ TEST_F(Resilience, ARefusedRetryKeepsTheErrorOfItsAttempt) {
   finish(first);
   EXPECT_EQ(first.result->error->what, "down");
   EXPECT_EQ(first.record->barred, 1u);
+  EXPECT_EQ(first.record->sent, 1u);
 }
 
 TEST_F(Resilience, AdmitsOnlyItsProbesAndReplacesACancelledOne) {

@@ -173,7 +173,7 @@ class Resilience(unittest.TestCase):
 
     def test_an_open_breaker_costs_outbox_rows_no_attempt(self):
         database = {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/t.db"}}]}
-        self.start([bean(), database, route("outbox:o?maxAttempts=1", self.to())], put=[{"transacted": {}}, {"to": "outbox:o?key=k"}])
+        self.start([bean(), database, route("outbox:o?maximumAttempts=1", self.to())], put=[{"transacted": {}}, {"to": "outbox:o?key=k"}])
         self.breaker("open", "p")
         for body in "abc":
             self.assertEqual(self.call("/put", body=body), (200, 0))
