@@ -91,7 +91,8 @@ class Resilience(unittest.TestCase):
             return answer.status, answer.read().decode()
 
     def drom(self, *words, code=0, token=TOKEN):
-        done = subprocess.run([PROGRAM, *words], env={**os.environ, "DROM_MANAGEMENT_TOKEN": token}, capture_output=True, text=True, check=False)
+        done = subprocess.run([PROGRAM, *words], env={**os.environ, "DROM_MANAGEMENT_TOKEN": token},
+                              capture_output=True, text=True, check=False)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
@@ -184,7 +185,8 @@ class Resilience(unittest.TestCase):
 
     def test_an_operator_with_the_token_switches_breakers(self):
         block = {"id": "b", "steps": [self.to(resilience="none")], "onFallback": {"steps": [{"setBody": {"constant": "no"}}]}}
-        self.start([bean(minimumThroughput=1, breakDuration="1h", unreadyWhenOpen=True)], block=[{"circuitBreaker": block}], get=[self.to()])
+        self.start([bean(minimumThroughput=1, breakDuration="1h", unreadyWhenOpen=True)],
+                   block=[{"circuitBreaker": block}], get=[self.to()])
         for wrong in ("", TOKEN[:-1], TOKEN.upper()):
             self.assertIn("missing or wrong", self.breaker("open", "p", code=1, token=wrong))
         self.assertIn("no breaker 'q'", self.breaker("open", "q", code=1))
