@@ -7,6 +7,10 @@ namespace {
 
 using Kind = Value::Kind;
 constexpr int kDepthMax = 1000;
+// Tags beside those of Kind.
+constexpr char kEncoded = 16;   // bytes, character set, letters
+constexpr char kCaseless = 17;  // precedes an object
+static_assert(static_cast<int>(Kind::object) == 9, "the numbers of the kinds are stored");
 
 // Seven bits in a byte, lowest first.
 void put(std::string& out, uint64_t number) {
@@ -43,7 +47,15 @@ struct Reader {
   }
   Value value(int depth) {
     damaged |= depth > kDepthMax;
-    switch (static_cast<Kind>(number())) {
+    uint64_t tag = number();
+    if (tag == kEncoded) {
+      Bytes bytes(text());
+      std::string charset = text();
+      return Bytes::received(std::move(bytes), std::move(charset), text());
+    }
+    const bool caseless = tag == kCaseless;
+    if (caseless) tag = number();
+    switch (static_cast<Kind>(tag)) {
       case Kind::null: return {};
       case Kind::boolean: return number() != 0;
       case Kind::integer: return static_cast<int64_t>(number());
@@ -60,6 +72,7 @@ struct Reader {
       }
       case Kind::object: {
         Object out;
+        if (caseless) out.ignore_case();
         for (uint64_t left = number(); left > 0 && !damaged; --left) {
           std::string key = text();
           out.append(std::move(key), value(depth + 1));
@@ -71,6 +84,17 @@ struct Reader {
     return {};
   }
 };
+
+// Looks the first name with a letter up in another spelling.
+bool ignores_case(const Object& object) {
+  for (const auto& [key, item] : object) {
+    std::string other = key;
+    for (char& c : other)
+      if ((c | ' ') >= 'a' && (c | ' ') <= 'z') c ^= ' ';
+    if (other != key) return object.find(other) == &item;
+  }
+  return false;
+}
 
 }  // namespace
 
@@ -99,10 +123,43 @@ void append_wire(std::string& out, const Value& value) {
   }
 }
 
-std::optional<Value> read_wire(std::string_view bytes) {
+bool append_exact(std::string& out, const Value& value, int depth) {
+  if (depth > kDepthMax) return false;
+  if (const List* const list = value.as_list()) {
+    out += static_cast<char>(Kind::list);
+    put(out, list->size());
+    for (const Value& item : *list)
+      if (!append_exact(out, item, depth + 1)) return false;
+  } else if (const Object* const object = value.as_object()) {
+    if (ignores_case(*object)) out += kCaseless;
+    out += static_cast<char>(Kind::object);
+    put(out, object->size());
+    for (const auto& [key, item] : *object) {
+      put(out, key);
+      if (!append_exact(out, item, depth + 1)) return false;
+    }
+  } else if (value.is_bytes() && value.as_bytes()->encoded()) {
+    out += kEncoded;
+    put(out, value.raw());
+    put(out, value.as_bytes()->encoded()->charset);
+    put(out, value.as_bytes()->encoded()->letters);
+  } else {
+    append_wire(out, value);
+  }
+  return true;
+}
+
+std::optional<Value> take_wire(std::string_view& bytes) {
   Reader reader{bytes};
   Value out = reader.value(0);
-  if (reader.damaged || !reader.rest.empty()) return std::nullopt;
+  if (reader.damaged) return std::nullopt;
+  bytes = reader.rest;
+  return out;
+}
+
+std::optional<Value> read_wire(std::string_view bytes) {
+  std::optional<Value> out = take_wire(bytes);
+  if (!bytes.empty()) return std::nullopt;
   return out;
 }
 

@@ -1,5 +1,5 @@
-// Values as bytes between two processes of the same program. Unlike JSON, the form keeps every
-// kind. It is not for storage. Pure functions; any thread.
+// Values as bytes for another process or a table. Unlike JSON, the form keeps every kind. It is
+// stored, so it can only be extended. Pure functions; any thread.
 #pragma once
 
 #include <optional>
@@ -10,7 +10,11 @@ namespace drom {
 
 // Received text in another character set is written as text.
 void append_wire(std::string& out, const Value& value);
+// Also keeps character sets, and that an object ignores case. False: it nests too deep to be read.
+bool append_exact(std::string& out, const Value& value, int depth = 0);
 // nullopt: the bytes are damaged, or nest deeper than 1000 levels.
 std::optional<Value> read_wire(std::string_view bytes);
+// Removes the first of several values from `bytes`.
+std::optional<Value> take_wire(std::string_view& bytes);
 
 }  // namespace drom

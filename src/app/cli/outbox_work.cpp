@@ -81,7 +81,7 @@ bool must_confirm(const OutboxOptions& options, const char* what) {
 const char* rows_word(int64_t n) { return n == 1 ? "row" : "rows"; }
 
 // Resolves the shape against the real table. False: the error has been printed.
-bool resolve(OutboxSession& session, OutboxTarget& target) {
+bool resolve(DatabaseSession& session, OutboxTarget& target) {
   Result<outbox::TableShape> shape =
       session.run(outbox::prepare_shape(session.database(), target.shape, target.sent, false));
   if (!shape) {
@@ -97,7 +97,8 @@ sql::Dialect dialect_named(const std::string& name) {
   return name == "mysql" ? sql::Dialect::mysql : sql::Dialect::sqlite;
 }
 
-int show_status(OutboxSession& session, const OutboxTarget& target, const OutboxOptions& options) {
+int show_status(DatabaseSession& session, const OutboxTarget& target,
+                const OutboxOptions& options) {
   const auto result = session.run(outbox::status(session.database(), target.shape));
   if (!result) return complain(result.error());
   if (options.json)
@@ -109,7 +110,7 @@ int show_status(OutboxSession& session, const OutboxTarget& target, const Outbox
 }
 
 // Subscribers keep their rows in tables of their own.
-int point_to_subscribers(OutboxSession& session, const outbox::TableShape& shape,
+int point_to_subscribers(DatabaseSession& session, const outbox::TableShape& shape,
                          const outbox::Selection& selection) {
   if (shape.foreign()) return kOk;
   std::fflush(stdout);
@@ -125,7 +126,7 @@ int point_to_subscribers(OutboxSession& session, const outbox::TableShape& shape
   return kOk;
 }
 
-int change(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options,
+int change(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options,
            outbox::Action action, const char* done) {
   const Result<std::optional<milliseconds>> retention =
       parse_age("--inbox-retention", options.inbox_retention);
@@ -161,7 +162,7 @@ int with_session(const OutboxOptions& options, Work work) {
   Result<OutboxTarget> target = outbox_target(options.place);
   if (!target) return wrong_call(target.error());
   int exit_code = kOk;
-  const auto session = OutboxSession::open(options.place.url, false, exit_code);
+  const auto session = DatabaseSession::open(options.place.url, false, exit_code);
   if (!session) return exit_code;
   session->about(target->shape.table);
   return work(*session, *target, options);
@@ -189,7 +190,7 @@ int init(const OutboxOptions& options) {
   if (options.place.url.empty())
     return wrong_call(Error(ErrorKind::config, "--apply needs --url", "name the database"));
   int exit_code = kOk;
-  const auto session = OutboxSession::open(options.place.url, true, exit_code);
+  const auto session = DatabaseSession::open(options.place.url, true, exit_code);
   if (!session) return exit_code;
   const Result<void> done = session->run(outbox::init(session->database(), target->shape));
   if (!done) return complain(done.error());
@@ -213,7 +214,7 @@ int init(const OutboxOptions& options) {
   return kOk;
 }
 
-int status(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+int status(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   if (!options.watch) session.fail_when_locked();
   if (!resolve(session, target)) return kFailed;
   if (!options.watch) return show_status(session, target, options);
@@ -227,7 +228,7 @@ int status(OutboxSession& session, OutboxTarget& target, const OutboxOptions& op
   }
 }
 
-int list(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+int list(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   session.fail_when_locked();
   const Result<outbox::Selection> selection = selection_of(options, session.clock());
   if (!selection) return wrong_call(selection.error());
@@ -243,7 +244,7 @@ int list(OutboxSession& session, OutboxTarget& target, const OutboxOptions& opti
   return kOk;
 }
 
-int show(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+int show(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   session.fail_when_locked();
   const Result<std::vector<int64_t>> ids = parse_ids(options.ids);
   if (!ids) return wrong_call(ids.error());
@@ -257,24 +258,24 @@ int show(OutboxSession& session, OutboxTarget& target, const OutboxOptions& opti
   return kOk;
 }
 
-int retry(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+int retry(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   return change(session, target, options, outbox::Action::retry, "will be tried again");
 }
 
-int discard(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+int discard(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   if (must_confirm(options, "events that were never sent")) return kUsage;
   return change(session, target, options, outbox::Action::discard, "deleted");
 }
 
-int park(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+int park(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   return change(session, target, options, outbox::Action::park, "parked");
 }
 
-int unpark(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+int unpark(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   return change(session, target, options, outbox::Action::unpark, "will be tried again");
 }
 
-int purge(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+int purge(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   const Result<outbox::Selection> selection = selection_of(options, session.clock());
   if (!selection) return wrong_call(selection.error());
   const std::string state = selection->state.empty() ? "sent" : selection->state;
@@ -288,7 +289,7 @@ int purge(OutboxSession& session, OutboxTarget& target, const OutboxOptions& opt
   return kOk;
 }
 
-int unsubscribe(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+int unsubscribe(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   if (must_confirm(options, "a subscriber with the events that it has not been sent"))
     return kUsage;
   if (!resolve(session, target)) return kFailed;
@@ -298,7 +299,7 @@ int unsubscribe(OutboxSession& session, OutboxTarget& target, const OutboxOption
   return kOk;
 }
 
-int verify(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options) {
+int verify(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   session.fail_when_locked();
   outbox::VerifyLimits limits;
   Result<std::optional<milliseconds>> age = parse_age("--max-age", options.max_age);

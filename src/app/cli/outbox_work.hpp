@@ -30,20 +30,20 @@ struct OutboxOptions {
   std::vector<std::string> ids;
 };
 
-using Work = int (*)(OutboxSession&, OutboxTarget&, const OutboxOptions&);
+using Work = int (*)(DatabaseSession&, OutboxTarget&, const OutboxOptions&);
 // Opens the database and finds the table first.
 int with_session(const OutboxOptions& options, Work work);
 
 int init(const OutboxOptions& options);
-int status(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options);
-int list(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options);
-int show(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options);
-int retry(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options);
-int discard(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options);
-int park(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options);
-int unpark(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options);
-int purge(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options);
-int unsubscribe(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options);
-int verify(OutboxSession& session, OutboxTarget& target, const OutboxOptions& options);
+int status(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
+int list(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
+int show(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
+int retry(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
+int discard(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
+int park(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
+int unpark(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
+int purge(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
+int unsubscribe(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
+int verify(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options);
 
 }  // namespace drom::cli

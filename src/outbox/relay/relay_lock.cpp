@@ -33,4 +33,12 @@ void RelayLock::release() {
   file_ = -1;
 }
 
+async<Result<std::string>> sqlite_file(sql::Database& database) {
+  List none;
+  Result<sql::Rows> rows = co_await database.execute(
+      "SELECT file FROM pragma_database_list WHERE name = 'main'", std::move(none));
+  if (!rows) co_return std::move(rows.error());
+  co_return rows->rows.empty() ? std::string() : rows->rows[0][0].to_text();
+}
+
 }  // namespace drom::outbox

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "drom/base/error.hpp"
+#include "drom/sql/database.hpp"
 
 namespace drom::outbox {
 
@@ -26,5 +26,8 @@ class RelayLock {
   std::string path_;
   int file_ = -1;
 };
+
+// The path of a SQLite database; "" if it is in memory. Runs a statement; event loop thread.
+async<Result<std::string>> sqlite_file(sql::Database& database);
 
 }  // namespace drom::outbox

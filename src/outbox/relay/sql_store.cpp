@@ -83,14 +83,11 @@ class OutboxStore final : public RelayStore {
 
 async<Result<void>> OutboxStore::open() {
   if (!syntax_.sqlite()) co_return Result<void>();
-  List none;
-  Result<sql::Rows> rows = co_await database_.execute(
-      "SELECT file FROM pragma_database_list WHERE name = 'main'", std::move(none));
-  if (!rows) co_return std::move(rows.error());
-  const std::string file = rows->rows.empty() ? std::string() : rows->rows[0][0].to_text();
+  const Result<std::string> file = co_await sqlite_file(database_);
+  if (!file) co_return file.error();
   // A database in memory belongs to this process; its leases are enough.
-  if (!file.empty())
-    lock_ = std::make_unique<RelayLock>(file + "-" + options_.shape.table + ".relay");
+  if (!file->empty())
+    lock_ = std::make_unique<RelayLock>(*file + "-" + options_.shape.table + ".relay");
   co_return Result<void>();
 }
 

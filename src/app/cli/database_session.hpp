@@ -1,0 +1,47 @@
+// How a command opens the database that its --url names, and reports errors.
+#pragma once
+
+#include "app/cli/common.hpp"
+#include "drom/sql/database.hpp"
+
+namespace drom::cli {
+
+int complain(const Error& error);
+sql::Dialect dialect_of(const std::string& url);
+
+// An engine without routes: it owns the connection and the clock, as it does for routes.
+class DatabaseSession {
+ public:
+  // The file of an SQLite database must exist, unless `create`. Null: the error has been printed.
+  static std::unique_ptr<DatabaseSession> open(const std::string& url, bool create, int& exit_code);
+  DatabaseSession();
+
+  // Sets the table whose lock holder is reported.
+  void about(std::string table) { table_ = std::move(table); }
+  // For verbs that only read: a lasting lock ends the process with an error.
+  void fail_when_locked() { fails_when_locked_ = true; }
+  template <class T>
+  Result<T> run(async<Result<T>> work) {
+    Result<T> out = Error(ErrorKind::bug, "the command did not end");
+    app_.engine().run_now(watched(store(std::move(work), out)));
+    return out;
+  }
+  void sleep(milliseconds duration) { app_.engine().run_now(clock().sleep(duration)); }
+  sql::Database& database() { return *app_.registry().find<sql::Database>("db"); }
+  Clock& clock() { return app_.engine().clock(); }
+  WallTime now() { return clock().wall(); }
+
+ private:
+  template <class T>
+  static async<> store(async<Result<T>> work, Result<T>& out) {
+    Result<T> value = co_await std::move(work);
+    out = std::move(value);
+  }
+  async<> watched(async<> work);
+
+  App app_;
+  std::string table_;
+  bool fails_when_locked_ = false;
+};
+
+}  // namespace drom::cli

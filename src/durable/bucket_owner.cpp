@@ -1,0 +1,184 @@
+#include "durable/bucket_owner.hpp"
+
+#include <boost/asio/io_context.hpp>
+
+#include "rt/virtual_time.hpp"
+
+namespace drom::durable {
+namespace {
+
+constexpr milliseconds kRetry{500};
+constexpr milliseconds kCloseLimit{2000};
+
+std::string channel_of(std::string_view resource) {
+  return "drom_" + std::to_string(stable_hash(resource));
+}
+
+// A test skips days of virtual time, and no other process shares its SQLite database.
+BucketOwner::Options paced(BucketOwner::Options options, const sql::Database& database,
+                           const Shard& shard) {
+  if (database.dialect() == sql::Dialect::sqlite && VirtualTime::of(shard.io).passed_ms)
+    options.lease = options.poll = std::chrono::hours(24);
+  return options;
+}
+
+}  // namespace
+
+// FNV-1a. Its high bits are folded in, because the low ones select the bucket.
+int64_t stable_hash(std::string_view key) {
+  uint64_t hash = 0xcbf29ce484222325;
+  for (const char c : key) hash = (hash ^ static_cast<uint8_t>(c)) * 0x100000001b3;
+  return static_cast<int64_t>((hash ^ (hash >> 32)) & INT64_MAX);
+}
+
+std::string is_alive(const sql::Syntax& syntax, std::string_view resource, std::string_view owner) {
+  return syntax.fill(
+      "EXISTS (SELECT 1 FROM drom_lease AS hb WHERE hb.resource = {member} AND hb.bucket = -1 AND "
+      "NOT {expired})",
+      {{"member",
+        syntax.mysql() ? "concat({r}, '@', {o}) COLLATE utf8mb4_bin" : "{r} || '@' || {o}"},
+       {"r", syntax.cast(resource, "text")},
+       {"o", std::string(owner)},
+       {"expired", syntax.is_past("hb.expires_at")}});
+}
+
+void announce(sql::Database& database, std::string_view resource) {
+  database.signal(channel_of(resource));
+}
+
+BucketOwner::BucketOwner(sql::Database& database, const Shard& shard, Options options)
+    : database_(database),
+      shard_(shard),
+      options_(paced(std::move(options), database, shard)),
+      id_(Rng(entropy_seed() ^ shard.rng.next()).uuid()),
+      table_(database, options_.resource, id_),
+      lease_(options_.lease),
+      news_(shard.clock.make_alarm()),
+      renewal_(shard.clock.make_alarm()),
+      tasks_(shard.io, shard.clock, shard.log) {}
+
+async<Result<void>> BucketOwner::open() {
+  if (open_) co_return Result<void>();
+  if (database_.dialect() == sql::Dialect::sqlite) {
+    const Result<std::string> file = co_await outbox::sqlite_file(database_);
+    if (!file) co_return file.error();
+    if (!file->empty())
+      lock_ = std::make_unique<outbox::RelayLock>(*file + "-" + channel_of(resource()) + ".lock");
+  }
+  Result<void> renewed = co_await renew();
+  if (!renewed) co_return renewed;
+  open_ = true;
+  stopping_ = false;
+  tasks_.spawn(resource(), keep_renewing());
+  tasks_.spawn(resource(), listen());
+  co_return renewed;
+}
+
+async<> BucketOwner::close() {
+  stop();
+  if (!std::exchange(open_, false)) co_return;
+  renewal_->ring();
+  announce(database_, resource());
+  const bool ended = co_await tasks_.wait(kCloseLimit);
+  if (!ended) {
+    tasks_.cancel();
+    co_await tasks_.wait(kCloseLimit);
+  }
+  lease_.clear();
+  if (lock_) lock_->release();
+}
+
+// Whoever has buckets had the lock. That process is dead, so its heartbeat ends at once.
+async<Result<void>> BucketOwner::lock_file() {
+  const Result<bool> locked = lock_->try_acquire();
+  if (!locked) co_return locked.error();
+  if (!*locked) co_return Result<void>();
+  List params{resource()};
+  const Result<sql::Rows> ended = co_await database_.execute(
+      "DELETE FROM drom_lease WHERE bucket = -1 AND resource IN "
+      "(SELECT resource || '@' || owner FROM drom_lease WHERE resource = $1)",
+      std::move(params));
+  if (ended) co_return Result<void>();
+  lock_->release();
+  co_return ended.error();
+}
+
+async<Result<void>> BucketOwner::renew() {
+  if (lock_ && !lock_->held()) {
+    Result<void> tried = co_await lock_file();
+    if (!tried) co_return tried;
+  }
+  LeaseRequest request = lease_.request(load_);
+  if (lock_ && !lock_->held()) request.claim = 0;
+  const auto takeover = lock_ ? sql::Leases::Takeover::any : sql::Leases::Takeover::expired;
+  const SteadyTime asked = shard_.clock.steady();
+  Result<LeaseAnswer> answer = co_await table_.update(std::move(request), options_.lease, takeover);
+  if (!answer) co_return answer.error();
+  answer->asked = asked;
+  const std::vector<int64_t> before = serving();
+  lease_.granted(*answer, shard_.clock.steady());
+  if (serving() != before) wake();
+  co_return Result<void>();
+}
+
+async<> BucketOwner::keep_renewing() {
+  while (open_) {
+    const auto left = std::chrono::ceil<milliseconds>(lease_.due() - shard_.clock.steady());
+    if (left.count() > 0) {
+      co_await renewal_->wait(left);
+      continue;
+    }
+    const Result<void> renewed = co_await renew();
+    report(lease_error_, renewed ? nullptr : &renewed.error());
+    if (!renewed) lease_.retry_at(shard_.clock.steady() + std::min(kRetry, options_.lease / 6));
+  }
+  // After a failure the leases expire by themselves.
+  [[maybe_unused]] const Result<void> left = co_await table_.leave();
+}
+
+async<> BucketOwner::listen() {
+  const std::string channel = channel_of(resource());
+  while (open_) {
+    co_await database_.wait(channel, options_.poll);
+    wake();
+  }
+}
+
+async<> BucketOwner::run(Round round) {
+  while (!stopping_) {
+    Result<milliseconds> pause = milliseconds::max();
+    if (!serving().empty()) pause = co_await round();
+    report(round_error_, pause ? nullptr : &pause.error());
+    const milliseconds limit = pause ? *pause : kRetry;
+    if (limit.count() > 0 && !stopping_) co_await wait(limit);
+  }
+}
+
+void BucketOwner::stop() {
+  stopping_ = true;
+  wake();
+}
+
+void BucketOwner::report(std::string& slot, const Error* error) {
+  if (error && trouble().empty())
+    shard_.log.warn(resource(), "due work waits: " + error->message());
+  slot = error ? error->message() : "";
+}
+
+std::vector<int64_t> BucketOwner::serving() const {
+  if (!lease_.valid(shard_.clock.steady())) return {};
+  const std::vector<int> buckets = lease_.serving();
+  return {buckets.begin(), buckets.end()};
+}
+
+bool BucketOwner::holds(int bucket) const {
+  return lease_.valid(shard_.clock.steady()) && lease_.token(bucket);
+}
+
+void BucketOwner::unpin(int bucket) {
+  if (--load_.at(static_cast<size_t>(bucket)) > 0 || !lease_.draining(bucket)) return;
+  lease_.drained(shard_.clock.steady());
+  renewal_->ring();
+}
+
+}  // namespace drom::durable

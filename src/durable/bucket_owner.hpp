@@ -1,0 +1,85 @@
+// Shares the due work of one resource among the live processes. It keeps this process's leases on
+// hash buckets and its heartbeat in drom_lease, and tells its user when to look for work. In an
+// SQLite file, the holder of a file lock has all buckets, so a restart waits for no lease. Leases
+// only save work: each write needs a fence of its own. Event loop thread only.
+#pragma once
+
+#include "drom/spi/build_context.hpp"
+#include "outbox/relay/relay_lock.hpp"
+#include "rt/task_group.hpp"
+#include "sql/leases.hpp"
+
+namespace drom::durable {
+
+// Stored in rows, so these never change. The hash is not negative.
+int64_t stable_hash(std::string_view key);
+inline int bucket_of(std::string_view key) {
+  return static_cast<int>(stable_hash(key) % kLeaseBuckets);
+}
+
+// SQL: whether the process in the column `owner` has a heartbeat for the resource, a text parameter.
+std::string is_alive(const sql::Syntax& syntax, std::string_view resource, std::string_view owner);
+
+// Wakes the owners of a resource. Call it after the commit that made work due.
+void announce(sql::Database& database, std::string_view resource);
+
+class BucketOwner {
+ public:
+  struct Options {
+    std::string resource;  // at most 200 bytes
+    milliseconds lease{10'000};
+    milliseconds poll{500};  // finds work whose announcement was lost
+  };
+  // One look for due work in serving(). Returns the time until the next look; max() if unknown.
+  using Round = std::function<async<Result<milliseconds>>()>;
+
+  // Does no I/O. `database` outlives this object.
+  BucketOwner(sql::Database& database, const Shard& shard, Options options);
+
+  // Writes the heartbeat and claims buckets, then renews in the background. Needs drom_lease.
+  async<Result<void>> open();
+  // Frees buckets and heartbeat. Must follow a successful open(), which can then be called again.
+  async<> close();
+
+  // The buckets in which work can start; none while the lease may have expired.
+  std::vector<int64_t> serving() const;
+  bool holds(int bucket) const;
+  // A bucket with work in flight is not handed to another live process.
+  void pin(int bucket) { ++load_.at(static_cast<size_t>(bucket)); }
+  void unpin(int bucket);
+
+  // Returns after `limit` or the poll interval, at an announcement, with new buckets, or at wake().
+  // One waiter at a time; a reason that comes between two waits ends the next one.
+  async<bool> wait(milliseconds limit) { return news_->wait(limit); }
+  void wake() { news_->ring(); }
+  // Repeats `round` and wait() until stop(). A failed round is logged and repeated.
+  async<> run(Round round);
+  void stop();
+
+  const std::string& id() const { return id_; }  // unique among processes and their restarts
+  const std::string& resource() const { return options_.resource; }
+  // Why the latest renewal or round failed; "" if both worked.
+  const std::string& trouble() const { return lease_error_.empty() ? round_error_ : lease_error_; }
+
+ private:
+  async<Result<void>> lock_file();
+  async<Result<void>> renew();
+  async<> keep_renewing();
+  async<> listen();
+  void report(std::string& slot, const Error* error);
+
+  sql::Database& database_;
+  Shard shard_;
+  Options options_;
+  std::string id_;
+  sql::Leases table_;
+  BucketLease lease_;
+  std::array<int, kLeaseBuckets> load_{};
+  std::unique_ptr<outbox::RelayLock> lock_;
+  std::unique_ptr<Alarm> news_, renewal_;
+  TaskGroup tasks_;
+  std::string lease_error_, round_error_;
+  bool open_ = false, stopping_ = false;
+};
+
+}  // namespace drom::durable
