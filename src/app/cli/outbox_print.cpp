@@ -10,7 +10,6 @@
 namespace drom::cli {
 namespace {
 
-constexpr size_t kCellMax = 40;
 constexpr size_t kErrorMax = 240;
 
 using Row = std::vector<std::string>;
@@ -28,7 +27,8 @@ size_t width_of(const std::string& text) {
       text, [](char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }));
 }
 
-// Columns as wide as their widest cell; the last one is not padded.
+}  // namespace
+
 void print_table(const std::vector<Row>& rows) {
   std::vector<size_t> widths;
   for (const Row& row : rows) {
@@ -46,12 +46,11 @@ void print_table(const std::vector<Row>& rows) {
   }
 }
 
-std::string cell(const Object& row, const char* column, size_t width_max = kCellMax) {
+std::string cell(const Object& row, const char* column, size_t width_max) {
   const Value* value = row.find(column);
   return value ? cut(escape_controls(value->to_text()), width_max) : std::string();
 }
 
-// To the two largest units: 3d4h, 12m5s, 40ms.
 std::string rough(milliseconds age) {
   constexpr std::array<int64_t, 4> kUnits = {86'400'000, 3'600'000, 60'000, 1000};
   for (size_t i = 0; i < kUnits.size(); ++i)
@@ -61,6 +60,8 @@ std::string rough(milliseconds age) {
     }
   return to_string(age);
 }
+
+namespace {
 
 std::string age_of(const Object& row, WallTime now) {
   const Value* value = row.find("created_at");

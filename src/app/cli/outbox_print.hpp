@@ -9,6 +9,14 @@
 
 namespace drom::cli {
 
+inline constexpr size_t kCellMax = 40;
+
+// Columns as wide as their widest cell; the last one is not padded.
+void print_table(const std::vector<std::vector<std::string>>& rows);
+std::string cell(const Object& row, const char* column, size_t width_max = kCellMax);
+// To the two largest units: 3d4h, 12m5s, 40ms.
+std::string rough(milliseconds age);
+
 void print_status(const outbox::Status& status);
 void print_rows(const std::vector<Object>& rows, WallTime now);
 void print_findings(const std::vector<outbox::Finding>& findings);
