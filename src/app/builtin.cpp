@@ -1,5 +1,6 @@
 #include "app/kamelet_finder.hpp"
 #include "drom/app.hpp"
+#include "durable/sql_groups.hpp"
 #include "eip/steps.hpp"
 #include "rest/routes.hpp"
 #include "spi/memory_idempotent_repository.hpp"
@@ -18,6 +19,7 @@ void register_builtin(Registry& registry) {
   register_kamelet_finder(registry);
   sql::register_sql(registry);
   register_sql_idempotent(registry);
+  durable::register_sql_groups(registry);
   register_memory_idempotent_repository(registry);
 }
 

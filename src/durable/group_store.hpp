@@ -8,6 +8,8 @@
 
 namespace drom::durable {
 
+inline constexpr size_t kKeyBytesMax = 1000;
+
 // One atomic change. A store either locks the keys in read(), or compares their stamps in commit().
 // Destroying it before commit() changes nothing.
 class GroupUpdate {

@@ -7,12 +7,12 @@ namespace {
 
 using Action = AggregateController::Action;
 
-class ControllerCall final : public Processor {
+class ControllerCall final : public AsyncProcessor {
  public:
   ControllerCall(AggregateController& controller, Action action, ExpressionPtr key)
       : controller_(controller), action_(action), key_(std::move(key)) {}
 
-  void run(Batch& batch, Scope& scope) override {
+  async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
       Result<Value> value = key_ ? key_->evaluate(exchange, scope.eval()) : Value();
       if (!value) {
@@ -20,10 +20,15 @@ class ControllerCall final : public Processor {
         continue;
       }
       const std::string key = value->to_text();
+      const std::string* const only = key_ ? &key : nullptr;
       size_t groups = 0;
-      for (const auto& [step, act] : controller_.steps)
-        groups += act(action_, key_ ? &key : nullptr);
-      exchange.message.body = static_cast<int64_t>(groups);
+      for (const auto& [step, act] : controller_.steps) groups += act(action_, only);
+      for (const auto& [step, act] : controller_.stored) {
+        const Result<size_t> ended = co_await act(action_, only, exchange.unit);
+        if (!ended) exchange.fail(ended.error());
+        if (ended) groups += *ended;
+      }
+      if (!exchange.failed()) exchange.message.body = static_cast<int64_t>(groups);
     }
   }
 

@@ -9,7 +9,7 @@ ConfigSpec aggregate_spec() {
   spec.name = "aggregate";
   spec.title = "Aggregate";
   spec.doc =
-      "Merges messages with the same key into a group and runs its steps once for each complete group, in the background. The message itself continues after the step; its source is acknowledged when the group has passed the steps. Inside `transacted` a message joins its group after the commit. Without `steps` it takes the rest of the route.";
+      "Merges messages with the same key into a group and runs its steps once for each complete group, in the background. The message itself continues after the step; its source is acknowledged when the group has passed the steps. Inside `transacted` a message joins its group after the commit. With a durable aggregationRepository it joins in the transaction, and is acknowledged once it is stored. Without `steps` it takes the rest of the route.";
   spec.options = {
       {.name = "correlationExpression",
        .type = OptionType::expression,
@@ -88,7 +88,8 @@ ConfigSpec aggregate_spec() {
        .doc = "A bean of type drom.aggregateController that ends groups on request."},
       {.name = "aggregationRepository",
        .type = OptionType::reference,
-       .doc = "A bean of type drom.memoryAggregationRepository."},
+       .doc =
+           "Where the groups are kept: in memory, or in a bean such as drom.sqlAggregationRepository."},
       {.name = "maxGroupAge",
        .type = OptionType::duration,
        .doc = "Completes a group this long after its first message.",
@@ -120,10 +121,10 @@ ConfigSpec aggregate_spec() {
        .doc = "Ignored: each timeout has its own timer."},
       {.name = "optimisticLocking",
        .type = OptionType::boolean,
-       .doc = "Ignored: one thread owns the groups."},
+       .doc = "Ignored: changes of a group always take turns."},
       {.name = "optimisticLockingSyncRetry",
        .type = OptionType::boolean,
-       .doc = "Ignored: one thread owns the groups."}};
+       .doc = "Ignored: changes of a group always take turns."}};
   spec.foreign = {{"optimisticLockRetryPolicy", "leave it out: one thread owns the groups"},
                   {"timeoutCheckerExecutorService", "leave it out: waiting blocks no thread"},
                   {"strategyRef", "write aggregationStrategy"}};

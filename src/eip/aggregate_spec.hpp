@@ -11,6 +11,10 @@ struct AggregateController {
   // Acts on the group of the key, or on all if it is null. Returns the number of groups.
   using Target = std::function<size_t(Action action, const std::string* key)>;
   std::map<const void*, Target> steps;
+  // The same for steps with a durable repository.
+  using StoredTarget =
+      std::function<async<Result<size_t>>(Action action, const std::string* key, UnitOfWork* unit)>;
+  std::map<const void*, StoredTarget> stored;
 };
 
 // Selects groups in memory, which is also the default.

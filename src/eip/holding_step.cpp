@@ -257,15 +257,21 @@ void HoldingStep::read(Samples& out, Labels labels, int nth) const {
   const Pending open = pending();
   const SteadyTime time = now();
   const auto age = std::chrono::floor<milliseconds>(time - std::min(time, open.since));
-  out.add(labels,
-          {{"drom_groups_pending", "Open groups.", open.groups},
-           {"drom_groups_pending_messages", "Messages in open groups.", open.messages},
-           {"drom_groups_oldest_seconds", "Age of the oldest open group.", age},
-           {"drom_groups_leaving", "Complete groups that have not passed their steps yet.",
-            queue_.size() + running_.size()},
-           {"drom_groups_completed_total", "Groups that have passed their steps.", completed_},
-           {"drom_groups_failed_total", "Groups whose steps failed.", failed_},
-           {"drom_groups_discarded_total", "Groups that were dropped on purpose.", discarded_}});
+  GroupFigures{open.groups, open.messages, age,       queue_.size() + running_.size(),
+               completed_,  failed_,       discarded_}
+      .add_to(out, labels);
+}
+
+void GroupFigures::add_to(Samples& out, const Labels& labels) const {
+  out.add(
+      labels,
+      {{"drom_groups_pending", "Open groups.", open},
+       {"drom_groups_pending_messages", "Messages in open groups.", messages},
+       {"drom_groups_oldest_seconds", "Age of the oldest open group.", oldest},
+       {"drom_groups_leaving", "Complete groups that have not passed their steps yet.", leaving},
+       {"drom_groups_completed_total", "Groups that have passed their steps.", completed},
+       {"drom_groups_failed_total", "Groups whose steps failed.", failed},
+       {"drom_groups_discarded_total", "Groups that were dropped on purpose.", discarded}});
 }
 
 }  // namespace drom

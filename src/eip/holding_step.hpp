@@ -30,6 +30,15 @@ struct GroupClaim {
   bool must_return() const { return hold->stale() && hold->returnable(); }
 };
 
+struct GroupFigures {
+  size_t open, messages;
+  milliseconds oldest;
+  size_t leaving;
+  uint64_t completed, failed, discarded;
+
+  void add_to(Samples& out, const Labels& labels) const;
+};
+
 // One exchange for the children.
 struct Parcel {
   Exchange exchange;

@@ -37,9 +37,13 @@ std::unique_ptr<HeldMessages> HeldMessages::make(Services services) {
   const std::vector<HolderFacts> steps = services.holders.behind(services.route, window > 0);
   bool holds = !steps.empty();
   for (const HolderFacts& step : steps) {
+    const char* const cure =
+        step.name == "aggregate"
+            ? "; an aggregationRepository of type drom.sqlAggregationRepository keeps them"
+            : "";
     const auto warn = [&](const std::string& why) {
       services.log.warn(services.route, "a crash loses the open groups of " + step.name +
-                                            " in route '" + step.route + "'" + why);
+                                            " in route '" + step.route + "'" + why + cure);
     };
     const std::string reason = obstacle(step, services.consumer);
     const bool fits = step.one_group && step.size > 0 && step.size <= window;

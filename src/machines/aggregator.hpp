@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <list>
 #include <map>
 #include <optional>
@@ -25,6 +26,12 @@ enum class CompletedBy : uint8_t {
   force,
   age
 };
+inline const char* name_of(CompletedBy by) {
+  static constexpr std::array kNames = {"size",     "predicate", "consumer", "strategy",
+                                        "interval", "timeout",   "force",    "age"};
+  return kNames[static_cast<size_t>(by)];
+}
+
 enum class GroupRefusal : uint8_t { none, closed, groups, size, bytes };
 
 // Zero turns a rule off, except for the last three.

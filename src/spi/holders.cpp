@@ -42,7 +42,7 @@ std::vector<HolderFacts> Holders::behind(const std::string& route, bool computed
   const std::map<std::string, Upstream> reached = reach(route, computed);
   for (const Holder* const step : steps) {
     const auto at = reached.find(step->facts().route);
-    if (at == reached.end()) continue;
+    if (at == reached.end() || step->facts().durable) continue;
     out.push_back(step->facts());
     out.back().upstream = both(out.back().upstream, at->second);
   }

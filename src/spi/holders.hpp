@@ -26,6 +26,7 @@ struct HolderFacts {
   bool timed = false;  // groups end by time, and a full source waits for that
   std::string route = {};
   Upstream upstream = {};
+  bool durable = false;  // it stores messages, so no source waits for it
 };
 
 // In each function, `source` selects the groups with a message from it; null selects all.

@@ -1,5 +1,6 @@
 #include "connectors/seda/seda.hpp"
 
+#include "connectors/seda/seda_durable.hpp"
 #include "connectors/seda/seda_endpoint.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
@@ -67,7 +68,7 @@ ConfigSpec seda_spec() {
       "waits for the reply of a request; the receiving route works at its own pace, on a copy of "
       "the message and outside the sender's unit of work. Inside a transacted block the message is "
       "sent after the commit. The queue is drained when the engine stops and lost when the process "
-      "is killed: use outbox: where a message must survive. A message whose route fails is not "
+      "is killed: set durable=true where a message must survive. A message whose route fails is not "
       "queued again: give that route a dead letter channel.";
   spec.syntax = "seda:name";
   spec.consumes = spec.produces = true;
@@ -133,6 +134,7 @@ ConfigSpec seda_spec() {
       inert_option("browseLimit", OptionType::integer, "queues are not browsed"),
       nothing_to_bridge(),
   };
+  seda::add_durable_options(spec);
   spec.example =
       "- route:\n"
       "    from:\n"
@@ -180,6 +182,9 @@ Result<std::unique_ptr<Endpoint>> make_queue(std::string name, const Config& con
   if (options.fail_if_no_consumers && options.discard_if_no_consumers)
     return Error(ErrorKind::config,
                  "failIfNoConsumers and discardIfNoConsumers exclude each other");
+
+  Result<std::unique_ptr<Endpoint>> stored = seda::make_durable(options.name, config, context);
+  if (!stored || *stored) return stored;
 
   seda::Queues& queues = context.shared<seda::Queues>(std::make_shared<seda::Queues>);
   seda::Queue& queue = queues.queue(options.name);

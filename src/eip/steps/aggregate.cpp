@@ -1,40 +1,16 @@
 // Aggregator: merges messages with the same key into a group, and runs the children once for each
 // complete group. The message itself continues after the step.
-#include "eip/aggregate_spec.hpp"
+#include "durable/group_store.hpp"
+#include "eip/aggregate_options.hpp"
 #include "eip/group_content.hpp"
 #include "eip/holding_step.hpp"
 #include "machines/aggregator.hpp"
 #include "spi/step_support.hpp"
 
-namespace drom {
+namespace drom::aggregate {
 namespace {
 
-constexpr size_t kWorkersMax = 10;  // as in Camel's default thread pool
 constexpr size_t kClosedMax = 1'000'000;
-constexpr size_t kKeyBytesMax = 65'536;
-constexpr std::string_view kSize = "CamelAggregatedSize";
-constexpr std::string_view kKey = "CamelAggregatedCorrelationKey";
-constexpr std::string_view kCompleteAll = "CamelAggregationCompleteAllGroups";
-constexpr std::string_view kCompleteAllInclusive = "CamelAggregationCompleteAllGroupsInclusive";
-constexpr std::string_view kCompleteCurrent = "CamelAggregationCompleteCurrentGroup";
-// In the order of CompletedBy.
-constexpr std::array kReasons = {"size",     "predicate", "consumer", "strategy",
-                                 "interval", "timeout",   "force",    "age"};
-
-bool is_true(const Value* value) { return value && value->to_bool().value_or(false); }
-
-// Removes a signal. Connectors drop such headers from the wire, so only a route can set them.
-template <class Values>
-bool take_flag(Values& values, std::string_view name) {
-  // Few names are as long as a signal's.
-  if (std::ranges::none_of(values,
-                           [&](const auto& one) { return one.first.size() == name.size(); }))
-    return false;
-  const Value* const value = values.find(name);
-  const bool set = is_true(value);
-  if (value) values.erase(name);
-  return set;
-}
 
 size_t bytes_of(const Value& value) {
   size_t sum = value.raw().size();
@@ -44,47 +20,6 @@ size_t bytes_of(const Value& value) {
     for (const auto& [name, item] : *object) sum += sizeof(Value) + name.size() + bytes_of(item);
   return sum;
 }
-
-Error typed(Error error, const char* type) {
-  error.type = type;
-  return error;
-}
-
-Error error_of(GroupRefusal refusal, const AggregatorRules& rules) {
-  const auto limit = [](const std::string& option, size_t value) {
-    return Error(ErrorKind::transient,
-                 "the aggregator has reached its " + option + " of " + std::to_string(value),
-                 "raise " + option + ", or let groups end sooner, e.g. by maxGroupAge");
-  };
-  if (refusal == GroupRefusal::groups) return limit("maxGroups", rules.groups_max);
-  if (refusal == GroupRefusal::size) return limit("maxGroupSize", rules.size_max);
-  if (refusal == GroupRefusal::bytes) return limit("maxPendingBytes", rules.bytes_max);
-  return typed(Error(ErrorKind::rejected, "the correlation key has been closed",
-                     "its group is complete, and closeCorrelationKeyOnCompletion allows no other"),
-               "org.apache.camel.processor.aggregate.ClosedCorrelationKeyException");
-}
-
-// Zero if there is no expression, or its value is null or not positive.
-Result<int64_t> number_of(const ExpressionPtr& expression, const char* option,
-                          const Exchange& exchange, const Scope& scope) {
-  if (!expression) return 0;
-  const Result<Value> value = expression->evaluate(exchange, scope.eval());
-  if (!value) return value.error();
-  if (value->is_null()) return 0;
-  if (const auto number = value->to_int()) return std::clamp<int64_t>(*number, 0, kHoldMsMax);
-  return Error(ErrorKind::data, std::string(option) + " gave " +
-                                    std::string(to_string(value->kind())) + ", not a whole number");
-}
-
-struct Options {
-  AggregatorRules rules;
-  MergeRule merge;
-  ExpressionPtr key, predicate, size, timeout;
-  AggregateController* controller;
-  bool eager, from_batch, ignores_invalid, discards_on_timeout, discards_on_failure;
-  bool forces_on_stop, waits_on_stop, parallel;
-  bool counts_first_body = false;  // the predicate reads ${body.size} of the first message
-};
 
 class Aggregate final : public HoldingStep {
  public:
@@ -129,30 +64,16 @@ class Aggregate final : public HoldingStep {
   };
   using Group = Aggregator<Open>::Group;
 
-  // A text; or for the signal to complete all groups, a list with the key of an included message.
   Result<Value> key_of(Exchange& exchange, const Scope& scope) override {
-    const bool by_header = take_flag(exchange.message.headers, kCompleteAll);
-    if (take_flag(exchange.properties, kCompleteAll) || by_header) return Value(List());
-    Result<Value> key = o_.key->evaluate(exchange, scope.eval());
-    if (!key) return key;
-    if (!key->is_text()) *key = key->to_text();
-    const std::string& text = *key->as_text();
-    if (text.size() > kKeyBytesMax)
-      return Error(ErrorKind::data, "the correlation key is longer than 64 KB",
-                   "use a part or a hash");
-    if (std::ranges::all_of(
-            text, [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; })) {
-      if (o_.ignores_invalid) return Value();
-      return typed(Error(ErrorKind::data, "Invalid correlation key",
-                         "correlationExpression gave nothing; ignoreInvalidCorrelationKeys lets "
-                         "such messages pass"),
-                   "org.apache.camel.CamelExchangeException");
-    }
-    if (exchange.unit) {  // refuse while the transaction can still roll back
-      const GroupRefusal refusal = machine_.refusal(text, machine_.find(text), weight(exchange));
+    Result<Value> key = o_.key_of(exchange, scope);
+    if (!exchange.unit || !key) return key;
+    // Refuse while the transaction can still roll back.
+    const List* const signal = key->as_list();
+    if (const std::string* const text =
+            (signal && !signal->empty() ? signal->front() : *key).as_text()) {
+      const GroupRefusal refusal = machine_.refusal(*text, machine_.find(*text), weight(exchange));
       if (refusal != GroupRefusal::none) return error_of(refusal, o_.rules);
     }
-    if (take_flag(exchange.message.headers, kCompleteAllInclusive)) return Value(List(1, *key));
     return key;
   }
 
@@ -164,7 +85,8 @@ class Aggregate final : public HoldingStep {
     if (!signal || !signal->empty())
       out = join(*(signal ? signal->front() : key).as_text(), exchange, scope, time);
     if (signal && out) machine_.complete_all(CompletedBy::force);
-    if (o_.from_batch && ends_batch(exchange)) machine_.complete_all(CompletedBy::consumer);
+    if (o_.from_batch && ends_batch(exchange, batch_count_))
+      machine_.complete_all(CompletedBy::consumer);
     if (!machine_.completed.empty()) send_completed();
     return out;
   }
@@ -181,8 +103,7 @@ class Aggregate final : public HoldingStep {
                                         : key.size() + bytes_of(exchange.message.body)};
     const GroupRefusal refusal = machine_.refusal(key, group, arrival.bytes);
     if (refusal != GroupRefusal::none) return error_of(refusal, o_.rules);
-    const Result<int64_t> timeout =
-        number_of(o_.timeout, "completionTimeoutExpression", exchange, scope);
+    const Result<int64_t> timeout = o_.timeout_of(exchange, scope);
     if (!timeout) return timeout.error();
     arrival.timeout = milliseconds(*timeout);
 
@@ -198,14 +119,14 @@ class Aggregate final : public HoldingStep {
     }
     if (o_.predicate || o_.size) {
       Exchange incoming = o_.eager ? exchange.copy() : Exchange();
-      done = judge(o_.eager ? incoming : content.exchange(), key, size + 1, scope, arrival);
+      done = o_.judge(o_.eager ? incoming : content.exchange(), key, size + 1, scope, arrival);
       if (!done) content.undo(o_.merge);
       if (!done) return done;
     }
     Properties& properties = content.exchange().properties;
     const milliseconds wait = *timeout > 0 ? arrival.timeout : o_.rules.timeout;
     if (!group || !o_.merge.collector) {
-      if (wait.count() > 0) properties.set("CamelAggregatedTimeout", int64_t{wait.count()});
+      if (wait.count() > 0) properties.set(kTimeout, int64_t{wait.count()});
       properties.set(kSize, static_cast<int64_t>(size + 1));
     }
     const bool all = !o_.merge.collector && take_flag(properties, kCompleteAll);
@@ -223,39 +144,6 @@ class Aggregate final : public HoldingStep {
     return {};
   }
 
-  Result<void> judge(Exchange& exchange, const std::string& key, size_t size, const Scope& scope,
-                     GroupArrival& arrival) const {
-    exchange.properties.set(kSize, static_cast<int64_t>(size));
-    exchange.properties.set(kKey, key);
-    if (o_.counts_first_body &&
-        (exchange.message.body.is_text() || exchange.message.body.is_bytes()))
-      return Error(
-          ErrorKind::config,
-          "${body.size} in completionPredicate is the length of the first text, not the size of the group",
-          "use completionSize, or ${exchangeProperty.CamelAggregatedSize}");
-    const Result<bool> matches =
-        o_.predicate ? o_.predicate->matches(exchange, scope.eval()) : false;
-    if (!matches) return matches.error();
-    if (*matches) arrival.completes = CompletedBy::predicate;
-    const Result<int64_t> wanted = number_of(o_.size, "completionSizeExpression", exchange, scope);
-    if (!wanted) return wanted.error();
-    arrival.size = static_cast<size_t>(*wanted);
-    return {};
-  }
-
-  // Prefers the source's mark to counting, which a filter or a split before the step would upset.
-  bool ends_batch(const Exchange& exchange) {
-    const Properties& properties = exchange.properties;
-    if (const Value* const last = properties.find("CamelBatchComplete")) {
-      const Value* const last_part = properties.find("CamelSplitComplete");
-      return is_true(last) && (!last_part || is_true(last_part));
-    }
-    const Value* const size = properties.find("CamelBatchSize");
-    if (!size || ++batch_count_ < size->to_int().value_or(INT64_MAX)) return false;
-    batch_count_ = 0;
-    return true;
-  }
-
   void send_completed() {
     for (auto& [key, open, size, by] : machine_.completed) {
       if (by == CompletedBy::timeout && o_.discards_on_timeout) {
@@ -265,7 +153,7 @@ class Aggregate final : public HoldingStep {
       Exchange exchange = open.merged.take(o_.merge);
       exchange.properties.set(kSize, static_cast<int64_t>(size));
       exchange.properties.set(kKey, key);
-      exchange.properties.set("CamelAggregatedCompletedBy", kReasons[static_cast<size_t>(by)]);
+      exchange.properties.set(kCompletedBy, name_of(by));
       send({std::move(exchange), std::move(open.claim), std::move(key), size});
     }
     machine_.completed.clear();
@@ -337,11 +225,13 @@ AggregatorRules rules_of(const Config& config) {
 
 // Null if the option is unset, or after reporting an error.
 template <class Bean>
-Bean* bean_of(const Config& config, const std::string& option, BuildContext& context) {
+Bean* bean_of(const Config& config, const std::string& option, BuildContext& context,
+              std::vector<std::string> known = {}) {
   if (!config.has(option)) return nullptr;
   const std::string name(bean_name(config.text(option)));
   if (Bean* const bean = context.registry().find<Bean>(name)) return bean;
-  const std::string hint = did_you_mean(name, context.registry().names<Bean>());
+  std::ranges::copy(context.registry().names<Bean>(), std::back_inserter(known));
+  const std::string hint = did_you_mean(name, known);
   context.diagnostics().error(
       "E0502", config.where(option), "no " + option + " '" + name + "'",
       hint.empty() ? "declare it under `beans`, or leave the option out" : hint);
@@ -351,7 +241,7 @@ Bean* bean_of(const Config& config, const std::string& option, BuildContext& con
 Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& context) {
   Options o{.rules = rules_of(config),
             .merge = merge_rule(config, {}, context),
-            .key = config.expression("correlationExpression"),
+            .correlation = config.expression("correlationExpression"),
             .predicate = config.expression("completionPredicate"),
             .size = config.expression("completionSizeExpression"),
             .timeout = config.expression("completionTimeoutExpression"),
@@ -364,11 +254,16 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
             .forces_on_stop = config.flag("forceCompletionOnStop"),
             .waits_on_stop = config.flag("completeAllOnStop"),
             .parallel = config.flag("parallelProcessing")};
-  if (!config.text("aggregationRepository").ends_with(".MemoryAggregationRepository"))
-    bean_of<MemoryAggregationRepository>(config, "aggregationRepository", context);
+  const std::string& repository = config.text("aggregationRepository");
+  const auto* const stored =
+      context.registry().find<durable::AggregationRepository>(bean_name(repository));
+  if (!stored && !repository.ends_with(".MemoryAggregationRepository"))
+    bean_of<MemoryAggregationRepository>(
+        config, "aggregationRepository", context,
+        context.registry().names<durable::AggregationRepository>());
   Diagnostics& problems = context.diagnostics();
   const AggregatorRules& rules = o.rules;
-  const bool timed = (rules.timeout + rules.interval + rules.age_max).count() > 0 || o.timeout;
+  const bool timed = o.timed();
   if (!timed && rules.size == 0 && !o.size && !o.predicate && !o.from_batch)
     problems.error("E0503", spec.where, "aggregate has no condition that completes a group",
                    "add completionSize, completionTimeout, completionInterval, "
@@ -391,6 +286,7 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
         "E0505", config.where("completionPredicate"),
         "with this strategy, the predicate sees the body of the first message only",
         "set eagerCheckCompletion for the arriving message, or read the collected bodies from ${exchangeProperty.CamelGroupedExchange}");
+  if (stored) return make_durable(std::move(o), *stored, spec, config, context);
   const bool constant = spec.find("correlationExpression")->expression.language == "constant";
   HolderFacts facts{.size = o.size ? 0 : rules.size,
                     .one_group = constant || rules.on_new_group,
@@ -399,9 +295,13 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
 }
 
 }  // namespace
+}  // namespace drom::aggregate
+
+namespace drom {
 
 void register_aggregate_step(Registry& registry) {
-  registry.add(StepInfo{"aggregate", aggregate_spec, make_aggregate, {.takes_rest = true}});
+  registry.add(
+      StepInfo{"aggregate", aggregate_spec, aggregate::make_aggregate, {.takes_rest = true}});
   register_aggregate_beans(registry);
   register_strategy_beans(registry);
 }

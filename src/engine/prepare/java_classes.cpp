@@ -17,7 +17,7 @@ constexpr Nearest kNearest[] = {
     {"ConnectionFactory", "there is no JMS; the brokers are drom.rabbitmq and drom.kafka"},
     {"Idempotent", "use drom.sqlIdempotentRepository, which survives a restart"},
     {"MessageIdRepository", "use drom.sqlIdempotentRepository"},
-    {"AggregationRepository", "`aggregate` keeps its groups in memory; see `drom doc aggregate`"},
+    {"AggregationRepository", "use drom.sqlAggregationRepository, which survives a restart"},
     {"Aggregat",
      "use a built-in strategy such as GroupedBody, or bind an AggregationStrategy in C++"},
     {"Transaction", "leave it out: `transacted` needs no manager and no policy"},

@@ -18,10 +18,29 @@ class Vm final : public Seda {
   std::string name() const override { return "vm"; }
 };
 
+// In memory, since a file would only repeat the system tests of restarts.
+class Durable final : public Connector {
+ public:
+  std::string name() const override { return "seda"; }
+  Features features() const override {
+    return {.again = true, .again_in_order = true, .bytes = true};
+  }
+  void prepare(Routes& routes, const std::string&) override {
+    routes.bean("db", "drom.sqlite", {{"file", ":memory:"}});
+  }
+  std::string source(const std::string& queue) const override {
+    return "seda:" + queue + "?durable=true&recoveryInterval=50";
+  }
+  std::string sink(const std::string& queue) const override {
+    return "seda:" + queue + "?durable=true&key=${header.key}";
+  }
+};
+
 }  // namespace
 
 void register_seda(Connectors& all) {
   all.add<Seda>("seda");
+  all.add<Durable>("seda_durable");
   all.add<Vm>("vm");
 }
 

@@ -1,0 +1,367 @@
+#include "connectors/seda/seda_durable.hpp"
+
+#include "base/moment.hpp"
+#include "durable/delivery.hpp"
+#include "durable/sql_queue.hpp"
+#include "durable/stored_message.hpp"
+#include "machines/group_ledger.hpp"
+#include "observe/samples.hpp"
+#include "spi/step_support.hpp"
+
+namespace drom::seda {
+namespace {
+
+using durable::Settlement;
+
+constexpr size_t kPollMax = 64;
+constexpr size_t kWindow = 256;
+constexpr milliseconds kWaitMax = std::chrono::hours(24);
+constexpr milliseconds kDelayMax = kWaitMax * 365 * 10'000;
+
+struct Settings {
+  durable::QueueOptions queue;
+  durable::Recovery recovery;
+  size_t consumers = 1;
+  bool cancels = false;
+  ExpressionPtr key = {}, timer_key = {}, delay = {};
+};
+
+// Where each queue of the engine is.
+struct Places {
+  struct Place {
+    durable::QueueOptions queue;  // without a database: in memory
+    int readers = 0;
+    bool built = false;  // further endpoints are computed at run time
+  };
+  std::map<std::string, Place> by_name;
+};
+
+class DurableProducer final : public Producer {
+ public:
+  explicit DurableProducer(const Settings& settings)
+      : s_(settings), database_(*s_.queue.database), writer_(s_.queue) {}
+
+  // In batches, two steps that set and cancel one timer would act in another order.
+  bool takes_batches() const override { return !s_.timer_key; }
+  std::string data_source() const override { return database_.name(); }
+  async<Result<void>> open() override {
+    Result<void> ready = co_await durable::prepare_groups(database_, s_.queue.create_table);
+    prepared_ = ready.ok();
+    co_return ready;
+  }
+
+  async<> run(Batch& batch, Scope& scope) override {
+    Result<void> ready;
+    if (!prepared_) ready = co_await open();
+    // Neighbours in one unit of work, or in none, share a trip.
+    for (size_t next = 0; next < batch.size();) {
+      std::vector<Exchange*> senders;
+      std::vector<Row> rows;
+      for (const UnitOfWork* const unit = batch[next].unit;
+           next < batch.size() && batch[next].unit == unit; ++next) {
+        Result<Row> row = ready ? row_of(batch[next], scope) : ready.error();
+        if (!row) {
+          batch[next].fail(std::move(row.error()));
+          continue;
+        }
+        rows.push_back(std::move(*row));
+        senders.push_back(&batch[next]);
+      }
+      if (!rows.empty()) co_await write(senders, std::move(rows));
+    }
+  }
+
+ private:
+  using Row = durable::QueueWriter::Row;
+
+  async<> write(const std::vector<Exchange*>& senders, std::vector<Row> rows) {
+    durable::Trip trip(database_.dialect(), durable::Trip::In::open_transaction);
+    if (s_.cancels) {
+      for (Row& row : rows) writer_.cancel(std::move(row.timer_key), trip);
+    } else {
+      writer_.insert(std::move(rows), trip);
+    }
+    const Result<std::vector<sql::Rows>> done =
+        co_await sql::execute_all(*senders.front(), database_, std::move(trip.commands));
+    for (size_t i = 0; i < senders.size(); ++i) {
+      if (!done) senders[i]->fail(done.error());
+      if (done && s_.cancels)
+        senders[i]->message.headers.set("CamelTimerCancelled", (*done)[i].affected > 0);
+    }
+    if (done && !s_.cancels) writer_.announce(senders.front()->unit);
+  }
+
+  Result<Row> row_of(Exchange& exchange, const Scope& scope) {
+    const auto value_of = [&](const ExpressionPtr& option, Value otherwise) {
+      return option ? option->evaluate(exchange, scope.eval())
+                    : Result<Value>(std::move(otherwise));
+    };
+    const Result<Value> key = value_of(s_.key, exchange.key);
+    const Result<Value> timer_key = value_of(s_.timer_key, {});
+    const Result<Value> delay = value_of(s_.delay, {});
+    for (const Result<Value>* const value : {&key, &timer_key, &delay})
+      if (!*value) return value->error();
+    const WallTime now = scope.clock.wall();
+    Row row{.id = ordered_id(now.time_since_epoch() / milliseconds(1), ids_.next()),
+            .key = key->to_text(),
+            .timer_key = timer_key->to_text()};
+    if (s_.timer_key && (row.timer_key.empty() || row.timer_key.size() > durable::kKeyBytesMax))
+      return Error(
+          ErrorKind::data,
+          "timerKey gave " + std::to_string(row.timer_key.size()) + " bytes, not 1 to 1000",
+          "use a value that every message has, such as its order number");
+    if (s_.cancels) return row;
+    if (!delay->is_null()) {
+      const Result<milliseconds> wait = time_until(*delay, now);
+      if (!wait) return Error(ErrorKind::data, "delay: " + wait.error().what, wait.error().hint);
+      row.delay = std::clamp(*wait, milliseconds(0), kDelayMax);
+    }
+    std::swap(exchange.key, row.key);
+    Result<std::string> message = durable::store_message(exchange);
+    std::swap(exchange.key, row.key);
+    if (!message) return message.error();
+    row.bytes = std::ssize(*message);
+    row.message = durable::blob(std::move(*message));
+    return row;
+  }
+
+  Settings s_;
+  sql::Database& database_;
+  durable::QueueWriter writer_;
+  Rng ids_{entropy_seed()};  // a seeded engine must not repeat the ids of its last run
+  bool prepared_ = false;
+};
+
+class DurableConsumer final : public Consumer {
+ public:
+  DurableConsumer(const Settings& settings, const Shard& shard, SampleBoard& board)
+      : s_(settings), shard_(shard), board_(board), reader_(s_.queue, shard) {}
+
+  ConsumerTraits traits() const override {
+    return {.in_flight_max = s_.consumers,
+            .keyed = true,
+            .poll_max = std::max(kPollMax, s_.consumers),
+            .window = kWindow};
+  }
+  async<Result<void>> open() override {
+    stopped_ = false;
+    const auto read = [counts = counts_](Samples& out, const Labels& labels, int) {
+      out.add(labels,
+              {{"drom_timers_pending", "Messages in a durable queue, due or not.", counts->waiting},
+               {"drom_timers_dead", "Stored messages that wait for an operator.", counts->dead},
+               {"drom_timers_lag_seconds", "For how long the oldest stored message has been due.",
+                counts->lag}});
+    };
+    board_.add(this, {.labels = {{"queue", s_.queue.name}}, .read = read});
+    return reader_.open();
+  }
+  void stop() override {
+    stopped_ = true;
+    reader_.owner().wake();
+  }
+  async<> close() override {
+    // What stays unsettled is delivered again.
+    [[maybe_unused]] const Result<void> settled = co_await write_ended();
+    ended_.clear();
+    board_.remove(this);
+    co_await reader_.close();
+  }
+
+  async<Result<Batch>> poll(size_t max) override {
+    const milliseconds pause = std::exchange(pause_, milliseconds(0));
+    if (pause.count() > 0 && !stopped_) co_await reader_.owner().wait(pause);
+    Batch batch;
+    if (stopped_) co_return batch;
+    const Result<void> settled = co_await write_ended();
+    if (!settled) co_return settled.error();
+    if (const SteadyTime began = shard_.clock.steady(); began >= count_at_) {
+      const Result<durable::GroupCounts> counts = co_await reader_.count();
+      if (!counts) co_return counts.error();
+      *counts_ = *counts;
+      count_at_ = durable::next_count(began, shard_.clock.steady());
+    }
+    Result<durable::Taken> taken = co_await reader_.take(max);
+    if (!taken) co_return taken.error();
+    pause_ = std::min(taken->next, kWaitMax);
+    for (durable::Delivery& one : taken->deliveries) {
+      Result<Exchange> exchange =
+          durable::restore_message(one.messages.empty() ? "" : one.messages[0]);
+      if (!exchange) {
+        fail(durable::unreadable(one, exchange.error()));
+        continue;
+      }
+      durable::mark(*exchange, one, s_.recovery);
+      exchange->delivery = ++last_handle_;
+      batch.push_back(std::move(*exchange));
+      one.messages.clear();
+      running_.emplace(last_handle_, std::move(one));
+    }
+    co_return batch;
+  }
+
+  bool wants(const Exchange& exchange) const override {
+    const auto at = running_.find(exchange.delivery);
+    return at != running_.end() && reader_.holds(at->second.id);
+  }
+
+  async<Result<void>> settle(std::vector<Receipt> receipts) override {
+    for (const auto& [exchange, outcome] : receipts) {
+      const auto node = running_.extract(exchange.delivery);
+      if (!node) continue;
+      if (outcome == Outcome::failed && exchange.error) {
+        fail(durable::verdict(node.mapped(), *exchange.error, s_.recovery));
+      } else {
+        const bool done = outcome == Outcome::done;
+        ended_.push_back({.id = node.mapped().id,
+                          .fate = done ? Settlement::Fate::confirmed : Settlement::Fate::released});
+      }
+    }
+    return write_ended();
+  }
+
+ private:
+  void fail(Settlement end) {
+    durable::log_failure(shard_.log, s_.queue.name, "message", end);
+    ended_.push_back(std::move(end));
+  }
+
+  async<Result<void>> write_ended() {
+    const std::vector<Settlement> ended = std::exchange(ended_, {});
+    if (ended.empty()) co_return Result<void>();
+    Result<void> written = co_await reader_.settle(ended);
+    if (!written) ended_.insert(ended_.end(), ended.begin(), ended.end());
+    reader_.owner().wake();  // later messages of these keys
+    co_return written;
+  }
+
+  Settings s_;
+  Shard shard_;
+  SampleBoard& board_;
+  durable::QueueReader reader_;
+  std::unordered_map<uint64_t, durable::Delivery> running_;
+  std::vector<Settlement> ended_;
+  std::shared_ptr<durable::GroupCounts> counts_ = std::make_shared<durable::GroupCounts>();
+  SteadyTime count_at_{};
+  milliseconds pause_{0};
+  uint64_t last_handle_ = 0;
+  bool stopped_ = false;
+};
+
+class DurableEndpoint final : public Endpoint {
+ public:
+  DurableEndpoint(Settings settings, Places::Place& place, BuildContext& context)
+      : s_(std::move(settings)), place_(place), context_(context) {}
+
+  std::string uri() const override { return s_.queue.name; }
+  Result<std::unique_ptr<Producer>> make_producer() override {
+    return std::unique_ptr<Producer>(std::make_unique<DurableProducer>(s_));
+  }
+  Result<std::unique_ptr<Consumer>> make_consumer() override {
+    if (s_.key || s_.timer_key || s_.delay)
+      return Error(ErrorKind::config, "delay, key and timerKey are options of the sender",
+                   "move them to the `to` of this queue");
+    ++place_.readers;
+    return std::unique_ptr<Consumer>(
+        std::make_unique<DurableConsumer>(s_, context_.shard(), SampleBoard::of(context_)));
+  }
+  Result<void> verify() const override {
+    place_.built = true;
+    if (place_.readers <= 1) return {};
+    return Error(
+        ErrorKind::config, "several routes read the durable queue '" + uri() + "'",
+        "raise concurrentConsumers, or use an outbox with subscribers to give each a copy");
+  }
+
+ private:
+  Settings s_;
+  Places::Place& place_;
+  BuildContext& context_;
+};
+
+Result<void> check_options(const Config& config, bool is_durable) {
+  if (!is_durable) {
+    for (const std::string name : {"delay", "key", "timerKey", "operation", "dataSource", "lease",
+                                   "createTable", "recoveryInterval", "maximumRedeliveries"})
+      if (config.given(name))
+        return Error(ErrorKind::config, name + " needs a durable queue",
+                     "set durable=true on all endpoints of the queue");
+    return {};
+  }
+  const auto refuse = [](const std::string& name) {
+    return Error(
+        ErrorKind::config, name + " does not apply to a durable queue",
+        "leave it out: the queue has no limit, gives no reply, keeps each message for one route, and joins transactions");
+  };
+  for (const char* const name : {"multipleConsumers", "purgeWhenStopping", "discardWhenFull",
+                                 "failIfNoConsumers", "discardIfNoConsumers"})
+    if (config.flag(name)) return refuse(name);
+  if (config.given("size")) return refuse("size");
+  if (!config.flag("transacted")) return refuse("transacted=false");
+  if (config.given("waitForTaskToComplete") && config.text("waitForTaskToComplete") != "Never")
+    return refuse("waitForTaskToComplete");
+  if (config.text("operation") == "cancel" && !config.has("timerKey"))
+    return Error(ErrorKind::config, "operation=cancel needs a timerKey",
+                 "give the one that the timer was set with");
+  return {};
+}
+
+}  // namespace
+
+void add_durable_options(ConfigSpec& spec) {
+  spec.options.insert(
+      spec.options.end(),
+      {option(
+           "durable", OptionType::boolean,
+           "Keeps the queue in a database; set it on all its endpoints. The options below need it.",
+           "false"),
+       option("delay", OptionType::expression,
+              "To: when the message is due, as a duration or a moment.", "", "15m"),
+       option("key", OptionType::expression,
+              "To: messages with the same key keep their order; by default the key of the source."),
+       option("timerKey", OptionType::expression,
+              "To: replaces the waiting message with this key, and allows to cancel it."),
+       enum_option(
+           "operation", {"send", "cancel"},
+           "To: cancel deletes the waiting message of timerKey, and sets the header CamelTimerCancelled.",
+           "send"),
+       bounded(option("recoveryInterval", OptionType::duration,
+                      "From: the wait before a failed message comes again.", "5s"),
+               1, kWaitMax.count()),
+       bounded(
+           option("maximumRedeliveries", OptionType::integer,
+                  "From: a message is dead when this many redeliveries have failed. 0: no limit.",
+                  "0"),
+           0, INT32_MAX)});
+  durable::add_queue_options(spec);
+}
+
+Result<std::unique_ptr<Endpoint>> make_durable(const std::string& name, const Config& config,
+                                               BuildContext& context) {
+  const std::string uri = "seda:" + name;
+  const auto [at, is_new] =
+      context.shared<Places>(std::make_shared<Places>).by_name.try_emplace(name);
+  Places::Place& place = at->second;
+  // A target that a message names cannot have options.
+  Result<durable::QueueOptions> queue = place.built ? place.queue : durable::QueueOptions();
+  if (config.flag("durable")) queue = durable::read_queue_options(uri, config, context.registry());
+  if (!queue) return queue.error();
+  if (is_new) place.queue = *queue;
+  if (const Result<void> fits = check_options(config, queue->database != nullptr); !fits)
+    return fits.error();
+  if (place.queue.database != queue->database)
+    return Error(ErrorKind::config, "the endpoints of '" + uri + "' disagree on where the queue is",
+                 "set durable=true and the same dataSource on all of them");
+  if (!queue->database) return std::unique_ptr<Endpoint>();
+  Settings settings{.queue = *queue,
+                    .recovery = {.interval = config.duration("recoveryInterval"),
+                                 .redeliveries_max = config.integer("maximumRedeliveries")},
+                    .consumers = static_cast<size_t>(config.integer("concurrentConsumers")),
+                    .cancels = config.text("operation") == "cancel",
+                    .key = config.expression("key"),
+                    .timer_key = config.expression("timerKey"),
+                    .delay = config.expression("delay")};
+  return std::unique_ptr<Endpoint>(
+      std::make_unique<DurableEndpoint>(std::move(settings), place, context));
+}
+
+}  // namespace drom::seda

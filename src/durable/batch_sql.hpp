@@ -1,0 +1,46 @@
+// Builds and runs the statements of one trip to the tables of groups and timers. Event loop thread.
+#pragma once
+
+#include "durable/tables.hpp"
+
+namespace drom::durable {
+
+// drom_group, drom_group_member and drom_timer.
+std::vector<Table> group_tables();
+async<Result<void>> prepare_groups(sql::Database& database, bool create);
+
+// A statement with a list: `item`, whose parameters are written as ?, is repeated with commas.
+struct ListSql {
+  std::string before;
+  std::string item = "?";
+  std::string after = ")";
+};
+
+class Trip {
+ public:
+  enum class In : uint8_t { own_transaction, open_transaction };
+  explicit Trip(sql::Dialect dialect, In in = In::own_transaction);
+
+  void add(std::string text, List params) {
+    commands.push_back({std::move(text), std::move(params)});
+  }
+  // `first` are the parameters of `before`. Lists have few lengths, since each is prepared.
+  void add(const ListSql& text, const List& first, List items);
+  // The rows of all statements in a row. Outside of a transaction, so SQLite's writer stays free.
+  async<Result<std::vector<List>>> read(sql::Database& database);
+
+  std::vector<sql::Command> commands;
+
+ private:
+  sql::Dialect dialect_;
+};
+
+// The table for a statement that locks rows by primary key. MySQL would scan a small table, and so
+// wait for the rows of unrelated transactions.
+std::string by_key(const sql::Syntax& syntax, const std::string& table);
+std::string delete_from(const sql::Syntax& syntax, const std::string& table);
+// The end of an INSERT that overwrites these columns of an existing row.
+std::string overwrite(const sql::Syntax& syntax, const char* key,
+                      std::initializer_list<const char*> columns);
+
+}  // namespace drom::durable

@@ -1,0 +1,141 @@
+#include "durable/operate.hpp"
+
+#include "config/secrets.hpp"
+#include "durable/batch_sql.hpp"
+#include "durable/stored_message.hpp"
+#include "machines/group_ledger.hpp"
+#include "model/header_nature.hpp"
+
+namespace drom::durable {
+namespace {
+
+constexpr const char* kHeadState = "(CASE WHEN size > 0 THEN 'open' ELSE 'closed' END)";
+constexpr const char* kRowState =
+    "(CASE WHEN due_at IS NULL THEN 'dead' WHEN owner IS NOT NULL THEN 'running' WHEN blocks IS NOT "
+    "NULL THEN 'retrying' WHEN due_at > {now} THEN 'waiting' ELSE 'due' END)";
+constexpr const char* kAll = R"((
+SELECT name, id, correlation, {head_state} AS state, size, {now} - nullif(opened_at, 0) AS age_ms,
+  NULL AS due_in_ms, 0 AS failures, NULL AS last_error FROM drom_group WHERE {heads}
+UNION ALL SELECT name, id, correlation, {row_state}, size, {now} - created_at, due_at - {now},
+  failures, last_error FROM drom_timer WHERE {rows}) AS a)";
+
+// {heads} and {rows} are the selection in drom_group and drom_timer.
+sql::Command command(const sql::Database& database, const Selection& selection, std::string text) {
+  sql::Command out;
+  std::string where = selection.timers ? "name LIKE '%:%'" : "name NOT LIKE '%:%'";
+  const auto require = [&](const char* column, Value value) {
+    if (value.raw().empty()) return;
+    out.params.push_back(std::move(value));
+    where += std::string(" AND ") + column + " = $" + std::to_string(out.params.size());
+  };
+  require("name", selection.name);
+  require("correlation", blob(selection.key));
+  require("{state}", selection.state);
+  require("id", selection.id);
+  out.sql = statement(sql::Syntax::of(database.dialect()), std::move(text),
+                      {{"all", kAll},
+                       {"heads", sql::fill(where, {{"state", kHeadState}})},
+                       {"rows", sql::fill(where, {{"state", kRowState}})},
+                       {"head_state", kHeadState},
+                       {"row_state", kRowState},
+                       {"limit", std::to_string(selection.limit)}});
+  return out;
+}
+
+Value shown(std::string_view stored) {
+  const Result<Exchange> exchange = restore_message(stored);
+  if (!exchange) return exchange.error().what;
+  Object headers, out;
+  for (const auto& [name, value] : exchange->message.headers) {
+    const bool secret = nature_of(name) == HeaderNature::credential || is_secret_name(name);
+    headers.append(name, secret ? Value("xxxxx") : value);
+  }
+  out.append("body", exchange->message.body);
+  out.append("headers", std::move(headers));
+  return out;
+}
+
+// One row at a time, in a transaction with its members. The row is checked again, because a process
+// can have changed it since it was read.
+async<Result<int64_t>> discard(sql::Database& database, const Selection& selection, bool heads) {
+  std::string from = heads ? " FROM drom_group WHERE {heads}" : " FROM drom_timer WHERE {rows}";
+  if (!heads && selection.state != "running") from += " AND owner IS NULL";
+  const std::string columns =
+      heads ? "SELECT id, name, correlation" : "SELECT id, name, correlation, seq";
+  const Result<sql::Rows> found =
+      co_await database.run(command(database, selection, columns + from));
+  if (!found) co_return found.error();
+  int64_t count = 0;
+  for (const List& row : found->rows) {
+    Selection one = selection;
+    one.id = row[0].raw();
+    one.name = row[1].raw();
+    one.key = row[2].raw();
+    const std::string text = "DELETE" + from + (heads ? "" : " AND seq = " + row[3].to_text());
+    UnitOfWork unit;
+    Exchange member;
+    member.unit = &unit;
+    Result<sql::Rows> done = co_await sql::run(member, database, command(database, one, text));
+    if (done && done->affected > 0) {
+      ++count;
+      List id{one.id};
+      done = co_await sql::execute(
+          member, database, "DELETE FROM drom_group_member WHERE group_id = $1", std::move(id));
+    }
+    if (!done) co_return done.error();
+    const Result<void> committed = co_await unit.commit();
+    if (!committed) co_return committed.error();
+  }
+  co_return count;
+}
+
+}  // namespace
+
+async<Result<sql::Rows>> summarize(sql::Database& database, Selection selection) {
+  return database.run(command(
+      database, selection,
+      "SELECT name, state, count(*) AS count, sum(size) AS messages, max(size) AS biggest, max(age_ms) "
+      "AS oldest_ms, min(due_in_ms) AS due_in_ms FROM {all} GROUP BY name, state ORDER BY name, state"));
+}
+
+async<Result<sql::Rows>> list(sql::Database& database, Selection selection) {
+  Result<sql::Rows> rows = co_await database.run(
+      command(database, selection, "SELECT * FROM {all} ORDER BY name, id LIMIT {limit}"));
+  if (!rows) co_return rows;
+  rows->columns[2] = "key";
+  for (List& row : rows->rows) row[2] = Bytes::received(Bytes(std::string(row[2].raw())));
+  co_return rows;
+}
+
+async<Result<List>> messages(sql::Database& database, Selection selection) {
+  const std::string text =
+      selection.timers
+          ? "SELECT message FROM drom_timer WHERE id = $1 LIMIT $2"
+          : "SELECT message FROM drom_group_member WHERE group_id = $1 ORDER BY seq LIMIT $2";
+  List params{selection.id, selection.limit};
+  const Result<sql::Rows> rows = co_await database.execute(text, std::move(params));
+  if (!rows) co_return rows.error();
+  List out;
+  for (const List& row : rows->rows) out.push_back(shown(row[0].raw()));
+  co_return out;
+}
+
+async<Result<int64_t>> repair(sql::Database& database, Selection selection, Repair action) {
+  if (action == Repair::discard) {
+    Result<int64_t> heads = co_await discard(database, selection, true);
+    if (!heads) co_return heads;
+    Result<int64_t> rows = co_await discard(database, selection, false);
+    if (rows) *rows += *heads;
+    co_return rows;
+  }
+  const std::string text =
+      action == Repair::complete
+          ? "UPDATE drom_group SET idle_at = " + std::to_string(kCompletionAsked) +
+                ", wake_at = 1 WHERE {heads} AND size > 0"
+          : "UPDATE drom_timer SET due_at = {now}, failures = 0 WHERE {rows} AND owner IS NULL AND (due_at IS NULL OR due_at > {now})";
+  const Result<sql::Rows> done = co_await database.run(command(database, selection, text));
+  if (!done) co_return done.error();
+  co_return done->affected;
+}
+
+}  // namespace drom::durable

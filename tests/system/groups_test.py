@@ -1,0 +1,243 @@
+"""Stored groups and timers in real processes, on each database, and their commands. Argument: the program."""
+import concurrent.futures
+import itertools
+import json
+import os
+import pathlib
+import re
+import subprocess
+import sys
+import unittest
+import urllib.parse
+import uuid
+
+from durable_nodes import Cluster, Node, available
+from service import data_folder, free_port
+
+PROGRAM = sys.argv.pop(1)
+ROUTES = """
+- beans:
+    - {name: joined, type: drom.joinedText, properties: {delimiter: ","}}
+    - name: groups
+      type: drom.sqlAggregationRepository
+      properties: {lease: "{{lease:1h}}", recoveryInterval: 10, maximumRedeliveries: 1, createTable: "{{create:true}}"}
+- from: {uri: "platform-http:/up", steps: [setBody: {constant: up}]}
+- from:
+    uri: platform-http:/add
+    steps:
+      - aggregate:
+          correlationExpression: {header: key}
+          aggregationStrategy: joined
+          aggregationRepository: groups
+          completionSizeExpression: {constant: "{{size:3}}"}
+          completionTimeout: "{{timeout:1d}}"
+          forceCompletionOnStop: "{{force:false}}"
+          completeAllOnStop: "{{wait:false}}"
+          steps:
+            - log: "got <${body}> ${header.CamelDeliveryId} again=${header.CamelRedelivered}"
+            - delay: {constant: "{{work:0}}"}
+            - validate: {simple: "${body} != '{{bad:}}'"}
+- from:
+    uri: platform-http:/set
+    steps: [to: "seda:later?durable=true&delay=${header.in}&timerKey=${header.key}&createTable={{create:true}}"]
+- from:
+    uri: "seda:later?durable=true&lease={{lease:1h}}&createTable={{create:true}}"
+    steps: [log: "got <${body}> ${header.CamelDeliveryId} again="]
+"""
+
+
+class Case(unittest.TestCase):
+    kind, routes = "sqlite", ROUTES
+
+    def setUp(self):
+        if not available(self.kind):
+            self.skipTest("no server")
+        self.cluster = self.enterContext(Cluster(PROGRAM, self.kind, self.routes))
+
+    def start(self, **properties):
+        node = Node(self.cluster, **properties)
+        self.cluster.until(lambda: node.process.poll() or node.request("/up")[0] == 200, "the start", 0.02)
+        self.assertIsNone(node.process.poll(), self.cluster.log())
+        return node
+
+    def add(self, node, key, bodies, path="/add", **headers):
+        for body in bodies:
+            self.assertEqual(node.request(f"{path}?key={key}", body, headers)[0], 200, self.cluster.log())
+
+    def deliveries(self):
+        return re.findall(r"got <(.*)> (\w+) again=(\w*)", self.cluster.log())
+
+    def delivered(self):
+        self.cluster.until(self.cluster.is_empty, "all is delivered")
+        return [body for body, _, _ in self.deliveries()]
+
+    def rows(self, *arguments):
+        done = self.cluster.drom(*arguments, "--json")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        return [json.loads(line) for line in done.stdout.splitlines()]
+
+
+class Sqlite(Case):
+    def test_a_kill_leaves_open_groups_open_and_repeats_the_running_one_under_its_id(self):
+        node = self.start(work="1h", lease="2s")
+        self.add(node, 1, "abcde")
+        self.cluster.until(self.deliveries, "the first delivery")
+        node.kill()
+        self.add(self.start(), 1, "f")
+        self.assertEqual(self.delivered(), ["a,b,c", "a,b,c", "d,e,f"])
+        first, second, third = self.deliveries()
+        self.assertEqual((first[1], first[2], second[2], third[2]), (second[1], "", "true", ""))
+
+    def test_parallel_arrivals_on_three_nodes_fill_each_group_once(self):
+        nodes = [self.start(size=21) for _ in range(3)]
+        with concurrent.futures.ThreadPoolExecutor(12) as pool:
+            list(pool.map(lambda n: self.add(nodes[n % 3], n % 2, [str(n)]), range(210)))
+        groups = [[int(n) for n in body.split(",")] for body in self.delivered()]
+        self.assertEqual([(len(group), len({n % 2 for n in group})) for group in groups], [(21, 1)] * 10)
+        self.assertEqual(sorted(itertools.chain(*groups)), list(range(210)))
+        self.assertEqual([node.stop() for node in nodes], [0] * 3)
+
+    def test_keys_compare_exactly_and_a_stop_can_complete_all(self):
+        node = self.start(force="true")
+        keys = ["a", "A", "a%20", "%C3%A4", "%F0%9F%90%AB", "%5Cx61", "'", "k" * 1000]
+        for n, key in enumerate(keys):
+            self.add(node, key, [str(n)])
+        self.assertEqual(node.request("/add?key=" + "k" * 1001, "x")[0], 400)
+        self.assertEqual({row["key"] for row in self.rows("groups", "list")}, set(map(urllib.parse.unquote, keys)))
+        self.assertEqual(node.stop(), 0)
+        self.assertEqual(sorted(self.delivered()), list("01234567"))
+
+    def test_an_operator_sees_and_repairs(self):
+        self.assertIn("drom groups init", self.start_without_tables())
+        self.assertEqual(self.cluster.drom("groups", "init", "--apply").returncode, 0)
+        port = free_port()
+        node = self.start(create="false", bad="a,b,c", **{"drom.management.port": port})
+        self.add(node, 1, "abcd", Authorization="Bearer hush")
+        self.add(node, 2, "xy")
+        for key, bodies in ((1, "st"), (2, "u")):
+            self.add(node, key, bodies, "/set", **{"in": "7d"})
+        wanted = (r"drom_groups_dead{.*} 1\n", r"drom_groups_pending_messages{.*} 3\n", r"drom_timers_pending{.*} 2\n")
+        self.cluster.until(lambda: all(re.search(line, node.request("/metrics", port=port)[1]) for line in wanted), "metrics")
+        self.assertEqual(node.stop(), 0)
+        self.assertEqual([(row["state"], row["count"], row["messages"]) for row in self.rows("groups", "status")],
+                         [("dead", 1, 3), ("open", 2, 3)])
+        [dead] = self.rows("groups", "show", "--state", "dead")
+        self.assertEqual(([one["body"] for one in dead["messages"]], dead["failures"]), (list("abc"), 2))
+        self.assertNotIn("Authorization", dead["messages"][0]["headers"])
+        self.assertRegex(self.cluster.drom("timers", "list", "--name", "later").stdout, r"seda:later +\w+ +1 +waiting .* 6d23h")
+        for command, code in ((["discard"], 64), (["discard", "--all", "--key", ""], 64), (["retry", "--key", "9"], 1)):
+            self.assertEqual(self.cluster.drom("groups", *command).returncode, code)
+        for command in (f"groups retry {dead['id']}", "groups discard --key 2", "groups complete --all",
+                        "timers cancel --key 2", "timers retry --key 1"):
+            self.assertEqual(self.rows(*command.split()), [{"changed": 1}], command)
+        self.start()
+        self.assertEqual(sorted(self.delivered()), ["a,b,c"] * 3 + ["d", "t"])
+
+    def start_without_tables(self):
+        self.assertEqual(Node(self.cluster, create="false").process.wait(), 78)
+        return self.cluster.log()
+
+
+class Postgres(Sqlite):
+    kind = "postgres"
+
+
+class MariaDb(Sqlite):
+    kind = "mysql"
+
+
+class Faults(Case):
+    def test_a_stop_can_wait_for_timeouts(self):
+        node = self.start(wait="true", timeout="500ms")
+        self.add(node, 1, "a")
+        self.assertEqual(node.stop(), 0)
+        self.assertEqual(self.delivered(), ["a"])
+
+    def test_a_damaged_group_is_dead_and_the_next_goes_on(self):
+        node = self.start()
+        self.add(node, 1, "ab")
+        self.cluster.sql("DELETE FROM drom_group_member WHERE seq = 0")
+        self.add(node, 1, "cdef")
+        self.cluster.until(self.deliveries, "the next group")
+        self.assertEqual(self.deliveries()[0][0], "d,e,f")
+        self.assertIn("2 of its 3 messages", self.rows("groups", "list", "--state", "dead")[0]["last_error"])
+
+    def test_a_broken_repository_refuses_messages_and_is_not_ready(self):
+        port = free_port()
+        node = self.start(**{"drom.management.port": port})
+        self.cluster.sql("ALTER TABLE drom_group RENAME TO away")
+        self.assertGreaterEqual(node.request("/add?key=1", "x")[0], 500)
+
+        def health():
+            return node.request("/health/ready", port=port)
+
+        self.cluster.until(lambda: re.search(r'"groups:groups",\s*"status":\s*"DOWN"', health()[1]), "not ready")
+        self.cluster.sql("ALTER TABLE away RENAME TO drom_group")
+        self.cluster.until(lambda: health()[0] == 200, "ready")
+        self.add(node, 1, "abc")
+        self.assertEqual(self.delivered(), ["a,b,c"])
+
+
+@unittest.skipUnless("DROM_TEST_RABBITMQ" in os.environ or "DROM_CI" in os.environ, "no broker")
+class RabbitMq(Case):
+    routes = ROUTES[:ROUTES.rindex("steps:")] + """steps: [to: "rabbitmq:amq.direct?routingKey={{queue}}"]
+- beans: [{name: broker, type: drom.rabbitmq, properties: {addresses: "{{broker}}"}}]
+- from:
+    uri: "rabbitmq:amq.direct?queues={{queue}}&routingKey={{queue}}&arg.queue.x-expires=600000"
+    steps: [log: "got <${body}> broker again="]
+"""
+
+    def test_a_delayed_message_reaches_the_broker_after_a_kill(self):
+        place = {"queue": uuid.uuid4().hex, "broker": urllib.parse.urlsplit(os.environ["DROM_TEST_RABBITMQ"]).netloc.split("@")[1]}
+        node = self.start(**place)
+        self.add(node, 1, ["late"], "/set", **{"in": "1d"})
+        self.add(node, 2, ["soon"], "/set", **{"in": "1s"})
+        node.kill()
+        self.start(**place)
+        self.cluster.until(self.deliveries, "the delivery")
+        self.assertEqual(self.deliveries()[0][0], "soon")
+
+
+class Files(unittest.TestCase):
+    def drom(self, verb, name, text):
+        path = pathlib.Path(self.enterContext(data_folder()), name)
+        path.write_text(text)
+        return subprocess.run([PROGRAM, verb, path], cwd=path.parent, capture_output=True, text=True, check=False)
+
+    def test_the_tests_of_groups_in_memory_pass_with_a_repository(self):
+        text = (pathlib.Path(__file__).parents[1] / "routes/aggregate_test.yaml").read_text()
+        numbers = itertools.count()
+        text = re.sub(r" *aggregationRepository: memory\n", "", text)
+        text = re.sub(r"(\n +|, )aggregationStrategy", lambda m: f"{m[1]}aggregationRepository: r{next(numbers)}{m[0]}", text)
+        beans = "".join(f", {{name: r{n}, type: drom.sqlAggregationRepository}}" for n in range(next(numbers)))
+        text = text.replace("|\n", f"|\n  - beans: [{{name: db, type: drom.sqlite, properties: {{file: ':memory:'}}}}{beans}]\n", 1)
+        # SQLite's clock also runs in real time, which must not matter.
+        text = re.sub(r"(\d)s\n", r"\1h\n", text).replace("\n    expect: { mocks", "\n      - advance: 1m\n    expect: { mocks")
+        # Closed keys and bytes are counted in another way; durable_test.yaml has those cases.
+        text = re.sub(r"  - name: (a discarded group closes|a message over a limit).*\n(    .*\n)+", "", text)
+        done = self.drom("test", "stored_test.yaml", text)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_mistakes_are_refused_before_the_start(self):
+        step = ("aggregate: {correlationExpression: {header: k}, aggregationStrategy: String, completionSize: 2, "
+                "aggregationRepository: groups, steps: [log: x]}")
+        durable = "seda:a?durable=true&dataSource=one"
+        for steps, finding in (("to: 'seda:a?delay=1s'", "delay needs a durable queue"),
+                               (f"to: '{durable}', to: 'seda:a'", "disagree on where"),
+                               (f"to: '{durable}&size=5'", "size does not apply"),
+                               (f"to: '{durable}&operation=cancel'", "needs a timerKey"),
+                               (f"{step}, {step}", "belong to the step at"),
+                               (step.replace("groups", "grups"), "'groups'"),
+                               (f"transacted: {{}}, to: '{durable}', {step}", "'two'")):
+            done = self.drom("validate", "routes.yaml", f"""
+- beans:
+    - {{name: one, type: drom.sqlite, properties: {{file: one}}}}
+    - {{name: two, type: drom.sqlite, properties: {{file: two}}}}
+    - {{name: groups, type: drom.sqlAggregationRepository, properties: {{dataSource: two}}}}
+- from: {{uri: "direct:in", steps: [{steps}]}}""")
+            self.assertEqual(done.returncode, 78, steps)
+            self.assertIn(finding, done.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
