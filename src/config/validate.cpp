@@ -266,6 +266,7 @@ class ConfigBuilder {
     }
     if (text && !written.data) text = read_resource(std::move(*text), spec.where, diagnostics_);
     if (text) entry.expression = compile(option, spec, *text);
+    entry.text = std::move(text).value_or("");
     return entry.expression != nullptr;
   }
 

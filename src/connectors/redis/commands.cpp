@@ -118,7 +118,8 @@ class RequestWriter {
       command_.add(std::to_string(need_list("keys").size() + 1));
     } else if (word[0] < 'a') {
       command_.add(word);
-    } else if (word == "keys" || word == "fields" || (word == "values" && info_.name == "GEODIST")) {
+    } else if (word == "keys" || word == "fields" ||
+               (word == "values" && info_.name == "GEODIST")) {
       const List items = need_list(word);
       for (const Value& item : items) put(item);
       // Redis refuses these commands with an empty list, but Spring accepts them.
@@ -149,7 +150,7 @@ class RequestWriter {
   const Exchange& exchange_;
   const EvalScope& scope_;
   Command command_{info_.name};
-  Request out_{std::make_shared<Call>(), info_.shape};
+  Request out_{std::make_shared<Call>(), info_.shape, arguments_.options.empty()};
   std::optional<Error> problem_;
   bool keyed_ = false;
   bool empty_ = false;
@@ -246,6 +247,7 @@ Result<void> take_reply(const Request& request, Serializer serializer, Message& 
     message.headers.set("redis.id", std::move(reply.text));
     return {};
   }
+  if (reply.is_nil() && request.nil_keeps_body) return {};
   // The body is set in any case: an error handler can keep a value that was popped.
   message.body = shaped(reply, request.shape);
   message.answer = true;

@@ -9,9 +9,9 @@ namespace drom::redis {
 
 // What a reply makes of the body.
 enum class Shape : uint8_t {
-  none,    // the body stays
-  id,      // the body stays; header redis.id
-  plain,   // text, integer, null, or a list of these
+  none,   // the body stays
+  id,     // the body stays; header redis.id
+  plain,  // text, integer, null, or a list of these
   flag,
   number,
   upper,
@@ -61,6 +61,7 @@ const Value* camel_header(const Exchange& exchange, std::string_view name);
 struct Request {
   CallPtr call;  // null: there is nothing to send
   Shape shape = Shape::none;
+  bool nil_keeps_body = false;  // as in Camel, whose endpoints have no arguments as options
 };
 // Errors: data.
 Result<Request> make_request(const CommandInfo& command, const Arguments& arguments,

@@ -35,10 +35,11 @@ class Socket final : public Connection, public std::enable_shared_from_this<Sock
         socket_(shard.io),
         reader_(server_.reply_bytes_max),
         alarm_(shard.clock.make_alarm()),
-        heard_(shard.clock.steady()) {}
+        heard_(shard.clock.steady()) {
+    note_waiting();
+  }
 
   void start() {
-    note_waiting();
     // The completion handlers keep this object alive.
     const auto keep = [self = shared_from_this()](const std::exception_ptr&) {};
     asio::co_spawn(shard_.io, connect(), keep);
@@ -321,7 +322,8 @@ class Socket final : public Connection, public std::enable_shared_from_this<Sock
 std::shared_ptr<Connection> Connection::open(const Shard& shard, const Server& server,
                                              const Address& address, Events events) {
   auto out = std::make_shared<Socket>(shard, server, address, std::move(events));
-  out->start();
+  // No event must come before the caller has the connection.
+  asio::post(shard.io, [out] { out->start(); });
   return out;
 }
 

@@ -44,6 +44,7 @@ struct SourceOptions {
 std::unique_ptr<Consumer> make_subscriber(SourceOptions options, BuildContext& context);
 std::unique_ptr<Consumer> make_queue_consumer(SourceOptions options, BuildContext& context);
 
+void register_aggregation_repository(Registry& registry);
 void register_idempotent_repository(Registry& registry);
 
 }  // namespace drom::redis

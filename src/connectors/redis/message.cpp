@@ -4,6 +4,7 @@
 
 #include "base/utf8.hpp"
 #include "model/typed_body.hpp"
+#include "spi/unreadable.hpp"
 
 namespace drom::redis {
 namespace {
@@ -46,7 +47,7 @@ Result<void> check_readable(std::string_view data, Serializer serializer) {
 
 void set_body(Exchange& exchange, Bytes data, Serializer serializer) {
   const Result<void> readable = check_readable(data.view(), serializer);
-  if (!readable) exchange.fail(readable.error());
+  if (!readable) fail_unreadable(exchange, readable.error());
   exchange.message.body = Bytes::received(std::move(data));
 }
 
@@ -75,9 +76,10 @@ void read_fields(Exchange& exchange, const std::shared_ptr<const Reply>& fields,
   }
   message.body = Bytes::received(Bytes(fields, body.text));
   if (fields->items.size() > 2 * kHeadersMax)
-    return exchange.fail(Error(
-        ErrorKind::data, "the entry has more than " + std::to_string(kHeadersMax) + " headers",
-        "set bodyField to a name that it lacks, to read it as a map"));
+    return fail_unreadable(
+        exchange, Error(ErrorKind::data,
+                        "the entry has more than " + std::to_string(kHeadersMax) + " headers",
+                        "set bodyField to a name that it lacks, to read it as a map"));
   for (size_t i = 0; i < fields->items.size(); i += 2) {
     std::string_view name = (*fields)[i].text;
     if (name == body_field) continue;

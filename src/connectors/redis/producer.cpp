@@ -245,7 +245,7 @@ class RedisProducer final : public Producer {
 Result<void> check_target(const CommandInfo& command, const TargetOptions& options) {
   const std::string name(command.name);
   if (command.effect == Effect::refused)
-    return misuse("a route cannot send " + name + ", here as in Camel", std::string(command.syntax));
+    return misuse("a route cannot send " + name, std::string(command.syntax));
   if (command.effect == Effect::source)
     return misuse(name + " belongs in `from`", "send with PUBLISH, XADD or RPUSH");
   if (command.effect == Effect::surveys && options.access.server.topology == Topology::cluster)

@@ -157,8 +157,9 @@ class Session : public std::enable_shared_from_this<Session> {
     if (hopeless && !o_.dead_letter_key.empty())
       return dead_.push_back({number, queue_->dead_letter(*item.entry, error)});
     if (hopeless && !std::exchange(state_->warned, true))
-      warn("a failing message is repeated without end; set deadLetterKey, or give the route a "
-           "dead letter channel");
+      warn(
+          "a failing message is repeated without end; set deadLetterKey, or give the route a "
+          "dead letter channel");
     if (!outage) ++item.entry->deliveries;
     const milliseconds delay = std::min(o_.retry_delay * (int64_t{1} << item.failures),
                                         std::max(o_.retry_delay, kRetryDelayMax));
@@ -188,7 +189,8 @@ class Session : public std::enable_shared_from_this<Session> {
         largest = std::max(largest, item.bytes);
         backlog_.add(state_->last_number, entry->key);
       }
-      count = std::clamp<size_t>(std::min(count * 4, reply_bytes / largest), 1, o_.prefetch / 2 + 1);
+      count =
+          std::clamp<size_t>(std::min(count * 4, reply_bytes / largest), 1, o_.prefetch / 2 + 1);
       changed_->ring();
     }
   }
@@ -275,11 +277,14 @@ SampleSource samples_of(const SourceOptions& options, std::shared_ptr<SourceStat
   const auto read = [state, key = options.key](Samples& out, const Labels& source, int nth) {
     Labels labels = {source.front(), {"nth", std::to_string(nth)}};
     out.add(labels,
-            {{"drom_redis_claimed_total", "Messages that another consumer had abandoned.", state->claimed},
-             {"drom_redis_lost_total", "Pending entries that were deleted from the stream.", state->lost},
+            {{"drom_redis_claimed_total", "Messages that another consumer had abandoned.",
+              state->claimed},
+             {"drom_redis_lost_total", "Pending entries that were deleted from the stream.",
+              state->lost},
              {"drom_redis_dead_letters_total", "Messages moved to deadLetterKey.", state->dead}});
     labels.insert(labels.end(), {{"topic", key}, {"partition", "0"}});
-    out.add(labels, {{"drom_source_lag", "Records of a partition that are there and not done.", state->lag}});
+    out.add(labels, {{"drom_source_lag", "Records of a partition that are there and not done.",
+                      state->lag}});
   };
   return {.labels = {{"source", options.uri}}, .read = read};
 }

@@ -12,24 +12,40 @@ constexpr int64_t kDayMs = 86'400'000;
 std::vector<OptionSpec> own_options() {
   using enum OptionType;
   return {
-      option("transacted", boolean, "To: whether a write inside `transacted` can wait for the commit.", "true"),
+      option("transacted", boolean,
+             "To: whether a write inside `transacted` can wait for the commit.", "true"),
       option("bodyField", text, "The field of a stream entry that holds the body.", "body"),
       option("channels", list, "From: the channels or patterns to subscribe to.", "", "news,sport"),
       option("group", text, "From: the consumer group of a stream.", "", "shipping"),
       option("consumerName", text,
              "From: the name under which unfinished messages are kept, and resumed after a "
              "restart; by default the host name and the route id."),
-      enum_option("autoOffsetReset", {"earliest", "latest"}, "From: where a new group starts.", "earliest"),
-      option("keyField", text, "From: stream entries keep their order if this field is equal.", std::string(kKeyField)),
+      enum_option("autoOffsetReset", {"earliest", "latest"}, "From: where a new group starts.",
+                  "earliest"),
+      option("keyField", text, "From: stream entries keep their order if this field is equal.",
+             std::string(kKeyField)),
       option("trim", boolean, "From: deletes entries that all groups have acknowledged.", "false"),
-      enum_option("side", {"LEFT", "RIGHT"}, "From: the end of the list to take from; RIGHT if writers use LPUSH.", "LEFT"),
-      bounded(option("concurrentConsumers", integer, "From: messages that run at once.", "1"), 1, 1000),
-      bounded(option("prefetchCount", integer, "From: the most unacknowledged messages.", "250"), 1, 10'000),
-      bounded(option("claimIdle", duration, "From: how long a consumer can be silent before others take its messages.", "30s"), 100, kDayMs),
-      bounded(option("requeueDelay", duration, "From: the pause before a failed message runs again; it doubles up to 30s.", "1s"), 1, kDayMs),
-      option("deadLetterKey", text, "From: the stream or list for messages that cannot succeed.", "", "orders.dead"),
-      bounded(option("maxDeliveries", integer, "From: the delivery whose failure moves a message to deadLetterKey.", "5"), 1, INT32_MAX),
-      enum_option("bridgeErrorHandler", {"false"}, "Only false: a source logs its own errors and reconnects."),
+      enum_option("side", {"LEFT", "RIGHT"},
+                  "From: the end of the list to take from; RIGHT if writers use LPUSH.", "LEFT"),
+      bounded(option("concurrentConsumers", integer, "From: messages that run at once.", "1"), 1,
+              1000),
+      bounded(option("prefetchCount", integer, "From: the most unacknowledged messages.", "250"), 1,
+              10'000),
+      bounded(
+          option("claimIdle", duration,
+                 "From: how long a consumer can be silent before others take its messages.", "30s"),
+          100, kDayMs),
+      bounded(
+          option("requeueDelay", duration,
+                 "From: the pause before a failed message runs again; it doubles up to 30s.", "1s"),
+          1, kDayMs),
+      option("deadLetterKey", text, "From: the stream or list for messages that cannot succeed.",
+             "", "orders.dead"),
+      bounded(option("maxDeliveries", integer,
+                     "From: the delivery whose failure moves a message to deadLetterKey.", "5"),
+              1, INT32_MAX),
+      enum_option("bridgeErrorHandler", {"false"},
+                  "Only false: a source logs its own errors and reconnects."),
   };
 }
 
@@ -90,8 +106,9 @@ class RedisEndpoint final : public Endpoint {
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     const std::string name(command_.name);
     if (command_.effect != Effect::source)
-      return wrong("the command " + name + " cannot start a route",
-                   "set command to SUBSCRIBE, PSUBSCRIBE, XREADGROUP (a stream) or BLMOVE (a list)");
+      return wrong(
+          "the command " + name + " cannot start a route",
+          "set command to SUBSCRIBE, PSUBSCRIBE, XREADGROUP (a stream) or BLMOVE (a list)");
     if (const Result<void> usable = check_options(); !usable) return usable.error();
     SourceOptions options = source_options();
     if (name.ends_with("SUBSCRIBE")) {
@@ -166,8 +183,10 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
 namespace drom {
 
 void register_redis_connector(Registry& registry) {
-  registry.add(ComponentInfo{"redis", redis::endpoint_spec, redis::make_endpoint, {"spring-redis"}});
+  registry.add(
+      ComponentInfo{"redis", redis::endpoint_spec, redis::make_endpoint, {"spring-redis"}});
   redis::register_server_beans(registry);
+  redis::register_aggregation_repository(registry);
   redis::register_idempotent_repository(registry);
 }
 

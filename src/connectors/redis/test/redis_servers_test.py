@@ -1,0 +1,138 @@
+"""TLS, ACL users, Sentinel and cluster. Argument: the program `drom`."""
+import subprocess
+
+from redis_support import OUT, Case, Redis, Refused, bean, main, pairs, route, served, to, uri
+from service import free_port
+
+
+class Servers(Case):
+    def test_tls_checks_both_sides(self):
+        pem, key, port = self.folder / "pem", self.folder / "key", free_port()
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes",
+                        "-subj", "/CN=test", "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", pem],
+                       check=True, capture_output=True)
+        Redis(self, f"tls-port {port}", f"tls-cert-file {pem}", f"tls-key-file {key}", f"tls-ca-cert-file {pem}")
+        whole = {"caFile": pem, "certificateFile": pem, "keyFile": key}
+        drom = self.start(served("good", to("ECHO", **whole)), served("stranger", to("ECHO")),
+                          served("nameless", to("ECHO", caFile=pem)), served("plain", to("ECHO", ssl="false")),
+                          served("host", {"to": uri("ECHO", ssl="true", **whole).replace("default", f"localhost:{port}")}),
+                          host="127.0.0.1", port=port, ssl=True)
+        self.assertEqual(drom.post("good", "x" * 500_000), "x" * 500_000)
+        for path, said in {"stranger": "unknown authority", "host": "another host", "nameless": "failed", "plain": "failed"}.items():
+            self.assertIn(said, drom.post(path, "x"))
+
+    def test_a_refused_login_runs_nothing_as_the_default_user(self):
+        self.redis("ACL", "SETUSER", "app", "on", ">hunter2", "~app:*", "+set", "+@stream")
+        other = Redis(self)
+        drom = self.start(served("set", to("SET", key="${header.key}")), served("wrong", to("SET", key="w", password="hunter3")),
+                          served("other", {"to": f"redis:{other.address}?key=o"}),
+                          route(uri("XREADGROUP", key="app:in", group="g"), to("SET", key="app:out")),
+                          host=self.redis.address, username="app", password="hunter2")
+        self.assertIn("NOPERM", drom.post("set", "x", key="foreign"))
+        self.assertIn("WRONGPASS", drom.post("wrong", "x"))
+        self.assertEqual(drom.post("other", "x"), "x")
+        self.assertNotIn("cmdstat_auth", other("INFO", "commandstats"))
+        self.redis("XADD", "app:in", "*", "body", "x")
+        self.until(lambda: sorted(self.redis("KEYS", "*")), ["app:in", "app:out"])
+        self.assertNotIn("hunter", drom.log() + drom.page("/metrics"))
+
+    def test_a_write_without_its_replicas_is_no_success(self):
+        drom = self.start(served("set", to("SET", key="a", minReplicas=1, replicaTimeout="20ms")))
+        self.assertIn("has reached 0 replicas", drom.post("set", "x"))
+
+    def fail_over(self, disturb):
+        """Each send that has succeeded must reach the consumer."""
+        replicas = [Redis(self, f"replicaof 127.0.0.1 {self.redis.port}", f"replica-priority {rank}") for rank in (1, 0)]
+        self.until(lambda: self.redis("INFO", "replication").count("state=online"), 2)
+        sentinel = Redis(self, f"sentinel monitor m 127.0.0.1 {self.redis.port} 1", "sentinel failover-timeout m 5000",
+                         "sentinel down-after-milliseconds m 60000", sentinel=True)
+        self.until(lambda: [pairs(one)["master-link-status"] for one in sentinel("SENTINEL", "REPLICAS", "m")], ["ok"] * 2)
+        gone = Redis(self)
+        gone.kill()
+        drom = self.start(served("add", to("XADD", key="in", minReplicas=1, replicaTimeout="200ms")), served("lost", to("PING", master="x")),
+                          route(uri("XREADGROUP", key="in", group="g", claimIdle="1s"), {"log": "got ${body}."}),
+                          sentinels=f"{gone.address},{sentinel.address}", master="m")
+        self.assertIn("know no master 'x'", drom.log())
+        for body in map(str, range(20)):
+            if body == "10":
+                self.until(lambda: replicas[0]("XLEN", "in") >= 10)
+                disturb(sentinel)
+            self.until(lambda body=body: drom.post("add", body), body)
+        self.assertEqual(replicas[0]("ROLE")[0], "master")
+        self.assertEqual({int(entry["body"]) for entry in replicas[0].entries("in")}, set(range(20)))
+        self.until(lambda: [number for number in range(20) if f"got {number}." not in drom.log()], [])
+
+    def test_sentinel_replaces_a_killed_master(self):
+        def disturb(sentinel):
+            self.redis.kill()
+            sentinel("SENTINEL", "SET", "m", "down-after-milliseconds", 1000)
+        self.fail_over(disturb)
+
+    def test_a_planned_failover_leaves_the_running_master(self):
+        def disturb(sentinel):
+            self.until(lambda: sentinel("SENTINEL", "FAILOVER", "m"), "OK")
+            self.until(lambda: "connected_slaves:0" in self.redis("INFO", "replication"))
+        self.fail_over(disturb)
+
+    def cluster(self):
+        """Three masters, and a replica of the first."""
+        buses = [free_port() for _ in range(4)]
+        nodes = [Redis(self, "cluster-enabled yes", f"cluster-port {bus}", "cluster-node-timeout 60000") for bus in buses]
+        for number, node in enumerate(nodes[:3]):
+            node("CLUSTER", "SET-CONFIG-EPOCH", number + 1)
+            node("CLUSTER", "ADDSLOTSRANGE", number * 5462, min(number * 5462 + 5461, 16383))
+        for number, node in enumerate(nodes):
+            for earlier in nodes[:number]:
+                earlier("CLUSTER", "MEET", "127.0.0.1", node.port, buses[number])
+        self.until(lambda: nodes[3]("CLUSTER", "REPLICATE", nodes[0]("CLUSTER", "MYID")), "OK")
+        self.until(lambda: all("cluster_state:ok" in node("CLUSTER", "INFO") for node in nodes))
+        return nodes
+
+    def test_a_cluster_serves_all_parts_through_a_migration_and_a_failover(self):
+        nodes = self.cluster()
+
+        def at_owner(*words):
+            try:
+                return nodes[1](*words)
+            except Refused as moved:
+                return [node for node in nodes if str(moved).endswith(node.address)].pop()(*words)
+
+        group = {"correlationExpression": {"constant": "k"}, "aggregationStrategy": "joined",
+                 "aggregationRepository": "groups", "completionSize": 2, "steps": [OUT]}
+        once = {"simple": "${body}", "idempotentRepository": "seen", "steps": [{"aggregate": group}]}
+        drom = self.start(  # the keys b, c and a are on the first, second and third node
+            bean("joined", "drom.joinedText", delimiter="+"), bean("seen", "drom.redisIdempotentRepository"),
+            bean("groups", "drom.redisAggregationRepository"),
+            served("count", to("INCR", key="${header.key}")), served("both", to("MGET", fields="a,b")),
+            served("single", {"to": f"redis:{nodes[0].address}?key=a"}),
+            route(uri("SUBSCRIBE", channels="news"), to("XADD", key="b")),
+            route(uri("XREADGROUP", key="b", group="g"), to("RPUSH", key="c")),
+            route(uri("BLMOVE", key="c"), {"idempotentConsumer": once}), clusterNodes=nodes[0].address)
+        self.until(drom.ready)
+        for body in "1123":
+            nodes[2]("PUBLISH", "news", body)
+        self.until(lambda: at_owner("LRANGE", "out", 0, -1), ["1+2"])
+        self.assertNotIn("errorstat_MOVED", nodes[0]("INFO", "errorstats") + nodes[2]("INFO", "errorstats"))
+        self.assertIn("CROSSSLOT", drom.post("both"))
+        self.assertIn("MOVED", drom.post("single", "x"))
+
+        source, target, slot = nodes[2], nodes[1], nodes[0]("CLUSTER", "KEYSLOT", "a")
+        self.assertEqual(drom.post("count", key="a"), "1")
+        target("CLUSTER", "SETSLOT", slot, "IMPORTING", source("CLUSTER", "MYID"))
+        source("CLUSTER", "SETSLOT", slot, "MIGRATING", target("CLUSTER", "MYID"))
+        source("MIGRATE", "127.0.0.1", target.port, "a", 0, 60_000)
+        self.assertEqual(drom.post("count", key="a"), "2")  # ASK
+        for node in (target, source, nodes[0]):
+            node("CLUSTER", "SETSLOT", slot, "NODE", target("CLUSTER", "MYID"))
+        self.assertEqual(drom.post("count", key="a"), "3")  # MOVED
+
+        self.until(lambda: at_owner("HGET", "{groups}:counts", "messages"), "1")
+        self.until(lambda: nodes[3]("ROLE")[4] == nodes[0]("ROLE")[1])
+        nodes[0].kill()
+        nodes[3]("CLUSTER", "FAILOVER", "TAKEOVER")
+        self.until(lambda: bool(nodes[3]("XADD", "b", "*", "body", "4")))
+        self.until(lambda: at_owner("LRANGE", "out", 0, -1), ["1+2", "3+4"])
+
+
+if __name__ == "__main__":
+    main()

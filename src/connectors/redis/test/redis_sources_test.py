@@ -1,0 +1,323 @@
+"""Streams, lists, channels and the two repositories. Argument: the program `drom`."""
+import json
+import pathlib
+from concurrent.futures import ThreadPoolExecutor
+
+from redis_support import GATE, OUT, Case, bean, main, route, served, to, uri
+
+QUICKSTART = pathlib.Path(__file__).resolve().parents[4] / "examples/quickstart/orders.yaml"
+TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+
+
+def fails(body, kind):
+    return {"filter": {"simple": f"${{body}} == '{body}'", "steps": [{"throwException": {"exceptionType": kind, "message": "no"}}]}}
+
+
+class Queue:
+    """What streams and lists both promise."""
+
+    def test_a_restart_after_a_kill_resumes_in_order(self):
+        self.add("a", "b", "a")
+        routes = route(self.source(claimIdle="1h"), *GATE, OUT)
+        first = self.start(routes)
+        self.until_list("begun", "a")
+        self.until(self.unacknowledged, 3)
+        first.kill()
+        self.add("c")
+        self.redis("RPUSH", "gate", "open")
+        self.start(routes)
+        self.until_list("out", "abac")
+        self.until(self.unacknowledged, 0)
+
+    def test_another_consumer_takes_over_only_from_a_dead_one(self):
+        self.add(*"abc")
+        first = self.start(route(self.source(consumerName="one", claimIdle="400ms"), *GATE, OUT))
+        self.until(self.unacknowledged, 3)
+        self.until(lambda: first.metric("drom_source_lag"), [3])
+        renewed = self.renewed_at()
+        self.until(lambda: self.renewed_at() > renewed + 500)
+        first.kill()
+        second = self.start(route(self.source(consumerName="two", claimIdle="400ms"), OUT))
+        self.until_list("out", "abc")
+        self.until(lambda: second.metric("drom_redis_claimed_total"), [3])
+        self.until(lambda: second.metric("drom_source_lag"), [0])
+
+    def test_a_stop_hands_the_rest_over_at_once(self):
+        self.add(*"abc")
+        first = self.start(route(self.source(consumerName="one", claimIdle="1h", requeueDelay="1h"), fails("b", "transient"), OUT))
+        self.until_list("out", "ac")
+        self.start(route(self.source(consumerName="two", claimIdle="1h"), OUT)).terminate()
+        self.assertEqual(self.redis.list("out"), ["a", "c"])
+        self.assertEqual(first.terminate(), 0)
+        self.start(route(self.source(consumerName="two", claimIdle="1h"), OUT))
+        self.until_list("out", "acb")
+
+    def test_hopeless_messages_become_dead_letters(self):
+        self.add("bad", "weak", "good")
+        drom = self.start(route(self.source(deadLetterKey="dead", maxDeliveries=3, requeueDelay="5ms"), GATE[0],
+                                fails("bad", "data"), fails("weak", "transient"), OUT))
+        self.until(self.dead, ["bad", "weak"])
+        self.until_list("out", ["good"])
+        self.until(self.unacknowledged, 0)
+        self.assertEqual(sorted(self.redis.list("begun")), ["bad", "good", "weak", "weak", "weak"])
+        self.assertEqual(drom.metric("drom_redis_dead_letters_total"), [2])
+
+    def test_a_dead_letter_that_cannot_be_written_stays(self):
+        self.redis("SET", "dead", "of another type")
+        self.add("bad")
+        drom = self.start(route(self.source(deadLetterKey="dead"), fails("bad", "data")))
+        self.until(lambda: "cannot write to deadLetterKey" in drom.log())
+        self.redis("DEL", "dead")
+        self.until(self.dead, ["bad"])
+
+    def test_reading_goes_on_after_a_restart_without_data(self):
+        drom = self.start(route(self.source(), OUT))
+        self.until(drom.ready)
+        self.redis.kill()
+        self.until(drom.ready, False)
+        self.redis.start()
+        self.add("a")
+        self.until_list("out", "a")
+        self.until(drom.ready)
+
+    def test_a_full_server_can_be_drained(self):
+        self.add("a", "b")
+        if self.redis("TYPE", "in") == "stream":
+            self.redis("XGROUP", "CREATE", "in", "g", 0)
+        self.redis("CONFIG", "SET", "maxmemory", 1)
+        drom = self.start(route(self.source(), {"log": "got ${body}"}))
+        self.until(lambda: "got b" in drom.log())
+        self.until(self.unacknowledged, 0)
+
+    def test_messages_in_a_group_stay_unacknowledged(self):
+        group = {"correlationExpression": {"constant": "k"}, "aggregationStrategy": "joined", "completionSize": 3, "steps": [OUT]}
+        self.start(bean("joined", "drom.joinedText", delimiter="+"), route(self.source(), {"aggregate": group}))
+        self.add(*"abcde", key="k")
+        self.until_list("out", ["a+b+c"])
+        self.until(self.unacknowledged, 2)
+
+    def test_large_messages_fit_the_reply_limit_one_by_one(self):
+        bodies = ["a", "b", *(letter * 60_000 for letter in "cdef")]
+        self.add(*bodies)
+        self.start(route(self.source(maxReplySize="100KB"), OUT))
+        self.until(lambda: set(self.redis.list("out")) == set(bodies))
+
+
+class Streams(Queue, Case):
+    def source(self, **options):
+        return uri("XREADGROUP", key="in", group="g", **options)
+
+    def add(self, *bodies, key=""):
+        return [self.redis("XADD", "in", "*", "body", body, "drom.key", key) for body in bodies]
+
+    def unacknowledged(self):
+        return self.redis("XPENDING", "in", "g")[0]
+
+    def renewed_at(self):
+        stream = self.redis("XINFO", "STREAM", "in", "FULL")
+        group = stream[stream.index("groups") + 1][0]
+        return group[group.index("pending") + 1][0][2]
+
+    def dead(self):
+        return [entry["body"] for entry in self.redis.entries("dead")]
+
+    def test_the_quickstarts_orders_ship_once_through_kills(self):
+        text = QUICKSTART.read_text().replace("to: direct:shipping", "to: " + uri("XADD", key="in"))
+        text = text.replace("uri: direct:shipping", "uri: " + self.source())
+        text = text.replace("uri: outbox:orders", "uri: outbox:orders?lease=500ms")
+        orders = self.write(text.replace("outbox.eventId", "eventId").replace("outbox.key", "redis.messageKey"))
+        for _ in range(3):
+            drom = self.start(files=[orders], data=orders.parent)
+            for _ in range(10):
+                drom.post("orders", '{"customer": "ada", "item": "tea"}', traceparent=TRACE, Authorization="secret",
+                          **{"Content-Type": "application/json"})
+            drom.kill()
+        self.redis("XGROUP", "DESTROY", "in", "g")  # everything comes again
+        drom = self.start(files=[orders], data=orders.parent)
+        done = {"orders": 30, "outbox_unsent": 0, "shipments": 30, "inbox": 30}
+        self.until(lambda: drom.json("/stats"), done)
+        self.until(lambda: self.redis("XINFO", "GROUPS", "in")[0][-1] + self.unacknowledged(), 0)
+        self.assertEqual(drom.json("/stats"), done)
+        self.assertEqual({entry["traceparent"] for entry in self.redis.entries("in")}, {TRACE})
+        self.assertNotIn("secret", str(self.redis.entries("in")))
+
+    def test_fields_become_headers_or_a_map_but_do_not_steer(self):
+        travels = {"body": "x", "traceparent": TRACE, "drom.header": "named body", "drom.key": "k"}
+        self.redis("XADD", "in", "*", *sum(travels.items(), ()), "CamelRedis.Command", "DEL", "Cookie", "c")
+        self.redis("XADD", "in", "*", "sensor", "7")
+        self.start(route(self.source(), to("XADD", key="copy")))
+        self.until(lambda: self.redis.entries("copy"), [travels, {"body": '{"sensor":"7"}', "Content-Type": "application/json"}])
+
+    def test_deleted_pending_entries_are_counted_as_lost(self):
+        ids = self.add(*"abc")
+        self.redis("XGROUP", "CREATE", "in", "g", 0)
+        for name in ("me", "other", "other"):
+            self.redis("XREADGROUP", "GROUP", "g", name, "COUNT", 1, "STREAMS", "in", ">")
+        self.redis("XTRIM", "in", "MINID", ids[2])
+        self.redis("XDEL", "in", *self.add("never read"))
+        drom = self.start(route(self.source(consumerName="me", claimIdle="100ms"),
+                                to("RPUSH", key="out", value="${body}${header[redis.deliveryCount]}")))
+        self.until_list("out", ["c2"])
+        self.until(self.unacknowledged, 0)
+        self.assertEqual(drom.metric("drom_redis_lost_total"), [2])
+
+    def test_trimming_keeps_what_any_group_needs(self):
+        ids = self.add(*"abcd")
+        self.redis("XGROUP", "CREATE", "in", "slow", ids[0])
+        self.redis("XREADGROUP", "GROUP", "slow", "x", "COUNT", 1, "STREAMS", "in", ">")
+        self.start(route(self.source(trim="true", claimIdle="200ms"), OUT))
+        self.until_list("out", "abcd")
+        self.until(lambda: self.redis("XLEN", "in"), 3)
+        self.redis("XACK", "in", "slow", ids[1])
+        self.until(lambda: self.redis("XLEN", "in"), 2)
+        self.redis("XGROUP", "DESTROY", "in", "slow")
+        self.until(lambda: self.redis("XLEN", "in"), 0)
+
+    def test_a_group_that_is_destroyed_during_a_read_misses_nothing(self):
+        self.add("old")
+        drom = self.start(route(self.source(autoOffsetReset="latest"), OUT))
+        self.until(lambda: "blocked_clients:1" in self.redis("INFO", "clients"))
+        self.redis("DEL", "in")
+        self.add("new")
+        self.until_list("out", ["new"])
+        self.until(lambda: "the group was gone" in drom.log())
+
+    def test_keys_keep_their_order_through_failures_and_concurrency(self):
+        for number in range(90):
+            self.add(number, key=number % 3)
+        self.start(route(self.source(concurrentConsumers=8, requeueDelay="1ms"), {"delay": {"simple": "${random(3)}"}},
+                         {"validate": {"simple": "${random(5)} > 0"}}, to("RPUSH", key="out${header[redis.messageKey]}")))
+        for key in range(3):
+            self.until_list(f"out{key}", map(str, range(key, 90, 3)))
+
+
+class Lists(Queue, Case):
+    def source(self, **options):
+        return uri("BLMOVE", key="in", **options)
+
+    def add(self, *bodies, **_):
+        self.redis("RPUSH", "in", *bodies)
+
+    def unacknowledged(self):
+        return sum(self.redis("LLEN", key) for key in self.redis("KEYS", "in:working:*"))
+
+    def renewed_at(self):
+        return int(self.redis("ZRANGE", "in:working", 0, 0, "WITHSCORES")[1])
+
+    def dead(self):
+        return self.redis.list("dead")
+
+    def test_the_right_side_serves_lpush_and_java_data_is_no_text(self):
+        self.redis("LPUSH", "in", "a", b"\xac\xed\0\5", "b")
+        self.start(route(self.source(side="RIGHT", deadLetterKey="dead"), OUT))
+        self.until_list("out", "ab")
+        self.until(lambda: len(self.dead()), 1)
+
+    def test_poll_enrich_takes_one_at_a_time(self):
+        self.add(*"abc")
+        drom = self.start(served("next", {"pollEnrich": {"constant": self.source(), "timeout": 30000}}))
+        self.assertEqual([drom.post("next"), drom.post("next")], ["a", "b"])
+        self.assertEqual(drom.terminate(), 0)
+        self.assertEqual(self.redis.list("in"), ["c"])
+
+
+class Channels(Case):
+    def test_subscriptions_return_after_a_restart(self):
+        note = to("RPUSH", key="out", value="${header[CamelRedis.Pattern]}|${header[CamelRedis.Channel]}|${body}")
+        drom = self.start(route(uri("SUBSCRIBE", channels="a,b"), note), route(uri("PSUBSCRIBE", channels="n.*"), note),
+                          served("say", to("PUBLISH", channel="${header.to}")))
+        for _ in range(2):
+            self.until(lambda: (self.redis("PUBSUB", "NUMPAT"), len(self.redis("PUBSUB", "CHANNELS"))), (1, 2))
+            for channel in ("b", "other", "n.1"):
+                drom.post("say", "hi", to=channel)
+            self.until(lambda: sorted(self.redis.list("out")), ["n.*|n.1|hi", "|b|hi"])
+            self.redis.kill()
+            self.redis.start()
+
+    def test_a_burst_waits_for_a_slow_route(self):
+        drom = self.start(route(uri("SUBSCRIBE", channels="a", prefetchCount=2), *GATE, OUT))
+        self.until(drom.ready)
+        bodies = [f"{number:01000}" for number in range(100)]
+        for body in bodies:
+            self.redis("PUBLISH", "a", body)
+        self.redis("RPUSH", "gate", "open")
+        self.until_list("out", bodies)
+
+
+def once(*steps):
+    return {"idempotentConsumer": {"name": "c", "header": "id", "idempotentRepository": "seen", "steps": steps}}
+
+
+class Idempotent(Case):
+    SEEN = bean("seen", "#class:org.apache.camel.component.redis.processor.idempotent.SpringRedisIdempotentRepository",
+                lease="400ms", expiry=9000)
+
+    def test_only_a_success_keeps_its_key(self):
+        self.redis("SADD", "seen", "of-camel")
+        drom = self.start(self.SEEN, served("plain", once(fails("bad", "data"), OUT)),
+                          served("unit", {"transacted": {"steps": [once(OUT), fails("bad", "data")]}}))
+        for path in ("plain", "unit"):
+            for body in ("bad", path, "duplicate"):
+                drom.post(path, body, id=path)
+        drom.post("plain", "duplicate", id="of-camel")
+        self.assertEqual(self.redis.list("out"), ["plain", "unit"])
+        self.assertGreater(self.redis("TTL", "seen:1:c:unit"), 1000)
+
+    def test_the_key_of_a_killed_process_is_no_duplicate(self):
+        first, second = (self.start(self.SEEN, served("in", once(*steps, OUT))) for steps in (GATE, []))
+        ThreadPoolExecutor().submit(first.post, "in", "a", id="1")
+        self.until_list("begun", "a")
+        lease = self.redis("PEXPIRETIME", "seen:1:c:1")
+        self.until(lambda: self.redis("PEXPIRETIME", "seen:1:c:1") > lease)
+        first.kill()
+        for body in "ab":
+            second.post("in", body, id="1")
+        self.assertEqual(self.redis.list("out"), ["a"])
+
+
+class Groups(Case):
+    def node(self, *steps, lease="300ms", **completion):
+        group = {"correlationExpression": {"header": "key"}, "aggregationStrategy": "joined",
+                 "aggregationRepository": "groups", "steps": steps, **completion}
+        return self.start(bean("joined", "drom.joinedText", delimiter=","), served("add", {"aggregate": group}),
+                          bean("groups", "drom.redisAggregationRepository", lease=lease, recoveryInterval=10))
+
+    def test_open_and_running_groups_survive_a_kill_in_order(self):
+        first = self.node(*GATE, OUT, completionSize=2)
+        for body in "abcde":
+            self.assertEqual(first.post("add", body, key="k"), body)
+        self.until_list("begun", ["a,b"])
+        self.until(lambda: first.metric("drom_groups_pending_messages"), [1])
+        first.kill()
+        self.node(OUT, completionSize=2).post("add", "f", key="k")
+        self.until_list("out", ["a,b", "c,d", "e,f"])
+        self.until(lambda: self.redis("KEYS", "groups:*"), ["groups:counts"])
+        self.assertEqual(self.redis("HVALS", "groups:counts"), ["0", "0"])
+
+    def test_two_processes_put_each_message_into_one_group(self):
+        nodes = [self.node(OUT, lease="1m", completionSize=7, completionTimeout=200) for _ in range(2)]
+        with ThreadPoolExecutor(6) as pool:
+            sent = list(pool.map(lambda n: nodes[n % 2].post("add", str(n), key=n % 3), range(150)))
+        self.until(lambda: sorted(",".join(self.redis.list("out")).split(",")), sorted(sent))
+        for group in self.redis.list("out"):
+            self.assertEqual(len({n % 3 for n in json.loads(f"[{group}]")}), 1)
+
+    def test_a_stop_can_complete_all_groups(self):
+        drom = self.node(OUT, completionSize=9, forceCompletionOnStop=True)
+        for key in "ab":
+            drom.post("add", key, key=key)
+        self.assertEqual(drom.terminate(), 0)
+        self.assertEqual(sorted(self.redis.list("out")), ["a", "b"])
+
+    def test_a_dead_group_stays_until_an_operator_returns_it(self):
+        self.redis("SET", "out", "of another type")
+        self.node(GATE[0], OUT, completionSize=1).post("add", "a", key="k")
+        self.until(lambda: self.redis("SCARD", "groups:dead"), 1)
+        self.assertEqual(self.redis.list("begun"), ["a"] * 4)
+        self.redis("DEL", "out")
+        self.redis("SMOVE", "groups:dead", "groups:retry", *self.redis("SMEMBERS", "groups:dead"))
+        self.until_list("out", "a")
+
+
+if __name__ == "__main__":
+    main()
