@@ -10,6 +10,7 @@ namespace {
 // After a planned failover the old master accepts writes for seconds, and then discards them.
 constexpr milliseconds kMasterTrusted{500};
 constexpr milliseconds kSlotsTrusted{30'000};
+constexpr size_t kKnownNodesMax = 32;
 
 struct Clients : std::vector<std::weak_ptr<Client>> {};
 
@@ -140,14 +141,17 @@ void Client::ended(const CallPtr& call, size_t node) {
 async<> Client::locate() {
   const bool cluster = server_.topology == Topology::cluster;
   std::vector<Address> guides = server_.addresses;
-  for (const Node& node : nodes_)
-    if (cluster && std::ranges::count(guides, node.address) == 0) guides.push_back(node.address);
+  if (cluster)
+    for (const Address& node : *server_.known_nodes)
+      if (std::ranges::count(guides, node) == 0) guides.push_back(node);
   if (guide_) std::ranges::rotate(guides, std::ranges::find(guides, guide_->server_.addresses[0]));
   // The last sentinel has named a master that failed. It can be cut off from the others.
   if (guide_ && owners_.empty()) std::ranges::rotate(guides, guides.begin() + 1);
   Result<void> found = stopped();
-  for (size_t i = 0; i < guides.size() && !found && !closed_; ++i)
-    found = co_await ask_guide(guides[i]);
+  for (size_t i = 0; i < guides.size() && !found && !closed_; ++i) {
+    Result<void> asked = co_await ask_guide(guides[i]);
+    if (asked || !found.error().refused()) found = std::move(asked);  // a refusal says the most
+  }
   if (!found && !found.error().retryable()) found.error().kind = ErrorKind::denied;
   locate_at_ = shard_.clock.steady() + (cluster && found ? kSlotsTrusted : kMasterTrusted);
   for (const CallPtr& call : std::exchange(unplaced_, {})) {
@@ -195,17 +199,24 @@ Result<void> Client::take_slots(const Reply& reply, const Address& asked) {
                        "Redis at " + asked.place() + " has no valid table of slots",
                        "check the cluster with `redis-cli --cluster check`");
   if (reply.items.empty() || reply.items.size() > kSlots) return unusable;
+  const auto address_of = [&](const Reply& node) {
+    return announced(node[0].text + ":" + std::to_string(node[1].integer), asked);
+  };
+  std::vector<Address> known;
   std::vector<uint32_t> owners(kSlots, static_cast<uint32_t>(node_at(asked)));
   for (const Reply& range : reply.items) {
     const int64_t first = range[0].integer;
     const int64_t last = range[1].integer;
-    const Reply& master = range[2];
-    const auto address = announced(master[0].text + ":" + std::to_string(master[1].integer), asked);
+    for (size_t i = 2; i < range.items.size() && known.size() < kKnownNodesMax; ++i)
+      if (const auto node = address_of(range[i]); node && std::ranges::count(known, *node) == 0)
+        known.push_back(*node);
+    const auto address = address_of(range[2]);
     if (!address || first < 0 || last < first || last >= std::ssize(owners)) return unusable;
     std::fill(owners.begin() + first, owners.begin() + last + 1,
               static_cast<uint32_t>(node_at(*address)));
   }
   owners_ = std::move(owners);
+  *server_.known_nodes = std::move(known);
   return {};
 }
 

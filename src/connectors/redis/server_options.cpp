@@ -26,6 +26,7 @@ struct Factory {
   bool is_template = false;
 };
 struct TextSerializer {};
+struct Clusters : std::map<std::string, std::shared_ptr<std::vector<Address>>> {};
 struct TlsContexts : std::map<std::string, http::TlsContext> {};
 
 Error wrong(std::string what, std::string hint) {
@@ -162,6 +163,12 @@ Result<void> read_server(const Layers& layers, BuildContext& context, Server& ou
     return wrong("sentinels and master belong together", "set both");
   if (out.topology == Topology::cluster && out.database != 0)
     return wrong("a cluster has only database 0", "remove the option database");
+  if (out.topology == Topology::cluster) {
+    Clusters& all = context.shared<Clusters>([] { return std::make_shared<Clusters>(); });
+    auto& known = all[out.addresses.front().place()];
+    if (!known) known = std::make_shared<std::vector<Address>>();
+    out.known_nodes = known;
+  }
   return read_tls(layers, context, out);
 }
 
@@ -313,17 +320,32 @@ void register_server_beans(Registry& registry) {
                   std::make_shared<BeanConstructor>(BeanConstructor{std::move(arguments)}));
     registry.add(std::move(info));
   };
-  add({"drom.redis", factory_spec, make_factory<false>,
+  add({"drom.redis",
+       factory_spec,
+       make_factory<false>,
        {"connection.jedis.JedisConnectionFactory", "connection.lettuce.LettuceConnectionFactory",
         "connection.RedisStandaloneConfiguration", "listener.RedisMessageListenerContainer"}},
       {"host", "port"});
-  add({"drom.redisCluster", cluster_spec, make_factory<false>, {"connection.RedisClusterConfiguration"}},
+  add({"drom.redisCluster",
+       cluster_spec,
+       make_factory<false>,
+       {"connection.RedisClusterConfiguration"}},
       {"clusterNodes"});
-  add({"drom.redisSentinel", sentinel_spec, make_factory<false>, {"connection.RedisSentinelConfiguration"}},
+  add({"drom.redisSentinel",
+       sentinel_spec,
+       make_factory<false>,
+       {"connection.RedisSentinelConfiguration"}},
       {"master", "sentinels"});
-  add({"drom.redisTemplate", template_spec, make_factory<true>, {"core.RedisTemplate", "core.StringRedisTemplate"}},
+  add({"drom.redisTemplate",
+       template_spec,
+       make_factory<true>,
+       {"core.RedisTemplate", "core.StringRedisTemplate"}},
       {"connectionFactory"});
-  add({"drom.redisSerializer", serializer_spec, make_serializer, {"serializer.StringRedisSerializer"}}, {});
+  add({"drom.redisSerializer",
+       serializer_spec,
+       make_serializer,
+       {"serializer.StringRedisSerializer"}},
+      {});
 }
 
 std::optional<Address> parse_address(std::string_view text, uint16_t default_port) {

@@ -23,6 +23,8 @@ enum class Topology : uint8_t { single, sentinel, cluster };
 struct Server {
   Topology topology = Topology::single;
   std::vector<Address> addresses;  // the server, the sentinels, or some nodes; never empty
+  // The nodes that any client of the cluster has heard of last. `addresses` can all be down.
+  std::shared_ptr<std::vector<Address>> known_nodes;
   std::string master;
   Login login;
   Login sentinel_login;

@@ -52,7 +52,7 @@ class Servers(Case):
         drom = self.start(served("add", to("XADD", key="in", minReplicas=1, replicaTimeout="200ms")), served("lost", to("PING", master="x")),
                           route(uri("XREADGROUP", key="in", group="g", claimIdle="1s"), {"log": "got ${body}."}),
                           sentinels=f"{gone.address},{sentinel.address}", master="m")
-        self.assertIn("know no master 'x'", drom.log())
+        self.assertIn("know no master 'x'", drom.post("lost"))
         for body in map(str, range(20)):
             if body == "10":
                 self.until(lambda: replicas[0]("XLEN", "in") >= 10)

@@ -29,7 +29,7 @@ class Queue:
         self.until_list("out", "abac")
         self.until(self.unacknowledged, 0)
 
-    def test_another_consumer_takes_over_only_from_a_dead_one(self):
+    def test_a_live_consumer_renews_and_a_dead_one_is_taken_over(self):
         self.add(*"abc")
         first = self.start(route(self.source(consumerName="one", claimIdle="400ms"), *GATE, OUT))
         self.until(self.unacknowledged, 3)
@@ -46,7 +46,9 @@ class Queue:
         self.add(*"abc")
         first = self.start(route(self.source(consumerName="one", claimIdle="1h", requeueDelay="1h"), fails("b", "transient"), OUT))
         self.until_list("out", "ac")
-        self.start(route(self.source(consumerName="two", claimIdle="1h"), OUT)).terminate()
+        second = self.start(route(self.source(consumerName="two", claimIdle="1h"), OUT))
+        self.until(lambda: "blocked_clients:2" in self.redis("INFO", "clients"))
+        self.assertEqual(second.terminate(), 0)
         self.assertEqual(self.redis.list("out"), ["a", "c"])
         self.assertEqual(first.terminate(), 0)
         self.start(route(self.source(consumerName="two", claimIdle="1h"), OUT))
@@ -181,6 +183,15 @@ class Streams(Queue, Case):
         self.add("new")
         self.until_list("out", ["new"])
         self.until(lambda: "the group was gone" in drom.log())
+
+    def test_an_entry_whose_reply_was_lost_is_read_again(self):
+        self.start(route(self.source(consumerName="me", claimIdle="100ms"), OUT))
+        self.until(self.unacknowledged, 0)
+        self.redis("XADD", "new", "*", "body", "a")
+        self.redis("XGROUP", "CREATE", "new", "g", 0)
+        self.redis("XREADGROUP", "GROUP", "g", "me", "STREAMS", "new", ">")
+        self.redis("RENAME", "new", "in")
+        self.until_list("out", "a")
 
     def test_keys_keep_their_order_through_failures_and_concurrency(self):
         for number in range(90):
