@@ -2,7 +2,6 @@
 // registers the names of the installed connectors without loading them.
 #include <fstream>
 #include <iomanip>
-#include <iostream>
 
 #include "drom/spi/registry.hpp"
 
@@ -41,10 +40,9 @@ bool write(std::ostream& out) {
   for (const auto& [name, fill] : separate_connectors()) {
     Registry own;
     fill(own);
-    if (!own.step_names().empty() || !own.format_names().empty() || !own.expanders().empty()) {
-      std::cerr << name << ": a shared connector can register only components and bean types\n";
-      return false;
-    }
+    if (!own.step_names().empty() || !own.format_names().empty() || !own.expanders().empty())
+      out << "#error " << name
+          << ": a shared connector can register only components and bean types\n";
     out << "  if (static SharedConnector file(" << std::quoted(name) << "); file.installed()) {\n";
     for (const std::string& scheme : own.component_names())
       write_component(out, *own.component(scheme));

@@ -95,7 +95,7 @@ class PatternEndpoint final : public Endpoint, public Wrapper<Endpoint> {
 }  // namespace
 
 CommonEndpointOptions::CommonEndpointOptions(const std::vector<OptionText>& written,
-                                             ConfigSpec& spec) {
+                                             ConfigSpec& spec, BuildContext& context) {
   const auto add = [&](const OptionSpec& option) {
     const auto same = [&](const auto& other) { return same_option(other.name, option.name); };
     if (std::ranges::none_of(written, same) || std::ranges::any_of(spec.options, same))
@@ -105,7 +105,11 @@ CommonEndpointOptions::CommonEndpointOptions(const std::vector<OptionText>& writ
   };
   pattern_ = add(
       {.name = "exchangePattern", .type = OptionType::enumeration, .values = {"InOnly", "InOut"}});
-  policy_ = add({.name = "resilience"});
+  const auto forwarded = [&](const OptionText& one) {
+    return spec.free_parameters && same_option(one.name, "resilience") &&
+           stays_a_parameter(one.text, one.where, context);
+  };
+  policy_ = std::ranges::none_of(written, forwarded) && add({.name = "resilience"});
   retries_ = std::ranges::count(spec.options, "maxRetries", &OptionSpec::name) > 0;
   // These have no effect: targets connect when they are used, and waiting blocks no thread.
   add({.name = "lazyStartProducer", .type = OptionType::boolean});

@@ -11,7 +11,8 @@ namespace drom {
 class CommonEndpointOptions {
  public:
   // Adds to `spec` the ones that are written.
-  CommonEndpointOptions(const std::vector<OptionText>& written, ConfigSpec& spec);
+  CommonEndpointOptions(const std::vector<OptionText>& written, ConfigSpec& spec,
+                        BuildContext& context);
   // `config` was validated by that spec.
   std::unique_ptr<Endpoint> apply(const Config& config, std::unique_ptr<Endpoint> endpoint) const;
   PolicyChoice policy(const Config& config) const;

@@ -87,7 +87,7 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
       stub ? stub_options(parts, parameters, real ? path_option(real->spec()) : "name", where)
            : endpoint_options(parts, parameters, *info, spec, context_.properties(), where);
   for (OptionText& option : options) option.data = option.data || data;
-  const CommonEndpointOptions common(options, spec);
+  const CommonEndpointOptions common(options, spec, context_);
   add_foreign_options(context_.registry(), info->scheme, options, spec);
   const size_t before = problems.items().size();
   const Config config = Config::validate(spec, options, where, context_.properties(), problems,

@@ -147,6 +147,14 @@ Result<std::unique_ptr<Endpoint>> guard_endpoint(std::unique_ptr<Endpoint> endpo
       std::make_unique<GuardedEndpoint>(std::move(endpoint), choice, std::move(id), policies));
 }
 
+bool stays_a_parameter(const std::string& name, const Location& where, BuildContext& context) {
+  if (name.empty() || name == Policies::kNone || !Policies::of(context).empty()) return false;
+  context.diagnostics().warning(
+      "E0511", where, "no resilience policy is declared, so `resilience` is an ordinary parameter",
+      "declare a bean of the type drom.resilience if a policy is meant");
+  return true;
+}
+
 void note_guarded_send(Producer& producer, const Location& where, BuildContext& context) {
   if (const auto* const found = interface_of<GuardedProducer>(producer))
     Policies::of(context).note_use(found->guarded().policy(),
@@ -159,6 +167,7 @@ void check_computed_send(const PolicyChoice& choice, const Location& where, Buil
   const auto report = [&](const Error& error) {
     context.diagnostics().error("E0402", where, error.what, error.hint);
   };
+  if (stays_a_parameter(choice.name, where, context)) return;
   if (choice.own_retries) return report(two_retries(choice.name));
   if (choice.name.empty()) return;
   const Result<std::shared_ptr<Policy>> policy = policies.named(choice.name);

@@ -24,6 +24,7 @@ class Policies {
   void link();
 
   Result<std::shared_ptr<Policy>> named(std::string_view reference) const;
+  bool empty() const { return !standard_ && named_.empty(); }
   bool has_standard() const { return standard_ != nullptr; }
   std::shared_ptr<Policy> standard_for(const std::string& service);
   // An id for a target that has no URI.

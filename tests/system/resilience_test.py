@@ -238,6 +238,13 @@ class Resilience(unittest.TestCase):
         self.assertIn("a source takes no resilience policy", said)
         self.assertIn("write true, false or", said)
 
+    def test_without_policies_the_name_is_a_query_parameter(self):
+        self.start([], fixed=[self.to()], computed=[self.to("toD", "${header.none}")])
+        for page in ("/fixed", "/computed"):
+            self.assertEqual(self.call(page), (200, 1))
+            self.assertEqual(self.target.seen[0][0], "/?resilience=p")
+        self.assertIn("no resilience policy is declared", self.service.log())
+
 
 if __name__ == "__main__":
     PROGRAM = sys.argv.pop(1)
