@@ -9,6 +9,8 @@ namespace {
 constexpr std::string_view kKept = "kept.";  // name prefix in the row
 // Headers that a step has set only for the target. Only for these does the row store credentials.
 constexpr std::string_view kSent = "kept.sent";
+// A Camel header whose value the sender chose. It must not return as if a step had set it.
+constexpr std::string_view kReceived = "kept.drom.received.";
 
 bool begins(std::string_view name, std::string_view prefix) {
   return name.size() > prefix.size() && iequals(name.substr(0, prefix.size()), prefix);
@@ -33,12 +35,13 @@ void keep_local_headers(Headers& headers) {
   for (const Headers::Entry& entry : headers) {
     const auto& [name, value] = entry;
     if (begins(name, kKept)) continue;  // the prefix is reserved
+    const bool received = entry.origin == HeaderOrigin::parameter && begins(name, "Camel");
     if (!stays_behind(entry))
       out.append(name, value, entry.origin);
     else if (is_set_by_step(entry) && !is_engine_header(name))
       sent.append(name, value);
     else if (may_keep(name, value))
-      out.append(std::string(kKept) + name, value);
+      out.append(std::string(received ? kReceived : kKept) + name, value);
   }
   if (!sent.empty()) out.append(std::string(kSent), Value(std::move(sent)));
   headers = std::move(out);
@@ -53,6 +56,10 @@ void restore_local_headers(Headers& headers) {
     const auto& [name, value] = entry;
     if (const Object* const sent = name == kSent ? value.as_object() : nullptr) {
       for (const auto& [own, text] : *sent) headers.set(own, text);
+      continue;
+    }
+    if (begins(name, kReceived)) {
+      headers.set(name.substr(kReceived.size()), value, HeaderOrigin::parameter);
       continue;
     }
     const std::string_view own =

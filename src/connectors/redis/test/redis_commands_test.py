@@ -10,6 +10,7 @@ SPRING = "#class:org.springframework.data.redis."
 
 
 def command_cases():
+    """Camel gives the same bodies, except Java objects for scores and places. It ignores DBSIZE, SUBSTR and ZSCORE."""
     for line in pathlib.Path(__file__).with_name("commands.txt").read_text().splitlines()[2:]:
         call, body = line.split(" -> ")
         headers = dict(word.split("=") for word in ("Command=" + call).split())

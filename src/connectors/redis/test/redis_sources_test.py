@@ -245,6 +245,14 @@ class Channels(Case):
             self.redis.kill()
             self.redis.start()
 
+    def test_the_received_channel_is_data_also_in_a_captured_send(self):
+        block = [{"to": "sql:INSERT INTO t VALUES (1)"}, to("PUBLISH"), to("RPUSH", key="out", value="${header[CamelRedis.Channel]}")]
+        drom = self.start(bean("db", "drom.sqlite", file="{{data}}/db", outbox="sends", init="CREATE TABLE t (n)"),
+                          route(uri("PSUBSCRIBE", channels="*"), {"transacted": {"steps": block}}))
+        self.until(lambda: self.redis("PUBLISH", "a", "x"), 1)
+        self.until(lambda: "'channel' of PUBLISH has no value" in drom.log())
+        self.until_list("out", "a")
+
     def test_a_burst_waits_for_a_slow_route(self):
         drom = self.start(route(uri("SUBSCRIBE", channels="a", prefetchCount=2), *GATE, OUT))
         self.until(drom.ready)
