@@ -1,5 +1,6 @@
 // The groups of an `aggregate` step in Redis. Updates are optimistic, and complete groups are leased.
 #include <algorithm>
+#include <boost/asio/io_context.hpp>
 #include <sstream>
 
 #include "connectors/redis/client.hpp"

@@ -1,6 +1,7 @@
 // The source for streams and lists. One coroutine fetches ahead, another one acknowledges and renews.
 // Any failure ends the session; the next one starts with what Redis still has as unacknowledged.
 #include <algorithm>
+#include <boost/asio/io_context.hpp>
 
 #include "connectors/redis/backlog.hpp"
 #include "connectors/redis/queue.hpp"

@@ -1,4 +1,5 @@
 // The pub/sub source. Redis keeps nothing for it, so a failed or missed message is gone.
+#include <boost/asio/io_context.hpp>
 #include <deque>
 
 #include "connectors/redis/client.hpp"
@@ -19,9 +20,8 @@ class Subscriber final : public Consumer {
   ~Subscriber() override { stop(); }
 
   ConsumerTraits traits() const override {
-    return {.in_flight_max = options_.concurrent,
-            .poll_max = kPollMax,
-            .window = options_.prefetch};
+    return {
+        .in_flight_max = options_.concurrent, .poll_max = kPollMax, .window = options_.prefetch};
   }
 
   async<Result<void>> open() override {

@@ -49,7 +49,8 @@ class Servers(Case):
         self.until(lambda: [pairs(one)["master-link-status"] for one in sentinel("SENTINEL", "REPLICAS", "m")], ["ok"] * 2)
         gone = Redis(self)
         gone.kill()
-        drom = self.start(served("add", to("XADD", key="in", minReplicas=1, replicaTimeout="200ms")), served("lost", to("PING", master="x")),
+        drom = self.start(served("add", to("XADD", key="in", minReplicas=1, replicaTimeout="200ms")),
+                          served("lost", to("PING", master="x")),
                           route(uri("XREADGROUP", key="in", group="g", claimIdle="1s"), {"log": "got ${body}."}),
                           sentinels=f"{gone.address},{sentinel.address}", master="m")
         self.assertIn("know no master 'x'", drom.post("lost"))
