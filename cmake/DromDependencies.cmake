@@ -62,7 +62,8 @@ if(DROM_MYSQL)
 endif()
 drom_optional(DROM_BROTLI brotli/decode.h brotlidec libbrotli-dev "HTTP bodies in the coding br are refused")
 drom_optional(DROM_XML libxml/parser.h xml2 libxml2-dev "the plugins for XML are left out" libxml2)
-drom_optional(DROM_PROTOBUF google/protobuf/message.h protobuf libprotobuf-dev "the format protobuf is left out")
+drom_optional(DROM_PROTOBUF google/protobuf/compiler/importer.h protobuf "libprotobuf-dev libprotoc-dev"
+  "the plugins for Protocol Buffers are left out")
 # Users of the library must compile with these too: the library carries Asio's own code.
 set(DROM_PUBLIC_DEFINITIONS
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED BOOST_BEAST_SEPARATE_COMPILATION)

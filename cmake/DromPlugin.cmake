@@ -4,6 +4,7 @@
 # drom_connector(NAME ...), drom_format(NAME ...), drom_language(NAME ...):
 #   LIBRARY lib header   the plugin is left out where these are missing, or with -DDROM_NAME=OFF;
 #                        the program loads lib on first use, if the plugin uses none of its variables
+#                        further names are libraries of the same package
 #   INCLUDE folder       where that header is below /usr/include; only this plugin searches it
 #   USES layer           an optional layer (xml) whose library several plugins share; left out without it
 #   PACKAGES ...         Debian packages of that library; ./dev reads this line
@@ -40,7 +41,11 @@ function(_drom_plugin kind name)
     if(NOT ${switch})
       return()
     endif()
-    target_link_libraries(drom PUBLIC ${library})
+    target_link_libraries(drom PUBLIC ${library} ${arg_LIBRARY})
+    foreach(further ${arg_LIBRARY})
+      find_library(${switch}_${further} ${further} REQUIRED)
+      drom_lazy(${name} ${${switch}_${further}})
+    endforeach()
     target_compile_definitions(drom_switches INTERFACE ${switch}=1)
   endif()
   set(test ${name})

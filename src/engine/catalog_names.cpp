@@ -27,6 +27,7 @@ constexpr std::string_view kComponents = R"(
   dataformat Data Format
   json-validator JSON Schema Validator
   validator Validator
+  grpc gRPC
   kafka Kafka
   language Language
   log Log Data
@@ -194,8 +195,6 @@ constexpr std::string_view kComponents = R"(
   cometd CometD
   cometds CometD (Secure)
   vertx-websocket Vert.x WebSocket
-> use [http] to call its JSON gateway
-  grpc gRPC
 > use [http] to call the API of a mail service
   google-mail Google Mail
   google-mail-stream Google Mail Stream

@@ -23,6 +23,7 @@ Holders::Route& Holders::current_route(BuildContext& context) {
 
 std::map<std::string, Upstream> Holders::reach(const std::string& route, bool computed) const {
   std::map<std::string, Upstream> out = {{route, {}}};
+  if (!routes_.contains(route)) return out;  // a holder that belongs to no route
   std::vector<std::string> open = {route};
   while (!open.empty()) {
     const Route& caller = routes_.at(open.back());

@@ -1,3 +1,3 @@
 if(DROM_PROTOBUF)
-  drom_format(protobuf PACKAGES libprotobuf-dev)
+  drom_format(protobuf PACKAGES libprotobuf-dev libprotoc-dev)
 endif()

@@ -1,0 +1,5 @@
+if(DROM_PROTOBUF)
+  drom_connector(grpc
+    LIBRARY grpc grpc/grpc.h gpr
+    PACKAGES libgrpc-dev)
+endif()

@@ -1,0 +1,198 @@
+// producerStrategy=SIMPLE: a call for each exchange, which waits for its status.
+#include "connectors/grpc/client.hpp"
+#include "connectors/grpc/ends.hpp"
+#include "net/http/wire/header_rules.hpp"
+#include "spi/remote_call.hpp"
+
+namespace drom::grpc {
+namespace {
+
+constexpr size_t kKeyMax = 256;
+
+// Finds a connection that has died in silence, which TCP would keep for many minutes.
+struct Liveness {
+  uint64_t signs = 0;  // grows with each answer and each new connection
+  bool doubted = false;
+};
+
+// Cancels the call when its exchange stops waiting. It can outlive the producer.
+class Attempt {
+ public:
+  Attempt(std::shared_ptr<Call> own, Clock& clock, std::shared_ptr<Liveness> liveness)
+      : call(std::move(own)),
+        alarm(clock.make_alarm()),
+        liveness_(std::move(liveness)),
+        signs_(liveness_->signs) {
+    call->changed = [this] {
+      if (call->message) ++liveness_->signs;
+      alarm->ring();
+    };
+  }
+  Attempt(const Attempt&) = delete;
+  Attempt& operator=(const Attempt&) = delete;
+  ~Attempt() {
+    const bool silent = !call->ended() || call->status().code == GRPC_STATUS_DEADLINE_EXCEEDED;
+    if (silent && liveness_->signs == signs_) liveness_->doubted = true;
+    call->changed = nullptr;
+    call->cancel();
+  }
+
+  const std::shared_ptr<Call> call;
+  const std::unique_ptr<Alarm> alarm;
+
+ private:
+  std::shared_ptr<Liveness> liveness_;
+  uint64_t signs_;
+};
+
+class CallProducer final : public Producer, public RemoteCall {
+ public:
+  CallProducer(BuildContext& context, Options options, Producer* replies)
+      : client_(context, std::move(options), replies) {}
+
+  bool defers_when_in_only() const override { return true; }
+  std::string service() const override { return options_.transport.address(); }
+  // Replies that were passed on cannot be taken back.
+  bool repeatable(const Exchange& exchange) const override {
+    return !client_.replies &&
+           (method_.idempotent || options_.idempotency_key || attached<CallKey>(exchange));
+  }
+
+  async<> run(Batch& batch, Scope& scope) override {
+    for (Exchange& exchange : batch) {
+      if (!exchange.running()) continue;
+      Result<void> done = co_await handle(exchange, scope);
+      if (!done) exchange.fail(std::move(done.error()));
+    }
+  }
+
+  async<> close() override {
+    client_.reconnect();
+    co_return;
+  }
+
+ private:
+  // Empty if there is none.
+  Result<std::string> key_of(const Exchange& exchange, const Scope& scope) const {
+    const std::shared_ptr<CallKey> given = attached<CallKey>(exchange);
+    if (!given && !options_.idempotency_key) return std::string();
+    const Result<Value> value =
+        given ? Value(given->value) : options_.idempotency_key->evaluate(exchange, scope.eval());
+    if (!value) return value.error();
+    std::string key = value->to_text();
+    if (!key.empty() && key.size() <= kKeyMax && is_metadata_text(key)) return key;
+    return Error(ErrorKind::data, "the idempotency key cannot be sent",
+                 "it must be 1 to 256 printable ASCII characters");
+  }
+
+  Result<std::shared_ptr<Call>> send(Exchange& exchange, const Scope& scope) {
+    Result<std::string> key = key_of(exchange, scope);
+    Result<Encoded> requests =
+        key ? encode_body(exchange.message.body, method_.request, options_) : key.error();
+    if (!requests) {
+      requests.error().what.insert(0, options_.uri + ": ");
+      return std::move(requests.error());
+    }
+    if (std::exchange(liveness_->doubted, false)) {
+      ++liveness_->signs;
+      client_.reconnect();
+    }
+    std::shared_ptr<Call> call = client_.begin(exchange.message.headers, options_.deadline);
+    if (!key->empty()) set_metadata(call->outgoing, "idempotency-key", std::move(*key));
+    for (std::string& request : *requests) call->write(std::move(request));
+    call->close();
+    if (!unary_) {
+      call->start(Call::kSend);
+      call->start(Call::kRead);
+    }
+    call->start(Call::kSend | Call::kRead | Call::kEnd);
+    return call;
+  }
+
+  async<Result<void>> handle(Exchange& exchange, Scope& scope) {
+    const std::shared_ptr<CallRecord> record = attached<CallRecord>(exchange);
+    Result<std::shared_ptr<Call>> sent = send(exchange, scope);
+    // Counted before the wait, which a caller can cancel.
+    if (record) ++(sent ? record->sent : record->unsent);
+    if (!sent) co_return std::move(sent.error());
+    const Attempt attempt(std::move(*sent), scope.clock, liveness_);
+    Call& call = *attempt.call;
+    SteadyTime deadline = client_.deadline_from_now();  // the library knows only real time
+    Encoded replies;
+    size_t bytes = 0;
+    bool answered = false;
+    while (call.message || !call.ended() || !(unary_ || call.drained())) {
+      answered = answered || call.message;
+      if (call.message && client_.replies) {
+        Result<void> taken = co_await client_.forward_message(call, exchange, scope);
+        if (!taken) co_return taken;
+      } else if (call.message) {
+        bytes += cost_of(replies.emplace_back(*std::exchange(call.message, {})));
+        if (bytes > options_.buffer_max)
+          co_return client_.bad_reply(Error(ErrorKind::data, "the replies exceed maxBufferSize",
+                                            "streamRepliesTo takes them one by one"));
+      } else if (const milliseconds left = client_.time_until(deadline); left.count() <= 0) {
+        call.cancel(GRPC_STATUS_DEADLINE_EXCEEDED);
+        deadline = SteadyTime::max();
+      } else {
+        call.start(Call::kRead);
+        const Counted awaited(client_.outside.answers);
+        co_await attempt.alarm->wait(left);
+      }
+    }
+    Result<void> told;
+    if (client_.replies) told = co_await client_.forward_end(call, exchange, scope);
+    if (!call.status().ok()) co_return failure(call, exchange, answered ? nullptr : record.get());
+    if (client_.replies) co_return told;
+    co_return take(call, std::move(replies), exchange.message);
+  }
+
+  Error failure(const Call& call, Exchange& exchange, CallRecord* record) const {
+    const Status& status = call.status();
+    Error error = error_of(status, options_.uri);
+    if (record && status.unsent) {
+      --record->sent;
+      ++record->unsent;
+    } else if (record && error.refused() && call.queued() <= 1 &&
+               status.code != GRPC_STATUS_RESOURCE_EXHAUSTED) {
+      // A reply that is too large, or a part of a stream, follows an effect.
+      ++record->refused;
+    }
+    Object trailers;
+    for (const auto& [name, value] : call.incoming)
+      trailers.set(name, name.ends_with("-bin") ? Value(Bytes(value)) : Value(excerpt(value)));
+    exchange.properties.set("CamelGrpcMetadata", std::move(trailers));
+    exchange.properties.set(kStatusCode, name_of(status.code));
+    exchange.properties.set(kStatusMessage, excerpt(status.text));
+    return error;
+  }
+
+  Result<void> take(const Call& call, Encoded replies, Message& message) const {
+    if (!method_.reply.stream && replies.size() != 1)
+      return client_.bad_reply(Error(ErrorKind::data, "not with one message",
+                                     "check that both sides have the same schema"));
+    Result<Value> body = options_.synchronous && !method_.reply.stream
+                             ? decode_body(std::move(replies.front()), method_.reply, options_)
+                             : decode_list(std::move(replies), method_.reply, options_);
+    if (!body) return client_.bad_reply(body.error());
+    http::forget_answered(message.headers);
+    add_headers(call.incoming, HeaderOrigin::answer, message.headers);
+    set_body(message, std::move(*body), HeaderOrigin::answer, options_);
+    return {};
+  }
+
+  Client client_;
+  const Options& options_ = client_.options;
+  const protobuf::Method& method_ = *options_.method;
+  const bool unary_ = !method_.request.stream && !method_.reply.stream;
+  std::shared_ptr<Liveness> liveness_ = std::make_shared<Liveness>();
+};
+
+}  // namespace
+
+std::unique_ptr<Producer> make_call_target(BuildContext& context, Options options,
+                                           Producer* replies) {
+  return std::make_unique<CallProducer>(context, std::move(options), replies);
+}
+
+}  // namespace drom::grpc

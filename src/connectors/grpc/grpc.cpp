@@ -1,0 +1,68 @@
+// `grpc`: serves and calls gRPC services with dynamic messages. Load time.
+#include "connectors/grpc/ends.hpp"
+#include "spi/endpoint_support.hpp"
+#include "spi/on_demand.hpp"
+
+namespace drom::grpc {
+namespace {
+
+class GrpcEndpoint final : public Endpoint, public OnDemand {
+ public:
+  GrpcEndpoint(BuildContext& context, Config config, Options options)
+      : context_(context), config_(std::move(config)), options_(std::move(options)) {}
+
+  std::string uri() const override { return options_.uri; }
+
+  Result<std::unique_ptr<Consumer>> make_consumer() override {
+    Options options = options_;
+    if (Result<void> read = read_source_options(config_, options); !read) return read.error();
+    if (config_.has("method") && options.service.methods().size() > 1)
+      context_.diagnostics().warning("E0403", config_.where("method"),
+                                     "a source serves all methods of its service",
+                                     "choose by the header CamelGrpcMethodName");
+    return make_source(context_, std::move(options));
+  }
+
+  Result<std::unique_ptr<Consumer>> make_poller() override {
+    return Error(ErrorKind::config, "a gRPC server cannot be polled",
+                 "call a service with `to` or `enrich`, and serve one with `from`");
+  }
+
+  Result<std::unique_ptr<Producer>> make_producer() override {
+    Options options = options_;
+    if (Result<void> read = read_target_options(config_, options); !read) return read.error();
+    if (!config_.has("streamRepliesTo"))
+      return make_call_target(context_, std::move(options), nullptr);
+    Producer* const replies =
+        context_.producer(config_.text("streamRepliesTo"), {}, config_.where("streamRepliesTo"));
+    if (!replies)
+      return Error(ErrorKind::config, "streamRepliesTo is no target", "name a direct: route");
+    if (options.streaming) return make_stream_target(context_, std::move(options), *replies);
+    return make_call_target(context_, std::move(options), replies);
+  }
+
+ private:
+  BuildContext& context_;
+  Config config_;
+  Options options_;
+};
+
+Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& context) {
+  if (config.flag("toRouteControlledStreamObserver"))
+    return endpoint_of({.uri = "grpc:caller", .producer = make_reply_target});
+  Result<Options> options = read_options(config, context);
+  if (!options) return std::move(options.error());
+  return std::unique_ptr<Endpoint>(
+      std::make_unique<GrpcEndpoint>(context, config, std::move(*options)));
+}
+
+}  // namespace
+}  // namespace drom::grpc
+
+namespace drom {
+
+void register_grpc_connector(Registry& registry) {
+  registry.add(ComponentInfo{"grpc", grpc::grpc_spec, grpc::make});
+}
+
+}  // namespace drom
