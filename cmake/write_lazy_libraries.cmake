@@ -10,6 +10,8 @@ endfunction()
 output_of(undefined ${NM} --undefined-only --format=just-symbols ${CALLERS})
 string(REPLACE "\n" ";" undefined "${undefined}")
 list(REMOVE_DUPLICATES undefined)
+# A library that is written in C++ exports instances of templates, which the program has too.
+list(FILTER undefined EXCLUDE REGEX "^_Z")
 foreach(name ${undefined})
   set(uses_${name} ON)
 endforeach()

@@ -1,15 +1,7 @@
 #include "protobuf/service.hpp"
 
-#include <google/protobuf/any.pb.h>
-#include <google/protobuf/compiler/importer.h>
-#include <google/protobuf/duration.pb.h>
+#include <google/protobuf/descriptor.pb.h>
 #include <google/protobuf/dynamic_message.h>
-#include <google/protobuf/empty.pb.h>
-#include <google/protobuf/field_mask.pb.h>
-#include <google/protobuf/io/zero_copy_stream_impl_lite.h>
-#include <google/protobuf/struct.pb.h>
-#include <google/protobuf/timestamp.pb.h>
-#include <google/protobuf/wrappers.pb.h>
 
 #include <set>
 
@@ -19,83 +11,24 @@
 namespace drom::protobuf {
 namespace {
 
-namespace fs = std::filesystem;
-
-struct FirstError final : pb::compiler::MultiFileErrorCollector {
-  void AddError(const std::string& file, int line, int column, const std::string& what) override {
-    if (!text.empty()) return;
-    text = file;
-    if (line >= 0) text += ":" + std::to_string(line + 1) + ":" + std::to_string(column + 1);
-    text += ": " + what;
-  }
-  std::string text;
-};
-
-// Each file follows its imports.
-void collect(const pb::FileDescriptor& file, std::set<std::string>& seen,
-             pb::FileDescriptorSet& out) {
-  if (!seen.insert(file.name()).second) return;
-  for (int i = 0; i < file.dependency_count(); ++i) collect(*file.dependency(i), seen, out);
-  pb::FileDescriptorProto* const copy = out.add_file();
-  file.CopyTo(copy);
-  file.CopyJsonNameTo(copy);
-}
-
-pb::FileDescriptorSet with_imports(const pb::FileDescriptor* file) {
-  std::set<std::string> seen;
-  pb::FileDescriptorSet out;
-  if (file) collect(*file, seen, out);
-  return out;
-}
-
-std::vector<std::string> serialized(const pb::FileDescriptor* file) {
-  const pb::FileDescriptorSet all = with_imports(file);
+std::vector<std::string> serialized(const pb::FileDescriptor* first) {
+  if (!first) return {};
+  std::vector files = {first};
+  std::set seen = {first};
   std::vector<std::string> out;
-  for (int i = all.file_size(); i-- > 0;) out.push_back(all.file(i).SerializeAsString());
+  while (out.size() < files.size()) {
+    const pb::FileDescriptor& file = *files[out.size()];
+    pb::FileDescriptorProto copy;
+    file.CopyTo(&copy);
+    file.CopyJsonNameTo(&copy);
+    out.push_back(copy.SerializeAsString());
+    for (int i = 0; i < file.dependency_count(); ++i)
+      if (seen.insert(file.dependency(i)).second) files.push_back(file.dependency(i));
+  }
   return out;
 }
 
 }  // namespace
-
-Result<std::string> compile_file(const fs::path& file, std::vector<fs::path> folders) {
-  const pb::LogSilencer quiet;
-  // The generated pool of a static library has only the types that the program names.
-  pb::SimpleDescriptorDatabase known;
-  for (const pb::Descriptor* type :
-       {pb::Any::descriptor(), pb::Duration::descriptor(), pb::Empty::descriptor(),
-        pb::FieldMask::descriptor(), pb::Struct::descriptor(), pb::Timestamp::descriptor(),
-        pb::BoolValue::descriptor(), pb::FileOptions::descriptor()})
-    known.Add(with_imports(type->file()).file(0));
-  const auto whole = [](const fs::path& path) {
-    std::error_code reported_as_missing;
-    return fs::absolute(path, reported_as_missing).lexically_normal();
-  };
-  folders.push_back(whole(file).parent_path());
-  pb::compiler::DiskSourceTree tree;
-  for (const fs::path& folder : folders) tree.MapPath("", whole(folder));
-  std::string name, other;
-  if (tree.DiskFileToVirtualFile(whole(file), &name, &other) ==
-      pb::compiler::DiskSourceTree::SHADOWED)
-    return Error(ErrorKind::config, other + " hides " + file.string(), "change importPaths");
-  FirstError error;
-  pb::compiler::SourceTreeDescriptorDatabase sources(&tree, &known);
-  sources.RecordErrorsTo(&error);
-  const pb::DescriptorPool pool(&sources, sources.GetValidationErrorCollector());
-  if (const pb::FileDescriptor* const built = pool.FindFileByName(name))
-    return with_imports(built).SerializeAsString();
-  return Error(ErrorKind::config, error.text,
-               "files must be proto2 or proto3; importPaths names the folders of imports");
-}
-
-std::string compile_own(const std::string& file_name, const std::string& text) {
-  pb::io::ArrayInputStream input(text.data(), static_cast<int>(text.size()));
-  pb::io::Tokenizer tokens(&input, nullptr);
-  pb::FileDescriptorSet out;
-  out.add_file()->set_name(file_name);
-  const bool parsed = pb::compiler::Parser().Parse(&tokens, out.mutable_file(0));
-  DROM_ASSERT(parsed);
-  return out.SerializeAsString();
-}
 
 Result<Value> Messages::read(std::string_view bytes, const Options& options) const {
   const pb::LogSilencer quiet;
@@ -119,7 +52,6 @@ bool Messages::starts_with_field(std::string_view bytes) const {
   return prototype->GetDescriptor()->FindFieldByNumber(number) != nullptr;
 }
 
-// The pool has no source tree, so a name from a client never opens a file.
 struct Service::State {
   pb::DescriptorPool pool;
   pb::DynamicMessageFactory factory;

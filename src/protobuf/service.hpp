@@ -1,8 +1,7 @@
-// A service of a .proto file or a descriptor set, with the files that describe it. libprotobuf stays
+// A service of a descriptor set, with the files that describe it. libprotobuf stays
 // behind this header. Immutable; any thread. Errors of loading are of kind config.
 #pragma once
 
-#include <filesystem>
 #include <vector>
 
 #include "protobuf/message_type.hpp"
@@ -12,13 +11,6 @@ class Message;
 }
 
 namespace drom::protobuf {
-
-// These return a descriptor set. Imports are searched in `folders`, then beside `file`, then among
-// the well-known types.
-Result<std::string> compile_file(const std::filesystem::path& file,
-                                 std::vector<std::filesystem::path> folders);
-// For a text of this program, without imports.
-std::string compile_own(const std::string& file_name, const std::string& text);
 
 // The requests or the replies of a method. Valid as long as a copy of their Service.
 struct Messages {

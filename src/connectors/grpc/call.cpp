@@ -6,8 +6,12 @@
 
 #include <cstring>
 
+#include "net/http/wire/content_coding.hpp"
+
 namespace drom::grpc {
 namespace {
+
+constexpr size_t kAnyRatio = 2000;  // deflate reaches 1032
 
 grpc_slice slice_of(std::string_view bytes) {
   return grpc_slice_from_copied_buffer(bytes.data(), bytes.size());
@@ -69,6 +73,7 @@ class Call::Operations final : public Operation {
     append(call.incoming, trailing_);
     if (in_) {
       call.message = flatten(in_);
+      if (in_->data.raw.compression != GRPC_COMPRESS_NONE) inflate(call);
     } else if (parts_ & kRead) {
       call.drained_ = true;
       call.cut_ = !ok || grpc_call_failed_before_recv_message(call.handle_);
@@ -130,9 +135,26 @@ class Call::Operations final : public Operation {
       add(GRPC_OP_RECV_CLOSE_ON_SERVER).recv_close_on_server = {&cancelled_};
   }
 
+  // The library would inflate the whole message before it checks the size.
+  void inflate(Call& call) const {
+    const std::string packed = *std::exchange(call.message, std::string());
+    const char* const coding = in_->data.raw.compression == GRPC_COMPRESS_GZIP ? "gzip" : "deflate";
+    const http::Decoded outcome =
+        http::decode_content(coding, packed, {call.message_max_, kAnyRatio}, *call.message);
+    if (outcome == http::Decoded::ok) return;
+    call.message.reset();
+    call.unreadable_ = call.drained_ = call.cut_ = call.closed_ = call.close_sent_ = true;
+    call.status_ =
+        outcome == http::Decoded::too_large
+            ? Status{GRPC_STATUS_RESOURCE_EXHAUSTED, "a message is larger than maxMessageSize"}
+            : Status{GRPC_STATUS_INTERNAL, "a message cannot be inflated"};
+    grpc_call_cancel_with_status(call.handle_, call.status_.code, call.status_.text.c_str(),
+                                 nullptr);
+  }
+
   void take_end(Call& call) const {
     call.ended_ = true;
-    if (call.client_)
+    if (call.client_ && !call.unreadable_)
       call.status_ = received_status();
     else if (cancelled_ && call.status_.ok())
       call.status_ = {GRPC_STATUS_CANCELLED, "the client has cancelled the call"};
@@ -168,12 +190,13 @@ class Call::Operations final : public Operation {
 };
 
 Call::Call(Queue& queue, grpc_call* handle, Side side, std::shared_ptr<void> origin,
-           Tally::Calls& counts)
+           Tally::Calls& counts, size_t message_max)
     : queue_(queue),
       handle_(handle),
       client_(side == Side::client),
       origin_(std::move(origin)),
-      counts_(counts) {
+      counts_(counts),
+      message_max_(message_max) {
   ++counts_.open;
 }
 

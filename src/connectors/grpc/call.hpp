@@ -24,7 +24,7 @@ class Call : public std::enable_shared_from_this<Call> {
 
   // Owns `handle`, and keeps `origin`, its channel or server, alive.
   Call(Queue& queue, grpc_call* handle, Side side, std::shared_ptr<void> origin,
-       Tally::Calls& counts);
+       Tally::Calls& counts, size_t message_max);
   Call(const Call&) = delete;
   Call& operator=(const Call&) = delete;
   ~Call();
@@ -61,8 +61,10 @@ class Call : public std::enable_shared_from_this<Call> {
   bool client_;
   std::shared_ptr<void> origin_;
   Tally::Calls& counts_;
+  size_t message_max_;
   std::list<std::string> unsent_;
   Status status_;
+  bool unreadable_ = false;  // a received message; status_ says why
   uint64_t queued_ = 0, written_ = 0;
   unsigned busy_ = 0, begun_ = 0;  // parts
   bool closed_ = false, close_sent_ = false, drained_ = false, cut_ = false, ended_ = false;

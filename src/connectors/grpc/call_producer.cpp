@@ -2,12 +2,18 @@
 #include "connectors/grpc/client.hpp"
 #include "connectors/grpc/ends.hpp"
 #include "net/http/wire/header_rules.hpp"
+#include "spi/bounded_call.hpp"
 #include "spi/remote_call.hpp"
 
 namespace drom::grpc {
 namespace {
 
 constexpr size_t kKeyMax = 256;
+constexpr const char* kKey = "idempotency-key";
+
+bool is_key(std::string_view key) {
+  return !key.empty() && key.size() <= kKeyMax && is_metadata_text(key);
+}
 
 // Finds a connection that has died in silence, which TCP would keep for many minutes.
 struct Liveness {
@@ -16,9 +22,9 @@ struct Liveness {
 };
 
 // Cancels the call when its exchange stops waiting. It can outlive the producer.
-class Attempt {
+class Waiting {
  public:
-  Attempt(std::shared_ptr<Call> own, Clock& clock, std::shared_ptr<Liveness> liveness)
+  Waiting(std::shared_ptr<Call> own, Clock& clock, std::shared_ptr<Liveness> liveness)
       : call(std::move(own)),
         alarm(clock.make_alarm()),
         liveness_(std::move(liveness)),
@@ -28,9 +34,9 @@ class Attempt {
       alarm->ring();
     };
   }
-  Attempt(const Attempt&) = delete;
-  Attempt& operator=(const Attempt&) = delete;
-  ~Attempt() {
+  Waiting(const Waiting&) = delete;
+  Waiting& operator=(const Waiting&) = delete;
+  ~Waiting() {
     const bool silent = !call->ended() || call->status().code == GRPC_STATUS_DEADLINE_EXCEEDED;
     if (silent && liveness_->signs == signs_) liveness_->doubted = true;
     call->changed = nullptr;
@@ -45,25 +51,37 @@ class Attempt {
   uint64_t signs_;
 };
 
-class CallProducer final : public Producer, public RemoteCall {
+class CallProducer final : public Producer, public RemoteCall, public BoundedCall {
  public:
   CallProducer(BuildContext& context, Options options, Producer* replies)
       : client_(context, std::move(options), replies) {}
 
   bool defers_when_in_only() const override { return true; }
   std::string service() const override { return options_.transport.address(); }
-  // Replies that were passed on cannot be taken back.
+
   bool repeatable(const Exchange& exchange) const override {
-    return !client_.replies &&
-           (method_.idempotent || options_.idempotency_key || attached<CallKey>(exchange));
+    // The key of a caller says nothing about what the target does with it.
+    const auto is_own_key = [](const Headers::Entry& header) {
+      return header.origin == HeaderOrigin::route && iequals(header.first, kKey) &&
+             is_key(header.second.to_text());
+    };
+    return method_.idempotent || options_.idempotency_key || attached<CallKey>(exchange) ||
+           std::ranges::any_of(exchange.message.headers, is_own_key);
   }
 
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
       if (!exchange.running()) continue;
-      Result<void> done = co_await handle(exchange, scope);
-      if (!done) exchange.fail(std::move(done.error()));
+      Attempt only;
+      co_await attempt(exchange, scope, only);
     }
+  }
+
+  async<> attempt(Exchange& exchange, Scope& scope, Attempt& attempt) override {
+    Result<void> done = co_await handle(exchange, scope, attempt);
+    if (done) co_return;
+    attempt.repeatable = repeatable(exchange);
+    exchange.fail(std::move(done.error()));
   }
 
   async<> close() override {
@@ -76,17 +94,19 @@ class CallProducer final : public Producer, public RemoteCall {
   Result<std::string> key_of(const Exchange& exchange, const Scope& scope) const {
     const std::shared_ptr<CallKey> given = attached<CallKey>(exchange);
     if (!given && !options_.idempotency_key) return std::string();
-    const Result<Value> value =
-        given ? Value(given->value) : options_.idempotency_key->evaluate(exchange, scope.eval());
+    const Result<Value> value = options_.idempotency_key
+                                    ? options_.idempotency_key->evaluate(exchange, scope.eval())
+                                    : Value(given->value);
     if (!value) return value.error();
     std::string key = value->to_text();
-    if (!key.empty() && key.size() <= kKeyMax && is_metadata_text(key)) return key;
+    if (is_key(key)) return key;
     return Error(ErrorKind::data, "the idempotency key cannot be sent",
                  "it must be 1 to 256 printable ASCII characters");
   }
 
-  Result<std::shared_ptr<Call>> send(Exchange& exchange, const Scope& scope) {
-    Result<std::string> key = key_of(exchange, scope);
+  Result<std::shared_ptr<Call>> send(Exchange& exchange, const Scope& scope, Attempt& attempt,
+                                     milliseconds limit) {
+    Result<std::string> key = !attempt.key.empty() ? attempt.key : key_of(exchange, scope);
     Result<Encoded> requests =
         key ? encode_body(exchange.message.body, method_.request, options_) : key.error();
     if (!requests) {
@@ -97,8 +117,9 @@ class CallProducer final : public Producer, public RemoteCall {
       ++liveness_->signs;
       client_.reconnect();
     }
-    std::shared_ptr<Call> call = client_.begin(exchange.message.headers, options_.deadline);
-    if (!key->empty()) set_metadata(call->outgoing, "idempotency-key", std::move(*key));
+    std::shared_ptr<Call> call = client_.begin(exchange.message.headers, limit);
+    attempt.key = *key;
+    if (!key->empty()) set_metadata(call->outgoing, kKey, std::move(*key));
     for (std::string& request : *requests) call->write(std::move(request));
     call->close();
     if (!unary_) {
@@ -109,21 +130,24 @@ class CallProducer final : public Producer, public RemoteCall {
     return call;
   }
 
-  async<Result<void>> handle(Exchange& exchange, Scope& scope) {
+  async<Result<void>> handle(Exchange& exchange, Scope& scope, Attempt& attempt) {
+    const milliseconds limit = std::min(options_.deadline, attempt.timeout);
     const std::shared_ptr<CallRecord> record = attached<CallRecord>(exchange);
-    Result<std::shared_ptr<Call>> sent = send(exchange, scope);
+    Result<std::shared_ptr<Call>> sent = send(exchange, scope, attempt, limit);
+    attempt.sent = sent.ok();
     // Counted before the wait, which a caller can cancel.
     if (record) ++(sent ? record->sent : record->unsent);
     if (!sent) co_return std::move(sent.error());
-    const Attempt attempt(std::move(*sent), scope.clock, liveness_);
-    Call& call = *attempt.call;
-    SteadyTime deadline = client_.deadline_from_now();  // the library knows only real time
+    const Waiting waiting(std::move(*sent), scope.clock, liveness_);
+    Call& call = *waiting.call;
+    SteadyTime deadline = client_.deadline_in(limit);  // the library knows only real time
     Encoded replies;
     size_t bytes = 0;
     bool answered = false;
     while (call.message || !call.ended() || !(unary_ || call.drained())) {
       answered = answered || call.message;
       if (call.message && client_.replies) {
+        attempt.last = true;  // a reply that was passed on cannot be taken back
         Result<void> taken = co_await client_.forward_message(call, exchange, scope);
         if (!taken) co_return taken;
       } else if (call.message) {
@@ -137,9 +161,10 @@ class CallProducer final : public Producer, public RemoteCall {
       } else {
         call.start(Call::kRead);
         const Counted awaited(client_.outside.answers);
-        co_await attempt.alarm->wait(left);
+        co_await waiting.alarm->wait(left);
       }
     }
+    attempt.sent = !call.status().unsent;
     Result<void> told;
     if (client_.replies) told = co_await client_.forward_end(call, exchange, scope);
     if (!call.status().ok()) co_return failure(call, exchange, answered ? nullptr : record.get());

@@ -46,12 +46,13 @@ void Client::connect() {
 std::shared_ptr<Call> Client::begin(Headers& headers, milliseconds deadline) {
   grpc_completion_queue* const queue = queue_.handle();
   if (!channel_) connect();
-  const gpr_timespec limit = deadline.count() > 0
+  const gpr_timespec limit = deadline != milliseconds::max()
                                  ? gpr_time_from_millis(deadline.count(), GPR_TIMESPAN)
                                  : gpr_inf_future(GPR_CLOCK_MONOTONIC);
   grpc_call* const handle = grpc_channel_create_registered_call(
       channel_.get(), nullptr, GRPC_PROPAGATE_DEFAULTS, queue, method_, limit, nullptr);
-  auto call = std::make_shared<Call>(queue_, handle, Call::Side::client, channel_, counts_);
+  auto call = std::make_shared<Call>(queue_, handle, Call::Side::client, channel_, counts_,
+                                     options.transport.message_max);
   call->outgoing = request_metadata(headers, shard.log);
   keep_from_callers(headers);
   if (options.transport.jwt)
@@ -59,8 +60,8 @@ std::shared_ptr<Call> Client::begin(Headers& headers, milliseconds deadline) {
   return call;
 }
 
-SteadyTime Client::deadline_from_now() const {
-  return options.deadline.count() > 0 ? shard.clock.steady() + options.deadline : SteadyTime::max();
+SteadyTime Client::deadline_in(milliseconds limit) const {
+  return limit == milliseconds::max() ? SteadyTime::max() : shard.clock.steady() + limit;
 }
 
 milliseconds Client::time_until(SteadyTime deadline) const {

@@ -10,11 +10,11 @@ class Client {
  public:
   Client(BuildContext& context, Options own, Producer* reply_target);
 
-  // Connects in the background if necessary. Nothing is sent yet. `deadline` 0 is none.
+  // Connects in the background if necessary. Nothing is sent yet.
   std::shared_ptr<Call> begin(Headers& headers, milliseconds deadline);
   // Later calls use a new connection.
   void reconnect() { channel_ = nullptr; }
-  SteadyTime deadline_from_now() const;
+  SteadyTime deadline_in(milliseconds limit) const;
   milliseconds time_until(SteadyTime deadline) const;
 
   // These run a copy of `model` through `replies`: with the message that `call` has received, and

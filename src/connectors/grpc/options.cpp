@@ -6,6 +6,7 @@
 #include "codec/options.hpp"
 #include "config/option_value.hpp"
 #include "net/stream/tls.hpp"
+#include "protobuf/proto_text.hpp"
 #include "rt/files/text_file.hpp"
 #include "spi/endpoint_support.hpp"
 
@@ -51,6 +52,25 @@ Result<std::string> read_address(const Config& config, Transport& out) {
   return whole.substr(address.size() + 1);
 }
 
+Result<std::string> compile(const fs::path& file, std::vector<fs::path> folders) {
+  // As in protoc, the name of a file is its path below the first folder that contains it.
+  std::string name;
+  std::error_code outside;
+  for (const fs::path& folder : folders)
+    if (name.empty() || name.starts_with("..")) name = fs::relative(file, folder, outside);
+  if (name.empty() || name.starts_with("..")) name = file.filename();
+  folders.push_back(file.parent_path());
+  Result<protobuf::CompiledText> out = protobuf::compile_text(name, [&](const std::string& wanted) {
+    std::optional<std::string> text = wanted == name ? file::read_text(file) : std::nullopt;
+    for (const fs::path& folder : folders)
+      if (!text) text = file::read_text(folder / wanted);
+    return text;
+  });
+  if (out) return std::move(out->set);
+  return wrong(out.error().what,
+               "files must be proto2 or proto3; importPaths names the folders of imports");
+}
+
 Result<std::string> read_descriptors(const Config& config) {
   const bool source = config.has("protoFile");
   if (source && config.has("descriptorSet"))
@@ -66,7 +86,7 @@ Result<std::string> read_descriptors(const Config& config) {
   std::vector<fs::path> folders;
   for (const std::string& folder : config.list("importPaths"))
     folders.push_back((where.file ? fs::path(*where.file).parent_path() : fs::path()) / folder);
-  return protobuf::compile_file(*file, std::move(folders));
+  return compile(*file, std::move(folders));
 }
 
 // The library cannot decrypt a key.
@@ -150,7 +170,10 @@ Result<Options> read_options(const Config& config, BuildContext& context) {
   Result<void> secured = read_tls(config, context.will_start(), transport);
   if (secured) secured = read_jwt(config, transport);
   if (!secured) return secured.error();
-  transport.arguments = {{GRPC_ARG_ENABLE_CHANNELZ, 0}, {GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0}};
+  transport.message_max = static_cast<size_t>(config.integer("maxMessageSize"));
+  transport.arguments = {{GRPC_ARG_ENABLE_PER_MESSAGE_DECOMPRESSION, 0},
+                         {GRPC_ARG_ENABLE_CHANNELZ, 0},
+                         {GRPC_ARG_HTTP2_MAX_PINGS_WITHOUT_DATA, 0}};
   set_number(config, "maxMessageSize", GRPC_ARG_MAX_RECEIVE_MESSAGE_LENGTH, transport);
   set_number(config, "maxInboundMetadataSize", GRPC_ARG_MAX_METADATA_SIZE, transport);
   set_number(config, "flowControlWindow", GRPC_ARG_HTTP2_STREAM_LOOKAHEAD_BYTES, transport);
@@ -217,7 +240,7 @@ Result<void> read_target_options(const Config& config, Options& out) {
   out.idempotency_key = config.expression("idempotencyKey");
   if (out.streaming && out.idempotency_key)
     return wrong("the messages of a stream have no metadata", "leave out idempotencyKey");
-  out.deadline = config.duration("deadline");
+  if (config.duration("deadline").count() > 0) out.deadline = config.duration("deadline");
   out.synchronous = config.flag("synchronous");
   out.inherit_properties = config.flag("inheritExchangePropertiesForReplies");
   out.user_agent = config.has("userAgent") ? config.text("userAgent") : "drom/" DROM_VERSION;

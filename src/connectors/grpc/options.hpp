@@ -15,6 +15,7 @@ namespace drom::grpc {
 struct Transport {
   std::string host;
   int port = 0;
+  size_t message_max = 0;
   std::map<std::string, int> arguments;  // of the library
   bool tls = false;
   bool client_certificates = false;
@@ -41,7 +42,7 @@ struct Options {
 
   // Targets.
   const protobuf::Method* method = nullptr;
-  milliseconds deadline{0};  // 0: none
+  milliseconds deadline = milliseconds::max();  // max: none
   bool synchronous = false;
   bool streaming = false;
   bool inherit_properties = false;

@@ -157,7 +157,8 @@ void Server::take(grpc_call* handle, std::string_view path, const grpc_metadata_
     for (const protobuf::Method& one : offer->second.service.methods())
       if (one.path == path) method = &one;
   const auto call = std::make_shared<Call>(queue_, handle, Call::Side::server, handle_,
-                                           tally_.server[method ? method->path : "unknown"]);
+                                           tally_.server[method ? method->path : "unknown"],
+                                           transport_.message_max);
   append(call->incoming, metadata);
   call->start(Call::kEnd);
   if ((!method || offer->second.needs_token) && !has_token(*call))

@@ -1,7 +1,6 @@
 // The health and reflection services. Names and numbers are those of their public protocols.
-#include <algorithm>
-
 #include "connectors/grpc/server.hpp"
+#include "protobuf/proto_text.hpp"
 
 namespace drom::grpc {
 namespace {
@@ -55,10 +54,10 @@ constexpr const char* kReflection = R"(
 protobuf::Service own_service(const std::string& topic, const std::string& version,
                               const char* name, const char* text) {
   const std::string package = "grpc." + topic + "." + version;
-  const std::string set =
-      protobuf::compile_own("grpc/" + topic + "/" + version + "/" + topic + ".proto",
-                            "syntax = \"proto3\"; package " + package + ";" + text);
-  return *protobuf::Service::load(set, package + "." + name);
+  const Result<protobuf::CompiledText> file = protobuf::compile_text(
+      "grpc/" + topic + "/" + version + "/" + topic + ".proto",
+      [&](const std::string&) { return "syntax = 'proto3'; package " + package + ";" + text; });
+  return *protobuf::Service::load(file->set, package + "." + name);
 }
 
 Value map_of(std::initializer_list<Object::Entry> entries) {

@@ -127,7 +127,7 @@ class StreamProducer final : public Producer {
     std::shared_ptr<Stream>& slot = target_->current[key];
     if (slot && !slot->call->closed()) return slot;
     const auto stream = slot = std::make_shared<Stream>();
-    stream->call = client_.begin(exchange.message.headers, milliseconds(0));
+    stream->call = client_.begin(exchange.message.headers, milliseconds::max());
     stream->call->changed = [weak = std::weak_ptr(stream)] {
       if (const auto own = weak.lock()) own->changed.ring_all();
     };
@@ -167,7 +167,7 @@ class StreamProducer final : public Producer {
     if (*event == Event::error) call.cancel();
     call.start(Call::kSend);
     const uint64_t mine = *event == Event::next ? call.queued() : 0;
-    const SteadyTime deadline = client_.deadline_from_now();
+    const SteadyTime deadline = client_.deadline_in(options.deadline);
     const Counted awaited(client_.outside.answers);
     while (call.written() < mine) {
       if (call.ended() && !call.sending()) co_return error_of(call.status(), options.uri);
