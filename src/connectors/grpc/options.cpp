@@ -236,7 +236,7 @@ Result<void> read_target_options(const Config& config, Options& out) {
   if (out.streaming && !config.has("streamRepliesTo"))
     return wrong("STREAMING needs a place for the replies", "set streamRepliesTo");
   if (config.is_data("streamRepliesTo"))
-    return wrong("streamRepliesTo comes from a message", "write it in the route");
+    return wrong("a computed target cannot have streamRepliesTo", "use `to` with a fixed URI");
   out.idempotency_key = config.expression("idempotencyKey");
   if (out.streaming && out.idempotency_key)
     return wrong("the messages of a stream have no metadata", "leave out idempotencyKey");

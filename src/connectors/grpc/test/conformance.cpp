@@ -15,7 +15,8 @@ class Grpc final : public Proxied {
         {"camel.component.grpc.protoFile", DROM_SOURCE_DIR "/src/connectors/grpc/test/shop.proto"}};
   }
   std::string source(const std::string&) const override {
-    return "grpc:127.0.0.1:" + std::to_string(port_) + "/shop.Texts?maxMessageSize=16MB";
+    return "grpc:127.0.0.1:" + std::to_string(port_) +
+           "/shop.Texts?maxMessageSize=16MB&queueSize=4000";
   }
   std::string sink(const std::string&) const override {
     return "grpc:127.0.0.1:" + std::to_string(proxy_->port()) + "/shop.Texts?method=Put";

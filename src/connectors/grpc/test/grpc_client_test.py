@@ -14,7 +14,7 @@ from service import Service
 ONE = "method=one&synchronous=true"
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
 JSON = {"Content-Type": "application/json"}
-DATABASE = {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/shop.db"}}]}
+DATABASE = {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/shop.db", "outbox": "sends"}}]}
 REPLIES = route("direct:replies", {"log": "got ${header.CamelGrpcEventType} ${body}"})
 
 
@@ -126,8 +126,8 @@ class Client(Case):
 
     def test_the_replies_of_one_call_go_to_a_route(self):
         self.serve()
-        self.start(route("platform-http:/down", {"toD": PEER + "?method=${header.method}&bodyFormat=json&streamRepliesTo=direct:replies&forwardOnCompleted=true"}), REPLIES)
-        self.assertEqual(self.post("down", "a b", method="Down"), {"item": "a b"})
+        self.start(route("platform-http:/down", PEER + "?method=Down&bodyFormat=json&streamRepliesTo=direct:replies&forwardOnCompleted=true"), REPLIES)
+        self.assertEqual(self.post("down", "a b"), {"item": "a b"})
         self.assertEqual(re.findall("got (.*)", self.drom.log()), ['onNext {"item":"a1"}', 'onNext {"item":"b2"}', "onCompleted "])
 
     def test_the_standard_policy_repeats_only_what_is_safe(self):
