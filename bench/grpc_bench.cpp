@@ -206,8 +206,8 @@ bool bench() {
   }
   std::filesystem::remove(file);
   server.bare = client.bare;
-  const bool kept = client.report("gRPC client", "calls", 0.7);
-  return server.report("gRPC server", "calls", 0.7) && kept;
+  const bool kept = client.report("gRPC client", "calls/s", 0.7);
+  return server.report("gRPC server", "calls/s", 0.7) && kept;
 }
 
 }  // namespace

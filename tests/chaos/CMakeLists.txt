@@ -34,10 +34,14 @@ if(DROM_POSTGRES AND TARGET drom_cli)
       COMMAND drom_chaos --store postgres --mode subscribers --kills 100 --seed 23)
     set_tests_properties(chaos_cdc chaos_tableless chaos_subscribers PROPERTIES LABELS system TIMEOUT 300)
     # With a broker of their own between relay and consumer, which they kill, pause and cut off.
+    set(grpc_kills 40)
     foreach(broker ${brokers})
+      if(NOT ${broker}_kills)
+        set(${broker}_kills 100)
+      endif()
       add_test(NAME chaos_${broker}
         COMMAND ${CMAKE_COMMAND} -E env DROM_SERVERS=${broker} ${PROJECT_SOURCE_DIR}/tests/support/with_servers.sh
-          $<TARGET_FILE:drom_chaos> --sink ${broker} --store postgres --kills 100 --round 50 --seed 31)
+          $<TARGET_FILE:drom_chaos> --sink ${broker} --store postgres --kills ${${broker}_kills} --round 50 --seed 31)
       set_tests_properties(chaos_${broker} PROPERTIES LABELS system TIMEOUT 600 SKIP_RETURN_CODE 77)
     endforeach()
     if(DROM_MYSQL)

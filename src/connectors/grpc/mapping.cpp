@@ -109,7 +109,7 @@ Result<Event> event_in(const Headers& headers) {
 
 Result<Encoded> encode_body(const Value& body, const protobuf::Messages& type,
                             const Options& options) {
-  const Result<Value> whole = type.empty ? body : parsed(body, type, options);
+  const Result<Value> whole = type.empty && !type.stream ? body : parsed(body, type, options);
   if (!whole) return whole.error();
   // A list of one is what a call with a single reply leaves.
   const List* const list = whole->as_list();
