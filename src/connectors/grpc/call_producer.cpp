@@ -1,4 +1,6 @@
 // producerStrategy=SIMPLE: a call for each exchange, which waits for its status.
+#include <algorithm>
+
 #include "connectors/grpc/client.hpp"
 #include "connectors/grpc/ends.hpp"
 #include "net/http/wire/header_rules.hpp"

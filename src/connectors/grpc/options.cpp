@@ -2,6 +2,8 @@
 
 #include <openssl/pem.h>
 
+#include <algorithm>
+
 #include "base/to_number.hpp"
 #include "codec/options.hpp"
 #include "config/option_value.hpp"

@@ -28,7 +28,9 @@ def caller(name, options, *before):
 class Client(Case):
     def post(self, name, body, **headers):
         body = {"item": body} if isinstance(body, str) else body
-        answer = self.drom.request("POST", "/" + name, body if isinstance(body, bytes) else json.dumps(body), {**JSON, **headers})[2].decode()
+        answer = self.drom.request("POST", "/" + name, body if isinstance(body, bytes) else json.dumps(body), {**JSON, **headers})[
+            2
+        ].decode()
         return json.loads(answer) if answer.startswith(("{", "[")) else answer
 
     def test_all_four_kinds_of_call(self):
@@ -56,9 +58,13 @@ class Client(Case):
         self.assertRegex(self.post("one", "a"), "^not_connected: .*refused")
         self.serve()
         self.drom.until(lambda: self.post("one", "a") == {"item": "a"}, "a connection")
-        for kind, codes in {"rejected": "INVALID_ARGUMENT NOT_FOUND ALREADY_EXISTS FAILED_PRECONDITION OUT_OF_RANGE",
-                            "denied": "PERMISSION_DENIED UNAUTHENTICATED UNIMPLEMENTED", "timeout": "DEADLINE_EXCEEDED", "not_connected": "UNAVAILABLE",
-                            "transient": "CANCELLED UNKNOWN RESOURCE_EXHAUSTED ABORTED INTERNAL DATA_LOSS"}.items():
+        for kind, codes in {
+            "rejected": "INVALID_ARGUMENT NOT_FOUND ALREADY_EXISTS FAILED_PRECONDITION OUT_OF_RANGE",
+            "denied": "PERMISSION_DENIED UNAUTHENTICATED UNIMPLEMENTED",
+            "timeout": "DEADLINE_EXCEEDED",
+            "not_connected": "UNAVAILABLE",
+            "transient": "CANCELLED UNKNOWN RESOURCE_EXHAUSTED ABORTED INTERNAL DATA_LOSS",
+        }.items():
             for code in codes.split():
                 self.assertRegex(self.post("one", code), f"^{kind}: .*{code}: as asked")
 
@@ -80,9 +86,15 @@ class Client(Case):
 
     def test_traces_travel_and_credentials_do_not(self):
         peer = self.serve()
-        stub = self.start(caller("one", ONE + "&userAgent=till&authenticationType=JWT&jwtSecret=s3cret&jwtAlgorithm=HMAC512", header("X-Api-Key", "ours")),
-                          route(OWN, PEER + "?method=One"))
-        _, headers, _ = self.drom.request("POST", "/one", "{}", {**JSON, "traceparent": TRACE, "Authorization": "theirs", "grpc-timeout": "1n"})
+        stub = self.start(
+            caller(
+                "one", ONE + "&userAgent=till&authenticationType=JWT&jwtSecret=s3cret&jwtAlgorithm=HMAC512", header("X-Api-Key", "ours")
+            ),
+            route(OWN, PEER + "?method=One"),
+        )
+        _, headers, _ = self.drom.request(
+            "POST", "/one", "{}", {**JSON, "traceparent": TRACE, "Authorization": "theirs", "grpc-timeout": "1n"}
+        )
         self.assertEqual((headers["served-by"], headers.get("X-Api-Key")), ("python", None))
         self.assertEqual(stub.One(Order(item="a"), metadata=[("traceparent", TRACE), ("authorization", "theirs")]).item, "a")
         self.assertEqual([(call["traceparent"], call.get("authorization")) for call in peer.calls], [(TRACE, None)] * 2)
@@ -126,7 +138,10 @@ class Client(Case):
 
     def test_the_replies_of_one_call_go_to_a_route(self):
         self.serve()
-        self.start(route("platform-http:/down", PEER + "?method=Down&bodyFormat=json&streamRepliesTo=direct:replies&forwardOnCompleted=true"), REPLIES)
+        self.start(
+            route("platform-http:/down", PEER + "?method=Down&bodyFormat=json&streamRepliesTo=direct:replies&forwardOnCompleted=true"),
+            REPLIES,
+        )
         self.assertEqual(self.post("down", "a b"), {"item": "a b"})
         self.assertEqual(re.findall("got (.*)", self.drom.log()), ['onNext {"item":"a1"}', 'onNext {"item":"b2"}', "onCompleted "])
 
@@ -187,7 +202,10 @@ class Client(Case):
             self.assertEqual(db.execute("SELECT * FROM shipments ORDER BY 1").fetchall(), [(n, f"tea{n}") for n in range(1, 61)])
 
     def test_virtual_time(self):
-        self.command("test", [route(OWN, {"delay": {"simple": "${body[order_id]}"}}), route("direct:call", f"{OWN}?{ONE}&deadline=2h&bodyFormat=json")])
+        self.command(
+            "test",
+            [route(OWN, {"delay": {"simple": "${body[order_id]}"}}), route("direct:call", f"{OWN}?{ONE}&deadline=2h&bodyFormat=json")],
+        )
         steps = [{"send": {"to": "direct:call", "body": {"orderId": hours * 3_600_000}}, "expect": expect}
                  for hours, expect in ((1, {"body": {"orderId": "3600000"}}), (3, {"error": "timeout"}))]
         (self.data / "time_test.yaml").write_text(json.dumps({
@@ -205,12 +223,20 @@ class Client(Case):
         (self.data / "broken.proto").write_text('syntax = "proto3";\nmessage {')
         (self.data / "outer.proto").write_text('syntax = "proto3"; import "shop.proto";')
         known = f"{OWN}?protoFile=outer.proto&importPaths={HERE}&"
-        targets = {OWN: "set protoFile or descriptorSet", "grpc:localhost/shop.Orders": "host:port/service",
-                   OWN + "?protoFile=broken.proto": "broken.proto:2:9", OWN + "?protoFile=outer.proto": "'shop.proto' is missing",
-                   OWN + "?descriptorSet=outer.proto": "--include_imports", known.replace("Orders", "Order") + ONE: "it has shop.Orders, shop.Texts",
-                   known + "method=Two": "the service has One, Look", known + ONE + "&producerStrategy=STREAMING": "takes no stream",
-                   known + "method=Up&producerStrategy=STREAMING": "set streamRepliesTo", known + "jwtSecret=s3cret": "set both or none",
-                   known + "trustCertCollectionResource=ca.pem": "set negotiationType=TLS", known + "authenticationType=GOOGLE": "bearer token"}
+        targets = {
+            OWN: "set protoFile or descriptorSet",
+            "grpc:localhost/shop.Orders": "host:port/service",
+            OWN + "?protoFile=broken.proto": "broken.proto:2:9",
+            OWN + "?protoFile=outer.proto": "'shop.proto' is missing",
+            OWN + "?descriptorSet=outer.proto": "--include_imports",
+            known.replace("Orders", "Order") + ONE: "it has shop.Orders, shop.Texts",
+            known + "method=Two": "the service has One, Look",
+            known + ONE + "&producerStrategy=STREAMING": "takes no stream",
+            known + "method=Up&producerStrategy=STREAMING": "set streamRepliesTo",
+            known + "jwtSecret=s3cret": "set both or none",
+            known + "trustCertCollectionResource=ca.pem": "set negotiationType=TLS",
+            known + "authenticationType=GOOGLE": "bearer token",
+        }
         sources = {known + "consumerStrategy=DELEGATION": "set routeControlledStreamObserver", known + "method=One": "serves all methods",
                    known + "maxMessageSize=1KB": "with other settings",
                    known + "negotiationType=TLS&keyResource=k&keyCertChainResource=c": "clientAuth=NONE"}

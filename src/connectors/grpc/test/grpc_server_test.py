@@ -81,9 +81,16 @@ class Server(Case):
         codes = {"data": Code.INVALID_ARGUMENT, "rejected": Code.FAILED_PRECONDITION, "denied": Code.PERMISSION_DENIED,
                  "timeout": Code.DEADLINE_EXCEEDED, "transient": Code.UNAVAILABLE, "not_connected": Code.UNAVAILABLE,
                  "not_found": Code.NOT_FOUND, "bug": Code.INTERNAL, "java.lang.IllegalStateException": Code.INTERNAL}
-        stub = self.start(route(OWN, *(when(kind, {"throwException": {"exceptionType": kind, "message": "private"}}) for kind in codes),
-                                when("own", header("CamelGrpcStatusCode", "ALREADY_EXISTS"), header("CamelGrpcStatusMessage", "ü" * 9000))),
-                          route("grpc:127.0.0.1:{{grpc}}/shop.Texts?muteException=false", {"throwException": {"exceptionType": "data", "message": "told"}}))
+        stub = self.start(
+            route(
+                OWN,
+                *(when(kind, {"throwException": {"exceptionType": kind, "message": "private"}}) for kind in codes),
+                when("own", header("CamelGrpcStatusCode", "ALREADY_EXISTS"), header("CamelGrpcStatusMessage", "ü" * 9000)),
+            ),
+            route(
+                "grpc:127.0.0.1:{{grpc}}/shop.Texts?muteException=false", {"throwException": {"exceptionType": "data", "message": "told"}}
+            ),
+        )
         for kind, code in codes.items():
             self.assertEqual(self.fails(code, stub.One, Order(item=kind)), "Exchange processing failed")
         self.assertEqual(self.fails(Code.ALREADY_EXISTS, stub.One, Order(item="own")), "ü" * 250)
@@ -136,7 +143,8 @@ class Server(Case):
         self.serve()
         events = "&forwardOnCompleted=true&forwardOnError=true"
         stub = self.start(route(OWN + "?consumerStrategy=DELEGATION&routeControlledStreamObserver=true" + events,
-                                PEER + "?method=both&producerStrategy=STREAMING&streamRepliesTo=direct:back&inheritExchangePropertiesForReplies=true" + events),
+                                PEER + "?method=both&producerStrategy=STREAMING&streamRepliesTo=direct:back"
+                                + "&inheritExchangePropertiesForReplies=true" + events),
                           route("direct:back", TO_CALLER))
         requests, call = self.stream(stub.Both, "a")
         self.assertEqual(next(call).item, "a1")
@@ -148,9 +156,15 @@ class Server(Case):
         self.measured('drom_grpc_open_calls{side="client",method="/shop.Orders/Both"} 0')
 
     def test_a_route_streams_until_its_client_leaves(self):
-        stub = self.start(route(OWN + "?routeControlledStreamObserver=true",
-                                {"loop": {"simple": "${body[order_id]}", "steps": [reply("n${exchangeProperty.CamelLoopIndex}"), {"to": TO_CALLER}]}},
-                                {"log": "looped"}, header("CamelGrpcEventType", "onCompleted"), TO_CALLER))
+        stub = self.start(
+            route(
+                OWN + "?routeControlledStreamObserver=true",
+                {"loop": {"simple": "${body[order_id]}", "steps": [reply("n${exchangeProperty.CamelLoopIndex}"), {"to": TO_CALLER}]}},
+                {"log": "looped"},
+                header("CamelGrpcEventType", "onCompleted"),
+                TO_CALLER,
+            )
+        )
         self.assertEqual(items(stub.Down(Order(order_id=3))), ["n0", "n1", "n2"])
         self.fails(Code.INTERNAL, stub.One, Order(order_id=2))
         call = stub.Down(Order(order_id=900_000))
@@ -165,8 +179,10 @@ class Server(Case):
         self.fails(Code.DEADLINE_EXCEEDED, stub.One, Order(item="late"), timeout=0.2)
         more = [stub.One.future(Order(item="more")) for _ in range(2)]
         self.drom.until(lambda: any(call.done() and "queue" in call.details() for call in more), "a refusal")
-        for call in (slow, *more):
+        for call in more:
             call.cancel()
+        self.measured('drom_grpc_open_calls{side="server",method="/shop.Orders/One"} 1')
+        slow.cancel()
         self.measured('drom_grpc_open_calls{side="server",method="/shop.Orders/One"} 0')
         self.drom.request("POST", "/open")
         self.drom.until(lambda: stub.One.future(Order(item="next")).code() == Code.OK, "room")
@@ -214,7 +230,9 @@ class Server(Case):
         self.assertEqual(channel.unary_unary("/shop.Orders/One", learned.SerializeToString, learned.FromString)(order), order)
         self.assertEqual(list(database.FindAllExtensionNumbers("shop.Order")), [])
         ask = reflection_pb2.ServerReflectionRequest
-        v1 = channel.stream_stream(f"/{names[1]}/ServerReflectionInfo", ask.SerializeToString, reflection_pb2.ServerReflectionResponse.FromString)
+        v1 = channel.stream_stream(
+            f"/{names[1]}/ServerReflectionInfo", ask.SerializeToString, reflection_pb2.ServerReflectionResponse.FromString
+        )
         answers = list(v1(iter([ask(list_services=""), ask(file_containing_symbol="shop.Orders.One"), ask(file_by_filename="shop.proto"),
                                 ask(file_by_filename="peers.py"), ask(file_containing_extension={}), ask()])))
         self.assertEqual([one.name for one in answers[0].list_services_response.service], names)
@@ -244,7 +262,17 @@ class Server(Case):
             return base64url(b'{"alg":"HS256"}') + "." + base64url(json.dumps({"iss": "shop", **claims}).encode())
 
         self.assertEqual(stub.One(Order(item="a"), metadata=[("jwt", signed(text(exp=2**40)))]).item, "a")
-        for token in ("", "..", text() + ".", signed(text(), "other"), signed(text(iss="x")), signed(text(exp=1)), signed(text(nbf=2**40)), signed("a."), signed("a.!")):
+        for token in (
+            "",
+            "..",
+            text() + ".",
+            signed(text(), "other"),
+            signed(text(iss="x")),
+            signed(text(exp=1)),
+            signed(text(nbf=2**40)),
+            signed("a."),
+            signed("a.!"),
+        ):
             self.fails(Code.UNAUTHENTICATED, stub.One, Order(), metadata=[("jwt", token)])
         self.fails(Code.UNAUTHENTICATED, ProtoReflectionDescriptorDatabase(self.channel()).get_services)
         self.assertEqual(health_pb2_grpc.HealthStub(self.channel()).Check(health_pb2.HealthCheckRequest()).status, SERVING)

@@ -71,7 +71,9 @@ class Peer(services.OrdersServicer):
         self.calls, self.failures = [], 0
 
     def One(self, request, context):
-        self.calls.append({"request": request, "left": context.time_remaining(), "peer": context.peer(), **dict(context.invocation_metadata())})
+        self.calls.append(
+            {"request": request, "left": context.time_remaining(), "peer": context.peer(), **dict(context.invocation_metadata())}
+        )
         if self.failures:
             self.failures -= 1
             context.abort(Code.UNAVAILABLE, "failed to connect to all addresses")
@@ -123,7 +125,9 @@ class Case(unittest.TestCase):
 
     def channel(self, credentials=None):
         address, options = f"127.0.0.1:{self.port}", [("grpc.enable_http_proxy", 0), ("grpc.use_local_subchannel_pool", 1)]
-        return self.enterContext(grpc.secure_channel(address, credentials, options) if credentials else grpc.insecure_channel(address, options))
+        return self.enterContext(
+            grpc.secure_channel(address, credentials, options) if credentials else grpc.insecure_channel(address, options)
+        )
 
     def serve(self, credentials=None):
         peer, self.server = Peer(), grpc.server(ThreadPoolExecutor(8))
