@@ -85,7 +85,8 @@ class Engine::Impl {
   EngineOptions options;
   std::unique_ptr<EngineProperties> properties;
   std::shared_ptr<Log> log;
-  // Declared before io: waiting coroutines are destroyed with io and refer to these clocks.
+  // Declared before io: waiting coroutines are destroyed with io and refer to these.
+  StopSource stop_source;
   std::unique_ptr<ManualClock> manual;
   std::unique_ptr<Clock> real;
   asio::io_context io{1};
@@ -95,7 +96,6 @@ class Engine::Impl {
   Registry registry;
   Diagnostics diagnostics;
   Counters counters;
-  StopSource stop_source;
   TaskGroup tasks;
   std::unique_ptr<EngineContext> context;
   ProducerCache sends{*context, UriAuthor::program};

@@ -1,4 +1,8 @@
 // What only C++ can see. The tests against foreign peers are in test/.
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/io_context.hpp>
+
 #include "chaos/http_io.hpp"
 #include "spi/remote_call.hpp"
 #include "support/engine_fixture.hpp"
@@ -55,6 +59,17 @@ TEST_F(Grpc, AnEngineCanBeDestroyedWithAnOpenStream) {
   EXPECT_FALSE(send("direct:write", "{}").failed());
   EXPECT_TRUE(engine.drive_until([&] { return mock("out").count() == 1; }, milliseconds(60'000),
                                  Engine::Pace::real));
+}
+
+TEST_F(Grpc, AnEngineCanBeDestroyedWhileSendsWaitForRedeliveryOrAReply) {
+  yaml = "- errorHandler: {defaultErrorHandler: {redeliveryPolicy: {maximumRedeliveries: -1}}}\n";
+  route("serve", uri, "to: 'mock:in'");
+  route("call", "direct:call", "to: '" + uri + "&method=One'");
+  route("fail", "direct:fail", "throwException: {exceptionType: transient, message: later}");
+  start();
+  for (const char* target : {"direct:fail", "direct:fail", "direct:call"})
+    boost::asio::co_spawn(engine.io(), engine.send(target, Exchange()), boost::asio::detached);
+  EXPECT_TRUE(engine.drive_until([&] { return mock("in").count() > 0; }, milliseconds(60'000)));
 }
 
 }  // namespace
