@@ -51,12 +51,13 @@ async<Result<void>> prepare_groups(sql::Database& database, bool create) {
   return prepare(database, group_tables(), create, "drom groups init");
 }
 
-// These tables swing between empty and full, and PostgreSQL keeps the plan for the empty one.
+// These tables swing between empty and full, and PostgreSQL keeps the plan for the empty one. The timeout frees the locks of a frozen process.
 Trip::Trip(sql::Dialect dialect, In in) : dialect_(dialect) {
   if (dialect == sql::Dialect::postgres && in == In::own_transaction)
     add("SELECT 1 WHERE concat(set_config('enable_seqscan', 'off', true), "
         "set_config('enable_sort', 'off', true), set_config('enable_bitmapscan', 'off', true), "
-        "set_config('jit', 'off', true)) = ''",
+        "set_config('jit', 'off', true), "
+        "set_config('idle_in_transaction_session_timeout', '60s', true)) = ''",
         {});
 }
 

@@ -2,6 +2,7 @@
 // their answers, deliveries fail, and nodes lose what they have taken. A checker judges the history.
 #include <set>
 
+#include "drom/spi/aggregation_strategy.hpp"
 #include "durable/delivery.hpp"
 #include "rt/run_all.hpp"
 #include "support/dice.hpp"

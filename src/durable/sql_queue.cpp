@@ -8,6 +8,8 @@ namespace {
 
 constexpr size_t kNameMax = 150;
 constexpr int64_t kTakeBytesMax = 16 * 1024 * 1024;
+constexpr milliseconds kSlowLook{20};
+constexpr milliseconds kRestMax{3000};
 
 std::string resource_of(const QueueOptions& options) { return "due:" + options.name; }
 
@@ -102,6 +104,7 @@ QueueReader::QueueReader(const QueueOptions& options, const Shard& shard)
     : options_(options),
       database_(*options.database),
       syntax_(sql::Syntax::of(database_.dialect())),
+      clock_(shard.clock),
       owner_(database_, shard, {.resource = resource_of(options), .lease = options.lease}) {
   const auto text = [&](const char* pattern) {
     return statement(syntax_, pattern,
@@ -165,6 +168,9 @@ async<Result<Taken>> QueueReader::take(size_t max) {
 }
 
 async<Result<Taken>> QueueReader::find_due(size_t max) {
+  const SteadyTime began = clock_.steady();
+  SteadyTime& rest = held_.empty() ? idle_rest_ : busy_rest_;
+  if (began < rest) co_return Taken{{}, std::chrono::ceil<milliseconds>(rest - began)};
   std::vector<int64_t> lanes;
   for (const auto& [id, held] : held_) lanes.push_back(held.lane);
   // In this order, a row that comes due between the two statements is seen by both.
@@ -183,6 +189,10 @@ async<Result<Taken>> QueueReader::find_due(size_t max) {
     if (!row[3].is_null()) groups.emplace_back(row[2].raw());
   }
   if (!seqs.empty()) co_return co_await claim(std::move(seqs), std::move(groups));
+  // A look passes over the backlog of keys that are busy, blocked or in other buckets. Repeating it
+  // for each settled row would take quadratic time.
+  if (const nanoseconds took = clock_.steady() - began; took > kSlowLook)
+    rest = began + took + std::min<nanoseconds>(4 * took, kRestMax);
   Taken none;
   if (const auto next = rows->front()[0].to_int()) none.next = milliseconds(*next);
   co_return none;

@@ -74,10 +74,13 @@ class QueueReader {
   QueueOptions options_;
   sql::Database& database_;
   const sql::Syntax& syntax_;
+  Clock& clock_;
   BucketOwner owner_;
   std::string next_, due_, release_, fail_;
   ListSql claim_, rows_, members_, delete_, delete_members_;
   std::unordered_map<std::string, Held> held_;
+  // No look before these times, with and without rows in flight.
+  SteadyTime busy_rest_{}, idle_rest_{};
 };
 
 }  // namespace drom::durable

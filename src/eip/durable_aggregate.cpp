@@ -219,6 +219,20 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
     }
   }
 
+  // A key that a long transaction has locked must not keep the others from their timeouts.
+  async<Result<size_t>> expire(std::vector<std::string> keys) {
+    Result<size_t> ended =
+        co_await intake_.submit(Request::Kind::expire, keys, std::nullopt, nullptr);
+    if (ended || keys.size() == 1 || ended.error().kind == ErrorKind::not_connected)
+      co_return ended;
+    for (size_t i = keys.size(); i-- > 0 && !closed_;) {
+      std::vector<std::string> one(1, keys[i]);
+      [[maybe_unused]] const Result<size_t> alone =
+          co_await intake_.submit(Request::Kind::expire, std::move(one), std::nullopt, nullptr);
+    }
+    co_return ended;
+  }
+
   // Ends the groups that are due, and counts. Returns the time until the next alarm.
   async<Result<milliseconds>> look() {
     const size_t flushes = flushes_;
@@ -229,8 +243,7 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
     Result<durable::DueKeys> due = co_await store_.due(kDueMax);
     if (!due) co_return due.error();
     if (due->keys.size() >= kDueMax) due->next = milliseconds(0);
-    ended =
-        co_await intake_.submit(Request::Kind::expire, std::move(due->keys), std::nullopt, nullptr);
+    ended = co_await expire(std::move(due->keys));
     if (!ended) co_return ended.error();
     const SteadyTime began = now();
     if (began >= count_at_ || (o_.waits_on_stop && !unflushed_)) {

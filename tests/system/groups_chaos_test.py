@@ -1,6 +1,7 @@
 """Kills and freezes processes that aggregate and set timers in one database, then checks the history."""
 import argparse
 import collections
+import concurrent.futures
 import itertools
 import random
 import signal
@@ -101,7 +102,7 @@ def check_the_checker():
 
 def client(number, dice, nodes, acknowledged, enough, abort):
     """Repeats each request until a process has answered it, and some beyond that."""
-    for n in itertools.takewhile(lambda _: not enough.is_set(), itertools.count()):
+    for n in itertools.takewhile(lambda n: n < 4 or not enough.is_set(), itertools.count()):
         # The first message has a key of its own, so only a timeout completes its group.
         key = dice.randrange(KEYS) if n else f"lone{number}"
         message = f"{key}.{number}.{n}"
@@ -117,17 +118,18 @@ def disturb(cluster, nodes, acknowledged, kills, dice):
     """Kills wait for progress, so that they hit work on a slow machine too."""
     with (cluster.folder / "log").open("rb") as log:
         for kill in range(kills):
-            before = len(acknowledged)
-            cluster.until(lambda before=before: len(acknowledged) > before, "a message is stored", 0.002)
-            if kill % 4 == 0:
+            if kill % 10 == 0:
                 log.read()
                 cluster.until(lambda: b"progress" in log.read(), "a group is delivered", 0.002)
-            else:
-                time.sleep(dice.uniform(0, 0.02))
-            node = dice.choice(nodes)
+            if kill % 2 == 0:  # two processes die together
+                before = len(acknowledged)
+                cluster.until(lambda before=before: len(acknowledged) > before, "a message is stored", 0.002)
+                time.sleep(dice.uniform(0, 0.005))
+                victims = dice.sample(nodes, 2)
+            node = victims.pop()
             assert node.kill() == -signal.SIGKILL, "a process has ended by itself: " + cluster.log()[-3000:]
             node.start()
-            if kill % 100 == 10:  # longer than the lease
+            if kill % 200 == 10:  # longer than the lease
                 frozen = dice.choice([other for other in nodes if other is not node]).process
                 frozen.send_signal(signal.SIGSTOP)
                 time.sleep(0.5)
@@ -157,7 +159,7 @@ def campaign(options, kind, kills, planted=None):
         assert "internal error" not in cluster.log()
     found = check(acknowledged, history)
     counts = collections.Counter(row[0] for row in history)
-    print(f"{kind}{f' with the fault {planted}' if planted else ''}, seed {options.seed}: {kills} kills in "
+    print(f"{kind}{f' with the fault {planted}' if planted else ''}, seed {options.seed}: {kills + NODES} kills in "
           f"{time.monotonic() - began:.0f} s, {len(acknowledged)} messages, {counts['effect']} groups in "
           f"{counts['delivery']} deliveries, {counts['fired']} firings, {counts['cancelled']} timers cancelled; "
           f"violations: {found or 0}", flush=True)
@@ -167,14 +169,15 @@ def campaign(options, kind, kills, planted=None):
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("program")
-    parser.add_argument("--kills", type=int, default=60, help="for each database")
+    parser.add_argument("--kills", type=int, default=100, help="for each database")
     parser.add_argument("--seed", type=int, default=random.randrange(10**6))
     parser.add_argument("--store", choices=SERVERS, action="append", help="by default all that are there")
     parser.add_argument("--lease", default="300ms", help="on a server")
     options = parser.parse_args()
     check_the_checker()
-    passed = [campaign(options, "sqlite", 2, fault) for fault in PLANTED]
-    passed += [campaign(options, kind, options.kills) for kind in options.store or filter(available, SERVERS)]
+    passed = [campaign(options, "sqlite", 0, fault) for fault in PLANTED]
+    with concurrent.futures.ThreadPoolExecutor() as pool:  # each waits for leases much of its time
+        passed += pool.map(lambda kind: campaign(options, kind, options.kills), options.store or filter(available, SERVERS))
     return 0 if all(passed) else 1
 
 
