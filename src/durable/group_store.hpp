@@ -56,6 +56,7 @@ struct Settlement {
 struct Taken {
   std::vector<Delivery> deliveries;
   milliseconds next = milliseconds::max();  // if there are none: until one is due, if known
+  bool postponed = false;                   // the store has not looked; ask again after `next`
 };
 
 struct DueKeys {

@@ -170,7 +170,7 @@ async<Result<Taken>> QueueReader::take(size_t max) {
 async<Result<Taken>> QueueReader::find_due(size_t max) {
   const SteadyTime began = clock_.steady();
   SteadyTime& rest = held_.empty() ? idle_rest_ : busy_rest_;
-  if (began < rest) co_return Taken{{}, std::chrono::ceil<milliseconds>(rest - began)};
+  if (began < rest) co_return Taken{{}, std::chrono::ceil<milliseconds>(rest - began), true};
   std::vector<int64_t> lanes;
   for (const auto& [id, held] : held_) lanes.push_back(held.lane);
   // In this order, a row that comes due between the two statements is seen by both.

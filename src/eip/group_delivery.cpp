@@ -84,7 +84,7 @@ async<Result<milliseconds>> Courier::round() {
   if (!stopped()) taken = co_await store_.take(kTakeMax);
   if (!taken) co_return taken.error();
   if (taken->deliveries.empty()) {
-    looked_ = news;
+    if (!taken->postponed) looked_ = news;
     co_return taken->next;
   }
   for (Delivery& group : taken->deliveries) {

@@ -73,14 +73,14 @@ class Cluster(contextlib.ExitStack):
 class Node:
     """Keeps its port over restarts."""
 
-    def __init__(self, cluster, **properties):
-        self.cluster, self.port = cluster, free_port()
+    def __init__(self, cluster, options=(), **properties):
+        self.cluster, self.options, self.port = cluster, options, free_port()
         self.properties = {"drom.http.host": "127.0.0.1", "drom.http.port": self.port, **properties}
         self.start()
         cluster.callback(self.kill)
 
     def start(self):
-        command = [self.cluster.program, "run", self.cluster.folder / "routes.yaml"]
+        command = [self.cluster.program, "run", self.cluster.folder / "routes.yaml", *self.options]
         command += [f"-D{name}={value}" for name, value in self.properties.items()]
         self.process = subprocess.Popen(command, stdout=self.cluster.output, stderr=subprocess.STDOUT)
 

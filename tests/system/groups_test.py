@@ -42,7 +42,7 @@ ROUTES = """
     steps: [to: "seda:later?durable=true&delay=${header.in}&timerKey=${header.key}&createTable={{create:true}}"]
 - from:
     uri: "seda:later?durable=true&lease={{lease:1h}}&createTable={{create:true}}"
-    steps: [log: "got <${body}> ${header.CamelDeliveryId} again="]
+    steps: [log: "got <${body}> ${header.CamelDeliveryId} again=", delay: {constant: "{{work:0}}"}]
 """
 
 
@@ -133,6 +133,13 @@ class Sqlite(Case):
         self.start()
         self.assertEqual(sorted(self.delivered()), ["a,b,c"] * 3 + ["d", "t"])
 
+    def test_a_timeout_passes_while_no_process_runs(self):
+        node = self.start(timeout="1s", work="1h", lease="1s")
+        self.add(node, 1, "a")
+        node.kill()
+        self.start()
+        self.assertEqual(set(self.delivered()), {"a"})
+
     def start_without_tables(self):
         self.assertEqual(Node(self.cluster, create="false").process.wait(), 78)
         return self.cluster.log()
@@ -152,6 +159,21 @@ class Faults(Case):
         self.add(node, 1, "a")
         self.assertEqual(node.stop(), 0)
         self.assertEqual(self.delivered(), ["a"])
+
+    def test_what_runs_at_the_shutdown_timeout_comes_again(self):
+        node = self.start(options=["--shutdown-timeout", "100ms"], work="1h")
+        self.add(node, 1, "abc")
+        self.add(node, 1, "t", "/set")
+        self.cluster.until(lambda: len(self.deliveries()) == 2, "both run")
+        self.assertEqual(node.stop(), 1, self.cluster.log())
+        self.start()
+        self.assertEqual(sorted(self.delivered()), ["a,b,c", "a,b,c", "t", "t"])
+        self.assertNotIn("a crash loses", self.cluster.log())
+
+    def test_the_warning_for_groups_in_memory_names_the_repository(self):
+        self.cluster = self.enterContext(Cluster(PROGRAM, self.kind, ROUTES.replace("aggregationRepository: groups", "")))
+        self.start().stop()
+        self.assertRegex(self.cluster.log(), "a crash loses the open groups.*drom.sqlAggregationRepository")
 
     def test_a_damaged_group_is_dead_and_the_next_goes_on(self):
         node = self.start()

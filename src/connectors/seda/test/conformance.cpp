@@ -18,7 +18,6 @@ class Vm final : public Seda {
   std::string name() const override { return "vm"; }
 };
 
-// In memory, since a file would only repeat the system tests of restarts.
 class Durable final : public Connector {
  public:
   std::string name() const override { return "seda"; }
