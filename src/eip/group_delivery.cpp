@@ -111,6 +111,7 @@ async<> Courier::work() {
       Settlement end{.id = group.id};
       if (!stopped() && !undone.contains(group.key) && store_.holds(group.id)) {
         end = co_await deliver(group);
+        if (closed_) co_return;  // a cancelled wait can look like success
         ++holders_.groups_ended;
       }
       if (end.fate == Fate::retry || end.fate == Fate::dead)

@@ -29,10 +29,10 @@ class Cluster(contextlib.ExitStack):
         if kind != "sqlite":
             server = os.environ[SERVERS[kind]]
             if kind == "postgres":
-                self.url = f"{server} dbname={name}"
+                self.url = f"{server} dbname={name} sslmode=disable"
                 admin, self.client = (["psql", "-XAtq", "-F\t", "-d", url, "-c"] for url in (server, self.url))
             else:
-                self.url = server + name
+                self.url = f"{server}{name}?sslmode=disable"  # TLS would dominate the cost of a start
                 base = ["mariadb", "--no-defaults", "-NB", "-uroot", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"]]
                 admin, self.client = [*base, "-e"], [*base, name, "-e"]
             subprocess.run([*admin, f"CREATE DATABASE {name}"], check=True)

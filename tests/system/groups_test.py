@@ -161,7 +161,7 @@ class Faults(Case):
         self.assertEqual(self.delivered(), ["a"])
 
     def test_what_runs_at_the_shutdown_timeout_comes_again(self):
-        node = self.start(options=["--shutdown-timeout", "100ms"], work="1h")
+        node = self.start(options=["--shutdown-timeout", "1"], work="1h")
         self.add(node, 1, "abc")
         self.add(node, 1, "t", "/set")
         self.cluster.until(lambda: len(self.deliveries()) == 2, "both run")
