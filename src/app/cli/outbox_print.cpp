@@ -10,7 +10,6 @@
 namespace drom::cli {
 namespace {
 
-constexpr size_t kCellMax = 40;
 constexpr size_t kErrorMax = 240;
 
 using Row = std::vector<std::string>;
@@ -28,12 +27,30 @@ size_t width_of(const std::string& text) {
       text, [](char c) { return (static_cast<unsigned char>(c) & 0xc0) != 0x80; }));
 }
 
-std::string cell(const Object& row, const char* column, size_t width_max = kCellMax) {
+}  // namespace
+
+void print_table(const std::vector<Row>& rows) {
+  std::vector<size_t> widths;
+  for (const Row& row : rows) {
+    widths.resize(std::max(widths.size(), row.size()));
+    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], width_of(row[i]));
+  }
+  for (const Row& row : rows) {
+    std::string line;
+    for (size_t i = 0; i < row.size(); ++i) {
+      line += row[i];
+      if (i + 1 < row.size()) line.append(widths[i] - width_of(row[i]) + 2, ' ');
+    }
+    while (line.ends_with(' ')) line.pop_back();
+    std::printf("%s\n", line.c_str());
+  }
+}
+
+std::string cell(const Object& row, const char* column, size_t width_max) {
   const Value* value = row.find(column);
   return value ? cut(escape_controls(value->to_text()), width_max) : std::string();
 }
 
-// To the two largest units: 3d4h, 12m5s, 40ms.
 std::string rough(milliseconds age) {
   constexpr std::array<int64_t, 4> kUnits = {86'400'000, 3'600'000, 60'000, 1000};
   for (size_t i = 0; i < kUnits.size(); ++i)
@@ -43,6 +60,8 @@ std::string rough(milliseconds age) {
     }
   return to_string(age);
 }
+
+namespace {
 
 std::string age_of(const Object& row, WallTime now) {
   const Value* value = row.find("created_at");
@@ -100,23 +119,6 @@ std::string reason(const Object& row) {
 }
 
 }  // namespace
-
-void print_table(const std::vector<Row>& rows) {
-  std::vector<size_t> widths;
-  for (const Row& row : rows) {
-    widths.resize(std::max(widths.size(), row.size()));
-    for (size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], width_of(row[i]));
-  }
-  for (const Row& row : rows) {
-    std::string line;
-    for (size_t i = 0; i < row.size(); ++i) {
-      line += row[i];
-      if (i + 1 < row.size()) line.append(widths[i] - width_of(row[i]) + 2, ' ');
-    }
-    while (line.ends_with(' ')) line.pop_back();
-    std::printf("%s\n", line.c_str());
-  }
-}
 
 void print_status(const outbox::Status& status) {
   std::vector<Row> rows;
