@@ -61,6 +61,8 @@ if(DROM_MYSQL)
   drom_lazy(mysql ${DROM_MYSQL_LIBRARY})
 endif()
 drom_optional(DROM_BROTLI brotli/decode.h brotlidec libbrotli-dev "HTTP bodies in the coding br are refused")
+drom_optional(DROM_AMQP proton/connection_driver.h qpid-proton libqpid-proton11-dev
+  "the connectors for AMQP 1.0 are left out")
 drom_optional(DROM_XML libxml/parser.h xml2 libxml2-dev "the plugins for XML are left out" libxml2)
 drom_optional(DROM_PROTOBUF google/protobuf/message.h protobuf libprotobuf-dev "the format protobuf is left out")
 # Users of the library must compile with these too: the library carries Asio's own code.
