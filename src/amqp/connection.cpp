@@ -15,6 +15,7 @@
 #include <boost/asio/write.hpp>
 
 #include "amqp/engine.hpp"
+#include "amqp/message_format.hpp"
 #include "base/lazy_library.hpp"
 #include "net/http/client/socket.hpp"
 #include "net/stream/addresses.hpp"
@@ -83,7 +84,7 @@ class Driver final : public Connection, public Engine, public std::enable_shared
   async<Result<std::shared_ptr<Link>>> attach(LinkOptions options) override {
     if (failure_) co_return *failure_;
     DROM_ASSERT(opened_);
-    const Counted awaited(awaited_answers());
+    const Counted awaited(options.long_poll ? Outside::of(io_).news : awaited_answers());
     const SteadyTime end = clock_->steady() + options.timeout;
     if (options.name.empty()) options.name = id_ + "." + std::to_string(++links_);
     if (!options.own_session && !session_) session_ = begin_session();
@@ -258,12 +259,14 @@ class Driver final : public Connection, public Engine, public std::enable_shared
   }
 
   void write() {
+    const size_t begin = output_.size();
     for (;;) {
       const pn_bytes_t bytes = pn_connection_driver_write_buffer(&driver_);
       if (bytes.size == 0) break;
       output_.append(bytes.start, bytes.size);
       pn_connection_driver_write_done(&driver_, bytes.size);
     }
+    apply_formats(output_, begin);
     if (output_.empty() || !socket_->out.empty()) return;
     socket_->out.swap(output_);
     http::Wire& wire = socket_->wire;

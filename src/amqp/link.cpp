@@ -11,6 +11,7 @@
 #include <unordered_map>
 
 #include "amqp/engine.hpp"
+#include "amqp/message_format.hpp"
 #include "rt/outside.hpp"
 
 namespace drom::amqp {
@@ -168,6 +169,12 @@ class ProtonLink final : public EngineLink {
     return ticket;
   }
 
+  Ticket send_in_format(std::string bytes, uint32_t format) override {
+    Ticket ticket = send(std::move(bytes), {});
+    if (!unsent_.empty() && unsent_.back().ticket == ticket) unsent_.back().format = format;
+    return ticket;
+  }
+
   async<Result<State>> outcome(Ticket ticket, milliseconds timeout) override {
     if (!ticket->state && !failure_) {
       const Counted awaited(engine_->awaited_answers());
@@ -207,6 +214,13 @@ class ProtonLink final : public EngineLink {
     engine_->flush();
   }
   size_t credit() const override { return credit_ - std::min(credit_, taken_); }
+
+  bool drain() override {
+    if (failure_ || pn_link_credit(link_) <= 0) return true;
+    if (!pn_link_get_drain(link_)) pn_link_drain(link_, 0);
+    engine_->flush();
+    return false;
+  }
 
   std::optional<Delivery> take() override {
     if (arrived_.empty()) return std::nullopt;
@@ -273,12 +287,13 @@ class ProtonLink final : public EngineLink {
     std::string transaction;
     Ticket ticket;
     size_t offset = 0;
+    uint32_t format = 0;
   };
 
   // True if that was the last piece of the message.
   bool transfer_piece(Unsent& message) {
     if (!std::exchange(message.ticket->left, true)) {
-      const std::string tag = std::to_string(++count_);
+      const std::string tag = std::to_string(++count_) + format_suffix(message.format);
       pn_delivery_t* const begun = pn_delivery(link_, pn_dtag(tag.data(), tag.size()));
       if (!message.transaction.empty())
         write_state({.kind = State::Kind::unknown, .transaction = message.transaction}, begun);

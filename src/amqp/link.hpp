@@ -64,6 +64,7 @@ struct LinkOptions {
   Data properties;                              // a map with symbols as keys
   size_t message_bytes_max = size_t{64} << 20;  // of a received message
   milliseconds timeout{30'000};                 // of the attach
+  bool long_poll = false;  // the answer can take that long, so virtual time does not wait for it
   // Called when a message arrives or the link fails. It must not destroy a link.
   std::function<void()> on_change;
 };
@@ -103,6 +104,8 @@ class Link {
   // Queues an encoded message. Messages leave in order as the peer gives credit. One above the
   // peer's size limit is rejected here. A message whose ticket is dropped is still sent.
   virtual Ticket send(std::string bytes, const std::string& transaction = {}) = 0;
+  // The same with a message format of the peer's vendor.
+  virtual Ticket send_in_format(std::string bytes, uint32_t format) = 0;
   // Waits for the peer's answer. Errors: failure(); timeout, which withdraws the message.
   virtual async<Result<State>> outcome(Ticket ticket, milliseconds timeout) = 0;
 
@@ -110,6 +113,8 @@ class Link {
   virtual void flow(size_t count) = 0;
   // The credit that was given and not yet consumed by take().
   virtual size_t credit() const = 0;
+  // Asks the peer to use up or return its credit. True once nothing more can arrive.
+  virtual bool drain() = 0;
   // The next message that has arrived. A failure drops those that the peer delivers again.
   virtual std::optional<Delivery> take() = 0;
   // Does nothing after a failure, or for a message that is settled.

@@ -115,7 +115,7 @@ bool is_secret_name(std::string_view name) {
   for (const std::string_view word :
        {"authorization", "cookie", "password", "passwd", "pwd", "passphrase", "token", "secret",
         "apikey", "credential", "privatekey", "accesskey", "signature", "keypem",
-        "oauthbearerconfig"})
+        "oauthbearerconfig", "connectionstring"})
     if (text.find(word) != std::string::npos) return true;
   return false;
 }

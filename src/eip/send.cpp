@@ -4,9 +4,10 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "expr/variables.hpp"
 #include "model/header_nature.hpp"
-#include "observe/timed_producer.hpp"
 #include "spi/intercepted_producer.hpp"
+#include "spi/kept_form.hpp"
 #include "spi/step_support.hpp"
+#include "spi/wrapper.hpp"
 
 namespace drom {
 namespace {
@@ -35,6 +36,8 @@ class DeferredSend final : public DeferredAction {
   }
   std::optional<KeptSend> take() override {
     if (target_.empty()) return std::nullopt;
+    if (const auto* const form = interface_of<KeptForm>(producer_))
+      form->prepare_to_keep(batch_.front().message);
     return KeptSend{std::move(target_), std::move(batch_.front())};
   }
 
@@ -63,11 +66,6 @@ class Deferral final : public AsyncProcessor {
   ProducerLease lease_;
   SendOptions options_;
 };
-
-InterceptedProducer* as_intercepted(Producer& producer) {
-  auto* const timed = dynamic_cast<TimedProducer*>(&producer);
-  return dynamic_cast<InterceptedProducer*>(timed ? &timed->inner() : &producer);
-}
 
 bool deferred(const Exchange& exchange, const Producer& producer, const SendOptions& options) {
   return exchange.unit && may_wait(producer, options);
@@ -116,7 +114,7 @@ async<> send(Exchange& exchange, Producer& producer, const SendOptions& options,
   if (options.pattern) exchange.pattern = *options.pattern;
 
   const bool later = deferred(exchange, producer, options);
-  if (InterceptedProducer* const intercepted = later ? as_intercepted(producer) : nullptr) {
+  if (auto* const intercepted = later ? interface_of<InterceptedProducer>(producer) : nullptr) {
     Deferral deferral(intercepted->target(), options, std::move(lease));
     co_await intercepted->run_around(deferral, exchange, scope);
   } else if (later) {

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::string_view kComponents = R"(
 > Dromedary has it, but this build was made without it
+  azure-servicebus Azure ServiceBus
   bean Bean
   controlbus Control Bus
   cron Cron
@@ -113,8 +114,6 @@ constexpr std::string_view kComponents = R"(
   nats Nats
   pulsar Pulsar
   rocketmq RocketMQ
-> use [amqp], which it speaks | use [http] to call its API
-  azure-servicebus Azure ServiceBus
 > use [outbox], which relays the rows of a table
   debezium-mysql Debezium MySQL Connector
   debezium-postgres Debezium PostgreSQL Connector

@@ -8,7 +8,7 @@
 namespace drom {
 namespace {
 
-class PatternProducer final : public Producer {
+class PatternProducer final : public Producer, public Wrapper<Producer> {
  public:
   PatternProducer(std::unique_ptr<Producer> inner, ExchangePattern pattern)
       : inner_(std::move(inner)), pattern_(pattern) {}
@@ -19,6 +19,7 @@ class PatternProducer final : public Producer {
     co_await inner_->run(batch, scope);
     for (size_t i = 0; i < batch.size(); ++i) batch[i].pattern = before[i];
   }
+  Producer& wrapped() const override { return *inner_; }
   async<Result<void>> open() override { return inner_->open(); }
   async<> close() override { return inner_->close(); }
   std::string data_source() const override { return inner_->data_source(); }

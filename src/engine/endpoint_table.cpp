@@ -166,7 +166,7 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
   if (!data || (uri.find("{{") == std::string::npos && uri.find("${") == std::string::npos)) {
     const auto producer = producers_.find(cache_key(uri, {}));
     // The step that built the URI records its sends under its own name.
-    if (producer != producers_.end()) out.known = &producer->second.producer->inner();
+    if (producer != producers_.end()) out.known = &producer->second.producer->wrapped();
     const auto known = endpoints_.find(cache_key(uri, {}));
     if (known != endpoints_.end()) endpoint = known->second.endpoint.get();
   }

@@ -7,16 +7,17 @@
 
 #include "drom/spi/endpoint.hpp"
 #include "observe/durations.hpp"
+#include "spi/wrapper.hpp"
 
 namespace drom {
 
-class TimedProducer final : public Producer {
+class TimedProducer final : public Producer, public Wrapper<Producer> {
  public:
   // `took` outlives the producer.
   TimedProducer(std::shared_ptr<Producer> inner, Durations& took)
       : inner_(std::move(inner)), took_(took) {}
 
-  Producer& inner() { return *inner_; }
+  Producer& wrapped() const override { return *inner_; }
 
   async<> run(Batch& batch, Scope& scope) override;
   // Must forward every virtual function of Producer, because steps only see this wrapper.

@@ -406,7 +406,9 @@ TEST(Connectors, AllThatCarryMessagesAreInThisSuite) {
   for (const std::string& name : registry.component_names()) {
     const ConfigSpec spec = registry.component(name)->spec();
     if (!spec.consumes || !spec.produces || exempt.contains(name)) continue;
-    EXPECT_TRUE(connectors().contains(name)) << name << " needs a test/conformance.cpp";
+    std::string folder = name;
+    std::ranges::replace(folder, '-', '_');
+    EXPECT_TRUE(connectors().contains(folder)) << name << " needs a test/conformance.cpp";
   }
 }
 

@@ -1,0 +1,110 @@
+"""Routes with ibmmq:, by the real program against the mock. Argument: the program `drom`."""
+
+import os
+import subprocess
+from pathlib import Path
+
+from amqp_peer.case import PeerCase, body, main, route, throw, when
+from ibmmq_mock import QueueManager
+
+
+class IbmMq(PeerCase):
+    def setUp(self):
+        super().setUp()
+        self.serve(QueueManager("IN", "OUT", "BACKOUT"))
+
+    def at(self, name="IN", **options):
+        login = {"host": "127.0.0.1", "port": self.peer.port, "username": "app", "password": "passw0rd"}
+        return {"uri": f"ibmmq:{name}", "parameters": login | options}
+
+    def to(self, name="OUT", **options):
+        return {"to": {**self.at(name, **options), "pattern": "InOnly"}}
+
+    def test_a_foreign_client_finds_the_rules_in_the_mock(self):
+        script = Path(__file__).with_name("ibmmq_foreign_client.py")
+        done = subprocess.run(["/usr/bin/python3", "-B", script], capture_output=True, text=True, timeout=300)
+        if "No module named 'proton'" in done.stderr and not os.environ.get("DROM_CI"):
+            self.skipTest("python3-qpid-proton is missing")
+        self.assertEqual(done.returncode, 0, done.stderr)
+
+    def test_the_quickstart_ships_each_order_once(self):
+        self.carry_quickstart(self.at(), self.at(), lambda: self.peer.texts("IN"))
+        self.assertEqual(set(self.peer.logins), {"PLAIN"})
+
+    def test_a_failed_message_is_retried_here_and_keeps_its_group_in_order(self):
+        for text in "abc":
+            self.peer.put("IN", text, group="g")
+        fail = when("${body} == 'b' && ${header.JMSXDeliveryCount} < 3", throw())
+        self.start(route(self.at(redeliveryDelay="10ms"), fail, self.to()))
+        self.until(lambda: not self.peer.texts("IN"))
+        self.assertEqual((self.peer.texts("OUT"), self.metric("drom_amqp_retried_total")), (["a", "b", "c"], 2))
+        self.peer.put("IN", None, sections=[b"\xff"])
+        self.until_logged("cannot be read")
+        self.assertEqual((self.drom.terminate(), len(self.peer.queues["IN"])), (0, 1))
+
+    def test_a_dead_letter_channel_fills_the_backout_queue(self):
+        self.peer.put("IN", "bad")
+        backout = f"ibmmq:BACKOUT?host=127.0.0.1&port={self.peer.port}"
+        self.start({"errorHandler": {"deadLetterChannel": {"deadLetterUri": backout}}}, route(self.at(), throw()))
+        self.until(lambda: not self.peer.texts("IN"))
+        self.assertEqual(self.peer.texts("BACKOUT"), ["bad"])
+
+    def test_a_send_waits_for_the_commit(self):
+        typed = {"setHeader": {"name": "JMSCorrelationID", "constant": "ID:AMQP_ULONG:7"}}
+        steps = [typed, self.to("queue:///OUT?targetClient=1"), when("${body} == 'bad'", throw())]
+        self.start(route("platform-http:/send", {"transacted": {"steps": steps}}))
+        self.assertEqual([self.post("/send", text)[0] == 200 for text in ("bad", "good")], [False, True])
+        self.assertEqual(self.peer.texts("OUT"), ["good"])
+        self.assertIn("PROPCTL(NONE)", self.drom.log())
+
+    def test_request_and_reply_over_tls_with_annotations(self):
+        context, authority = self.certificate()
+        self.serve(QueueManager("IN"), context)
+        queue = self.at(useSsl=True, trustStoreLocation=authority, messageAnnotations=True)
+        self.start(route("platform-http:/ask", {"to": queue}), route(queue, body("re ${body}")))
+        self.assertNotEqual(self.post("/ask", "a")[0], 200)
+        self.peer.annotations = True
+        self.assertEqual(self.post("/ask", "b"), (200, "re b"))
+
+    def test_private_and_shared_subscriptions(self):
+        shared = [self.at("topic:news/eu", subscriptionShared=True, subscriptionName="s", clientId=one) for one in "ab"]
+        self.start(
+            route("platform-http:/send", self.to("topic:news/eu")),
+            route(self.at("topic:news/eu"), body("private"), self.to()),
+            *(route(one, body("shared"), self.to()) for one in shared),
+        )
+        self.until(lambda: sum(link.consumes for link in self.peer.call(self.peer.links)) == 3)
+        self.post("/send")
+        self.until(lambda: [name for name, messages in self.peer.queues.items() if messages] == ["OUT"])
+        self.assertEqual(sorted(self.peer.texts("OUT")), ["private", "shared"])
+
+    def test_refusals_show_in_the_health_page(self):
+        self.start(route(self.at(password="wrong"), {"log": "got"}), route(self.at("MISSING"), {"log": "got"}))
+        self.until(lambda: all(text in self.page("/health/ready")[1] for text in ("refused the login", "MQRC_UNKNOWN_OBJECT_NAME")))
+
+    def test_what_the_channel_lacks_is_refused_with_the_way_round(self):
+        for expected, endpoint in {
+            "with an inbox": self.at(transacted=True),
+            "no transactions": self.at(acknowledgementModeName="SESSION_TRANSACTED"),
+            "backout queue": self.at(maximumDeliveries=3),
+            "`delay`": self.at(deliveryDelay=1000),
+            "`choice`": self.at(selector="a = 1"),
+            "DEFINE SUB": self.at("topic:t", durableSubscriptionName="s"),
+            "48 letters": self.at("my-queue"),
+            "256 letters": self.at(clientId="my-id"),
+            "remote queue": self.at("queue://QM2/IN"),
+            "CHLTYPE(AMQP)": self.at(channel="DEV.APP.SVRCONN"),
+            "give host and port": "ibmmq:IN",
+        }.items():
+            self.refused(expected, route(endpoint, {"log": "got"}))
+        self.assertIn("usually 5672", self.validate(route(self.at(port=1414), {"log": "got"}))[1])
+        self.assertEqual(self.peer.logins, [])
+
+    def test_the_error_for_ibms_connection_factories_names_the_preset(self):
+        for name in "mq.jms.MQQueueConnectionFactory", "mq.jakarta.jms.MQConnectionFactory", "msg.client.jms.JmsConnectionFactory":
+            factory = {"beans": [{"name": "mq", "type": f"#class:com.ibm.{name}"}]}
+            self.refused("ibmmq:", factory, route("jms:queue:IN?connectionFactory=#mq", {"log": "got"}))
+
+
+if __name__ == "__main__":
+    main()

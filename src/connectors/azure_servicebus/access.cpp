@@ -1,0 +1,101 @@
+// Connection strings and shared access signatures.
+#include <openssl/hmac.h>
+
+#include "base/base64.hpp"
+#include "connectors/azure_servicebus/options.hpp"
+#include "net/http/wire/url.hpp"
+
+namespace drom::servicebus {
+namespace {
+
+Error wrong(const std::string& what,
+            std::string hint =
+                "copy it from the portal's shared access policy: "
+                "Endpoint=sb://NAME.servicebus.windows.net/ with the key and its name") {
+  return {ErrorKind::config, "the connection string " + what, std::move(hint)};
+}
+
+std::string_view trimmed(std::string_view text) {
+  constexpr std::string_view kBlank = " \t\r\n";
+  text.remove_prefix(std::min(text.size(), text.find_first_not_of(kBlank)));
+  return text.substr(0, text.find_last_not_of(kBlank) + 1);
+}
+
+std::string escaped(std::string_view text) {
+  constexpr std::string_view kHex = "0123456789ABCDEF";
+  std::string out;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (std::isalnum(byte) != 0 || c == '-' || c == '.' || c == '_')
+      out += c;
+    else
+      out += {'%', kHex[byte / 16], kHex[byte % 16]};
+  }
+  return out;
+}
+
+Result<http::Target> target_of(std::string_view endpoint, bool emulator) {
+  if (const size_t at = endpoint.find("://"); at != std::string_view::npos)
+    endpoint.remove_prefix(at + 3);
+  Result<http::Url> url = http::parse_url("https://" + std::string(endpoint));
+  if (!url || url->path.size() > 1) return wrong("has no Endpoint of the form sb://HOST/");
+  // No port, or the namespace's HTTPS port, as resource templates write it.
+  if (url->target.port == 443) url->target.port = emulator ? 5672 : 5671;
+  url->target.tls = !emulator;
+  return url->target;
+}
+
+}  // namespace
+
+Result<Access> parse_connection_string(std::string_view text) {
+  Access out;
+  std::string endpoint;
+  std::string emulator = "false";
+  std::string transport = "Amqp";
+  const std::pair<std::string_view, std::string*> parts[] = {
+      {"Endpoint", &endpoint},       {"SharedAccessKeyName", &out.key_name},
+      {"SharedAccessKey", &out.key}, {"SharedAccessSignature", &out.signature},
+      {"EntityPath", &out.entity},   {"UseDevelopmentEmulator", &emulator},
+      {"TransportType", &transport}};
+  for (int number = 1; !trimmed(text).empty(); ++number) {
+    const std::string_view part = text.substr(0, text.find(';'));
+    text.remove_prefix(std::min(text.size(), part.size() + 1));
+    const size_t sign = part.find('=');
+    const auto* const known = std::ranges::find_if(
+        parts, [&](const auto& one) { return iequals(one.first, trimmed(part.substr(0, sign))); });
+    if (known == std::end(parts) || sign == std::string_view::npos)
+      return wrong("has an unknown name in its part " + std::to_string(number));
+    *known->second = trimmed(part.substr(sign + 1));
+    if (known->second == &out.key &&
+        (part.substr(sign).starts_with("= ") || out.key.find(' ') != std::string::npos))
+      return wrong("has a space in its key",
+                   "a URI reads + as a space: put the connection string into RAW(...), or under "
+                   "`parameters`");
+  }
+  if (!iequals(transport, "Amqp"))
+    return wrong("has an unsupported TransportType", "remove it, and open port 5671");
+  const std::optional<bool> plain = Value(emulator).to_bool();
+  if (!plain) return wrong("has a wrong UseDevelopmentEmulator", "write true or false");
+  Result<http::Target> target = target_of(endpoint, *plain);
+  if (!target) return target.error();
+  out.target = std::move(*target);
+  if (out.key.empty() == out.signature.empty() || (!out.key.empty() && out.key_name.empty()))
+    return wrong("needs either SharedAccessKeyName and SharedAccessKey, or SharedAccessSignature");
+  return out;
+}
+
+std::string make_token(const Access& access, std::string_view audience, int64_t expiry_s) {
+  if (!access.signature.empty()) return access.signature;
+  const std::string expiry = std::to_string(expiry_s);
+  const std::string text = escaped(audience) + "\n" + expiry;
+  unsigned char digest[EVP_MAX_MD_SIZE];
+  unsigned int size = 0;
+  // The key looks like Base64, but the service signs with its text.
+  HMAC(EVP_sha256(), access.key.data(), static_cast<int>(access.key.size()),
+       reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest, &size);
+  return "SharedAccessSignature sr=" + escaped(audience) +
+         "&sig=" + escaped(encode_base64({reinterpret_cast<const char*>(digest), size})) +
+         "&se=" + expiry + "&skn=" + escaped(access.key_name);
+}
+
+}  // namespace drom::servicebus

@@ -1,0 +1,264 @@
+// The component azure-servicebus: its options and its endpoint.
+#include "connectors/azure_servicebus/options.hpp"
+#include "net/stream/tls.hpp"
+#include "spi/endpoint_support.hpp"
+
+namespace drom {
+namespace servicebus {
+namespace {
+
+constexpr int64_t kDay = 86'400'000;
+constexpr size_t kSessionsMax = 200;  // the service allows 256 links on an AMQP session
+constexpr size_t kNameMax = 400;
+constexpr milliseconds kConnectTimeMax{15'000};
+constexpr const char* kUseKey = "give connectionString, from a shared access policy";
+constexpr const char* kUsePort = "leave it out, and open port 5671 to the namespace";
+
+std::vector<OptionSpec> endpoint_options() {
+  using enum OptionType;
+  return {
+      {.name = "topicOrQueueName",
+       .doc = "The queue or topic; by default the EntityPath of the connection string.",
+       .example = "orders",
+       .path = true},
+      {.name = "connectionString",
+       .doc = "The connection string of a shared access policy, or of the emulator.",
+       .example = "{{env:SERVICEBUS}}",
+       .secret = true},
+      enum_option("serviceBusType", {"queue", "topic"}, "The kind of the entity.", "queue"),
+      enum_option("credentialType", {"CONNECTION_STRING", "AZURE_IDENTITY", "TOKEN_CREDENTIAL"},
+                  "Only CONNECTION_STRING is supported.", "CONNECTION_STRING"),
+      enum_option("amqpTransportType", {"Amqp", "AmqpWebSockets"}, "Only Amqp is supported.",
+                  "Amqp"),
+      inert_option("fullyQualifiedNamespace", text, "the connection string names the namespace"),
+      option("sslCaLocation", text,
+             "File with the certificates of the authorities to trust instead of the system's."),
+      bounded(option("tryTimeout", duration, "How long the service may take to answer.", "60s"),
+              100, kDay),
+      bounded(option("tokenTimeToLive", duration,
+                     "How long a token is valid; it is renewed after half of that time.", "1h"),
+              1000, kDay),
+      option(
+          "sessionEnabled", boolean,
+          "From: receives sessions, each in order. To: the key of the exchange is the default of sessionId.",
+          "false"),
+
+      option("subscriptionName", text, "From: the subscription of the topic."),
+      enum_option("subQueue", {"NONE", "DEAD_LETTER_QUEUE", "TRANSFER_DEAD_LETTER_QUEUE"},
+                  "From: reads the dead letters of the entity.", "NONE"),
+      enum_option(
+          "serviceBusReceiveMode", {"PEEK_LOCK", "RECEIVE_AND_DELETE"},
+          "From: RECEIVE_AND_DELETE deletes a message as its route starts, so a failure loses it.",
+          "PEEK_LOCK"),
+      bounded(option("maxConcurrentCalls", integer,
+                     "From: how many messages, or sessions, run at once.", "1"),
+              1, 10'000),
+      bounded(
+          option("prefetchCount", integer,
+                 "From: how many messages are locked ahead of the route; with sessions, for each.",
+                 "0"),
+          0, 10'000),
+      bounded(option("maxAutoLockRenewDuration", duration,
+                     "From: for how long the lock of a message is renewed; 0 never.", "5m"),
+              0, 365 * kDay),
+      option("enableDeadLettering", boolean,
+             "From: a failed message becomes a dead letter at once, instead of being abandoned.",
+             "false"),
+      bounded(
+          option(
+              "requeueDelay", duration,
+              "From: how long a message is held before it is abandoned, if its error can pass; doubles with each delivery, up to 1m.",
+              "1s"),
+          0, 60'000),
+      bounded(
+          option("sessionIdleTimeout", duration,
+                 "From: how long an empty session is kept before the next one is taken.", "200ms"),
+          1, kDay),
+
+      enum_option("producerOperation",
+                  {"sendMessages", "scheduleMessages", "cancelScheduledMessages"},
+                  "To: what is done.", "sendMessages"),
+      option("scheduledEnqueueTime", expression,
+             "To: when a scheduled message appears: a point in time, or a duration from now.", "",
+             "15m"),
+      option("sequenceNumber", expression,
+             "To: the scheduled message to cancel, or a list of them."),
+      option("sessionId", expression, "To: the session of the message.", "", "${header.customer}"),
+      option(
+          "messageId", expression,
+          "To: the id for duplicate detection; by default the outbox's event id, else a random one."),
+      option("correlationId", expression, "To: the correlation id."),
+      option("subject", expression, "To: the subject, also called label."),
+      option("contentType", expression,
+             "To: the content type; by default the header Content-Type."),
+      option("partitionKey", expression, "To: the partition key."),
+      option("replyTo", expression, "To: where the receiver should reply."),
+      option("replyToSessionId", expression, "To: the session of that reply."),
+      option("timeToLive", expression,
+             "To: when the message expires; by default as the entity specifies.", "", "1h"),
+      inert_option("binary", boolean, "bytes are always sent as they are"),
+      option(
+          "transacted", boolean,
+          "To: whether a send inside a transacted block waits for the commit; false sends at once.",
+          "true"),
+  };
+}
+
+ConfigSpec endpoint_spec() {
+  ConfigSpec spec;
+  spec.name = kScheme;
+  spec.title = "Azure Service Bus";
+  spec.doc =
+      "Sends to and receives from queues and topics of Azure Service Bus. A message stays locked "
+      "until its route has ended, and a send ends when the service has accepted it. Tested against "
+      "a mock of the service only.";
+  spec.syntax = "azure-servicebus:topicOrQueueName";
+  spec.consumes = spec.produces = true;
+  spec.options = endpoint_options();
+  spec.foreign = {
+      {"amqpRetryOptions", "set tryTimeout, and redeliveries in the error handler"},
+      {"clientOptions", "leave it out: it configures the Java client"},
+      {"headerFilterStrategy", "use `removeHeaders` before the endpoint"},
+      {"proxyOptions", kUsePort},
+      {"processorClient", kUseKey},
+      {"senderClient", kUseKey},
+      {"tokenCredential", kUseKey},
+      {"maxConcurrentSessions", "write maxConcurrentCalls"},
+      {"serviceBusTransactionContext", "send inside `transacted`, or through an outbox"}};
+  spec.example =
+      "- route:\n"
+      "    from:\n"
+      "      uri: azure-servicebus:orders\n"
+      "      parameters:\n"
+      "        connectionString: \"Endpoint=sb://localhost;SharedAccessKeyName=app;"
+      "SharedAccessKey=KEY;UseDevelopmentEmulator=true\"\n"
+      "      steps:\n"
+      "        - log: \"${body}\"\n";
+  return spec;
+}
+
+Error wrong(std::string what, std::string hint) {
+  return {ErrorKind::config, std::move(what), std::move(hint)};
+}
+
+Result<void> read_entity(const Config& config, Options& out) {
+  if (config.text("credentialType") != "CONNECTION_STRING")
+    return wrong("logging in with Microsoft Entra ID is not supported yet", kUseKey);
+  if (config.text("amqpTransportType") != "Amqp")
+    return wrong("AMQP over WebSockets is not supported yet", kUsePort);
+  if (!config.has("connectionString")) return wrong("azure-servicebus needs credentials", kUseKey);
+  Result<Access> access = parse_connection_string(config.text("connectionString"));
+  if (!access) return access.error();
+  out.access = std::move(*access);
+  std::string name = config.text("topicOrQueueName");
+  name.erase(name.find_last_not_of('/') + 1);
+  const std::string& entity = out.access.entity;
+  if (name.empty()) name = entity;
+  const auto allowed = [](unsigned char c) {
+    return std::isalnum(c) != 0 ||
+           std::string_view("._-/~").find(static_cast<char>(c)) != std::string_view::npos;
+  };
+  if (name.empty() || name.size() > kNameMax || !std::ranges::all_of(name, allowed))
+    return wrong("azure-servicebus needs the name of a queue or topic",
+                 "a name has letters, digits and . _ - /; the option subQueue reads dead letters");
+  if (!entity.empty() && !iequals(entity, name))
+    return wrong("the connection string is for the entity '" + entity + "', not '" + name + "'",
+                 "take that of this entity, or of the namespace");
+  out.path = name;
+  return {};
+}
+
+Result<Options> read_options(const Config& config, const BuildContext& context) {
+  Options out;
+  const Result<void> read = read_entity(config, out);
+  if (!read) return read.error();
+  out.config = config;
+  out.uri = std::string(kScheme) + ":" + out.path;
+  out.timeout = config.duration("tryTimeout");
+  out.connect.timeout = std::min(out.timeout, kConnectTimeMax);
+  out.connect.target = out.access.target;
+  if (out.access.target.tls && context.will_start()) {
+    http::ClientTls files;
+    files.ca_file = config.text("sslCaLocation");
+    Result<http::TlsContext> tls = http::make_client_tls(files);
+    if (!tls) return tls.error();
+    out.connect.tls = std::move(*tls);
+  }
+  out.token_life = config.duration("tokenTimeToLive");
+  out.sub_queue = config.text("subQueue") != "NONE";
+  out.sessions = config.flag("sessionEnabled");
+  out.concurrent = static_cast<size_t>(config.integer("maxConcurrentCalls"));
+  out.deletes = config.text("serviceBusReceiveMode") == "RECEIVE_AND_DELETE";
+  out.prefetch = static_cast<size_t>(config.integer("prefetchCount"));
+  out.dead_letters = config.flag("enableDeadLettering") && !out.sub_queue;
+  out.renew_max = config.duration("maxAutoLockRenewDuration");
+  out.requeue_delay = config.duration("requeueDelay");
+  out.session_idle = config.duration("sessionIdleTimeout");
+  if (const std::string& operation = config.text("producerOperation");
+      operation != "sendMessages") {
+    out.operation = operation == "scheduleMessages" ? Operation::schedule : Operation::cancel;
+    out.uri += "?producerOperation=" + operation;  // a kept send finds its endpoint by this text
+  }
+  return out;
+}
+
+class ServiceBusEndpoint final : public Endpoint {
+ public:
+  ServiceBusEndpoint(Options options, BuildContext& context)
+      : options_(std::move(options)), context_(context) {}
+
+  std::string uri() const override { return options_.uri; }
+  std::string source() const override { return std::string(kScheme) + ":" + source_path(); }
+
+  Result<std::unique_ptr<Consumer>> make_consumer() override {
+    if (is_topic() && options_.config.text("subscriptionName").empty())
+      return wrong("the topic '" + options_.path + "' as a source needs a subscription",
+                   "give subscriptionName");
+    Options options = options_;
+    options.path = source_path();
+    options.uri = source();
+    if (options.sub_queue) options.sessions = false;  // dead letters have no sessions
+    if (options.sessions && options.concurrent > kSessionsMax)
+      return wrong("a route receives at most 200 sessions at once", "lower maxConcurrentCalls");
+    return servicebus::make_consumer(std::move(options), context_);
+  }
+
+  Result<std::unique_ptr<Producer>> make_producer() override {
+    if (options_.config.has("scheduledEnqueueTime") && options_.operation == Operation::send)
+      return wrong("scheduledEnqueueTime has no effect on sendMessages",
+                   "add producerOperation=scheduleMessages");
+    return servicebus::make_producer(options_, context_);
+  }
+
+ private:
+  bool is_topic() const { return options_.config.text("serviceBusType") == "topic"; }
+  std::string source_path() const {
+    std::string out = options_.path;
+    if (is_topic()) out += "/Subscriptions/" + options_.config.text("subscriptionName");
+    if (options_.config.text("subQueue").starts_with("TRANSFER")) out += "/$Transfer";
+    return options_.sub_queue ? out + "/$DeadLetterQueue" : out;
+  }
+
+  Options options_;
+  BuildContext& context_;
+};
+
+Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildContext& context) {
+  Result<Options> options = read_options(config, context);
+  if (!options) return options.error();
+  return std::unique_ptr<Endpoint>(
+      std::make_unique<ServiceBusEndpoint>(std::move(*options), context));
+}
+
+}  // namespace
+}  // namespace servicebus
+
+void register_azure_servicebus_connector(Registry& registry) {
+  ComponentInfo info{servicebus::kScheme, servicebus::endpoint_spec, servicebus::make_endpoint};
+  info.steering = {
+      {"CamelAzureServiceBusProducerOperation", "write producerOperation at the endpoint"},
+      {"servicebus.", "write messageId, sessionId, subject and so on at the endpoint"}};
+  registry.add(std::move(info));
+}
+
+}  // namespace drom

@@ -1,0 +1,235 @@
+#include "connectors/azure_servicebus/client.hpp"
+
+#include <boost/asio/io_context.hpp>
+
+#include "observe/samples.hpp"
+#include "rt/outside.hpp"
+#include "rt/real_clock.hpp"
+
+namespace drom::servicebus {
+namespace {
+
+using amqp::Data;
+using std::chrono::seconds;
+
+constexpr size_t kSeriesMax = 1000;  // toD can make any number of endpoints
+constexpr milliseconds kTokenRetry{10'000};
+
+struct Tally {
+  Figures& of(const std::string& uri) {
+    return endpoints[endpoints.size() < kSeriesMax || endpoints.contains(uri) ? uri : "other"];
+  }
+  void read(Samples& out) const {
+    for (const auto& [uri, n] : endpoints)
+      out.add(
+          {{"endpoint", uri}},
+          {{"drom_servicebus_throttled_total", "Throttling answers of the service.", n.throttled},
+           {"drom_servicebus_locks_renewed_total", "Renewals of message and session locks.",
+            n.locks_renewed},
+           {"drom_servicebus_locks_lost_total",
+            "Locks that ended before their message was settled.", n.locks_lost},
+           {"drom_servicebus_dead_letters_total", "Messages that this process dead-lettered.",
+            n.dead_letters}});
+  }
+  std::map<std::string, Figures> endpoints;
+};
+
+struct Meaning {
+  std::string_view condition;
+  int status;  // stands for the condition in a reply that has none
+  ErrorKind kind;
+  std::string_view hint;
+};
+constexpr std::string_view kCheckKey =
+    "check the key, the clock of this machine, and that the policy has the right Send or Listen";
+constexpr std::string_view kRenewLonger = "raise maxAutoLockRenewDuration, or lower prefetchCount";
+constexpr Meaning kMeanings[] = {
+    {kBusy, 503, ErrorKind::transient, "send less, or give the namespace more capacity"},
+    {kTimeout, 408, ErrorKind::not_connected, ""},
+    {"com.microsoft:container-close", 0, ErrorKind::not_connected, ""},
+    {"com.microsoft:operation-cancelled", 0, ErrorKind::transient, ""},
+    {"com.microsoft:store-lock-lost", 0, ErrorKind::transient, ""},
+    {"amqp:unauthorized-access", 401, ErrorKind::denied, kCheckKey},
+    {"com.microsoft:auth-failed", 0, ErrorKind::denied, kCheckKey},
+    {"amqp:not-found", 404, ErrorKind::denied, "check the name, or create the entity in Azure"},
+    {"com.microsoft:entity-disabled", 0, ErrorKind::denied, "enable the entity in Azure"},
+    {"amqp:resource-limit-exceeded", 403, ErrorKind::transient, "the entity or a quota is full"},
+    {"amqp:link:message-size-exceeded", 0, ErrorKind::rejected,
+     "store the body elsewhere and send a reference; the Premium tier takes up to 100 MB"},
+    {"com.microsoft:argument-error", 400, ErrorKind::rejected, ""},
+    {"com.microsoft:message-not-found", 0, ErrorKind::rejected,
+     "it was enqueued or cancelled before, or dropped as a duplicate"},
+    {"com.microsoft:message-lock-lost", 410, ErrorKind::transient, kRenewLonger},
+    {"com.microsoft:session-lock-lost", 0, ErrorKind::transient, kRenewLonger},
+};
+
+// $cbs and $management spell the names of a status differently.
+Result<Data> read_reply(amqp::WireMessage reply, const std::string& node) {
+  const auto field = [&](std::string_view name, std::string_view other) {
+    const Data* found = reply.properties.find(name);
+    if (!found) found = reply.properties.find(other);
+    return found ? *found : Data();
+  };
+  const int64_t status = field("statusCode", "status-code").integer().value_or(-1);
+  if (status / 100 == 2) return reply.body.empty() ? Data() : std::move(reply.body[0]);
+  amqp::Condition why{field("errorCondition", "error-condition").bytes,
+                      field("statusDescription", "status-description").bytes,
+                      {}};
+  for (const Meaning& meaning : kMeanings)
+    if (why.name.empty() && meaning.status == status) why.name = meaning.condition;
+  return amqp::to_error(why, "'" + node + "' answered " + std::to_string(status),
+                        status / 100 == 4 ? ErrorKind::rejected : ErrorKind::transient);
+}
+
+}  // namespace
+
+Data map_of(std::string key, Data value) {
+  Data out;
+  out.add(Data::string(std::move(key)), std::move(value));
+  return out;
+}
+
+Site::Site(Options settings, BuildContext& context)
+    : options(std::move(settings)),
+      shard(context.shard()),
+      clock(make_real_clock(shard.io)),
+      figures(shared_tally<Tally>(context).of(options.uri)) {}
+
+int64_t Site::now_ms() const {
+  return std::chrono::floor<milliseconds>(clock->wall().time_since_epoch()).count();
+}
+
+Error Site::judge(Error error) {
+  for (const Meaning& meaning : kMeanings) {
+    if (meaning.condition != error.type) continue;
+    error.kind = meaning.kind;
+    error.hint = meaning.hint;
+  }
+  if (error.type == "amqp:not-allowed")
+    error.hint = "serviceBusType, sessionEnabled and sessionId must fit the entity";
+  if (error.type == kBusy) {
+    ++figures.throttled;
+    // 50009: the credits of this second are used up. Other codes mean overload.
+    error.retry_after = seconds(error.what.find("50009") == std::string::npos ? 10 : 4);
+    error.blame = Blame::nobody;
+    busy_until = std::max(busy_until, clock->steady() + *error.retry_after);
+  }
+  return error;
+}
+
+Client::Client(std::shared_ptr<Site> site)
+    : site_(std::move(site)),
+      connection_(amqp::make_connection(site_->shard, site_->options.connect)),
+      tasks_(site_->shard.io, *site_->clock, site_->shard.log) {}
+
+async<Result<void>> Client::open() {
+  co_await pause();
+  const Result<void> opened = co_await connection_->open();
+  if (!opened) co_return site_->judge(opened.error());
+  Result<void> put = co_await put_token();
+  if (put) tasks_.spawn(kScheme, renew_token(shared_from_this()));
+  co_return put;
+}
+
+async<Result<void>> Client::put_token() {
+  const Options& options = site_->options;
+  const std::string audience = "sb://" + options.access.target.host + "/" + options.path;
+  const int64_t expiry_s = (site_->now_ms() + options.token_life.count()) / 1000 + 1;
+  amqp::WireMessage request;
+  request.body.push_back(Data::string(make_token(options.access, audience, expiry_s)));
+  request.properties.add(Data::string("operation"), Data::string("put-token"))
+      .add(Data::string("type"), Data::string("servicebus.windows.net:sastoken"))
+      .add(Data::string("name"), Data::string(audience))
+      .add(Data::string("expiration"), Data::of(amqp::Type::timestamp, expiry_s * 1000));
+  const std::string node = "$cbs";
+  Result<Data> reply = co_await call(node, std::move(request));
+  if (reply) co_return Result<void>();
+  // No message is at fault, so an outbox must not give one up.
+  if (reply.error().kind == ErrorKind::rejected) reply.error().kind = ErrorKind::denied;
+  co_return reply.error();
+}
+
+async<> Client::renew_token([[maybe_unused]] std::shared_ptr<Client> self) {
+  const milliseconds half = site_->options.token_life / 2;
+  for (milliseconds wait = half; !failure();) {
+    co_await ended_.wait(*site_->clock, wait);
+    if (failure()) break;
+    const Result<void> put = co_await put_token();
+    wait = put ? half : std::min(half / 2, kTokenRetry);
+    if (!put && !failure())
+      site_->shard.log.warn(
+          kScheme, site_->options.uri +
+                       ": renewing the access failed, trying again: " + put.error().message());
+  }
+}
+
+async<Result<std::shared_ptr<amqp::Link>>> Client::attach(amqp::LinkOptions link) {
+  co_await pause();
+  link.address = site_->options.path;
+  link.local_address = site_->shard.rng.uuid();
+  Result<std::shared_ptr<amqp::Link>> out = co_await connection_->attach(std::move(link));
+  if (!out) co_return site_->judge(out.error());
+  co_return out;
+}
+
+async<Result<Data>> Client::manage(std::string operation, Data body, std::string link_name) {
+  co_await pause();
+  amqp::WireMessage request;
+  request.body.push_back(std::move(body));
+  request.properties.add(Data::string("operation"), Data::string("com.microsoft:" + operation))
+      .add(Data::string("com.microsoft:server-timeout"),
+           Data::of(amqp::Type::uint32, site_->options.timeout.count()));
+  // Keeps that link from being closed as idle.
+  if (!link_name.empty())
+    request.properties.add(Data::string("associated-link-name"), Data::string(link_name));
+  const std::string node = site_->options.path + "/$management";
+  co_return co_await call(node, std::move(request));
+}
+
+async<Result<Data>> Client::call(std::string node, amqp::WireMessage request) {
+  std::shared_ptr<amqp::Requests>& known = nodes_[node];
+  {
+    const std::unique_ptr<Alarm> alarm = site_->clock->make_alarm();
+    const Place place(attaching_, node, *alarm);
+    while (!place.first()) co_await alarm->wait(milliseconds::max());
+    if (!known || known->failure()) {
+      known.reset();
+      amqp::LinkOptions link;
+      link.address = node;
+      link.local_address = site_->shard.rng.uuid();
+      link.timeout = site_->options.timeout;
+      auto attached = co_await amqp::Requests::attach(site_->shard, connection_, link, link);
+      if (!attached && attached.error().kind == ErrorKind::timeout) abort();
+      if (!attached) co_return site_->judge(attached.error());
+      known = std::move(*attached);
+    }
+  }
+  const std::shared_ptr<amqp::Requests> requests = known;
+  Result<amqp::WireMessage> reply =
+      co_await requests->call(std::move(request), site_->options.timeout);
+  if (!reply && reply.error().kind == ErrorKind::timeout) abort();
+  Result<Data> out = reply ? read_reply(std::move(*reply), node) : Result<Data>(reply.error());
+  if (!out) co_return site_->judge(out.error());
+  co_return out;
+}
+
+async<> Client::pause() {
+  while (!failure() && site_->clock->steady() < site_->busy_until) {
+    const Counted awaited(Outside::of(site_->shard.io).answers);
+    const auto left = std::chrono::ceil<milliseconds>(site_->busy_until - site_->clock->steady());
+    co_await ended_.wait(*site_->clock, left);
+  }
+}
+
+async<> Client::close() {
+  co_await connection_->close();
+  abort();
+  co_await tasks_.wait(site_->options.timeout);
+}
+
+void Client::abort() {
+  connection_->abort();
+  ended_.ring_all();
+}
+
+}  // namespace drom::servicebus

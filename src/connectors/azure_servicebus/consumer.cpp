@@ -1,0 +1,343 @@
+// Receives under peek-lock. A lock's time runs from the moment of delivery, so the service gets
+// credit only for what the route asks for, and for prefetchCount.
+#include <boost/asio/io_context.hpp>
+#include <set>
+
+#include "base/utf8.hpp"
+#include "config/secrets.hpp"
+#include "connectors/azure_servicebus/locks.hpp"
+#include "connectors/azure_servicebus/message.hpp"
+#include "rt/outside.hpp"
+
+namespace drom::servicebus {
+namespace {
+
+using amqp::Data;
+using amqp::State;
+using Kind = State::Kind;
+
+constexpr const char* kSessionFilter = "com.microsoft:session-filter";
+constexpr int64_t kYearOneMs = 62'135'596'800'000;  // before 1970; .NET counts ticks from there
+constexpr size_t kMessageBytesMax = size_t{101} << 20;
+constexpr size_t kPollMax = 64;
+constexpr size_t kUnsettledMax = 1000;
+constexpr size_t kSettlingMax = 100;
+constexpr size_t kSessionTurn = 1000;  // messages, after which other sessions get their chance
+constexpr size_t kReasonMax = 4096;
+constexpr milliseconds kHoldMax{60'000};
+constexpr milliseconds kFirstSessionWait{1000};
+constexpr milliseconds kSessionWait{60'000};
+constexpr milliseconds kFirstMessageWait{10'000};
+constexpr milliseconds kCloseTime{5000};
+constexpr milliseconds kCloseStep{5};
+
+State dead_letter(const Error& error) {
+  const auto fit = [](const std::string& text) {
+    std::string out = mask_secrets(text.substr(0, 2 * kReasonMax)).substr(0, kReasonMax);
+    return Data::string(out.substr(0, find_invalid_utf8(out)));
+  };
+  const std::string type = error.type.empty() ? std::string(to_string(error.kind)) : error.type;
+  State out{.kind = Kind::rejected};
+  out.condition.name = "com.microsoft:dead-letter";
+  out.condition.info.add(Data::symbol("DeadLetterReason"), fit(type + ": " + error.what))
+      .add(Data::symbol("DeadLetterErrorDescription"),
+           fit((error.where.empty() ? "" : error.where + ": ") + error.message()));
+  return out;
+}
+
+State abandoned() { return {.kind = Kind::modified, .failed = true}; }
+State released() { return {.kind = Kind::released}; }
+
+// Attaches a feed. With sessions it waits for the next free one; none within `wait` is no error.
+async<Result<void>> add_feed(std::shared_ptr<Locks> locks, std::shared_ptr<Client> client,
+                             milliseconds wait) {
+  Site& site = *locks->site;
+  const auto feed = std::make_shared<Feed>();
+  amqp::LinkOptions wanted;
+  wanted.role = amqp::Role::receiver;
+  wanted.name = feed->name = site.shard.rng.uuid();
+  wanted.settle_mode = amqp::SettleMode::second;
+  wanted.message_bytes_max = kMessageBytesMax;
+  wanted.timeout = site.options.timeout;
+  wanted.on_change = [all = locks.get()] { all->changed.ring_all(); };
+  if (site.options.sessions) {
+    wanted.filter.add(Data::symbol(kSessionFilter), Data());
+    wanted.properties.add(Data::symbol(std::string(kTimeout)),
+                          Data::of(amqp::Type::uint32, wait.count()));
+    wanted.timeout += wait;
+    wanted.long_poll = wait == kSessionWait;
+  }
+  const Result<std::shared_ptr<amqp::Link>> link = co_await client->attach(wanted);
+  if (!link) {
+    const std::string& why = link.error().type;
+    if (site.options.sessions &&
+        (why == kTimeout || why == kBusy || why == "com.microsoft:session-cannot-be-locked"))
+      co_return Result<void>();
+    co_return link.error();
+  }
+  feed->link = *link;
+  if (site.options.sessions) {
+    const amqp::Attached& remote = feed->link->remote();
+    const Data* const id = remote.filter.find(kSessionFilter);
+    if (!id || id->is_null())
+      co_return Error(ErrorKind::not_connected, "the service has not named the session");
+    feed->session = amqp::to_value(*id).to_text();
+    const Data* const ticks = remote.properties.find("com.microsoft:locked-until-utc");
+    feed->lock.extend(ticks ? ticks->number / 10'000 - kYearOneMs : 0, site);
+    feed->lock.renew_until = site.clock->steady() + site.options.renew_max;
+    feed->idle_at = site.clock->steady() + kFirstMessageWait;
+  }
+  locks->feeds.push_back(feed);
+  locks->changed.ring_all();
+  co_return Result<void>();
+}
+
+async<> accept_sessions(std::shared_ptr<Locks> locks, std::shared_ptr<Client> client,
+                        std::shared_ptr<std::optional<Error>> end) {
+  while (!client->failure() && !*end) {
+    if (locks->feeds.size() >= locks->site->options.concurrent) {
+      co_await locks->changed.wait(*locks->site->clock, milliseconds::max());
+      continue;
+    }
+    const Result<void> added = co_await add_feed(locks, client, kSessionWait);
+    if (!added) *end = added.error();
+  }
+  locks->changed.ring_all();
+}
+
+class ServiceBusConsumer final : public Consumer {
+ public:
+  explicit ServiceBusConsumer(const std::shared_ptr<Site>& site)
+      : locks_(std::make_shared<Locks>(site)),
+        site_(*site),
+        options_(site->options),
+        clock_(*site->clock),
+        tasks_(site->shard.io, clock_, site->shard.log) {
+    locks_->on_tick = [this] { collect(); };
+  }
+  ~ServiceBusConsumer() override {
+    if (client_) client_->abort();
+    locks_->changed.ring_all();
+  }
+
+  ConsumerTraits traits() const override {
+    ConsumerTraits out;
+    out.keyed = options_.sessions;
+    out.in_flight_max = options_.concurrent * (out.keyed ? options_.prefetch + 1 : 1);
+    out.poll_max = std::max(options_.concurrent, std::min(options_.prefetch, kPollMax));
+    out.window = options_.concurrent + options_.prefetch;
+    if (!options_.deletes)
+      out.unsettled_max =
+          out.keyed ? options_.prefetch : std::max(options_.prefetch, kUnsettledMax);
+    return out;
+  }
+
+  async<Result<void>> open() override {
+    stopped_ = opened_ = false;
+    end_ = std::make_shared<std::optional<Error>>();
+    client_ = std::make_shared<Client>(locks_->site);
+    Result<void> connected = co_await client_->open();
+    if (!connected) co_return connected;
+    Result<void> added = co_await add_feed(locks_, client_, kFirstSessionWait);
+    if (!added) co_return added;
+    opened_ = true;
+    tasks_.spawn(kScheme, locks_->renew(locks_, client_));
+    tasks_.spawn(kScheme, locks_->confirm(locks_, client_));
+    if (options_.sessions) tasks_.spawn(kScheme, accept_sessions(locks_, client_, end_));
+    co_return added;
+  }
+
+  async<Result<Batch>> poll(size_t max) override {
+    while (!stopped_) {
+      collect();
+      if (std::optional<Error> error = failure()) {
+        error->kind = ErrorKind::not_connected;
+        co_return *error;
+      }
+      give_credit(max);
+      Batch batch = take(max);
+      if (!batch.empty()) co_return batch;
+      const Counted waiting(Outside::of(site_.shard.io).news);
+      co_await locks_->changed.wait(clock_, milliseconds::max());
+    }
+    co_return Batch();
+  }
+
+  bool wants(const Exchange& exchange) const override {
+    const uint64_t id = exchange.delivery;
+    if (deleted_.contains(id)) return true;
+    if (stopped_ || !may_start(locks_->at(id))) return false;
+    // The service's own RECEIVE_AND_DELETE would lose what is prefetched at each stop.
+    if (options_.deletes && deleted_.insert(id).second) locks_->settle(id, State());
+    return true;
+  }
+
+  async<Result<void>> settle(std::vector<Receipt> receipts) override {
+    for (const Receipt& receipt : receipts) {
+      const uint64_t id = receipt.exchange.delivery;
+      const Error* const error = receipt.exchange.error.get();
+      if (deleted_.erase(id) > 0) continue;
+      if (receipt.outcome == Outcome::released)
+        release(id);
+      else if (receipt.outcome == Outcome::done || options_.deletes)
+        locks_->settle(id, State());
+      else if (!error)
+        locks_->settle(id, abandoned());
+      else if (options_.dead_letters)
+        locks_->settle(id, dead_letter(*error));
+      else
+        locks_->settle(id, abandoned(), hold_time(locks_->at(id), *error));
+    }
+    co_return Result<void>();
+  }
+
+  void stop() override {
+    stopped_ = true;
+    if (client_ && !opened_) client_->abort();
+    locks_->changed.ring_all();
+  }
+
+  async<> close() override {
+    if (!client_) co_return;
+    const Counted awaited(Outside::of(site_.shard.io).answers);
+    *end_ = Error(ErrorKind::cancelled, "closed");
+    const SteadyTime end = clock_.steady() + kCloseTime;
+    // Unused credit would fetch a released message again, which would then stay locked.
+    if (!options_.sessions && !locks_->feeds.empty()) {
+      const std::shared_ptr<Feed> feed = locks_->feeds.front();
+      while (feed->works() && !feed->link->drain() && clock_.steady() < end)
+        co_await clock_.sleep(kCloseStep);
+    }
+    collect();
+    release_waiting();
+    while (opened_ && locks_->settling() > 0 && !client_->failure() &&
+           clock_.steady() < end + kCloseTime)
+      co_await locks_->changed.wait(clock_, kCloseTime);
+    for (const std::shared_ptr<Feed>& feed : std::exchange(locks_->feeds, {})) feed->link.reset();
+    co_await client_->close();
+    locks_->changed.ring_all();
+    co_await tasks_.wait(kCloseTime);
+    release_waiting();
+    locks_->feeds.clear();
+  }
+
+ private:
+  std::optional<Error> failure() {
+    if (client_->failure()) return site_.judge(*client_->failure());
+    if (options_.sessions || locks_->feeds.front()->works()) return *end_;
+    return site_.judge(*locks_->feeds.front()->link->failure());
+  }
+
+  // Takes what has arrived, and leaves the sessions that are over.
+  void collect() {
+    for (const std::shared_ptr<Feed>& feed : locks_->feeds)
+      while (const std::optional<amqp::Delivery> delivery = feed->link->take())
+        admit(feed, *delivery);
+    const SteadyTime now = clock_.steady();
+    std::erase_if(locks_->feeds, [&](const std::shared_ptr<Feed>& feed) {
+      if (!feed->session || (feed->held > 0 && feed->works())) return false;
+      if (feed->works() && !feed->ending && !feed->lock.lost && now < feed->idle_at &&
+          feed->served < kSessionTurn)
+        return false;
+      feed->link.reset();
+      locks_->changed.ring_all();
+      return true;
+    });
+  }
+
+  void admit(const std::shared_ptr<Feed>& feed, const amqp::Delivery& delivery) {
+    Result<amqp::WireMessage> wire = amqp::decode_message(delivery.bytes);
+    if (delivery.oversize) wire = Error(ErrorKind::data, "it has more than 100 MB");
+    Held held;
+    held.feed = feed;
+    held.delivery = delivery.id;
+    held.token = lock_token(delivery.tag);
+    held.earlier_deliveries = wire ? wire->delivery_count : 0;
+    held.lock().renew_until = clock_.steady() + options_.renew_max;
+    const Data* const until = wire ? wire->annotations.find("x-opt-locked-until") : nullptr;
+    held.own_lock.extend(until ? until->number : 0, site_);
+    Result<Message> message =
+        wire ? from_wire(std::move(*wire), held.token) : Result<Message>(wire.error());
+    const uint64_t id = locks_->add(std::move(held));
+    ++feed->served;
+    if (!message) {
+      site_.shard.log.warn(kScheme, options_.uri +
+                                        ": an unreadable message is left to the dead letters: " +
+                                        message.error().what);
+      if (options_.sub_queue) return locks_->settle(id, abandoned(), kHoldMax);
+      return locks_->settle(id, dead_letter(message.error()));
+    }
+    Exchange& exchange = waiting_.emplace_back(std::move(*message));
+    exchange.delivery = id;
+    exchange.key = exchange.message.headers.text("servicebus.sessionId");
+    if (feed->session) exchange.sequence = "session " + *feed->session;  // its id can be empty
+  }
+
+  void give_credit(size_t asked) {
+    if (!options_.sessions && locks_->settling() >= kSettlingMax + options_.prefetch) return;
+    for (const std::shared_ptr<Feed>& feed : locks_->feeds) {
+      const size_t wanted =
+          options_.prefetch + (feed->session ? 1 : std::min(asked, options_.concurrent));
+      const size_t have = feed->link->credit() + (feed->session ? feed->held : waiting_.size());
+      if (have < wanted && !feed->ending) feed->link->flow(wanted - have);
+    }
+  }
+
+  // The time for which a lock is renewed counts from the last call.
+  bool may_start(Held& message) const {
+    const SteadyTime now = clock_.steady();
+    if (!message.feed->works() || message.feed->ending || !message.lock().alive(now)) return false;
+    message.lock().renew_until = now + options_.renew_max;
+    return true;
+  }
+
+  Batch take(size_t max) {
+    Batch out;
+    for (; !waiting_.empty() && out.size() < max; waiting_.pop_front()) {
+      const uint64_t id = waiting_.front().delivery;
+      if (may_start(locks_->at(id)))
+        out.push_back(std::move(waiting_.front()));
+      else
+        release(id);
+    }
+    return out;
+  }
+
+  // During a stop the outcome waits for close(), which withdraws the credit first.
+  void release(uint64_t id) {
+    locks_->settle(id, released(), stopped_ ? kHoldMax : milliseconds(0));
+  }
+
+  void release_waiting() {
+    for (const Exchange& exchange : std::exchange(waiting_, {})) release(exchange.delivery);
+    locks_->flush();
+  }
+
+  // Without a pause, a short outage would use up the deliveries of every message. A dead letter has
+  // no limit of deliveries, and would circle at full speed.
+  milliseconds hold_time(const Held& message, const Error& error) const {
+    if (!error.retryable() && error.kind != ErrorKind::denied && !options_.sub_queue) return {};
+    return std::min(kHoldMax, options_.requeue_delay *
+                                  (int64_t{1} << std::min(message.earlier_deliveries, 16U)));
+  }
+
+  std::shared_ptr<Locks> locks_;
+  Site& site_;
+  const Options& options_;
+  Clock& clock_;
+  TaskGroup tasks_;
+  std::shared_ptr<Client> client_;
+  std::shared_ptr<std::optional<Error>> end_;  // why no more sessions are accepted
+  std::deque<Exchange> waiting_;
+  mutable std::set<uint64_t> deleted_;  // completed at their start, and still running
+  bool opened_ = false;
+  bool stopped_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Consumer> make_consumer(Options options, BuildContext& context) {
+  return std::make_unique<ServiceBusConsumer>(std::make_shared<Site>(std::move(options), context));
+}
+
+}  // namespace drom::servicebus
