@@ -31,7 +31,10 @@ void add_component_options(const std::string& component, const ConfigSpec& spec,
   const auto look = [&](const std::string& name) {
     const auto same = [&](const OptionText& option) { return same_option(option.name, name); };
     if (std::ranges::any_of(options, same)) return;
-    for (const std::string& spelling : {name, dashed(name)}) {
+    // Camel's components have both brokerUrl and brokerURL.
+    const std::string capital =
+        name.ends_with("Url") ? name.substr(0, name.size() - 2) + "RL" : name;
+    for (const std::string& spelling : {name, dashed(name), capital}) {
       std::optional<std::string> text =
           properties.property("camel.component." + component + "." + spelling);
       if (!text) continue;

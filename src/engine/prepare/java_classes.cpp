@@ -14,7 +14,7 @@ struct Nearest {
 constexpr Nearest kNearest[] = {
     {"DataSource", "use drom.postgres, drom.mysql, drom.sqlite, or drom.jdbc with a JDBC url"},
     {"SqlSource", "use drom.postgres, drom.mysql, drom.sqlite, or drom.jdbc with a JDBC url"},
-    {"ConnectionFactory", "there is no JMS; the brokers are drom.rabbitmq and drom.kafka"},
+    {"ConnectionFactory", "use drom.amqp if the broker speaks AMQP 1.0, or drom.rabbitmq"},
     {"Idempotent", "use drom.sqlIdempotentRepository, which survives a restart"},
     {"MessageIdRepository", "use drom.sqlIdempotentRepository"},
     {"AggregationRepository", "`aggregate` keeps its groups in memory; see `drom doc aggregate`"},

@@ -1,0 +1,439 @@
+#include <boost/asio/io_context.hpp>
+#include <span>
+#include <unordered_map>
+
+#include "connectors/amqp/backlog.hpp"
+#include "connectors/amqp/client.hpp"
+#include "connectors/amqp/mapping.hpp"
+#include "model/attachment.hpp"
+#include "rt/outside.hpp"
+
+namespace drom::jms {
+namespace {
+
+using amqp::State;
+
+constexpr size_t kPollMax = 64;
+constexpr int64_t kDeliveriesMax = 10;
+constexpr uint32_t kDoublingsMax = 5;
+// Credit counts messages, so it is scaled by their recent size.
+constexpr size_t kPrefetchBytes = size_t{16} << 20;
+constexpr size_t kFirstGuessBytes = size_t{1} << 20;
+constexpr size_t kUnsettledBytesMax = size_t{256} << 20;
+
+bool is_permanent(const Error& error) {
+  return error.kind == ErrorKind::data || error.kind == ErrorKind::rejected;
+}
+
+// An outage or a wrong setting must not move a whole queue to the dead letters.
+bool counts_as_delivery(const Error& error) {
+  return error.kind != ErrorKind::not_connected && error.kind != ErrorKind::denied &&
+         error.kind != ErrorKind::cancelled && error.blame != Blame::nobody;
+}
+
+Result<void> check_features(const EndpointOptions& options, const PeerTraits& peer) {
+  const SourceOptions& source = options.source;
+  if (options.transacted && !peer.transactions) return lacks_transactions(peer);
+  if (!source.selector.empty() && !peer.selectors)
+    return lacks(peer, "selectors", "use the step `filter`");
+  if (source.subscription.shared && !peer.shared_subscriptions)
+    return lacks(peer, "shared subscriptions",
+                 "consume a queue that the broker feeds from the topic");
+  if (source.subscription.durable && !peer.durable_subscriptions)
+    return lacks(peer, "durable subscriptions", "consume a queue that is bound to the topic");
+  return {};
+}
+
+class AmqpConsumer final : public Consumer {
+ public:
+  AmqpConsumer(const EndpointOptions& options, BuildContext& context)
+      : options_(options),
+        identity_(std::make_shared<const std::string>(options.broker.identity())),
+        shard_(context.shard()),
+        alarm_(shard_.clock.make_alarm()),
+        client_(Client::of(options, amqp::Role::receiver, context)) {}
+
+  ConsumerTraits traits() const override {
+    const size_t prefetch = options_.broker.prefetch;
+    return {.in_flight_max = options_.source.concurrent,
+            .keyed = true,
+            .poll_max = std::min(kPollMax, prefetch),
+            .window = prefetch,
+            .unsettled_max = prefetch};
+  }
+
+  async<Result<void>> open() override {
+    stopped_ = false;
+    if (!std::exchange(joined_, true)) client_->join();
+    Result<void> opened = co_await subscribe();
+    const bool first = !std::exchange(tried_, true);
+    if (!opened && first &&
+        (options_.must_connect || (session_ && !check_features(options_, peer()))))
+      opened.error().kind = ErrorKind::config;
+    co_return opened;
+  }
+
+  async<Result<Batch>> poll(size_t max) override {
+    const Counted listening(Outside::of(shard_.io).news);
+    while (!stopped_) {
+      if (const Error* const failure = link_->failure())
+        co_return Error(ErrorKind::not_connected, failure->what, failure->hint);
+      milliseconds limit = milliseconds::max();
+      // While settle() waits, the engine keeps further receipts back, so a failure can be unknown.
+      if (settling_ == 0) {
+        Batch batch = take(max);
+        if (!batch.empty()) co_return batch;
+        limit = backlog_.until_due(shard_.clock.steady());
+      }
+      co_await alarm_->wait(limit);
+    }
+    co_return Batch();
+  }
+
+  bool wants(const Exchange& exchange) const override {
+    return link_ && !link_->failure() && !backlog_.paused(exchange.sequence);
+  }
+
+  async<Result<void>> settle(std::vector<Receipt> receipts) override {
+    const Counted busy(settling_);
+    std::vector<uint64_t> done;  // these have something to send or to commit
+    for (const Receipt& receipt : receipts) {
+      const uint64_t id = receipt.exchange.delivery;
+      Held* const held = find(id);
+      if (!held) continue;
+      if (held->transaction) held->transaction->session.reset();
+      if (receipt.outcome == Outcome::released) {
+        release(id);
+      } else if (receipt.outcome == Outcome::failed) {
+        fail(id, receipt.exchange.error ? *receipt.exchange.error : Error());
+      } else if (held->reply_to) {
+        const Result<void> ready = co_await prepare_reply(receipt.exchange);
+        if (ready || excuse(id, ready.error())) done.push_back(id);
+      } else if (held->transaction) {
+        done.push_back(id);
+      } else {
+        finish(id, State());
+      }
+    }
+    Result<void> result;
+    if (options_.transacted) {
+      const Result<void> committed = co_await commit_all(done);
+      result = committed;
+    } else if (!done.empty()) {
+      co_await send_replies(done);
+    }
+    give_credit();
+    alarm_->ring();
+    co_return result;
+  }
+
+  void stop() override {
+    stopped_ = true;
+    if (joined_ && !link_) client_->interrupt();
+    alarm_->ring();
+  }
+
+  // The detach returns the unsettled messages in their order.
+  async<> close() override {
+    held_.clear();
+    held_bytes_ = 0;
+    backlog_ = Backlog();
+    link_.reset();
+    session_.reset();
+    if (std::exchange(joined_, false)) co_await client_->leave();
+  }
+
+ private:
+  // An unsettled message, kept where the route cannot change it.
+  struct Held {
+    amqp::Delivery delivery;
+    std::string group;
+    int64_t earlier = 0;    // failed deliveries by the broker's count
+    uint32_t retries = 0;   // by this consumer
+    uint32_t failures = 0;  // those of the retries that count as deliveries
+    bool returns = false;   // goes back to the broker when it is due
+    std::optional<Destination> reply_to;
+    amqp::Data correlation_id;
+    std::optional<Outgoing> reply;
+    std::shared_ptr<Transaction> transaction;
+  };
+
+  const PeerTraits& peer() const { return session_->peer(); }
+  void warn(const std::string& text) const { shard_.log.warn("amqp", options_.uri + ": " + text); }
+
+  // Null if the link of the message has ended: the broker delivers it again.
+  Held* find(uint64_t id) {
+    const auto found = held_.find(id);
+    return found == held_.end() || link_->failure() ? nullptr : &found->second;
+  }
+
+  async<Result<void>> subscribe() {
+    const Result<std::shared_ptr<Session>> connected = co_await client_->session();
+    if (!connected) co_return connected.error();
+    const std::shared_ptr<Session>& session = *connected;
+    session_ = session;
+    if (Result<void> able = check_features(options_, peer()); !able) co_return able;
+    if (options_.transacted) {
+      Result<void> prepared = co_await session->prepare_transactions();
+      if (!prepared) co_return prepared;
+    }
+    const Result<Destination> from = co_await session->resolve(options_.destination);
+    if (!from) co_return from.error();
+    const SourceOptions& source = options_.source;
+    amqp::LinkOptions options = link_to(*from, amqp::Role::receiver, session->peer());
+    if (from->kind == Destination::Kind::topic)
+      session->peer().subscribe(source.subscription, options);
+    if (!source.selector.empty()) select(source.selector, options);
+    if (source.priority)
+      options.properties.add(amqp::Data::symbol("priority"),
+                             amqp::Data::of(amqp::Type::int32, *source.priority));
+    options.message_bytes_max = options_.message_bytes_max;
+    options.on_change = [alarm = alarm_] { alarm->ring(); };
+    const Result<LinkPtr> link = co_await session->connection()->attach(options);
+    if (!link) co_return link.error();
+    // A peer lists the filters that it applies.
+    if (!source.selector.empty() && (*link)->remote().filter.items.empty())
+      co_return lacks(session->peer(), "selectors", "use the step `filter`");
+    link_ = *link;
+    co_return Result<void>();
+  }
+
+  // Credit follows settlements, so `prefetch` bounds what this process holds.
+  void give_credit() {
+    if (stopped_ || !link_ || held_bytes_ > kUnsettledBytesMax) return;
+    const size_t prefetch = options_.broker.prefetch;
+    const size_t room =
+        std::min(prefetch - std::min(prefetch, held_.size()), kPrefetchBytes / recent_bytes_ + 1);
+    if (link_->credit() <= room / 2) link_->flow(room - link_->credit());
+  }
+
+  Batch take(size_t max) {
+    Batch batch;
+    const SteadyTime now = shard_.clock.steady();
+    while (batch.size() < max) {
+      std::optional<uint64_t> id = backlog_.next(now);
+      if (!id) {
+        std::optional<amqp::Delivery> delivery = link_->take();
+        if (!delivery) break;
+        recent_bytes_ = std::max(delivery->bytes.size(), recent_bytes_ - recent_bytes_ / 8);
+        held_bytes_ += delivery->bytes.size();
+        id = ++last_id_;
+        held_[*id].delivery = std::move(*delivery);
+      }
+      if (batch.empty()) batch.reserve(std::min(max, link_->credit() + 1));
+      if (held_.at(*id).returns)
+        finish(*id, {.kind = State::Kind::modified, .failed = true});
+      else if (const Result<void> begun = begin(*id, batch); !begun)
+        refuse(*id, begun.error());
+    }
+    give_credit();
+    return batch;
+  }
+
+  Result<void> begin(uint64_t id, Batch& batch) {
+    Held& held = held_.at(id);
+    if (held.delivery.oversize)
+      return Error(ErrorKind::data,
+                   "it has more than " + std::to_string(options_.message_bytes_max) + " bytes",
+                   "raise maxMessageSize");
+    Result<amqp::WireMessage> wire = amqp::decode_message(held.delivery.bytes);
+    if (!wire) return wire.error();
+    held.group = wire->group_id;
+    if (backlog_.holds_back(id, held.group)) return {};
+    held.earlier = wire->delivery_count;
+    wire->delivery_count += held.retries;
+    Result<Message> message = from_wire(*wire, options_.destination.name, options_.mapping);
+    if (!message) return message.error();
+    Exchange& exchange = batch.emplace_back(std::move(*message));
+    exchange.delivery = id;
+    exchange.sequence = held.group;
+    note_reply(*wire, held);
+    if (held.reply_to && !wire->reply_to.empty()) exchange.pattern = ExchangePattern::in_out;
+    if (options_.transacted) {
+      held.transaction = std::make_shared<Transaction>(Transaction{identity_, session_, {}});
+      attach(exchange, held.transaction);
+    }
+    return {};
+  }
+
+  void note_reply(const amqp::WireMessage& request, Held& held) const {
+    const ReplyOptions& reply = options_.reply;
+    held.reply.reset();
+    if (!reply.disabled) held.reply_to = reply.to ? reply.to : reply_to_of(request);
+    if (!held.reply_to) return;
+    const bool same = held.reply_to->name == options_.destination.name ||
+                      held.reply_to->name == address_of(options_.destination, peer());
+    if (same && !reply.to_same_destination) held.reply_to.reset();
+    const bool by_id = reply.by_message_id || request.correlation_id.is_null();
+    held.correlation_id = by_id ? request.message_id : request.correlation_id;
+    if (!peer().typed_ids && held.correlation_id.type != amqp::Type::binary)
+      held.correlation_id = amqp::Data::string(id_text(held.correlation_id));
+  }
+
+  void finish(uint64_t id, const State& state) {
+    const auto held = held_.extract(id);
+    if (!held) return;
+    link_->settle(held.mapped().delivery.id, state);
+    held_bytes_ -= held.mapped().delivery.bytes.size();
+    backlog_.settled(id, held.mapped().group);
+  }
+
+  // The broker would deliver a released message behind the prefetched ones of its group.
+  void release(uint64_t id) {
+    const std::string& group = held_.at(id).group;
+    if (stopped_ || !group.empty() || !peer().released)
+      backlog_.put_back(id, group);
+    else
+      finish(id, {.kind = State::Kind::released});
+  }
+
+  // 0: no message is rejected.
+  int64_t deliveries_max() const {
+    if (!peer().rejected) return 0;
+    return options_.source.deliveries_max.value_or(peer().keeps_rejected ? kDeliveriesMax : 0);
+  }
+
+  // The error's text stays here, because it can quote secrets.
+  void reject(uint64_t id, const Error& error) {
+    ++client_->counts().rejected;
+    const std::string why = "failed with an error of kind " + std::string(to_string(error.kind));
+    finish(id, {.kind = State::Kind::rejected, .condition = {"drom:failed", why, {}}});
+  }
+
+  void refuse(uint64_t id, const Error& error) {
+    const bool rejects = deliveries_max() > 0;
+    warn(std::string("a message cannot be read and ") +
+         (rejects ? "is rejected: " : "stays unsettled: ") + error.message());
+    if (rejects) reject(id, error);
+  }
+
+  void fail(uint64_t id, const Error& error) {
+    Held* const held = find(id);
+    if (!held) return;
+    const bool counts = counts_as_delivery(error);
+    if (counts) ++held->failures;
+    const int64_t limit = deliveries_max();
+    const int64_t deliveries = held->earlier + held->failures;
+    if (limit > 0 && counts && (is_permanent(error) || deliveries >= limit)) {
+      warn("a message is rejected at delivery " + std::to_string(deliveries) + ": " + error.what);
+      return reject(id, error);
+    }
+    if (limit == 0 && is_permanent(error) && !std::exchange(warned_, true))
+      warn(
+          std::string(
+              "a message that cannot succeed is tried again and again; give the route a dead letter channel") +
+          (peer().rejected ? ", or set maximumDeliveries if the queue has dead letters" : ""));
+    ++client_->counts().retried;
+    held->returns = counts && limit > 0 && held->group.empty() && peer().modified;
+    const int64_t doublings = std::min<int64_t>(held->earlier + held->retries++, kDoublingsMax);
+    backlog_.retry(id, held->group,
+                   shard_.clock.steady() + options_.source.redelivery_delay * (1 << doublings));
+  }
+
+  async<Result<void>> prepare_reply(const Exchange& exchange) {
+    const std::shared_ptr<Session> session = session_;
+    const Destination to = *held_.at(exchange.delivery).reply_to;
+    MappingOptions mapping = options_.mapping;
+    mapping.persistent = options_.reply.persistent;
+    Result<amqp::WireMessage> wire = to_wire(exchange, to, mapping, peer(), shard_);
+    if (!wire) co_return wire.error();
+    wire->correlation_id = held_.at(exchange.delivery).correlation_id;
+    const Result<LinkPtr> link = co_await session->sender(to);
+    if (!link) co_return link.error();
+    if (Held* const held = find(exchange.delivery))
+      held->reply = Outgoing{*link, amqp::encode(*wire)};
+    co_return Result<void>();
+  }
+
+  // True if the request is done without its reply: the requester has gone, or has named an address
+  // that the broker refuses. Otherwise the request fails.
+  bool excuse(uint64_t id, const Error& error) {
+    warn("a reply cannot be sent: " + error.message());
+    if (error.refused() && !options_.reply.to) return true;
+    fail(id, error);
+    return false;
+  }
+
+  async<> send_replies(const std::vector<uint64_t>& ids) {
+    std::vector<std::pair<LinkPtr, amqp::Ticket>> sent(ids.size());
+    for (size_t i = 0; i < ids.size(); ++i)
+      if (Held* const held = find(ids[i]); held && held->reply)
+        sent[i] = {held->reply->link, held->reply->link->send(std::move(held->reply->bytes))};
+    milliseconds patience = options_.broker.send_timeout;
+    for (size_t i = 0; i < ids.size(); ++i) {
+      if (sent[i].first) {
+        const Result<void> done = co_await accepted(sent[i].first, sent[i].second, patience);
+        if (!done && !excuse(ids[i], done.error())) continue;
+      }
+      finish(ids[i], State());
+    }
+  }
+
+  async<Result<void>> commit(std::span<const uint64_t> ids) {
+    Session::Work work;
+    work.source = link_;
+    for (const uint64_t id : ids) {
+      const Held* const held = find(id);
+      if (!held) co_return Error(ErrorKind::not_connected, "the link ended before the commit");
+      const std::vector<Outgoing>& sends = held->transaction->sends;
+      work.sends.insert(work.sends.end(), sends.begin(), sends.end());
+      if (held->reply) work.sends.push_back(*held->reply);
+      work.taken.push_back(held->delivery.id);
+    }
+    const std::shared_ptr<Session> session = session_;
+    Result<void> done = co_await session->commit(std::move(work), options_.broker.send_timeout);
+    if (done)
+      for (const uint64_t id : ids) finish(id, State());
+    co_return done;
+  }
+
+  // Messages that end together share a commit. If that fails, each gets its own.
+  async<Result<void>> commit_all(const std::vector<uint64_t>& ids) {
+    const auto overtakes = [this](uint64_t id) {
+      return find(id) && backlog_.overtakes(id, find(id)->group);
+    };
+    Result<void> result;
+    if (ids.size() > 1 && std::ranges::none_of(ids, overtakes)) {
+      const Result<void> together = co_await commit(ids);
+      if (together) co_return result;
+    }
+    for (const uint64_t& id : ids) {
+      if (overtakes(id) || (!result && result.error().kind == ErrorKind::timeout && find(id))) {
+        backlog_.put_back(id, find(id)->group);
+        continue;
+      }
+      const std::span<const uint64_t> one(&id, 1);
+      const Result<void> alone = co_await commit(one);
+      if (alone) continue;
+      fail(id, alone.error());
+      result = alone;
+    }
+    co_return result;
+  }
+
+  EndpointOptions options_;
+  std::shared_ptr<const std::string> identity_;
+  Shard shard_;
+  std::shared_ptr<Alarm> alarm_;
+  std::shared_ptr<Client> client_;
+  std::shared_ptr<Session> session_;
+  LinkPtr link_;
+  std::unordered_map<uint64_t, Held> held_;  // by an id that is unique across links
+  Backlog backlog_;
+  uint64_t last_id_ = 0;
+  size_t held_bytes_ = 0;
+  size_t recent_bytes_ = kFirstGuessBytes;
+  size_t settling_ = 0;
+  bool joined_ = false;
+  bool stopped_ = false;
+  bool tried_ = false;
+  bool warned_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Consumer> make_consumer(const EndpointOptions& options, BuildContext& context) {
+  return std::make_unique<AmqpConsumer>(options, context);
+}
+
+}  // namespace drom::jms

@@ -1,0 +1,26 @@
+// Converts between messages of the engine and AMQP messages as Qpid JMS writes them, with Camel's
+// headers. Event loop thread only.
+#pragma once
+
+#include "amqp/message.hpp"
+#include "connectors/amqp/options.hpp"
+
+namespace drom::jms {
+
+// Errors: data; denied for a delay that the peer lacks.
+Result<amqp::WireMessage> to_wire(const Exchange& exchange, const Destination& to,
+                                  const MappingOptions& options, const PeerTraits& peer,
+                                  const Shard& shard);
+// Moves the body out of `wire`. Errors: data.
+Result<Message> from_wire(amqp::WireMessage& wire, const std::string& destination,
+                          const MappingOptions& options);
+
+void set_reply_to(const Destination& to, const PeerTraits& peer, amqp::WireMessage& wire);
+std::optional<Destination> reply_to_of(const amqp::WireMessage& wire);
+// The form in which a JMS client shows a correlation id.
+std::string id_text(const amqp::Data& id);
+
+// A header that has a value and is no field or parameter of an HTTP message; else null.
+const Value* own_header(const Exchange& exchange, std::string_view name);
+
+}  // namespace drom::jms
