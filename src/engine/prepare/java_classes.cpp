@@ -3,6 +3,7 @@
 #include "config/option_value.hpp"
 #include "spi/bean_type_hint.hpp"
 #include "spi/named_format.hpp"
+#include "sql/sql_server.hpp"
 
 namespace drom {
 namespace {
@@ -14,7 +15,7 @@ struct Nearest {
 constexpr Nearest kNearest[] = {
     {"DataSource", "use drom.postgres, drom.mysql, drom.sqlite, or drom.jdbc with a JDBC url"},
     {"SqlSource", "use drom.postgres, drom.mysql, drom.sqlite, or drom.jdbc with a JDBC url"},
-    {"ConnectionFactory", "there is no JMS; the brokers are drom.rabbitmq and drom.kafka"},
+    {"ConnectionFactory", "use drom.amqp if the broker speaks AMQP 1.0, or drom.rabbitmq"},
     {"Idempotent", "use drom.sqlIdempotentRepository, which survives a restart"},
     {"MessageIdRepository", "use drom.sqlIdempotentRepository"},
     {"AggregationRepository", "`aggregate` keeps its groups in memory; see `drom doc aggregate`"},
@@ -68,6 +69,8 @@ const FormatInfo* format_of_type(const Registry& registry, std::string_view type
 }
 
 catalog::Report unknown_bean_type(const Registry& registry, const std::string& type) {
+  if (sql::names_sql_server(type))
+    return {"E0408", sql::no_sql_server().what, sql::no_sql_server().hint};
   if (type.starts_with("drom.") || type.find('.') == std::string::npos)
     return {"E0408", "unknown bean type '" + type + "'", bean_type_hint(type, registry)};
   std::string hint =
