@@ -86,7 +86,8 @@ class Driver final : public Connection, public Engine, public std::enable_shared
     DROM_ASSERT(opened_);
     const Counted awaited(options.long_poll ? Outside::of(io_).news : awaited_answers());
     const SteadyTime end = clock_->steady() + options.timeout;
-    if (options.name.empty()) options.name = id_ + "." + std::to_string(++links_);
+    if (options.name.empty() || (options.name_is_wish && has_link(options.name)))
+      options.name = id_ + "." + std::to_string(++links_);
     if (!options.own_session && !session_) session_ = begin_session();
     pn_session_t* const session = options.own_session ? begin_session() : session_;
     const auto link = open_link(shared_from_this(), session, std::move(options));
@@ -217,6 +218,12 @@ class Driver final : public Connection, public Engine, public std::enable_shared
     pn_connection_open(connection);
     pump();
     read();
+  }
+
+  bool has_link(const std::string& name) const {
+    for (pn_link_t* link = pn_link_head(driver_.connection, 0); link; link = pn_link_next(link, 0))
+      if (name == pn_link_name(link)) return true;
+    return false;
   }
 
   pn_session_t* begin_session() const {

@@ -53,6 +53,7 @@ struct LinkOptions {
   std::string address;        // of the peer's node
   std::string local_address;  // of our end
   std::string name;           // empty: a unique one
+  bool name_is_wish = false;  // a unique one replaces a name that is in use
   bool dynamic = false;       // the peer makes a node that lives as long as the link
   bool durable = false;       // a subscription that outlives the link
   bool copy = false;          // distribution mode

@@ -825,8 +825,9 @@ constexpr std::string_view kOthers = R"(
 > use [http]
   ahc Camel 3
   http4 Camel 2
-> use [amqp] | use [rabbitmq] or [kafka], which are other brokers | use [rabbitmq] | use [kafka]
+> use [azure-servicebus] | use [http] to call its API
   asb redb.Route
+> use [ibmmq] | use [http] to call its API
   wmq redb.Route
 )";
 

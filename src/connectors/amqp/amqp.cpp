@@ -75,6 +75,7 @@ std::unique_ptr<Endpoint> make_endpoint(EndpointOptions options, BuildContext& c
 }  // namespace jms
 
 void register_amqp_connector(Registry& registry) {
+  registry.add(jms::ibmmq_component());
   registry.add(BeanInfo{"drom.amqp",
                         jms::factory_spec,
                         jms::make_factory,

@@ -78,6 +78,7 @@ struct EndpointOptions {
 ConfigSpec endpoint_spec();
 ConfigSpec factory_spec();
 ConfigSpec pool_spec();
+ComponentInfo ibmmq_component();
 
 // Reads a URL of Qpid JMS, Artemis or ActiveMQ. Errors never quote it, as it can hold a password.
 Result<void> read_broker_url(std::string_view url, Broker& out);

@@ -66,6 +66,8 @@ amqp::LinkOptions link_to(const Destination& destination, amqp::Role role, const
   out.role = role;
   out.address = address_of(destination, peer);
   out.dynamic = destination.name.empty();
+  out.name_is_wish = peer.names_links;
+  if (peer.names_links) out.name = out.address;
   out.own_session = !peer.one_session;
   // Without the capability, Artemis makes a topic, which drops messages while nobody subscribes.
   out.capabilities = {kCapabilities[static_cast<size_t>(destination.kind)]};

@@ -28,6 +28,7 @@ constexpr milliseconds kHoldMax{60'000};
 constexpr milliseconds kFirstSessionWait{1000};
 constexpr milliseconds kSessionWait{60'000};
 constexpr milliseconds kFirstMessageWait{10'000};
+constexpr milliseconds kIdleMin{60'000};
 constexpr milliseconds kCloseTime{5000};
 constexpr milliseconds kCloseStep{5};
 
@@ -151,6 +152,13 @@ class ServiceBusConsumer final : public Consumer {
     while (!stopped_) {
       collect();
       if (std::optional<Error> error = failure()) {
+        if (was_idle(*error)) {
+          const Result<void> added = co_await add_feed(locks_, client_, kSessionWait);
+          if (added) {
+            locks_->feeds.erase(locks_->feeds.begin());
+            continue;
+          }
+        }
         error->kind = ErrorKind::not_connected;
         co_return *error;
       }
@@ -226,6 +234,13 @@ class ServiceBusConsumer final : public Consumer {
     if (client_->failure()) return site_.judge(*client_->failure());
     if (options_.sessions || locks_->feeds.front()->works()) return *end_;
     return site_.judge(*locks_->feeds.front()->link->failure());
+  }
+
+  // The service closes a link after ten idle minutes. That is no failure unless it recurs.
+  bool was_idle(const Error& error) {
+    if (options_.sessions || error.type != "amqp:link:detach-forced") return false;
+    const SteadyTime now = clock_.steady();
+    return std::exchange(next_idle_, now + kIdleMin) <= now;
   }
 
   // Takes what has arrived, and leaves the sessions that are over.
@@ -330,6 +345,7 @@ class ServiceBusConsumer final : public Consumer {
   std::shared_ptr<std::optional<Error>> end_;  // why no more sessions are accepted
   std::deque<Exchange> waiting_;
   mutable std::set<uint64_t> deleted_;  // completed at their start, and still running
+  SteadyTime next_idle_{};
   bool opened_ = false;
   bool stopped_ = false;
 };

@@ -96,10 +96,12 @@ Data application_properties(Settings& settings) {
 void set_times(Settings& settings, amqp::WireMessage& wire) {
   const auto now = std::chrono::floor<milliseconds>(settings.scope.clock.wall());
   if (const std::optional<milliseconds> life = settings.wait("timeToLive", now)) {
-    if (life->count() <= 0 || life->count() > UINT32_MAX)
-      settings.fail("timeToLive is not between 1 ms and 49 days",
-                    "leave it out to use that of the entity");
-    wire.ttl_ms = static_cast<uint32_t>(life->count());
+    if (life->count() <= 0)
+      settings.fail("timeToLive is over", "leave it out to use that of the entity");
+    // The field ends at 49 days, so Microsoft's clients also write the time as a difference.
+    wire.ttl_ms = static_cast<uint32_t>(std::min<int64_t>(life->count(), UINT32_MAX));
+    wire.creation_time = now.time_since_epoch().count();
+    wire.expiry_time = wire.creation_time + life->count();
   }
   if (settings.options.operation != Operation::schedule) return;
   const std::optional<milliseconds> wait = settings.wait("scheduledEnqueueTime", now);
@@ -163,7 +165,9 @@ Result<Message> from_wire(amqp::WireMessage wire, const Data& token) {
   put("replyToSessionId", Data::string(wire.reply_to_group_id));
   put("deliveryCount", Data::of(Type::int64, wire.delivery_count));
   put("lockToken", token);
-  if (wire.ttl_ms != 0) put("timeToLive", Data::of(Type::int64, wire.ttl_ms));
+  const bool spans = wire.creation_time > 0 && wire.expiry_time > wire.creation_time;
+  const int64_t life_ms = spans ? wire.expiry_time - wire.creation_time : wire.ttl_ms;
+  if (life_ms != 0) put("timeToLive", Data::of(Type::int64, life_ms));
   if (wire.expiry_time != 0) put("expiresAt", Data::of(Type::timestamp, wire.expiry_time));
   copy("sequenceNumber", wire.annotations, "x-opt-sequence-number");
   copy("enqueuedSequenceNumber", wire.annotations, "x-opt-enqueue-sequence-number");

@@ -12,7 +12,12 @@ struct Nearest {
   std::string_view part;  // of the class name; the first row that matches counts
   std::string_view hint;
 };
+constexpr std::string_view kIbmMq =
+    "IBM's own protocol is not supported; use ibmmq: instead of jms:, with host and port of the "
+    "queue manager's AMQP channel";
 constexpr Nearest kNearest[] = {
+    {"com.ibm.mq.", kIbmMq},
+    {"com.ibm.msg.", kIbmMq},
     {"DataSource", "use drom.postgres, drom.mysql, drom.sqlite, or drom.jdbc with a JDBC url"},
     {"SqlSource", "use drom.postgres, drom.mysql, drom.sqlite, or drom.jdbc with a JDBC url"},
     {"ConnectionFactory", "use drom.amqp if the broker speaks AMQP 1.0, or drom.rabbitmq"},

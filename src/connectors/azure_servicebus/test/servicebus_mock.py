@@ -226,7 +226,8 @@ class ServiceBus(Server):
     def restore(self, path, number, message):
         message.entity, message.number, message.link = self.find(path), number, None
         message.annotations = message.annotations | {"x-opt-sequence-number": number, "x-opt-enqueued-time": self.now()}
-        message.expires = message.ttl and self.now(message.ttl / 1000)
+        if not (message.created and message.expires):
+            message.expires = message.ttl and self.now(message.ttl / 1000)
         message.entity.messages[number] = message
 
     # Receiving

@@ -63,7 +63,7 @@ class Sending(Case):
     def test_a_list_goes_in_batches_within_the_limits(self):
         premium = self.peer.queue("q", size_max=100 << 20, detects=True)
         self.start(
-            route("platform-http:/q?maxRequestBodySize=2MB", JSON, self.to("q", sessionId="s")),
+            route("platform-http:/q?maxBodySize=2MB", JSON, self.to("q", sessionId="s")),
             route("platform-http:/out", JSON, self.to()),
         )
         large, tiny = [letter * 500_000 for letter in "abc"], [str(n) for n in range(5000)]
@@ -178,6 +178,7 @@ class Receiving(Case):
         self.start(route(self.at(prefetchCount=2), GATE, self.to()))
         self.until(lambda: self.metric("drom_servicebus_locks_renewed_total") >= 3)
         self.assertEqual([bool(one.link) for one in queue.all()], [True, True, True, False, False])
+        self.peer.call(lambda: [link.detach(*FORCED) for link in self.peer.links() if link.node])
         self.peer.call(lambda: self.peer.unlock(list(self.peer.locks)[1], True))
         self.until(lambda: self.metric("drom_servicebus_locks_lost_total") == 1)
         self.open_gate()
@@ -205,6 +206,23 @@ class Receiving(Case):
         self.detach()
         self.peer.put(queue, b"c")
         self.until(lambda: self.out.texts() == ["a", "b", "c"])
+        self.assertNotIn("idle", self.drom.log())
+
+    def test_a_time_to_live_can_exceed_its_field(self):
+        self.filled([])
+        show = body("${header[servicebus.timeToLive]}")
+        self.start(route("platform-http:/send", self.to("q", timeToLive="2400h")), route(self.at(), show, self.to()))
+        self.post("/send")
+        self.until(lambda: self.out.texts() == ["8640000000"])
+
+    def test_a_shutdown_that_times_out_leaves_the_message(self):
+        queue = self.filled("a", sessions=True)
+        (self.folder / "application.properties").write_text("camel.main.shutdownTimeout=1\n")
+        self.start(route(self.at(sessionEnabled=True, maxConcurrentCalls=2), {"log": "began"}, GATE))
+        self.until_logged("began")
+        self.assertGreaterEqual(self.drom.terminate(), 0)
+        self.until(lambda: not self.peer.connections)
+        self.assertEqual((queue.texts(), self.peer.locks), (["a"], {}))
 
     def test_a_stop_leaves_nothing_locked_and_loses_nothing(self):
         for mode in "PEEK_LOCK", "RECEIVE_AND_DELETE":

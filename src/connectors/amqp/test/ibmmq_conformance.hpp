@@ -1,0 +1,23 @@
+// ibmmq: on its mock, for the conformance suite.
+#pragma once
+
+#include "conformance/connectors/proxied.hpp"
+
+namespace drom::conformance {
+
+class IbmMq final : public OnServer {
+ public:
+  IbmMq() : OnServer("DROM_TEST_IBMMQ", "DROM_TEST_IBMMQ_PID") {}
+  std::string name() const override { return "ibmmq"; }
+  void create(const std::string&) override {
+    proxy_ = std::make_unique<chaos::FaultProxy>(port_in("DROM_TEST_IBMMQ"));
+  }
+  std::string source(const std::string& queue) const override {
+    return sink(queue) + "&redeliveryDelay=50ms";
+  }
+  std::string sink(const std::string& queue) const override {
+    return "ibmmq:" + queue + "?host=127.0.0.1&port=" + std::to_string(proxy_->port());
+  }
+};
+
+}  // namespace drom::conformance
