@@ -144,8 +144,13 @@ class ProtonLink final : public EngineLink {
       pn_link_detach(link_);
     else
       pn_link_close(link_);
-    if (options_.own_session) pn_session_close(pn_link_session(link_));
-    if ((pn_link_state(link_) & PN_REMOTE_CLOSED) != 0) pn_link_free(link_);
+    pn_session_t* const own = options_.own_session ? pn_link_session(link_) : nullptr;
+    if (own) pn_session_close(own);
+    // What the peer has not ended yet is freed by the connection, when the answer comes.
+    if (own && (pn_session_state(own) & PN_REMOTE_CLOSED) != 0)
+      pn_session_free(own);
+    else if ((pn_link_state(link_) & PN_REMOTE_CLOSED) != 0)
+      pn_link_free(link_);
     engine_->flush();
   }
 

@@ -11,7 +11,7 @@ namespace {
 constexpr size_t kNeedsPerFile = 4;
 constexpr size_t kNeedsInTotal = 15;
 
-// "component 'jms'" of "the component 'jms' is known in Camel, not supported yet".
+// "component 'nats'" of "the component 'nats' is known in Camel, not supported yet".
 std::string need_of(const Diagnostic& problem) {
   std::string what(stood_in_for(problem));
   if (what.empty() && problem.what.find("not supported") == std::string::npos)

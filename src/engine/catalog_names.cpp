@@ -83,7 +83,7 @@ constexpr std::string_view kComponents = R"(
   smb SMB
 > use [file]
   file-watch File Watch
-> use [amqp] | use [rabbitmq] or [kafka], which are other brokers | use [rabbitmq] | use [kafka]
+> Dromedary has it, but this build was made without it (it needs Qpid Proton)
   activemq ActiveMQ 5.x
   activemq6 ActiveMQ 6.x
   amqp AMQP

@@ -184,7 +184,7 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
   return out;
 }
 
-// `toD: jms:${header.queue}` would fail at the first message.
+// `toD: nats:${header.queue}` would fail at the first message.
 void EndpointTable::check_dynamic_scheme(const StepSpec& spec) {
   const OptionText* const uri = spec.find("uri");
   if (!uri || uri->text.find("${") == std::string::npos) return;

@@ -112,6 +112,8 @@ async<Result<LinkPtr>> Session::sender(Destination to) {
 
 async<Result<Destination>> Session::resolve(Destination named) {
   if (!is_temporary(named)) co_return named;
+  if (!peer_.temporary_queues)
+    co_return lacks(peer_, "temporary destinations", "use a named queue");
   const std::string key = key_of(named, peer_);
   named.name.clear();
   named.verbatim = true;

@@ -7,6 +7,7 @@
 #include "connectors/amqp/mapping.hpp"
 #include "model/attachment.hpp"
 #include "rt/outside.hpp"
+#include "spi/unreadable.hpp"
 
 namespace drom::jms {
 namespace {
@@ -21,8 +22,9 @@ constexpr size_t kPrefetchBytes = size_t{16} << 20;
 constexpr size_t kFirstGuessBytes = size_t{1} << 20;
 constexpr size_t kUnsettledBytesMax = size_t{256} << 20;
 
+// Camel routes throw an exception to get a message again.
 bool is_permanent(const Error& error) {
-  return error.kind == ErrorKind::data || error.kind == ErrorKind::rejected;
+  return error.kind == ErrorKind::data || (error.kind == ErrorKind::rejected && !error.thrown);
 }
 
 // An outage or a wrong setting must not move a whole queue to the dead letters.
@@ -106,6 +108,8 @@ class AmqpConsumer final : public Consumer {
         release(id);
       } else if (receipt.outcome == Outcome::failed) {
         fail(id, receipt.exchange.error ? *receipt.exchange.error : Error());
+      } else if (held->transaction && receipt.exchange.properties.find("CamelRollbackOnly")) {
+        fail(id, Error(ErrorKind::transient, "the route has asked for a rollback"));
       } else if (held->reply_to) {
         const Result<void> ready = co_await prepare_reply(receipt.exchange);
         if (ready || excuse(id, ready.error())) done.push_back(id);
@@ -223,37 +227,40 @@ class AmqpConsumer final : public Consumer {
       if (batch.empty()) batch.reserve(std::min(max, link_->credit() + 1));
       if (held_.at(*id).returns)
         finish(*id, {.kind = State::Kind::modified, .failed = true});
-      else if (const Result<void> begun = begin(*id, batch); !begun)
-        refuse(*id, begun.error());
+      else if (held_.at(*id).delivery.oversize)
+        refuse_oversize(*id);
+      else
+        begin(*id, batch);
     }
     give_credit();
     return batch;
   }
 
-  Result<void> begin(uint64_t id, Batch& batch) {
+  void begin(uint64_t id, Batch& batch) {
     Held& held = held_.at(id);
-    if (held.delivery.oversize)
-      return Error(ErrorKind::data,
-                   "it has more than " + std::to_string(options_.message_bytes_max) + " bytes",
-                   "raise maxMessageSize");
     Result<amqp::WireMessage> wire = amqp::decode_message(held.delivery.bytes);
-    if (!wire) return wire.error();
-    held.group = wire->group_id;
-    if (backlog_.holds_back(id, held.group)) return {};
-    held.earlier = wire->delivery_count;
-    wire->delivery_count += held.retries;
-    Result<Message> message = from_wire(*wire, options_.destination.name, options_.mapping);
-    if (!message) return message.error();
-    Exchange& exchange = batch.emplace_back(std::move(*message));
+    if (wire) {
+      held.group = wire->group_id;
+      if (backlog_.holds_back(id, held.group)) return;
+      held.earlier = wire->delivery_count;
+      wire->delivery_count += held.retries;
+    }
+    Result<Message> message =
+        wire ? from_wire(*wire, options_.destination.name, options_.mapping) : wire.error();
+    Exchange& exchange = batch.emplace_back();
     exchange.delivery = id;
     exchange.sequence = held.group;
-    note_reply(*wire, held);
-    if (held.reply_to && !wire->reply_to.empty()) exchange.pattern = ExchangePattern::in_out;
     if (options_.transacted) {
       held.transaction = std::make_shared<Transaction>(Transaction{identity_, session_, {}});
       attach(exchange, held.transaction);
     }
-    return {};
+    if (!message) {
+      exchange.message.body = Bytes(held.delivery.bytes);
+      return fail_unreadable(exchange, message.error());
+    }
+    exchange.message = std::move(*message);
+    note_reply(*wire, held);
+    if (held.reply_to && !wire->reply_to.empty()) exchange.pattern = ExchangePattern::in_out;
   }
 
   void note_reply(const amqp::WireMessage& request, Held& held) const {
@@ -294,17 +301,18 @@ class AmqpConsumer final : public Consumer {
   }
 
   // The error's text stays here, because it can quote secrets.
-  void reject(uint64_t id, const Error& error) {
+  void reject(uint64_t id, ErrorKind kind) {
     ++client_->counts().rejected;
-    const std::string why = "failed with an error of kind " + std::string(to_string(error.kind));
+    const std::string why = "failed with an error of kind " + std::string(to_string(kind));
     finish(id, {.kind = State::Kind::rejected, .condition = {"drom:failed", why, {}}});
   }
 
-  void refuse(uint64_t id, const Error& error) {
+  // Only the broker has its content, so the route's error handler could not keep it.
+  void refuse_oversize(uint64_t id) {
     const bool rejects = deliveries_max() > 0;
-    warn(std::string("a message cannot be read and ") +
-         (rejects ? "is rejected: " : "stays unsettled: ") + error.message());
-    if (rejects) reject(id, error);
+    warn("a message of more than " + std::to_string(options_.message_bytes_max) + " bytes " +
+         (rejects ? "is rejected" : "stays unsettled") + " (raise maxMessageSize)");
+    if (rejects) reject(id, ErrorKind::data);
   }
 
   void fail(uint64_t id, const Error& error) {
@@ -314,9 +322,10 @@ class AmqpConsumer final : public Consumer {
     if (counts) ++held->failures;
     const int64_t limit = deliveries_max();
     const int64_t deliveries = held->earlier + held->failures;
-    if (limit > 0 && counts && (is_permanent(error) || deliveries >= limit)) {
+    const bool hopeless = is_permanent(error) && !options_.transacted;
+    if (limit > 0 && counts && (hopeless || deliveries >= limit)) {
       warn("a message is rejected at delivery " + std::to_string(deliveries) + ": " + error.what);
-      return reject(id, error);
+      return reject(id, error.kind);
     }
     if (limit == 0 && is_permanent(error) && !std::exchange(warned_, true))
       warn(

@@ -301,7 +301,7 @@ Result<Message> from_wire(WireMessage& wire, const std::string& destination,
   const std::vector<Data>& annotations = wire.annotations.items;
   // Brokers add some of their own.
   if (properties.size() + annotations.size() > 4 * kPropertiesMax)
-    return Error(ErrorKind::data, "it has more than 2000 properties and annotations");
+    return Error(ErrorKind::data, "the message has more than 2000 properties and annotations");
   Message out;
   out.headers.reserve(properties.size() / 2 + 10);
   for (size_t i = 0; i < properties.size(); i += 2) {

@@ -224,8 +224,6 @@ Result<EndpointOptions> read_endpoint(const Config& config, BuildContext& contex
   if (config.has("transacted")) out.transacted = out.joins = config.flag("transacted");
   for (const char* const mode : {"acknowledgementModeName", "acknowledgementMode"})
     if (config.text(mode) == "SESSION_TRANSACTED") out.transacted = out.joins = true;
-  // A temporary destination belongs to the connection of the targets.
-  if (out.destination.kind >= Kind::temporary_queue) out.joins = false;
   out.must_connect = config.flag("testConnectionOnStartup");
   out.report_message_id = config.flag("includeSentJMSMessageID");
   return out;

@@ -42,7 +42,7 @@ PeerTraits traits_of(const amqp::Peer& peer) {
   if (peer.product == "RabbitMQ") {
     out.name = "RabbitMQ";
     out.modified = out.keeps_rejected = out.transactions = out.selectors = false;
-    out.durable_subscriptions = out.one_session = out.checks_queues = false;
+    out.durable_subscriptions = out.temporary_queues = out.one_session = out.checks_queues = false;
     // A bare name would declare a queue that does not survive a restart.
     out.queue_prefix = "/amq/queue/";
     out.topic_prefix = "/topic/";

@@ -39,6 +39,7 @@ struct PeerTraits {
   bool durable_subscriptions = true;
   bool shared_subscriptions = true;
   bool delays = true;
+  bool temporary_queues = true;
   bool annotations = true;
   bool typed_ids = true;      // a correlation id can be a uuid or a number
   bool one_session = true;    // false: each link has its own, because errors end the session

@@ -46,13 +46,16 @@ class AmqpProducer final : public Producer {
   }
 
   async<> run(Batch& batch, Scope&) override {
+    // A temporary destination belongs to the connection of the targets.
+    const bool joins =
+        options_.joins && options_.destination.kind < Destination::Kind::temporary_queue;
     std::vector<Exchange*> plain;
     std::vector<async<>> works;
     for (Exchange& exchange : batch) {
       const std::shared_ptr<Transaction> open = attached<Transaction>(exchange);
       if (exchange.pattern == ExchangePattern::in_out && !options_.reply.disabled)
         works.push_back(request(exchange));
-      else if (options_.joins && open && open->session && *open->broker == identity_)
+      else if (joins && open && open->session && *open->broker == identity_)
         co_await enlist(exchange, open);
       else
         plain.push_back(&exchange);
@@ -158,6 +161,10 @@ class AmqpProducer final : public Producer {
     const amqp::LinkOptions out = link_to(way.to, amqp::Role::sender, peer);
     amqp::LinkOptions in = link_to(back, amqp::Role::receiver, peer);
     in.message_bytes_max = options_.message_bytes_max;
+    if (in.dynamic && !peer.temporary_queues)
+      co_return lacks(
+          peer, "temporary queues for replies",
+          "write replyTo and replyToType=Exclusive, or `pattern: InOnly` if no reply is expected");
     const bool selects = !in.dynamic && peer.selectors;
     if (!in.dynamic && !selects && !options_.reply.exclusive)
       co_return lacks(peer, "selectors to share replyTo",

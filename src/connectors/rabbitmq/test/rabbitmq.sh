@@ -39,7 +39,7 @@ max_message_size = 16777216
 management.tcp.ip = 127.0.0.1
 management.tcp.port = $management
 CONF
-  echo '[rabbitmq_management].' >"$dir/enabled_plugins"
+  echo '[rabbitmq_management,rabbitmq_amqp1_0].' >"$dir/enabled_plugins"
   if [[ $EUID -eq 0 ]]; then chown -R rabbitmq: "$dir"; fi
   local settings=(
     HOME="$dir" ERL_EPMD_ADDRESS=127.0.0.1 ERL_EPMD_PORT="$epmd"

@@ -1,0 +1,346 @@
+"""amqp: in the real program against Artemis, ActiveMQ Classic and RabbitMQ. Last argument: the program `drom`."""
+import json
+import os
+import signal
+import socket
+import subprocess
+import sys
+import unittest
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+
+from amqp_case import FAIL, POISON, ROOT, Case, body, door, header, route, when
+from service import free_port
+
+TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
+COUNT = "${header.JMSXDeliveryCount}"
+
+
+class AnyBroker:
+    reply_queues = ("temporary", "named")
+
+    def test_the_quickstarts_orders_ship_once_through_a_kill(self):
+        with open(ROOT + "/examples/quickstart/orders.yaml") as file:
+            text = file.read().replace("direct:shipping", "amqp:queue:@in")
+        text = text.replace("header[outbox.eventId]", "header.eventId").replace("header[outbox.key]", "header.JMSXGroupID")
+        for _ in range(2):
+            self.start(text=text)
+            for _ in range(15):
+                self.post("orders", '{"customer": "ada", "item": "tea"}', {"Content-Type": "application/json"}, 201)
+            self.service.kill()
+        self.start(text=text)
+        done = {"orders": 30, "outbox_unsent": 0, "shipments": 30, "inbox": 30}
+        self.service.until(lambda: self.service.json("/stats") == done, "all are shipped")
+
+    def test_a_failed_message_holds_back_its_group_and_no_other(self):
+        self.put("in", "a1", "a2", "a3", group_id="a")
+        self.put("in", "b1", "b2", group_id="b")
+        self.start(route("amqp:@in?concurrentConsumers=4&redeliveryDelay=5&maximumDeliveries=0",
+                         when("${body} == 'a1' && ${variable.global:open} == null", FAIL), "amqp:@out"),
+                   door("open", {"setVariable": {"name": "global:open", "constant": "yes"}}))
+        self.assertEqual(self.bodies("out", 2), ["b1", "b2"])
+        self.post("open", "x")
+        self.assertEqual(self.bodies("out", 3), ["a1", "a2", "a3"])
+
+    def test_a_failed_message_comes_again_with_its_count(self):
+        self.start(route("amqp:@in?redeliveryDelay=5", when(COUNT + " < 3", FAIL), body(COUNT + " ${header.JMSRedelivered}"), "amqp:@out"))
+        self.put("in", "x")
+        self.assertEqual(self.get("out").body, "3 true")
+        self.counted("retried_total", 2)
+
+    def test_each_request_gets_its_own_reply(self):
+        self.start(route("amqp:@in?concurrentConsumers=4", body("re ${body}")), route("platform-http:/temporary", "amqp:@in"),
+                   route("platform-http:/named", "amqp:@in?replyTo=@out&replyToType=Exclusive"))
+        for path in self.reply_queues:
+            with ThreadPoolExecutor(6) as pool:
+                self.assertEqual(list(pool.map(self.post, [path] * 12, map(str, range(12)))), [f"re {i}" for i in range(12)])
+        self.stop()
+
+    def test_a_request_without_an_answer_times_out(self):
+        self.start(route("platform-http:/ask", "amqp:@in?requestTimeout=300&replyTo=@out&replyToType=Exclusive"))
+        self.post("ask", "x", status=503)
+        self.logged("[timeout]: no ")
+
+    def test_traces_travel_but_credentials_and_instructions_do_not(self):
+        self.start(door("send", "amqp:@in?preserveMessageQos=true"), route("amqp:@in", "amqp:@out"))
+        self.post("send", "x", {"traceparent": TRACE, "Authorization": "Bearer a", "JMSReplyTo": "other", "AMQ_SCHEDULED_DELAY": "999999"})
+        self.assertEqual(self.get("out").properties, {"traceparent": TRACE})
+
+    def test_a_rolled_back_unit_of_work_sends_nothing(self):
+        self.start(door("send", {"transacted": {"steps": [{"to": "amqp:@out"}, when("${body} == 'bad'", POISON)]}}))
+        self.post("send", "bad", status=400)
+        self.post("send", "good")
+        self.assertEqual(self.get("out").body, "good")
+
+    def test_every_subscriber_of_a_topic_gets_the_message_also_after_a_failure(self):
+        self.start(door("send", "amqp:topic:@news"), *(route("amqp:topic:@news?redeliveryDelay=5", when(COUNT + " == 1", FAIL), body(name), "amqp:@out") for name in "ab"))
+        self.post("send", "x")
+        self.assertCountEqual(self.bodies("out", 2), "ab")
+
+    def test_an_aggregator_holds_several_messages_of_one_group(self):
+        self.put("in", *"abc", group_id="g")
+        self.start(route("amqp:@in", {"aggregate": {"correlationExpression": {"constant": "k"}, "completionSize": 3,
+                                                    "aggregationStrategy": "GroupedBody", "steps": [{"to": "amqp:@out"}]}}))
+        self.assertEqual(self.get("out").body, list("abc"))
+
+
+class JmsBroker(AnyBroker):
+    def dead(self):
+        while not (message := self.get(self.dead_letters)).body.startswith(self.name):
+            pass
+        return message.body[len(self.name):]
+
+    def test_qpid_jms_sees_its_own_types(self):
+        self.start(route("amqp:@in", header("seen", "${header.JMSPriority} ${header.JMSXGroupID} ${header[a.b]}")),
+                   route("timer:t?repeatCount=1&delay=0", body("ping"), "amqp:@in.java?exchangePattern=InOut&requestTimeout=5m", "amqp:@out"))
+        jars = subprocess.check_output([ROOT + "/tests/support/maven_jars.sh", "org.apache.qpid:qpid-jms-client:2.6.1"], text=True).strip()
+        seen = subprocess.check_output(["java", "-XX:TieredStopAtLevel=1", "-cp", jars + "/*", os.path.dirname(__file__) + "/JmsPeer.java",
+                                        self.url, self.name + "in"], text=True, timeout=240)
+        types = ("Text hello", "Bytes [65, 66]", "Map -7 x 1.5", "Stream true 1099511627776", "Message")
+        self.assertEqual(seen.splitlines(), [one + "|true kind 5|7 g 5" for one in types])
+        self.assertEqual(self.get("out").body, "Text ping true")
+
+    def test_hopeless_exhausted_and_oversize_messages_become_dead_letters(self):
+        self.start(route("amqp:@in?redeliveryDelay=5&maximumDeliveries=3&maxMessageSize=10KB", when("${body} contains 'poison'", POISON), FAIL))
+        for text in ("poison", "weak", "x" * 300_000):
+            self.put("in", self.name + text)
+            self.assertEqual(self.dead(), text)
+        self.counted("rejected_total", 3)
+        self.counted("retried_total", 2)
+
+    def test_an_outage_of_the_target_makes_no_dead_letters(self):
+        away = {"throwException": {"exceptionType": "not_connected", "message": "away"}}
+        self.start(route("amqp:@in?redeliveryDelay=1&maximumDeliveries=2", when(COUNT + " < 13", away), "amqp:@out"))
+        self.put("in", "x")
+        self.assertEqual(self.get("out").body, "x")
+
+    def test_a_stop_returns_prefetched_messages_in_order_and_uncounted(self):
+        self.put("in", *range(12))
+        self.start(route("amqp:@in", "amqp:@out", {"delay": {"constant": 700}}))
+        self.get("out")
+        self.stop()
+        self.put("out", "end")
+        done = 1 + len(list(iter(lambda: self.get("out").body, "end")))
+        rest = [self.get("in") for _ in range(done, 12)]
+        self.assertEqual([(one.body, one.delivery_count) for one in rest], [(i, 0) for i in range(done, 12)])
+
+    def test_a_selector_leaves_the_other_messages(self):
+        self.put("in", "us", properties={"region": "us"})
+        self.put("in", "eu", properties={"region": "eu"})
+        self.start(route("amqp:@in?selector=region='eu'", "amqp:@out"))
+        self.assertEqual((self.get("out").body, self.get("in").body), ("eu", "us"))
+
+    def test_a_wrong_selector_is_reported(self):
+        self.start(route("amqp:@in?selector=a b c", "log:x"), ready=False)
+        self.logged("refused the link")
+
+    def test_durable_subscriptions_of_one_client_collect_while_it_is_away(self):
+        routes = [route(f"amqp:topic:@news?clientId=@c&durableSubscriptionName={name}", body(name + "${body}"), "amqp:@out") for name in "ab"]
+        self.start(*routes)
+        self.stop()
+        self.start(door("send", "amqp:topic:@news"))
+        self.post("send", "1")
+        self.start(*routes)
+        self.assertCountEqual(self.bodies("out", 2), ["a1", "b1"])
+
+    def test_delay_expiry_and_priority(self):
+        self.start(door("late", "amqp:@out?deliveryDelay=1h"), door("brief", "amqp:@out?timeToLive=1"),
+                   door("soon", "amqp:@out?deliveryDelay=100&priority=3&timeToLive=1h"))
+        for name in ("late", "brief", "soon"):
+            self.post(name, name)
+        self.stop()
+        got = self.get("out")
+        self.assertEqual((got.body, got.priority, got.durable, got.expiry_time > 0), ("soon", 3, True, True))
+
+    def test_sends_commit_with_the_message_or_not_at_all(self):
+        self.start(route("amqp:@in?transacted=true&redeliveryDelay=5", body(COUNT), "amqp:@out", "amqp:@all?transacted=false",
+                         when(COUNT + " == 1", FAIL), when(COUNT + " == 2", {"transacted": {"steps": [{"rollback": {}}]}})),
+                   door("send", "amqp:@in?transacted=true"))
+        self.post("send", "x")
+        self.assertEqual((self.bodies("all", 3), self.get("out").body), (["1", "2", "3"], "3"))
+        self.counted("commits_total", 2)
+        self.stop()
+        self.assert_empty("in")
+
+    def test_a_transacted_route_forwards_exactly_once_through_kills(self):
+        texts = [str(i) for i in range(90)]
+        self.put("in", *texts)
+        got = []
+        for _ in range(3):
+            self.start(route("amqp:@in?transacted=true&concurrentConsumers=3", "amqp:@out", {"delay": {"constant": 10}}))
+            got += self.bodies("out", 30)
+            self.service.kill()
+        self.assertCountEqual(got, texts)
+        self.assert_empty("out")
+        self.assert_empty("in")
+
+    def test_a_temporary_queue_connects_routes(self):
+        self.start(door("send", "amqp:temp-queue:t"), route("amqp:temp-queue:t", "amqp:@out"))
+        self.post("send", "x")
+        self.assertEqual(self.get("out").body, "x")
+
+    def test_poll_enrich_takes_one_message_at_a_time(self):
+        self.put("in", "a", "b")
+        self.start(door("take", {"pollEnrich": {"constant": "amqp:@in", "timeout": 20000}}))
+        self.assertEqual([self.post("take", "x") for _ in "ab"], ["a", "b"])
+        self.stop()
+        self.assert_empty("in")
+
+
+class Artemis(JmsBroker, Case):
+    variable = "DROM_TEST_AMQP"
+    dead_letters = "DLQ"
+
+    def test_one_refused_send_rolls_the_transaction_back(self):
+        self.start(door("fill", "amqp:small.@q"), route("amqp:@in?transacted=true&redeliveryDelay=1h&sendTimeout=2s", "amqp:@out", "amqp:small.@q"))
+        self.service.until(lambda: self.service.request("POST", "/fill", "x")[0] != 200, "the queue is full")
+        self.put("in", "x")
+        self.counted("retried_total", 1)
+        self.stop()
+        self.assert_empty("out")
+        self.assertEqual(self.get("in").body, "x")
+
+    def test_a_shared_subscription_delivers_each_message_once(self):
+        for durable in ("true", "false"):
+            source = f"amqp:topic:@{durable}?subscriptionShared=true&subscriptionName=@{durable}s&subscriptionDurable={durable}"
+            self.start(door("send", f"amqp:topic:@{durable}"), route(source, "amqp:@out"), route(source, "amqp:@out"))
+            for text in "abcd":
+                self.post("send", text)
+            self.assertCountEqual(self.bodies("out", 4), "abcd")
+            self.stop()
+            self.assert_empty("out")
+
+    def test_a_wrong_password_does_not_become_an_anonymous_login(self):
+        self.start(route("amqp:@in?username=u&password=swordfish", "log:x"))
+        self.start(route("amqp:@in", "log:x"), url=self.url + "?jms.username=u&jms.password=herring", ready=False)
+        self.service.until(lambda: "refused the login" in self.page("health/ready")[1], "health has the reason")
+        self.assertNotIn("herring", self.service.log())
+
+    def test_tls_checks_the_broker_and_presents_a_certificate(self):
+        url, pem = os.environ["DROM_TEST_AMQP_TLS"], os.environ["DROM_TEST_AMQP_PEM"]
+        both = f"trustStoreLocation={pem}&keyStoreLocation={pem}"
+        by_address = url.replace("localhost", "127.0.0.1")
+        for where, login in ((url, ""), (by_address + "?transport.verifyHost=false", "&username=u&password=swordfish")):
+            self.start(door("send", f"amqp:@out?{both}{login}"), url=where)
+            self.post("send", "x" * 400_000)
+            self.assertEqual(self.get("out").body, "x" * 400_000)
+        for options in (url, f"{by_address}&{both}"):
+            self.refused(route("amqp:@in?testConnectionOnStartup=true&brokerUrl=" + options, "log:x"), "certificate")
+
+    def test_failover_skips_dead_and_silent_addresses(self):
+        with socket.create_server(("127.0.0.1", 0)) as silent:
+            urls = f"amqp://127.0.0.1:{free_port()},amqp://127.0.0.1:{silent.getsockname()[1]},{self.url}"
+            self.start(route("amqp:@in", "amqp:@out"), url=f"failover:({urls})?failover.nested.transport.connectTimeout=700")
+            self.put("in", "x")
+            self.assertEqual(self.get("out").body, "x")
+
+    def test_a_frozen_broker_is_noticed(self):
+        self.start(route("amqp:@in", "amqp:@out"), url=self.url + "?amqp.idleTimeout=1500")
+        with open(os.environ["DROM_TEST_AMQP_PID"]) as file:
+            pid = int(file.read())
+        os.kill(pid, signal.SIGSTOP)
+        try:
+            self.logged("idle-timeout")
+        finally:
+            os.kill(pid, signal.SIGCONT)
+        self.put("in", "x")
+        self.assertEqual(self.get("out").body, "x")
+
+    def test_a_missing_queue_or_huge_headers_fail_only_their_message(self):
+        self.start(door("missing", "amqp:missing.@q"), door("send", header("h", "${body}"), "amqp:@out"))
+        self.post("missing", "x", status=503)
+        self.logged("amqp:not-found")
+        self.post("send", "x" * 600_000, status=400)
+        self.post("send", "x")
+        self.counted("connects_total", 1)
+
+    def test_a_reply_keeps_the_type_of_the_id_and_a_lost_requester_blocks_nobody(self):
+        self.start(route("amqp:@in", body("${header.JMSMessageID}|${header.CamelFileName}|${header[outbox.key]}|${header.JMSXUserID}")))
+        self.put("in", "x", reply_to="missing.q")
+        key = uuid.uuid4()
+        self.put("in", "x", id=key, reply_to=self.name + "out", properties={"CamelFileName": "a", "outbox_DOT_key": "b", "JMSXUserID": "c"})
+        reply = self.get("out")
+        self.assertEqual((reply.correlation_id, reply.body), (key, f"ID:AMQP_UUID:{key}|||"))
+        self.stop()
+        self.assert_empty("in")
+
+    def test_an_unreadable_message_reaches_the_error_handler(self):
+        self.start({"errorHandler": {"deadLetterChannel": {"deadLetterUri": "amqp:@out"}}}, route("amqp:@in", body("ran"), "amqp:@out"))
+        self.put("in", json.loads("[" * 70 + '"deep"' + "]" * 70))
+        self.assertIn(b"deep", bytes(self.get("out").body))
+
+    def test_more_dynamic_targets_than_cached_links(self):
+        self.start(door("send", {"split": {"tokenize": ",", "steps": [{"toD": {"uri": "amqp:@q${body}", "cacheSize": 5}}]}}))
+        self.post("send", ",".join(str(i % 140) for i in range(141)))
+        self.assertEqual(self.bodies("q0", 2) + self.bodies("q139", 1), ["0", "0", "139"])
+        self.counted("connects_total", 1)
+
+    def test_camels_beans_and_schemes(self):
+        beans = [{"name": "plain", "type": "#class:org.apache.activemq.artemis.jms.client.ActiveMQConnectionFactory",
+                  "properties": {"brokerURL": self.url.replace("amqp", "tcp"), "user": "u", "password": "swordfish"}},
+                 {"name": "pool", "type": "#class:org.messaginghub.pooled.jms.JmsPoolConnectionFactory",
+                  "properties": {"connectionFactory": "#bean:plain", "maxConnections": 5}},
+                 {"name": "mq", "type": "#class:org.apache.camel.component.jms.JmsComponent", "properties": {"connectionFactory": "#pool"}}]
+        self.start({"beans": beans}, route("jms:queue:@in", "activemq:@a"), route("activemq6:@a", "sjms2:@b"),
+                   route("mq:@b", {"to": {"uri": "jms", "parameters": {"destinationType": "queue", "destinationName": "@out"}}}))
+        self.put("in", "x")
+        self.assertEqual(self.get("out").body, "x")
+
+
+class Classic(JmsBroker, Case):
+    variable = "DROM_TEST_ACTIVEMQ"
+    dead_letters = "ActiveMQ.DLQ"
+
+    def test_shared_subscriptions_stop_the_start(self):
+        self.refused(route("amqp:topic:@t?subscriptionShared=true&subscriptionName=s", "log:x"), "ActiveMQ Classic has no shared subscriptions")
+
+
+class Rabbit(AnyBroker, Case):
+    variable = "DROM_TEST_RABBITMQ"
+    prefix = "/amq/queue/"
+    reply_queues = ("named",)
+
+    def setUp(self):
+        super().setUp()
+        self.manage("PUT", "in")
+        self.manage("PUT", "out")
+
+    def manage(self, method, queue):
+        subprocess.run(["curl", "-fsS", "-X", method, "-H", "Content-Type: application/json", "-d", '{"durable": true}',
+                        f"{os.environ['DROM_TEST_RABBITMQ_MANAGEMENT']}/api/queues/%2F/{self.name}{queue}"], check=True)
+
+    def test_what_it_lacks_stops_the_start(self):
+        for options, feature in (("transacted=true", "transactions"), ("selector=a=1", "selectors")):
+            self.refused(route("amqp:@in?" + options, "log:x"), "RabbitMQ has no " + feature)
+
+    def test_a_missing_queue_is_an_error_until_it_exists(self):
+        self.start(door("send", "amqp:@late"))
+        self.post("send", "lost", status=503)
+        self.manage("PUT", "late")
+        self.post("send", "x")
+        self.assertEqual(self.get("late").body, "x")
+
+    def test_a_request_is_told_to_name_its_reply_queue(self):
+        self.start(route("platform-http:/ask", "amqp:@in"))
+        self.post("ask", "x", status=503)
+        self.logged("write replyTo and replyToType=Exclusive")
+
+    def test_a_consumer_outlives_the_deletion_of_its_queue(self):
+        self.start(route("amqp:@in", "amqp:@out"))
+        self.manage("DELETE", "in")
+        self.logged("amqp:not-found")
+        self.manage("PUT", "in")
+        self.put("in", "x")
+        self.assertEqual(self.get("out").body, "x")
+
+    def test_a_hopeless_message_is_not_dropped(self):
+        self.put("in", "x")
+        self.start(route("amqp:@in", POISON))
+        self.logged("tried again and again")
+        self.stop()
+        self.assertEqual(self.get("in").body, "x")
+
+
+if __name__ == "__main__":
+    Case.program = sys.argv.pop()
+    unittest.main(verbosity=2)
