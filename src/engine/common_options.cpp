@@ -105,9 +105,15 @@ CommonEndpointOptions::CommonEndpointOptions(const std::vector<OptionText>& writ
   };
   pattern_ = add(
       {.name = "exchangePattern", .type = OptionType::enumeration, .values = {"InOnly", "InOut"}});
+  policy_ = add({.name = "resilience"});
+  retries_ = std::ranges::count(spec.options, "maxRetries", &OptionSpec::name) > 0;
   // These have no effect: targets connect when they are used, and waiting blocks no thread.
   add({.name = "lazyStartProducer", .type = OptionType::boolean});
   if (!spec.free_parameters) add({.name = "synchronous", .type = OptionType::boolean});
+}
+
+PolicyChoice CommonEndpointOptions::policy(const Config& config) const {
+  return {policy_ ? config.text("resilience") : "", retries_ && config.given("maxRetries")};
 }
 
 std::unique_ptr<Endpoint> CommonEndpointOptions::apply(const Config& config,
