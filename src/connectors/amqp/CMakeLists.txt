@@ -1,1 +1,1 @@
-drom_connector(amqp USES amqp HEADERS amqp. SERVERS amqp activemq)
+drom_connector(amqp USES amqp HEADERS amqp. SERVERS amqp activemq ibmmq)

@@ -68,12 +68,12 @@ class PeerCase(unittest.TestCase):
         self.assertIn(expected, said)
         return said
 
-    def start(self, *items, text=""):
+    def start(self, *items, text="", arguments=()):
         gate = route("platform-http:/gate", {"setVariable": {"name": "global:open", "constant": "yes"}})
         self.management = free_port()
         settings = ["http.host=127.0.0.1", "http.port={{port}}", f"management.port={self.management}"]
         command = [sys.argv[1], "run", self.write([*items, gate], text), *(f"-Ddrom.{one}" for one in settings)]
-        self.drom = Service(command, str(self.folder))
+        self.drom = Service([*command, *arguments], str(self.folder))
         self.addCleanup(self.drom.kill)
 
     def open_gate(self):

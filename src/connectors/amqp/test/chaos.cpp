@@ -1,5 +1,6 @@
 #include "chaos/broker.hpp"
 #include "connectors/amqp/test/bare_proton.hpp"
+#include "connectors/amqp/test/ibmmq_chaos.hpp"
 
 namespace drom::chaos {
 namespace {
@@ -81,6 +82,7 @@ class Artemis final : public Broker {
 }  // namespace
 
 void register_amqp(Brokers& all) {
+  all["ibmmq"] = [] { return std::make_unique<IbmMq>(); };
   all["amqp"] = [] { return std::make_unique<Artemis>(); };
 }
 

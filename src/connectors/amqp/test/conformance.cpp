@@ -1,4 +1,5 @@
 #include "conformance/connectors/proxied.hpp"
+#include "connectors/amqp/test/ibmmq_conformance.hpp"
 
 namespace drom::conformance {
 namespace {
@@ -47,6 +48,7 @@ class RabbitPlugin final : public Amqp {
 }  // namespace
 
 void register_amqp(Connectors& all) {
+  all.add<IbmMq>("ibmmq");
   all.add<Amqp>("amqp");
   all["amqp_classic"] = [] { return std::make_unique<Amqp>("DROM_TEST_ACTIVEMQ", nullptr); };
   all.add<RabbitPlugin>("amqp_rabbitmq");

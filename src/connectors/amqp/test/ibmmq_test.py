@@ -39,7 +39,7 @@ class IbmMq(PeerCase):
         self.until(lambda: not self.peer.texts("IN"))
         self.assertEqual((self.peer.texts("OUT"), self.metric("drom_amqp_retried_total")), (["a", "b", "c"], 2))
         self.peer.put("IN", None, sections=[b"\xff"])
-        self.until_logged("cannot be read")
+        self.until_logged("invalid AMQP data")
         self.assertEqual((self.drom.terminate(), len(self.peer.queues["IN"])), (0, 1))
 
     def test_a_dead_letter_channel_fills_the_backout_queue(self):

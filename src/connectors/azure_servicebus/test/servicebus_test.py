@@ -217,10 +217,11 @@ class Receiving(Case):
 
     def test_a_shutdown_that_times_out_leaves_the_message(self):
         queue = self.filled("a", sessions=True)
-        (self.folder / "application.properties").write_text("camel.main.shutdownTimeout=1\n")
-        self.start(route(self.at(sessionEnabled=True, maxConcurrentCalls=2), {"log": "began"}, GATE))
+        source = self.at(sessionEnabled=True, maxConcurrentCalls=2)
+        self.start(route(source, {"log": "began"}, GATE), arguments=["--shutdown-timeout", "1"])
         self.until_logged("began")
         self.assertGreaterEqual(self.drom.terminate(), 0)
+        self.assertNotIn("Sanitizer", self.drom.log())
         self.until(lambda: not self.peer.connections)
         self.assertEqual((queue.texts(), self.peer.locks), (["a"], {}))
 
