@@ -827,7 +827,7 @@ constexpr std::string_view kOthers = R"(
   http4 Camel 2
 > use [azure-servicebus] | use [http] to call its API
   asb redb.Route
-> use [ibmmq] | use [http] to call its API
+> use `ibmmq`, a preset of [amqp] | use [http] to call its API
   wmq redb.Route
 )";
 
