@@ -40,7 +40,7 @@ TEST_F(Coverage, IsAPage) {
     EXPECT_NE(page.find(row), std::string::npos) << row;
   // What is here comes first.
   EXPECT_LT(page.find("| `timer` |"), page.find("| `https` |"));
-  EXPECT_LT(page.find("| `https` |"), page.find("| `activemq` |"));
+  EXPECT_LT(page.find("| `https` |"), page.find("| `arangodb` |"));
 }
 
 TEST_F(Coverage, ExplainsANameOfCamelByEachThingThatHasIt) {

@@ -31,6 +31,16 @@ class Amqp : public OnServer {
   bool restarts_;
 };
 
+class Classic final : public Amqp {
+ public:
+  Classic() : Amqp("DROM_TEST_ACTIVEMQ", nullptr) {}
+  Features features() const override {
+    Features out = Amqp::features();
+    out.bytes = false;  // its JMS transformer turns a binary property into escaped text
+    return out;
+  }
+};
+
 class RabbitPlugin final : public Amqp {
  public:
   RabbitPlugin() : Amqp("DROM_TEST_RABBITMQ", nullptr) {}
@@ -48,7 +58,7 @@ class RabbitPlugin final : public Amqp {
 
 void register_amqp(Connectors& all) {
   all.add<Amqp>("amqp");
-  all["amqp_classic"] = [] { return std::make_unique<Amqp>("DROM_TEST_ACTIVEMQ", nullptr); };
+  all.add<Classic>("amqp_classic");
   all.add<RabbitPlugin>("amqp_rabbitmq");
 }
 
