@@ -5,7 +5,9 @@
 #include "expr/variables.hpp"
 #include "model/header_nature.hpp"
 #include "spi/intercepted_producer.hpp"
+#include "spi/kept_form.hpp"
 #include "spi/step_support.hpp"
+#include "spi/wrapper.hpp"
 
 namespace drom {
 namespace {
@@ -34,6 +36,8 @@ class DeferredSend final : public DeferredAction {
   }
   std::optional<KeptSend> take() override {
     if (target_.empty()) return std::nullopt;
+    if (const auto* const form = interface_of<KeptForm>(producer_))
+      form->prepare_to_keep(batch_.front().message);
     return KeptSend{std::move(target_), std::move(batch_.front())};
   }
 

@@ -15,6 +15,7 @@ namespace {
 
 constexpr std::string_view kComponents = R"(
 > Dromedary has it, but this build was made without it
+  azure-servicebus Azure ServiceBus
   bean Bean
   controlbus Control Bus
   cron Cron
@@ -84,7 +85,7 @@ constexpr std::string_view kComponents = R"(
   smb SMB
 > use [file]
   file-watch File Watch
-> use [amqp] | use [rabbitmq] or [kafka], which are other brokers | use [rabbitmq] | use [kafka]
+> Dromedary has it, but this build was made without it (it needs Qpid Proton)
   activemq ActiveMQ 5.x
   activemq6 ActiveMQ 6.x
   amqp AMQP
@@ -114,8 +115,6 @@ constexpr std::string_view kComponents = R"(
   nats Nats
   pulsar Pulsar
   rocketmq RocketMQ
-> use [amqp], which it speaks | use [http] to call its API
-  azure-servicebus Azure ServiceBus
 > use [outbox], which relays the rows of a table
   debezium-mysql Debezium MySQL Connector
   debezium-postgres Debezium PostgreSQL Connector
@@ -825,8 +824,9 @@ constexpr std::string_view kOthers = R"(
 > use [http]
   ahc Camel 3
   http4 Camel 2
-> use [amqp] | use [rabbitmq] or [kafka], which are other brokers | use [rabbitmq] | use [kafka]
+> use [azure-servicebus] | use [http] to call its API
   asb redb.Route
+> use `ibmmq`, a preset of [amqp] | use [http] to call its API
   wmq redb.Route
 )";
 

@@ -12,13 +12,18 @@ struct Nearest {
   std::string_view part;  // of the class name; the first row that matches counts
   std::string_view hint;
 };
+constexpr std::string_view kIbmMq =
+    "IBM's own protocol is not supported; use ibmmq: instead of jms:, with host and port of the "
+    "queue manager's AMQP channel";
 constexpr Nearest kNearest[] = {
+    {"com.ibm.mq.", kIbmMq},
+    {"com.ibm.msg.", kIbmMq},
     {"DataSource", "use drom.postgres, drom.mysql, drom.sqlite, or drom.jdbc with a JDBC url"},
     {"SqlSource", "use drom.postgres, drom.mysql, drom.sqlite, or drom.jdbc with a JDBC url"},
-    {"ConnectionFactory", "there is no JMS; the brokers are drom.rabbitmq and drom.kafka"},
+    {"ConnectionFactory", "use drom.amqp if the broker speaks AMQP 1.0, or drom.rabbitmq"},
     {"Idempotent", "use drom.sqlIdempotentRepository, which survives a restart"},
     {"MessageIdRepository", "use drom.sqlIdempotentRepository"},
-    {"AggregationRepository", "`aggregate` keeps its groups in memory; see `drom doc aggregate`"},
+    {"AggregationRepository", "use drom.sqlAggregationRepository, which survives a restart"},
     {"Aggregat",
      "use a built-in strategy such as GroupedBody, or bind an AggregationStrategy in C++"},
     {"Transaction", "leave it out: `transacted` needs no manager and no policy"},
