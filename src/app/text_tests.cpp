@@ -9,6 +9,7 @@
 #include "drom/connectors/mock.hpp"
 #include "dsl/yaml_reader.hpp"
 #include "observe/counters.hpp"
+#include "outbox/relay/fail_once.hpp"
 #include "rt/files/text_file.hpp"
 #include "rt/outside.hpp"
 #include "spi/exception_match.hpp"
@@ -89,8 +90,12 @@ class TestFile {
       return wrong(root_.where, "a test file needs `routes` (files) or `inline` (their text)");
     bool fine = true;
     for (const YamlNode& test : tests()) {
-      fine = check(test, {"name", "mocks", "do", "expect"}, "a test") && fine;
+      fine = check(test, {"name", "mocks", "failOnce", "do", "expect"}, "a test") && fine;
       if (test.is_map() && !test.find("name")) fine = wrong(test.where, "a test needs a `name`");
+      const YamlNode* const point = test.find("failOnce");
+      if (point && point->text != outbox::FailOnce::kSent)
+        fine =
+            wrong(point->where, "failOnce cannot be '" + point->text + "': expected outbox.sent");
     }
     return fine;
   }
@@ -136,10 +141,11 @@ class TestRun {
       : file_(file), test_(test), problems_(problems), log_(std::make_shared<KeptLog>()) {}
 
   // False: the routes or the test are wrong, see the diagnostics.
-  bool run(RouteTestResult& result) {
+  bool run(RouteTestResult& result, const std::string& fail_once) {
     result_ = &result;
     result.name = test_.find("name")->text;
-    if (!start()) return false;
+    const YamlNode* const point = test_.find("failOnce");
+    if (!start(point ? point->text : fail_once)) return false;
     for (const YamlEntry& entry : entries(test_.find("mocks"))) set_up_mock(entry);
     const Result<void> started = app_->engine().start_now();
     if (!started) {
@@ -149,6 +155,7 @@ class TestRun {
     }
     if (const YamlNode* steps = test_.find("do"))
       for (const YamlNode& step : steps->items) perform(step);
+    if (point) await_duplicate();
     expect();
     app_->engine().stop_now();
     return !problems_.has_errors();
@@ -161,11 +168,18 @@ class TestRun {
   }
   void problem(std::string text) { result_->problems.push_back(std::move(text)); }
 
-  bool start() {
+  void await_duplicate() {
+    const outbox::FailOnce& duplicates = outbox::FailOnce::of(app_->registry());
+    if (!app_->engine().drive_until([&] { return duplicates.ended > 0; }, kPatience))
+      problem("failOnce: no outbox relay has sent an event twice");
+  }
+
+  bool start(const std::string& fail_once) {
     std::vector<std::pair<std::string, std::string>> defines = {{"test.dir", folder_.path()},
                                                                 {"drom.http.port", "0"}};
     for (const YamlEntry& entry : entries(file_.root().find("properties")))
       defines.emplace_back(entry.name, entry.value.text);
+    if (!fail_once.empty()) defines.emplace_back(outbox::FailOnce::kProperty, fail_once);
     const fs::path folder = fs::path(file_.name()).parent_path();
     EngineOptions options;
     options.properties = load_properties(defines, {}, problems_);
@@ -293,6 +307,10 @@ class TestRun {
 
   std::vector<std::string> problems_now(const YamlNode& expected) {
     std::vector<std::string> out = mocks(app_->registry()).problems();
+    // Expectations that hold only before the duplicate must not pass.
+    const outbox::FailOnce& duplicates = outbox::FailOnce::of(app_->registry());
+    if (duplicates.ended < duplicates.begun)
+      out.push_back("failOnce: the duplicate has not arrived");
     for (const YamlEntry& route : entries(expected.find("routes"))) count_problems(route, out);
     for (const std::string& text : texts(expected.find("log")))
       if (!log_->contains(text)) out.push_back("no log line contains '" + text + "'");
@@ -333,7 +351,8 @@ class TestRun {
 
 }  // namespace
 
-RouteTestReport run_route_tests(const std::string& file, const std::string& filter) {
+RouteTestReport run_route_tests(const std::string& file, const std::string& filter,
+                                const std::string& fail_once) {
   RouteTestReport report;
   Diagnostics problems;
   TestFile tests(file, problems);
@@ -342,7 +361,7 @@ RouteTestReport run_route_tests(const std::string& file, const std::string& filt
       if (test.find("name")->text.find(filter) == std::string::npos) continue;
       RouteTestResult& result = report.results.emplace_back();
       TestRun run(tests, test, problems);
-      run.run(result);
+      run.run(result, fail_once);
     }
   }
   report.errors = problems.render();

@@ -19,7 +19,8 @@ struct RouteTestReport {
   std::vector<RouteTestResult> results;
 };
 
-// `filter`: only tests whose name contains it.
-RouteTestReport run_route_tests(const std::string& file, const std::string& filter);
+// `filter`: only tests whose name contains it. `fail_once`: the default of their `failOnce`.
+RouteTestReport run_route_tests(const std::string& file, const std::string& filter,
+                                const std::string& fail_once = {});
 
 }  // namespace drom

@@ -13,10 +13,12 @@
 #include "engine/stand_ins.hpp"
 #include "engine/units.hpp"
 #include "expr/host.hpp"
+#include "spi/route_frame.hpp"
 #include "spi/step_support.hpp"
 #include "spi/streaming.hpp"
 #include "spi/trail.hpp"
 #include "spi/unit_routes.hpp"
+#include "spi/wrapper.hpp"
 
 namespace drom {
 namespace {
@@ -114,8 +116,13 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
   arounds.begin_route(spec, from.text("uri"), context, configurations);
   std::unique_ptr<RoutePolicy> policy = build_policy(spec, context, configurations, counters);
   Holders::current_route(context_).errors = policy.get();
-  std::unique_ptr<Pipeline> pipeline = arounds.build_body(spec.steps);
-  FromVariable::prepend(*pipeline, from);
+  const auto build_steps = [&] {
+    std::unique_ptr<Pipeline> steps = arounds.build_body(spec.steps);
+    FromVariable::prepend(*steps, from);
+    return steps;
+  };
+  RouteFrame* const frame = source ? interface_of<RouteFrame>(*source) : nullptr;
+  std::unique_ptr<Pipeline> pipeline = frame ? frame->frame(build_steps) : build_steps();
   out.runner->set_completions(arounds.end_route());
   out.runner->set_body(std::move(pipeline), std::move(policy));
   return out;

@@ -190,6 +190,7 @@ class ModelReader {
     };
     out.consumes = text("consumes");
     out.produces = text("produces");
+    if (out.method != "get" && out.method != "head") out.keys = text("idempotencyKeys");
     const std::string& binding = chosen("bindingMode").text("bindingMode");
     out.quotes_text = binding == "auto";
     out.json = binding == "json" || binding == "auto";

@@ -37,6 +37,7 @@ struct RestOperation {
   std::string tag;
   std::string consumes;
   std::string produces;
+  std::string keys;   // idempotencyKeys
   bool json = false;  // bindingMode
   bool quotes_text = false;
   bool no_content = false;

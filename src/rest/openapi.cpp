@@ -146,6 +146,16 @@ class Writer {
       const std::string& kind = param.options.text("type");
       if (kind == "path" || kind == "query" || kind == "header") out.push_back(parameter(param));
     }
+    const auto is_key = [](const RestParam& param) {
+      return iequals(param.options.text("name"), "Idempotency-Key");
+    };
+    if (!operation.keys.empty() && std::ranges::none_of(operation.params, is_key)) {
+      Object key;
+      key.set("name", "Idempotency-Key");
+      key.set("in", "header");
+      key.set("schema", types_.schema("string"));
+      out.emplace_back(std::move(key));
+    }
     return out;
   }
 

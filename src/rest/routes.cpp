@@ -65,6 +65,7 @@ RouteSpec operation_route(const RestModel& model, const RestOperation& operation
   out.id = operation.route_id;
   if (!operation.consumes.empty()) set_parameter(out.from, "consumes", operation.consumes);
   if (!operation.produces.empty()) set_parameter(out.from, "produces", operation.produces);
+  if (!operation.keys.empty()) set_parameter(out.from, "idempotencyKeys", operation.keys);
   if (std::string names = query_names(operation); !names.empty())
     set_parameter(out.from, "queryParameters", std::move(names));
   if (operation.cors) set_cors(out.from, model.cors_headers);

@@ -72,6 +72,9 @@ std::vector<OptionSpec> shared_options(std::vector<OptionSpec> own) {
                "Answers 400 to requests that lack a required parameter or body, or whose "
                "parameter is none of the allowed values."),
           flag("enableNoContentResponse", "Answers 204 instead of an empty list or object."),
+          text(
+              "idempotencyKeys",
+              "A bean of type drom.idempotencyKeys: a POST, PUT, PATCH or DELETE that repeats an Idempotency-Key gets the stored answer."),
           flag("apiDocs", "False leaves it out of the OpenAPI document."),
       })
     own.push_back(std::move(spec));

@@ -2,6 +2,7 @@
 #include <filesystem>
 
 #include "app/cli/common.hpp"
+#include "outbox/relay/fail_once.hpp"
 
 namespace drom::cli {
 namespace {
@@ -12,6 +13,7 @@ struct RunOptions {
   FileOptions files;
   int64_t shutdown_timeout_s = 30;
   bool dev = false;
+  std::string fail_once;
   std::string management_host;
   int management_port = -1;  // none
 };
@@ -58,6 +60,8 @@ EngineOptions engine_options(const RunOptions& options) {
 // The options of the command line are properties, and win over those of a file.
 FileOptions file_options(const RunOptions& options) {
   FileOptions out = options.files;
+  if (!options.fail_once.empty())
+    out.defines.push_back(outbox::FailOnce::kProperty + ("=" + options.fail_once));
   const std::string prefix = "drom.management.";
   if (!options.management_host.empty())
     out.defines.push_back(prefix + "host=" + options.management_host);
@@ -73,6 +77,11 @@ int run(const RunOptions& options) {
   int exit_code = kOk;
   std::unique_ptr<App> app = load_files(files, engine_options(options), exit_code);
   if (!app) return exit_code;
+  if (!options.fail_once.empty() && outbox::FailOnce::of(app->registry()).relays == 0) {
+    std::fputs("drom: --fail-once outbox.sent needs a relay, but no route reads an outbox\n",
+               stderr);
+    return kUsage;
+  }
   if (!options.dev) return app->serve();
 
   // --dev: a valid saved file replaces the routes; an invalid one is only reported.
@@ -112,6 +121,10 @@ void add_run(CLI::App& app, int& exit_code) {
   verb->add_option("--management-host", options->management_host,
                    "The address for that; without it only this machine is served")
       ->type_name("ADDRESS");
+  verb->add_option("--fail-once", options->fail_once,
+                   "Each relay sends its first event twice, as after a crash between send and mark")
+      ->check(CLI::IsMember({outbox::FailOnce::kSent}))
+      ->type_name("POINT");
   verb->footer(
       "Examples:\n"
       "  drom run routes.yaml\n"

@@ -3,6 +3,7 @@
 
 #include "app/cli/common.hpp"
 #include "app/text_tests.hpp"
+#include "outbox/relay/fail_once.hpp"
 
 namespace drom::cli {
 namespace {
@@ -10,6 +11,7 @@ namespace {
 struct TestOptions {
   std::vector<std::string> files;
   std::string filter;
+  std::string fail_once;
 };
 
 int test(const TestOptions& options) {
@@ -18,7 +20,7 @@ int test(const TestOptions& options) {
   size_t passed = 0, failed = 0;
   bool wrong = false;
   for (const std::string& file : files) {
-    const RouteTestReport report = run_route_tests(file, options.filter);
+    const RouteTestReport report = run_route_tests(file, options.filter, options.fail_once);
     std::fputs(report.errors.c_str(), stderr);
     wrong = wrong || !report.errors.empty();
     for (const RouteTestResult& result : report.results) {
@@ -43,6 +45,10 @@ void add_test(CLI::App& app, int& exit_code) {
       ->required()
       ->type_name("FILE|DIR");
   verb->add_option("--filter", options->filter, "Only tests whose name contains this text");
+  verb->add_option("--fail-once", options->fail_once,
+                   "In every test, each relay sends its first event twice")
+      ->check(CLI::IsMember({outbox::FailOnce::kSent}))
+      ->type_name("POINT");
   verb->footer(
       "A test file:\n"
       "  routes: orders.yaml                # beside this file; or inline: | with the routes "

@@ -4,6 +4,7 @@
 #include "connectors/outbox/options.hpp"
 #include "drom/spi/registry.hpp"
 #include "outbox/relay/distributor.hpp"
+#include "outbox/relay/fail_once.hpp"
 #include "outbox/relay/relay.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/subscribers.hpp"
@@ -21,8 +22,8 @@ using outbox::RelayModes;
 
 class OutboxEndpoint final : public Endpoint {
  public:
-  OutboxEndpoint(OutboxServices services, OutboxOptions options)
-      : services_(services), options_(std::move(options)) {}
+  OutboxEndpoint(BuildContext& context, OutboxServices services, OutboxOptions options)
+      : context_(context), services_(services), options_(std::move(options)) {}
   std::string uri() const override {
     return options_.uri + (options_.subscriber.empty() ? "" : "?subscriber=" + options_.subscriber);
   }
@@ -45,8 +46,9 @@ class OutboxEndpoint final : public Endpoint {
                    "one route takes the events of " + options_.uri +
                        " for itself, and another one subscribes to them under a name",
                    "give each route that reads them a name, like subscriber=billing");
-    return named ? outbox::make_subscriber(services_, options_, reader->second)
-                 : outbox::make_consumer(services_, options_);
+    auto relay = named ? outbox::make_subscriber(services_, options_, reader->second)
+                       : outbox::make_consumer(services_, options_);
+    return outbox::failing_once(std::move(relay), uri(), context_);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     if (options_.foreign)
@@ -58,6 +60,7 @@ class OutboxEndpoint final : public Endpoint {
   }
 
  private:
+  BuildContext& context_;
   OutboxServices services_;
   OutboxOptions options_;
 };
@@ -459,7 +462,8 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
       context.shared<Distributors>([] { return std::make_shared<Distributors>(); });
   OutboxServices services{context.shard(), **database, &SampleBoard::of(context), &modes,
                           &distributors};
-  return std::unique_ptr<Endpoint>(std::make_unique<OutboxEndpoint>(services, std::move(*options)));
+  return std::unique_ptr<Endpoint>(
+      std::make_unique<OutboxEndpoint>(context, services, std::move(*options)));
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "connectors/platform_http/exchange_mapping.hpp"
+#include "connectors/platform_http/keyed_route.hpp"
 #include "drom/spi/build_context.hpp"
 #include "net/http/server/server.hpp"
 #include "net/http/wire/negotiation.hpp"
@@ -17,6 +18,7 @@ struct ConsumerOptions {
   milliseconds request_timeout{0};  // 0: none
   RequestRules request;
   AnswerRules answer;
+  KeyStore* keys = nullptr;
 };
 
 class PlatformHttpConsumer final : public Consumer, private RequestSink {
@@ -208,7 +210,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
   bool open_ = false;
 };
 
-class PlatformHttpEndpoint final : public Endpoint {
+class PlatformHttpEndpoint final : public Endpoint, public RouteFrame {
  public:
   PlatformHttpEndpoint(BuildContext& context, Route route, ConsumerOptions options)
       : context_(context), route_(std::move(route)), options_(std::move(options)) {}
@@ -226,6 +228,12 @@ class PlatformHttpEndpoint final : public Endpoint {
         (*server)->shared_from_this(), std::move(route), options_, context_.clock(), context_.log(),
         context_.env());
     return consumer;
+  }
+
+  std::unique_ptr<Pipeline> frame(const BuildSteps& build) override {
+    if (!options_.keys) return build();
+    return keyed_route({*options_.keys, route_.path, route_.produces, options_.answer}, build,
+                       context_);
   }
 
  private:
@@ -303,6 +311,10 @@ ConfigSpec platform_http_spec() {
              "Parameters of the query that replace a header of the request with the same name; "
              "others do not. `rest` names those that it declares.",
              {}, "page,size"),
+      option(
+          "idempotencyKeys", OptionType::reference,
+          "A bean of type drom.idempotencyKeys: a request that repeats an Idempotency-Key gets the stored answer.",
+          {}, "#keys"),
       option("muteException", OptionType::boolean,
              "Leaves the error text out of the answer to bad data, too.", "false"),
       option("returnHttpRequestHeaders", OptionType::boolean,
@@ -389,6 +401,17 @@ Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& conte
   options.answer.cors = route.cors.enabled;
   options.answer.mute_exception = config.flag("muteException");
   options.answer.return_request_headers = config.flag("returnHttpRequestHeaders");
+  if (config.given("idempotencyKeys")) {
+    if (route.streams)
+      return Error(ErrorKind::config, "idempotencyKeys needs the whole body to recognise a repeat",
+                   "remove useStreaming");
+    Result<KeyStore*> keys =
+        named_or_only<KeyStore>(context.registry(), config.text("idempotencyKeys"),
+                                "drom.idempotencyKeys bean", "idempotencyKeys");
+    if (!keys) return std::move(keys.error());
+    options.keys = *keys;
+    if (!config.given("corsAllowHeaders")) route.cors.headers += ", Idempotency-Key";
+  }
   return std::unique_ptr<Endpoint>(
       std::make_unique<PlatformHttpEndpoint>(context, std::move(route), std::move(options)));
 }
@@ -401,6 +424,7 @@ namespace drom {
 
 void register_platform_http_connector(Registry& registry) {
   registry.add(ComponentInfo{"platform-http", http::platform_http_spec, http::make});
+  registry.add(http::key_store_bean());
 }
 
 }  // namespace drom

@@ -11,10 +11,12 @@
 
 namespace drom {
 
+class BuildContext;
+
 class InboxJanitor {
  public:
   InboxJanitor(sql::Database& database, Clock& clock, Log& log, std::string table,
-               milliseconds retention);
+               milliseconds retention, std::string key_columns = "consumer, message_id");
   // Until stop().
   async<> run();
   void stop();
@@ -26,9 +28,13 @@ class InboxJanitor {
   Clock& clock_;
   Log& log_;
   std::string table_;
+  std::string key_columns_;
   milliseconds retention_;
   std::unique_ptr<Alarm> stopped_;
   bool stopping_ = false;
 };
+
+// Runs the janitor from the start of the engine to its stop.
+void run_with_engine(InboxJanitor janitor, const std::string& title, BuildContext& context);
 
 }  // namespace drom

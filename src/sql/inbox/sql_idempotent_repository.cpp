@@ -5,7 +5,6 @@
 
 #include "drom/rt/unit_of_work.hpp"
 #include "drom/spi/build_context.hpp"
-#include "rt/task_group.hpp"
 #include "spi/bean_constructor.hpp"
 #include "sql/data_source.hpp"
 #include "sql/dialect/syntax.hpp"
@@ -13,8 +12,6 @@
 
 namespace drom {
 namespace {
-
-constexpr milliseconds kStopLimit{5000};
 
 // affected == 1 means a new key. MySQL's INSERT IGNORE would truncate long keys, so there a
 // duplicate increments `deliveries`, which MySQL counts as two rows.
@@ -148,34 +145,6 @@ ConfigSpec bean_spec() {
   return spec;
 }
 
-// Deletes old keys while the engine runs.
-struct Retention {
-  std::string name;
-  InboxJanitor janitor;
-  TaskGroup tasks;
-};
-
-async<Result<void>> start_retention(std::shared_ptr<Retention> work) {
-  work->tasks.spawn(work->name, work->janitor.run());
-  co_return Result<void>();
-}
-
-async<> stop_retention(std::shared_ptr<Retention> work) {
-  work->janitor.stop();
-  const bool ended = co_await work->tasks.wait(kStopLimit);
-  if (!ended) work->tasks.cancel();
-}
-
-void keep_short(const std::string& name, sql::Database& database, const std::string& table,
-                milliseconds retention, BuildContext& context) {
-  const std::string title = "retention of inbox " + name;
-  const auto work = std::make_shared<Retention>(
-      title, InboxJanitor(database, context.clock(), context.log(), table, retention),
-      TaskGroup(context.io(), context.clock(), context.log()));
-  context.on_start(title, [work] { return start_retention(work); });
-  context.on_stop(title, [work] { return stop_retention(work); });
-}
-
 Result<void> make_bean(const std::string& name, const Config& config, BuildContext& context) {
   Result<sql::Database*> database =
       sql::find_data_source(context.registry(), config.text("dataSource"));
@@ -192,7 +161,9 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
     context.on_start("inbox " + name,
                      [source = *database, table] { return prepare_inbox(*source, table); });
   const milliseconds retention = config.duration("retention");
-  if (retention.count() > 0) keep_short(name, **database, table, retention, context);
+  if (retention.count() > 0)
+    run_with_engine(InboxJanitor(**database, context.clock(), context.log(), table, retention),
+                    "retention of inbox " + name, context);
   return {};
 }
 
