@@ -1,0 +1,22 @@
+# The Shop's C++ service, and its experiments as tests.
+add_executable(shop_payments payments/main.cpp)
+target_link_libraries(shop_payments PRIVATE drom)
+target_precompile_headers(shop_payments REUSE_FROM drom_pch_asio)
+set_target_properties(shop_payments PROPERTIES OUTPUT_NAME shop-payments)
+if(NOT DROM_TESTS)
+  set_target_properties(shop_payments PROPERTIES EXCLUDE_FROM_ALL ON)
+  return()
+endif()
+
+function(shop_experiments name)
+  add_test(NAME shop.${name} COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/run
+    --programs $<TARGET_FILE_DIR:drom_exe> experiment ${ARGN} --suite)
+  set_tests_properties(shop.${name} PROPERTIES LABELS system TIMEOUT 900 SKIP_RETURN_CODE 77)
+endfunction()
+if(DROM_POSTGRES AND DROM_RABBITMQ)
+  shop_experiments(experiments broker-outage duplicate transient-failures dead-service --outage 2)
+  shop_experiments(kill_anything kill-anything)
+endif()
+if(DROM_POSTGRES AND DROM_KAFKA)
+  shop_experiments(kafka duplicate --kafka)
+endif()
