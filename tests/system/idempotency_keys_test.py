@@ -58,7 +58,7 @@ class Gate(http.server.BaseHTTPRequestHandler):
         opened = threading.Event()
         self.calls.put((self.headers.get_all("Idempotency-Key"), opened))
         opened.wait(PATIENCE_S)
-        self.wfile.write(b"HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n")
+        self.wfile.write(f"HTTP/1.1 {self.headers.get('X-Behind', 200)} X\r\nConnection: close\r\n\r\n".encode())
 
 
 class Sqlite(unittest.TestCase):
@@ -195,6 +195,11 @@ class Sqlite(unittest.TestCase):
             self.assertEqual(answer.result()[0], 504)
             keys += self.keys_behind
         self.assertEqual([key == keys[0] for key in keys], [True, True, False])
+
+    def test_a_409_from_behind_is_not_final(self):
+        answer, gate = self.held(self.a, "after", X_Behind=409)
+        gate.set()
+        self.assertEqual((answer.result()[0], self.post(self.a)[0], self.effects()), (409, 201, 1))
 
     def test_the_openapi_document_names_the_header(self):
         paths = self.a.json("/openapi")["paths"]

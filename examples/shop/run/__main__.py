@@ -122,7 +122,7 @@ def act(shop: Shop, options: argparse.Namespace) -> int:
             load.place("load", options.orders, max(1, options.clients))
             load.print_table()
         case _:
-            target = ["--management-port", str(shop.ports["orders-admin"])] if options.verb == "breaker" else shop.files("orders")
+            target = ["--url", f"http://127.0.0.1:{shop.ports['orders-admin']}"] if options.verb == "breaker" else shop.files("orders")
             return subprocess.call([f"{shop.programs}/drom", options.verb, *options.rest[:1], *target, *options.rest[1:]],
                                    env=os.environ | shop.environment("orders"))
     return 0

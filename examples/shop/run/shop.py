@@ -69,7 +69,7 @@ class Shop:
         database = f"sqlite:{self.folder}/" if self.embedded else f"postgresql://127.0.0.1:{self.ports['postgres']}/"
         addresses = {f"SHOP_{one.upper()}": f"127.0.0.1:{self.ports[one]}" for one in [*SERVICES, "broker"]}
         return addresses | {"SHOP_PORT": str(self.ports[name]), "SHOP_EVENTS": self.events, "SHOP_DATABASE": f"jdbc:{database}",
-                            "PGUSER": "shop", "PGPASSWORD": self.password}
+                            "PGUSER": "shop", "PGPASSWORD": self.password, "DROM_MANAGEMENT_TOKEN": self.password}
 
     def files(self, name: str) -> list[str]:
         return [f"{FILES}/{one}.yaml" for one in ([name, "shipping"] if self.embedded and name == "orders" else [name])]

@@ -222,6 +222,9 @@ class OncePerKey final : public AsyncProcessor {
 
   // Stores an answer that no transaction has stored, or frees the key.
   async<> finish(const KeyedRequest& request, Exchange& exchange, Scope& scope) {
+    // The call of an earlier attempt can still run there, so this must not become a final 422.
+    if (exchange.failed() && exchange.error->status == 409)
+      refuse(exchange, 409, "a service behind this one has reported a conflict");
     Answer answer = co_await answer_of(exchange, request.rules, scope);
     if (!is_final(answer.status)) co_return co_await operation_.keys.release(request.claim);
     const Result<bool> stored =
