@@ -18,6 +18,7 @@ struct SagaStep {
   Producer* compensation = nullptr;
   Producer* completion = nullptr;
   std::optional<milliseconds> timeout;  // the earliest deadline of all steps counts
+  std::string compensation_key, completion_key;  // from SagaService::key_of()
 };
 
 class Saga {
@@ -31,6 +32,8 @@ class Saga {
   // Decides the outcome; the calls that follow do not depend on the caller. Can be repeated. Fails
   // if the other outcome was decided.
   virtual async<Result<void>> end(SagaOutcome outcome, const Exchange& by) = 0;
+  // The block that began a manual saga has ended.
+  virtual async<Result<void>> leave(const Exchange& /*by*/) { co_return Result<void>(); }
 };
 using SagaPtr = std::shared_ptr<Saga>;
 
@@ -40,6 +43,8 @@ class SagaService {
   virtual async<Result<SagaPtr>> begin(const SagaStep& step, const Exchange& by) = 0;
   // Null: unknown or ended.
   virtual async<Result<SagaPtr>> find(std::string id) = 0;
+  // Load time: the key by which a later process finds a target. `place` is stable and has no secret.
+  virtual std::string key_of(const std::string& /*place*/, const std::string& /*uri*/, Producer*) { return {}; }
 };
 
 // The saga of an exchange; null if it has none. Fails if a copy (seda, wireTap) has outlived it.

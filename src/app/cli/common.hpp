@@ -69,6 +69,7 @@ void add_test(CLI::App& app, int& exit_code);
 void add_eval(CLI::App& app, int& exit_code);
 void add_doc(CLI::App& app, int& exit_code);
 void add_schema(CLI::App& app, int& exit_code);
+void add_saga(CLI::App& app, int& exit_code);
 void add_outbox(CLI::App& app, int& exit_code);
 
 }  // namespace drom::cli

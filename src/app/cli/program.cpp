@@ -62,6 +62,7 @@ int run_program(int argc, char** argv) {
   add_eval(app, exit_code);
   add_doc(app, exit_code);
   add_schema(app, exit_code);
+  add_saga(app, exit_code);
   add_outbox(app, exit_code);
   app.add_subcommand("version", "Prints the version")->callback([] {
     std::printf("drom %s\n", DROM_VERSION);

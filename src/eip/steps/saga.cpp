@@ -5,6 +5,10 @@
 
 #include "eip/memory_saga_service.hpp"
 #include "eip/rollback_mark.hpp"
+#include "durable/bucket_owner.hpp"
+#include "saga/named.hpp"
+#include "saga/plan.hpp"
+#include "saga/service.hpp"
 #include "spi/left_to_caller.hpp"
 #include "spi/recall.hpp"
 #include "spi/saga_service.hpp"
@@ -29,7 +33,7 @@ struct Parts {
   SagaService* service = nullptr;
   Propagation propagation = Propagation::required;
   bool manual = false;
-  std::vector<std::pair<std::string, ExpressionPtr>> options;
+  saga::OptionExpressions options;
   ExpressionPtr join_id;  // null: ids in messages are ignored
   std::vector<std::string> join_routes;
   std::unique_ptr<Pipeline> children;
@@ -89,7 +93,10 @@ class SagaBlock final : public AsyncProcessor {
       if (!undone) scope.log.warn(scope.route, "saga " + saga->id() + ": " + undone.error().what);
     } else if (owns && !p_.manual) {
       result = co_await saga->end(SagaOutcome::complete, exchange);
-    }
+    } else if (owns) {
+const Result<void> left = co_await saga->leave(exchange);
+if (!exchange.failed()) result = left;
+}
     // The caller of a manual saga learns its id and can end it.
     const bool stays = owns && p_.manual && !outer;
     set_saga(exchange, stays && !saga->decided() ? saga : outer);
@@ -125,13 +132,9 @@ class SagaBlock final : public AsyncProcessor {
   }
 
   async<Result<void>> enlist(Saga& saga, const Exchange& exchange, Scope& scope) {
-    Object options;
-    for (const auto& [key, expression] : p_.options) {
-      Result<Value> value = expression->evaluate(exchange, scope.eval());
-      if (!value) co_return std::move(value.error());
-      if (!value->is_null()) options.set(key, std::move(*value));
-    }
-    co_return co_await saga.enlist(p_.step, std::move(options), exchange);
+Result<Object> options = saga::evaluate(p_.options, exchange, scope);
+if (!options) co_return std::move(options.error());
+co_return co_await saga.enlist(p_.step, std::move(*options), exchange);
   }
 
   Parts p_;
@@ -161,7 +164,7 @@ ConfigSpec saga_spec() {
   spec.doc =
       "Groups actions that cannot share a transaction. If one fails, the compensations of all that "
       "began are called in reverse order; otherwise their completions. Directly in a route, or "
-      "without `steps`, it includes the steps that follow it.";
+      "without `steps`, it includes the steps that follow it. With a `name` it consists of sagaStep and sagaWait, and goes on after a crash.";
   spec.options = {
       {.name = "compensation",
        .doc = "The endpoint that undoes the steps.",
@@ -191,7 +194,9 @@ ConfigSpec saga_spec() {
        .doc = "The id of a saga to join, from a message that came from outside."},
       {.name = "joinRoutes",
        .type = list,
-       .doc = "The routes whose sagas joinId may name; required with it."}};
+       .doc = "The routes whose sagas joinId may name; required with it."},
+{.name = "name", .doc = "Makes it a saga of named steps, which needs drom.sqlSagaService."},
+{.name = "correlation", .type = expression, .doc = "The key of a named saga. Signals find it by this key, and duplicates start nothing."}};
   spec.steps = StepsRule::optional;
   spec.clauses = {option_spec()};
   spec.example =
@@ -214,7 +219,8 @@ void check_combination(const Parts& parts, const Config& config, Diagnostics& pr
   if (parts.manual && (outside || parts.propagation == Propagation::supports))
     refuse("completionMode");
   if (parts.join_id && (outside || parts.suspends())) refuse("joinId");
-  if ((parts.join_id == nullptr) != parts.join_routes.empty())
+  if (config.has("correlation")) problems.error("E0503", config.where("correlation"), "correlation needs a saga with a name", "set `name`, and write the steps as sagaStep");
+if ((parts.join_id == nullptr) != parts.join_routes.empty())
     problems.error("E0503", config.where(), "joinId and joinRoutes need each other",
                    "list the routes whose sagas a message may join");
 }
@@ -240,7 +246,13 @@ Producer* target_of(const Config& config, std::string_view name, BuildContext& c
 
 Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context) {
   Parts parts;
-  parts.step.route = context.route_id();
+  for (const StepSpec& clause : spec.clauses) {
+    if (is_disabled(clause, context)) continue;
+    const Config option = clause_config(option_spec(), clause, context);
+    parts.options.emplace_back(option.text("key"), option.expression("expression"));
+  }
+if (config.has("name")) return saga::make_named_saga(spec, config, std::move(parts.options), context);
+parts.step.route = context.route_id();
   parts.step.compensation = target_of(config, "compensation", context);
   parts.step.completion = target_of(config, "completion", context);
   if (config.has("timeout")) parts.step.timeout = config.duration("timeout");
@@ -249,11 +261,6 @@ Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context
   parts.manual = config.text("completionMode") == "MANUAL";
   parts.join_id = config.expression("joinId");
   parts.join_routes = config.list("joinRoutes");
-  for (const StepSpec& clause : spec.clauses) {
-    if (is_disabled(clause, context)) continue;
-    const Config option = clause_config(option_spec(), clause, context);
-    parts.options.emplace_back(option.text("key"), option.expression("expression"));
-  }
   check_combination(parts, config, context.diagnostics());
   parts.children = context.build_pipeline(spec.steps);
   const Result<SagaService*> service = service_of(config, context);
@@ -263,6 +270,13 @@ Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context
     return Step();
   }
   parts.service = *service;
+  // A generated step id changes with the route, and could then name another block's target.
+  const auto key_of = [&](const std::string& role, Producer* target) {
+    const std::string block = spec.find("id") ? std::string(spec.text("id")) : std::to_string(durable::stable_hash(spec.text(role)) % 1'000'000'000);
+    return parts.service->key_of(parts.step.route + "#" + block + "/" + role, config.text(role), target);
+  };
+  parts.step.compensation_key = key_of("compensation", parts.step.compensation);
+  parts.step.completion_key = key_of("completion", parts.step.completion);
   return Step(std::make_unique<SagaBlock>(std::move(parts), context.registry()));
 }
 
@@ -271,6 +285,8 @@ Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context
 void register_saga_step(Registry& registry) {
   registry.add(StepInfo{"saga", saga_spec, make_saga, {.takes_rest = true}});
   registry.add(memory_saga_service_bean());
+registry.add(saga::sql_service_bean());
+saga::register_plan_steps(registry);
 }
 
 }  // namespace drom

@@ -11,7 +11,7 @@ namespace {
 // A saga directly in a route lasts until the route ends, as in Camel, also if it has `steps`.
 std::vector<StepSpec> with_whole_saga(std::vector<StepSpec> steps, BuildContext& context) {
   const auto saga = std::ranges::find_if(steps, [&](const StepSpec& step) {
-    return step.name == "saga" && !is_disabled(step, context);
+    return step.name == "saga" && !step.find("name") && !is_disabled(step, context);
   });
   if (saga == steps.end()) return steps;
   std::move(saga + 1, steps.end(), std::back_inserter(saga->steps));

@@ -1,0 +1,146 @@
+// `drom saga`: shows and repairs durable sagas.
+#include <CLI/CLI.hpp>
+
+#include "app/cli/database_session.hpp"
+#include "drom/base/json.hpp"
+#include "rt/environment.hpp"
+#include "saga/operate.hpp"
+
+namespace drom::cli {
+namespace {
+
+struct Arguments {
+  std::string url, id, reason, dialect = "sqlite";
+  saga::Filter filter;
+  bool json = false, apply = false, watch = false;
+  double watch_s = 0;
+  int times = 0;
+};
+using Work = std::function<Result<void>(DatabaseSession&, saga::Store&, const Arguments&)>;
+
+void print(const sql::Rows& table, bool json) {
+  std::vector<std::vector<std::string>> lines{table.columns};
+  for (size_t i = 0; i < table.rows.size(); ++i) {
+    if (json) std::puts(to_json(table.object(i)).c_str());
+    lines.emplace_back();
+    for (const Value& cell : table.rows[i])
+      lines.back().push_back(cell.is_null() ? "-" : escape_controls(cell.to_text()));
+  }
+  if (json) return;
+  std::vector<size_t> widths(table.columns.size());
+  for (const auto& line : lines)
+    for (size_t i = 0; i < line.size(); ++i) widths[i] = std::max(widths[i], line[i].size());
+  for (const auto& line : lines) {
+    for (size_t i = 0; i + 1 < line.size(); ++i)
+      std::printf("%-*s  ", static_cast<int>(widths[i]), line[i].c_str());
+    std::puts(line.back().c_str());
+  }
+}
+
+Result<void> status(DatabaseSession& session, saga::Store& store, const Arguments& given) {
+  for (int shown = 1;; ++shown) {
+    const Result<sql::Rows> counts = session.run(saga::count(store));
+    if (!counts && !(given.watch && counts.error().retryable())) return counts.error();
+    if (counts) print(*counts, given.json);
+    if (!counts) complain(counts.error());
+    if (!given.watch || shown == given.times) return {};
+    if (!given.json) std::puts("");
+    std::fflush(stdout);
+    session.sleep(milliseconds(given.watch_s > 0 ? static_cast<int64_t>(given.watch_s * 1000) : 2000));
+  }
+}
+
+Result<void> list(DatabaseSession& session, saga::Store& store, const Arguments& given) {
+  const Result<sql::Rows> sagas = session.run(saga::list(store, given.filter));
+  if (!sagas) return sagas.error();
+  print(*sagas, given.json);
+  return {};
+}
+
+Result<void> show(DatabaseSession& session, saga::Store& store, const Arguments& given) {
+  const Result<Value> one = session.run(saga::show(store, given.id));
+  if (!one) return one.error();
+  std::puts(to_json_pretty(*one).c_str());
+  return {};
+}
+
+Work repair(const std::string& verb) {
+  return [verb](DatabaseSession& session, saga::Store& store, const Arguments& given) -> Result<void> {
+    const std::string note = "by " + environment_variable("USER").value_or("an unknown user") +
+                             (given.reason.empty() ? "" : ": " + given.reason);
+    const Result<saga::Status> now = session.run(saga::repair(store, given.id, verb, note));
+    if (!now) return now.error();
+    std::puts(("saga " + given.id + " is " + std::string(name_of(*now))).c_str());
+    return {};
+  };
+}
+
+int with_store(const Arguments& given, const Work& work) {
+  int exit_code = kOk;
+  const auto session = DatabaseSession::open(given.url, given.apply, exit_code);
+  if (!session) return exit_code;
+  saga::Store store(session->database(), session->clock());
+  Result<void> done = session->run(durable::prepare(session->database(), saga::tables(), given.apply, "drom saga init"));
+  session->about("drom_saga");
+  if (done && work) done = work(*session, store, given);
+  return done ? kOk : complain(done.error());
+}
+
+int init(const Arguments& given) {
+  if (given.apply) return with_store(given, nullptr);
+  const sql::Dialect dialect = dialect_of(given.url.empty() ? given.dialect + "://" : given.url);
+  std::fputs(durable::ddl(sql::Syntax::of(dialect), saga::tables()).c_str(), stdout);
+  return kOk;
+}
+
+}  // namespace
+
+void add_saga(CLI::App& app, int& exit_code) {
+  CLI::App* const parent = app.add_subcommand("saga", "Shows and repairs durable sagas");
+  parent->require_subcommand(1);
+  parent->footer("Examples:\n  drom saga status --url shop.db --watch\n  drom saga show order/42 --url shop.db");
+  const auto given = std::make_shared<Arguments>();
+  const auto add = [&](const std::string& name, const char* doc, const char* example, Work work) {
+    CLI::App* const verb = parent->add_subcommand(name, doc);
+    verb->add_option("--url", given->url, "The database: an SQLite file, postgresql://... or mysql://...")
+        ->required(work != nullptr);
+    verb->footer("Examples:\n  drom saga " + name + " " + example + " --url shop.db");
+    verb->callback([given, work, &exit_code] { exit_code = work ? with_store(*given, work) : init(*given); });
+    return verb;
+  };
+  const auto add_for_one = [&](const char* name, const char* doc, Work work) {
+    CLI::App* const verb = add(name, doc, "order/42", std::move(work));
+    verb->add_option("saga", given->id, "Its id, or NAME/CORRELATION")->required();
+    return verb;
+  };
+
+  CLI::App* verb = add("init", "Prints the SQL of the tables, or creates them", "--apply", nullptr);
+  verb->add_option("--dialect", given->dialect, "Which SQL to print without --url")
+      ->check(CLI::IsMember({"sqlite", "postgres", "mysql"}));
+  verb->add_flag("--apply", given->apply, "Create them in the database of --url")->needs("--url");
+
+  verb = add("status", "Counts sagas by name, definition and status", "--watch 5", status);
+  verb->add_flag("--json", given->json, "One JSON object per line");
+  verb->add_option("--watch", given->watch_s, "Repeat every so many seconds")
+      ->expected(0, 1)
+      ->default_str("2")
+      ->type_name("[SECONDS]")
+      ->check(CLI::Range(0.1, 86400.0))
+      ->each([given](const std::string&) { given->watch = true; });
+  verb->add_option("--times", given->times, "With --watch: end after so many")->check(CLI::Range(1, 1000000));
+
+  verb = add("list", "Lists sagas, oldest first; without --status the open ones", "--status compensation_failed", list);
+  verb->add_flag("--json", given->json, "One JSON object per line");
+  verb->add_option("--name", given->filter.name, "Sagas of this name");
+  verb->add_option("--status", given->filter.status, "Sagas with this status")
+      ->check(CLI::IsMember(std::vector<std::string>(std::begin(saga::kStatuses), std::end(saga::kStatuses))));
+  verb->add_option("--limit", given->filter.limit, "At most this many")->check(CLI::Range(1, 100000))->capture_default_str();
+
+  add_for_one("show", "Shows a saga with its steps, signals and history, as JSON", show);
+  for (const auto& [name, doc] : {std::pair("retry", "Takes up the steps of a parked saga again"),
+                                  std::pair("compensate", "Turns an undecided saga back"),
+                                  std::pair("abandon", "Ends a saga without further calls")})
+    add_for_one(name, doc, repair(name))->add_option("--reason", given->reason, "Kept in its history");
+}
+
+}  // namespace drom::cli

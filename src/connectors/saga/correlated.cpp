@@ -1,0 +1,104 @@
+#include "connectors/saga/correlated.hpp"
+
+#include "saga/named.hpp"
+#include "saga/node.hpp"
+#include "spi/step_support.hpp"
+
+namespace drom {
+namespace {
+
+struct Target {
+  saga::Node* node;
+  std::string action, name;
+  std::string event;  // empty: compensate
+  ExpressionPtr correlation, message_id;
+  bool retired;
+};
+
+class CorrelatedProducer final : public Producer {
+ public:
+  explicit CorrelatedProducer(Target target) : to_(std::move(target)) {}
+
+  std::string data_source() const override { return to_.node->store.database().name(); }
+  async<> run(Batch& batch, Scope& scope) override {
+    for (Exchange& exchange : batch) {
+      saga::Signal signal{to_.name, "", to_.event, ""};
+      Result<void> done = read(to_.correlation, "correlation", exchange, scope, signal.correlation);
+      if (done) done = read(to_.message_id, "messageId", exchange, scope, signal.message_id);
+      const auto send = to_.event.empty() ? saga::compensate : saga::signal;
+      if (done) done = co_await send(*to_.node, signal, exchange);
+      if (!done) exchange.fail(std::move(done.error()));
+    }
+  }
+
+ private:
+  Result<void> read(const ExpressionPtr& expression, const std::string& what, const Exchange& exchange,
+                    const Scope& scope, std::string& out) const {
+    if (!expression) return {};
+    const Result<Value> value = expression->evaluate(exchange, scope.eval());
+    if (!value) return value.error();
+    out = value->to_text();
+    return saga::check_key(out, what + " of saga:" + to_.action);
+  }
+
+  Target to_;
+};
+
+class CorrelatedEndpoint final : public Endpoint {
+ public:
+  explicit CorrelatedEndpoint(Target target) : to_(std::move(target)) {}
+
+  std::string uri() const override { return "saga:" + to_.action + "?name=" + to_.name; }
+  Result<std::unique_ptr<Producer>> make_producer() override {
+    return std::unique_ptr<Producer>(std::make_unique<CorrelatedProducer>(to_));
+  }
+  Result<void> verify() const override {
+ if (to_.retired) return {};
+    const auto found = to_.node->named.find(to_.name);
+    if (found == to_.node->named.end())
+      return Error(ErrorKind::config, "no saga has the name '" + to_.name + "'", "use the `name` of a step saga in these routes");
+    if (to_.event.empty()) return {};
+    const saga::Definition& saga = *found->second;
+    for (size_t i = 0; i < saga.steps.size(); ++i) {
+      if (saga.steps[i].name != to_.event || saga.rules[i].signals == 0) continue;
+      if (saga.rules[i].signals == 1 || to_.message_id) return {};
+      return Error(ErrorKind::config, "the wait '" + to_.event + "' takes several signals", "set messageId, which tells them from duplicates");
+    }
+    return Error(ErrorKind::config, "the saga '" + to_.name + "' does not wait for '" + to_.event + "'",
+                 to_.action == "complete" ? "give it completionMode MANUAL"
+                     : "use the name of a sagaWait; if only older sagas wait for it, set retired=true");
+  }
+
+ private:
+  Target to_;
+};
+
+ExpressionPtr template_of(const Config& config, std::string_view name, BuildContext& context) {
+  if (!config.has(name)) return nullptr;
+  if (!config.is_data(name)) return compile_template(config.text(name), config.where(name), context);
+  return make_expression([text = config.text(name)](const Exchange&) { return Value(text); });
+}
+
+}  // namespace
+
+Result<std::unique_ptr<Endpoint>> make_correlated_endpoint(const Config& config, BuildContext& context) {
+  const std::string& action = config.text("action");
+  if (!saga::is_name(config.text("name")) || !config.has("correlation"))
+    return Error(ErrorKind::config, "saga:" + action + " needs the name and the correlation of a saga",
+                 "add name=order&correlation=${header.order}");
+  if (action == "signal" ? !saga::is_name(config.text("event")) : config.has("event"))
+    return Error(ErrorKind::config, "saga:signal needs an event, and the other actions take none", "the event is the name of a sagaWait");
+  const Result<saga::Node*> node = saga::durable_service(config, context);
+  if (!node) return node.error();
+  Target target{.node = *node,
+                .action = action,
+                .name = config.text("name"),
+                .event = action == "complete" ? saga::kCompleteEvent : config.text("event"),
+                .correlation = template_of(config, "correlation", context),
+                .message_id = template_of(config, "messageId", context),
+                .retired = config.flag("retired")};
+  if (!config.is_data("event")) target.node->events.emplace(target.name, target.event);
+  return std::unique_ptr<Endpoint>(std::make_unique<CorrelatedEndpoint>(std::move(target)));
+}
+
+}  // namespace drom

@@ -1,0 +1,75 @@
+// This process's part in one durable saga service. The process that starts a saga, or brings its
+// signal, runs it at once; recovery.hpp finds all other work. Event loop thread only.
+#pragma once
+
+#include <set>
+#include <unordered_map>
+
+#include "durable/bucket_owner.hpp"
+#include "saga/store.hpp"
+#include "saga/targets.hpp"
+#include "spi/background_work.hpp"
+#include "spi/run_services.hpp"
+
+namespace drom::saga {
+
+inline constexpr milliseconds kTimeoutMax{int64_t{3660} * 86'400'000};
+
+struct Options {
+  std::string service;
+  Policy policy;
+  milliseconds lease, retention, keep_signals;
+  int64_t steps_max;
+  size_t recoveries_max;
+  std::vector<std::string> undone_codes;
+  bool create_tables;
+};
+
+struct Node : std::enable_shared_from_this<Node> {
+  Node(Options given, sql::Database& database, BuildContext& context);
+
+  // Makes recovery look for work at this time, or earlier.
+  void look_at(SteadyTime time);
+  // Call it after each commit of a record.
+  void committed(const Record& record);
+  // Compensates a saga whose deadline has passed. False if it has not.
+  bool time_out(Record& record);
+
+  Options options;
+  Shard shard;
+  BackgroundWork& background;
+  RunServices& engine;
+  Store store;
+  Targets targets;
+  durable::BucketOwner owner;
+  std::map<std::string, DefinitionPtr> named;     // the definitions for new sagas
+  std::unordered_map<std::string, size_t> held;  // the number of Hold objects, by saga id
+  std::set<std::pair<std::string, std::string>> events;  // saga and event that routes signal
+  SteadyTime next_look = SteadyTime::max();
+  struct {
+    uint64_t completed = 0, compensated = 0, failed = 0, timeouts = 0, retries = 0;
+    uint64_t conflicts = 0, recovered = 0, dropped = 0;
+  } counts;
+};
+
+// Says that work on a saga is under way. A saga that names this process as its runner and has no
+// hold was interrupted, by a rollback or a lost connection, and recovery takes it.
+class Hold {
+ public:
+  Hold(Node& node, std::string id);
+  ~Hold();
+  Hold(const Hold&) = delete;
+  Hold& operator=(const Hold&) = delete;
+
+  bool finished = false;  // nothing is left for recovery
+
+ private:
+  std::weak_ptr<Node> node_;
+  std::string id_;
+};
+using HoldPtr = std::shared_ptr<Hold>;
+
+// The options of a saga or block as a stored message.
+Result<Value> store_options(const Object& options);
+
+}  // namespace drom::saga

@@ -1,0 +1,113 @@
+#include "saga/operate.hpp"
+
+namespace drom::saga {
+namespace {
+
+// Turns the columns named *_at into times.
+async<Result<sql::Rows>> select(Store& store, sql::Command command) {
+  Result<sql::Rows> found = co_await store.query(std::move(command));
+  if (!found) co_return found;
+  for (List& row : found->rows)
+    for (size_t i = 0; i < row.size(); ++i)
+      if (found->columns[i].ends_with("_at") && !row[i].is_null())
+        row[i] = WallTime(milliseconds(durable::integer(row[i])));
+  co_return found;
+}
+
+async<Result<Object>> head_of(Store& store, const std::string& which) {
+  const size_t slash = which.find('/');
+  const sql::Command command = store.command(
+      "SELECT id, service, name, correlation, definition, status, step, last_error, runner, "
+      "created_at, wake_at, deadline_at, ended_at FROM drom_saga "
+      "WHERE id = $1{text} OR (name = $2{text} AND correlation = $3{text})",
+      {which, which.substr(0, slash), slash == std::string::npos ? "" : which.substr(slash + 1)});
+  const Result<sql::Rows> found = co_await select(store, command);
+  if (!found) co_return found.error();
+  if (found->rows.size() == 1) co_return found->object(0);
+  co_return Error(ErrorKind::rejected,
+                  (found->rows.empty() ? "there is no saga " : "several services have a saga ") + which,
+                  "`drom saga list` shows the ids");
+}
+
+Error not_allowed(const std::string& verb, const Record& record) {
+  const char* hint = verb == "retry" ? "only a parked saga can be retried" : "its outcome is decided";
+  if (verb == "compensate" && undecided(record.state.status)) hint = "it has reached a forwardOnly step";
+  return {ErrorKind::rejected,
+          "cannot " + verb + " the saga " + record.id + ", which is " + std::string(name_of(record.state.status)), hint};
+}
+
+}  // namespace
+
+async<Result<sql::Rows>> count(Store& store) {
+  return select(store, store.command(
+      "SELECT name, nullif(definition, '') AS definition, status, count(*) AS sagas, "
+      "min(created_at) AS oldest_at, min(wake_at) AS due_at FROM drom_saga AS s "
+      "GROUP BY s.name, s.definition, s.status ORDER BY 1, 2, 3", {}));
+}
+
+async<Result<sql::Rows>> list(Store& store, Filter filter) {
+  return select(store, store.command(
+      "SELECT id, name, correlation, status, step, created_at, last_error FROM drom_saga "
+      "WHERE name = coalesce($1{text}, name) AND (status = $2{text} OR ($2{text} IS NULL AND ended_at IS NULL)) "
+      "ORDER BY created_at, id LIMIT $3{bigint}",
+      {or_null(filter.name), or_null(filter.status), filter.limit}));
+}
+
+async<Result<Value>> show(Store& store, std::string which) {
+  Result<Object> out = co_await head_of(store, which);
+  if (!out) co_return out.error();
+  const Result<Record> record = co_await store.load(out->find("id")->to_text(), nullptr);
+  if (!record) co_return record.error();
+  static constexpr std::pair<const char*, const char*> kParts[] = {
+      {"steps", "SELECT step, state, attempts, error, changed_at FROM drom_saga_step "
+                "WHERE saga_id = $1{text} AND seq >= 0 ORDER BY seq"},
+      {"signals", "SELECT e.event, e.message_id, e.created_at FROM drom_saga AS s JOIN drom_saga_event AS e "
+                  "USING (name, correlation, service) WHERE s.id = $1{text} ORDER BY e.created_at"},
+      {"operator", "SELECT step AS verb, error AS note, changed_at FROM drom_saga_step "
+                   "WHERE saga_id = $1{text} AND seq < 0 ORDER BY seq DESC"}};
+  for (const auto& part : kParts) {
+    const sql::Command command = store.command(part.second, {record->id});
+    const Result<sql::Rows> found = co_await select(store, command);
+    if (!found) co_return found.error();
+    List items;
+    for (size_t i = 0; i < found->rows.size(); ++i) items.emplace_back(found->object(i));
+    out->set(part.first, std::move(items));
+  }
+  List& steps = out->find("steps")->list();
+  for (size_t i = 0; i < std::min(steps.size(), record->stored.size()); ++i) {
+    Object calls;
+    for (const Call call : {Call::action, Call::compensation, Call::completion})
+      if (const std::string& target = record->definition->steps[i].target(call); !target.empty())
+        calls.set(record->key({call, i}), target);
+    steps[i].object().set("calls", std::move(calls));
+  }
+  co_return Value(std::move(*out));
+}
+
+async<Result<Status>> repair(Store& store, std::string which, std::string verb, std::string note) {
+  const Result<Object> head = co_await head_of(store, which);
+  if (!head) co_return head.error();
+  UnitOfWork unit;
+  Result<Record> record = co_await store.lock(head->find("id")->to_text(), unit);
+  if (!record) co_return record.error();
+  const Policy policy;
+  Machine machine = record->machine(policy);
+  const bool allowed = (verb == "retry" && machine.retry()) || (verb == "compensate" && machine.cancel()) ||
+                       (verb == "abandon" && machine.abandon());
+  if (!allowed) co_return not_allowed(verb, *record);
+  if (verb == "compensate") record->error = "compensated " + note;
+  record->runner.clear();
+  const Result<bool> saved = co_await store.save(*record, &unit);
+  if (!saved) co_return saved.error();
+  const sql::Command remember = store.command(
+      "INSERT INTO drom_saga_step (saga_id, seq, step, state, error, changed_at) "
+      "VALUES ($1{text}, $2{bigint}, $3{text}, 'operator', $4{text}, {now})",
+      {record->id, -record->version, verb, storable(note)});
+  const Result<sql::Rows> noted = co_await store.query(remember, &unit);
+  if (!noted) co_return noted.error();
+  const Result<void> committed = co_await unit.commit();
+  if (!committed) co_return committed.error();
+  co_return record->state.status;
+}
+
+}  // namespace drom::saga

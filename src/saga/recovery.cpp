@@ -1,0 +1,253 @@
+#include "saga/recovery.hpp"
+
+#include "saga/run.hpp"
+
+namespace drom::saga {
+namespace {
+
+using durable::integer;
+
+constexpr milliseconds kRetry{500};
+constexpr milliseconds kCloseLimit{2000};
+constexpr int64_t kPurgeChunk = 500;
+constexpr size_t kUnfitMax = 10'000;
+
+// Any process takes a saga that is long overdue: the owner of its bucket can be an older program.
+constexpr const char* kDue = R"(SELECT id, version, runner, deadline_at - {now} FROM drom_saga AS s
+WHERE service = $1{text} AND wake_at <= {now} AND (runner = $2{text} OR
+  (({mine} OR wake_at < {now} - $4{bigint}) AND (runner IS NULL OR NOT {alive})))
+ORDER BY wake_at LIMIT $6{bigint})";
+constexpr const char* kNext =
+    "SELECT wake_at - {now} FROM drom_saga WHERE service = $1{text} AND wake_at > {now} "
+    "ORDER BY wake_at LIMIT 1";
+constexpr const char* kSignalled = R"(SELECT s.id, s.version FROM drom_saga_event AS e
+JOIN drom_saga AS s ON s.name = e.name AND s.correlation = e.correlation AND s.service = e.service
+WHERE e.service = $1{text} AND s.ended_at IS NULL AND s.status = 'waiting' AND s.step = e.event
+GROUP BY s.id, s.version, s.signals HAVING count(*) >= s.signals LIMIT $2{bigint})";
+constexpr const char* kCensus =
+    "SELECT name, status, count(*), {now} - min(created_at), {now} - min(wake_at) FROM drom_saga "
+    "WHERE service = $1{text} AND ended_at IS NULL GROUP BY name, status";
+constexpr const char* kDropSignals = R"(DELETE FROM drom_saga_event
+WHERE service = $1{text} AND created_at < {now} - $2{bigint} AND NOT EXISTS (SELECT 1 FROM drom_saga AS s
+  WHERE s.name = drom_saga_event.name AND s.correlation = drom_saga_event.correlation
+    AND s.service = $1{text} AND s.ended_at IS NULL))";
+// One open saga for each definition, and for each kind of block.
+constexpr const char* kKinds = R"(SELECT min(s.id), s.name, count(DISTINCT s.id) FROM drom_saga AS s
+LEFT JOIN drom_saga_step AS t ON s.definition = '' AND t.saga_id = s.id AND t.seq >= 0
+WHERE s.service = $1{text} AND s.ended_at IS NULL GROUP BY s.name, s.definition, t.targets)";
+
+// A wait that was removed with its signal would hold the older sagas for ever, or compensate them.
+Result<void> check_waits(const Node& node, const Record& saga) {
+  const auto current = node.named.find(saga.address.name);
+  for (size_t i = 0; i < saga.definition->steps.size(); ++i) {
+    const Rule& rule = saga.definition->rules[i];
+    const std::string& name = saga.definition->steps[i].name;
+    if (rule.signals == 0 || rule.goes_on || node.events.contains({saga.address.name, name})) continue;
+    if (current == node.named.end() || std::ranges::count(current->second->steps, name, &StepText::name) == 0)
+      return Error(ErrorKind::config, "its step '" + name + "' waits for a signal that these routes do not send",
+                   "keep that saga:signal, with retired=true, until these sagas have ended");
+  }
+  return {};
+}
+
+}  // namespace
+
+Recovery::Recovery(Node& node)
+    : node_(node),
+      due_sql_(durable::statement(node.store.syntax(), kDue,
+                                  {{"mine", node.store.syntax().in_ids("bucket", "$3")},
+                                   {"alive", durable::is_alive(node.store.syntax(), "$5", "s.runner")}})),
+      loop_(node.shard.io, node.shard.clock, node.shard.log) {}
+
+async<Result<void>> Recovery::open() {
+  Result<void> done = co_await durable::prepare(node_.store.database(), tables(),
+                                                node_.options.create_tables, "drom saga init");
+  for (const auto& named : node_.named)
+    if (done) done = co_await node_.store.define(named.second);
+  if (done) done = co_await check_open_sagas();
+  if (done) done = co_await node_.owner.open();
+  co_return done;
+}
+
+async<Result<void>> Recovery::check_open_sagas() {
+  const sql::Command select = node_.store.command(kKinds, {node_.options.service});
+  const Result<sql::Rows> kinds = co_await node_.store.query(select);
+  if (!kinds) co_return kinds.error();
+  for (const List& row : kinds->rows) {
+    const Result<Record> saga = co_await node_.store.load(row[0].to_text(), nullptr);
+    Result<void> fit = saga ? node_.targets.check(*saga->definition) : saga.error();
+    if (fit) fit = check_waits(node_, *saga);
+if (fit) continue;
+    fit.error().what = "cannot finish the open saga " + row[0].to_text() + " of '" + row[1].to_text() +
+                       "' (" + row[2].to_text() + " of its kind): " + fit.error().what;
+    co_return fit;
+  }
+  co_return Result<void>();
+}
+
+async<Result<void>> Recovery::start() {
+if (loop_.empty()) loop_.spawn("saga", loop());
+co_return Result<void>();
+}
+
+async<> Recovery::close() {
+  closed_ = true;
+  node_.owner.wake();
+  const bool ended = co_await loop_.wait(kCloseLimit);
+  if (!ended) {
+    loop_.cancel();
+    co_await loop_.wait(kCloseLimit);
+  }
+  co_await node_.owner.close();
+}
+
+async<> Recovery::loop() {
+  Clock& clock = node_.shard.clock;
+  while (!closed_ && !node_.engine.stopping()) {
+    if (node_.next_look <= clock.steady()) node_.next_look = SteadyTime::max();
+    Result<void> done = co_await look();
+    if (done && chores_at_ <= clock.steady()) done = co_await chores();
+    if (done && purging_) done = co_await purge();
+    if (!done && trouble_.empty())
+      node_.shard.log.warn(node_.options.service, "open sagas wait: " + done.error().message());
+    trouble_ = done ? "" : done.error().message();
+    milliseconds pause = done ? milliseconds::max() : kRetry;
+    if (done && node_.next_look != SteadyTime::max())
+      pause = std::chrono::ceil<milliseconds>(node_.next_look - clock.steady());
+    if (!closed_) co_await node_.owner.wait(std::max(pause, milliseconds(1)));
+  }
+}
+
+// Enough rows to find work behind those that are passed over.
+int64_t Recovery::limit() const {
+  return static_cast<int64_t>(node_.held.size() + unfit_.size() + node_.options.recoveries_max + 1);
+}
+
+async<Result<void>> Recovery::look() {
+  Store& store = node_.store;
+  const auto look_in = [this](const Value& ms) {
+    if (integer(ms) > 0)
+      node_.next_look = std::min(node_.next_look, node_.shard.clock.steady() + milliseconds(integer(ms)));
+  };
+  // The next alarm is read first, so none falls between the two statements.
+  const sql::Command select_next = store.command(kNext, {node_.options.service});
+  const Result<sql::Rows> next = co_await store.query(select_next);
+  if (!next) co_return next.error();
+  for (const List& row : next->rows) look_in(row[0]);
+  const sql::Command select_due{
+      due_sql_,
+      {node_.options.service, node_.owner.id(), sql::id_list(store.syntax().dialect, node_.owner.serving()),
+       2 * node_.options.lease.count(), node_.owner.resource(), limit()}};
+  const Result<sql::Rows> due = co_await store.query(select_due);
+  if (!due) co_return due.error();
+  for (const List& row : due->rows) {
+    look_in(row[3]);
+    const bool under_way = row[2].raw() == node_.owner.id() && node_.held.contains(row[0].to_text());
+    // A deadline does not wait for a call that hangs.
+    if (!under_way || row[3].to_int().value_or(1) <= 0) resume(row);
+  }
+  co_return Result<void>();
+}
+
+void Recovery::resume(const List& row) {
+  const Version saga(row[0].to_text(), integer(row[1]));
+  if (node_.engine.stopping() || unfit_.contains(saga)) return;
+  if (running_.size() >= node_.options.recoveries_max) {
+    backlog_ = true;
+  } else if (running_.insert(saga).second) {
+    node_.background.tasks.spawn("saga", drive(saga));
+  }
+}
+
+async<> Recovery::drive(Version saga) {
+  Record record;
+  record.id = saga.first;
+  Run run(node_, std::move(record));
+  const Result<void> driven = co_await run.drive(saga.second);
+  running_.erase(saga);
+  if (driven) {
+    if (std::exchange(backlog_, false)) node_.owner.wake();
+    co_return;
+  }
+  const Error& error = driven.error();
+  if (unfit_.size() >= kUnfitMax) unfit_.clear();
+  if (error.kind == ErrorKind::config || error.kind == ErrorKind::data) unfit_.insert(saga);
+  if (std::exchange(last_warning_, error.what) != error.what)
+    node_.shard.log.warn(node_.options.service, "saga " + saga.first + " cannot go on here: " + error.message());
+}
+
+async<Result<void>> Recovery::chores() {
+  Store& store = node_.store;
+  const SteadyTime begin = node_.shard.clock.steady();
+  const sql::Command select = store.command(kSignalled, {node_.options.service, limit()});
+  const Result<sql::Rows> signalled = co_await store.query(select);
+  if (!signalled) co_return signalled.error();
+  for (const List& row : signalled->rows) resume(row);
+  const sql::Command count = store.command(kCensus, {node_.options.service});
+  Result<sql::Rows> counted = co_await store.query(count);
+  if (!counted) co_return counted.error();
+  census_ = std::move(counted->rows);
+  // These statements read all open sagas, so they get a twentieth of the time at most.
+  chores_at_ = begin + std::max<nanoseconds>(node_.options.lease / 2, 20 * (node_.shard.clock.steady() - begin));
+  if (!node_.owner.holds(0)) co_return Result<void>();
+  const sql::Command drop =
+      store.command(kDropSignals, {node_.options.service, node_.options.keep_signals.count()});
+  const Result<sql::Rows> dropped = co_await store.query(drop);
+  if (!dropped) co_return dropped.error();
+  node_.counts.dropped += static_cast<uint64_t>(dropped->affected);
+  purging_ = node_.options.retention.count() > 0;
+  co_return Result<void>();
+}
+
+// One chunk, so that due sagas do not wait for a long purge.
+async<Result<void>> Recovery::purge() {
+  Store& store = node_.store;
+  const sql::Command select = store.command(
+      "SELECT id FROM drom_saga WHERE service = $1{text} AND ended_at < {now} - $2{bigint} "
+      "ORDER BY ended_at LIMIT $3{bigint}",
+      {node_.options.service, node_.options.retention.count(), kPurgeChunk});
+  const Result<sql::Rows> old = co_await store.query(select);
+  if (!old) co_return old.error();
+  purging_ = std::ssize(old->rows) == kPurgeChunk;
+  if (old->rows.empty()) co_return Result<void>();
+  std::vector<sql::Command> commands;
+  for (const List& row : old->rows) {
+    commands.push_back(store.command("DELETE FROM drom_saga WHERE id = $1{text}", row));
+    commands.push_back(store.command("DELETE FROM drom_saga_step WHERE saga_id = $1{text}", row));
+  }
+  const Result<std::vector<sql::Rows>> deleted = co_await store.run(std::move(commands), nullptr);
+  if (!deleted) co_return deleted.error();
+  if (purging_) node_.owner.wake();
+  co_return Result<void>();
+}
+
+void Recovery::read(Samples& out, const Labels& labels) const {
+  int64_t open = 0, stuck = 0, oldest = 0, lag = 0;
+  for (const List& row : census_) {
+    Labels own = labels;
+    own.emplace_back("name", row[0].to_text());
+    own.emplace_back("status", row[1].to_text());
+    out.add(own, {{"drom_saga_sagas", "Open sagas by name and status.", integer(row[2])}});
+    open += integer(row[2]);
+    if (row[1].raw().ends_with("_failed")) stuck += integer(row[2]);
+    oldest = std::max(oldest, integer(row[3]));
+    lag = std::max(lag, integer(row[4]));
+  }
+  const auto& counts = node_.counts;
+  out.add(
+      labels,
+      {{"drom_saga_open", "Sagas that have not finished.", open},
+       {"drom_saga_parked", "Sagas that wait for an operator.", stuck},
+       {"drom_saga_oldest_seconds", "Age of the oldest open saga.", milliseconds(oldest)},
+       {"drom_saga_lag_seconds", "How long the oldest due call has been due.", milliseconds(lag)},
+       {"drom_saga_completed_total", "Sagas that were completed.", counts.completed},
+       {"drom_saga_compensated_total", "Sagas that were compensated.", counts.compensated},
+       {"drom_saga_failed_total", "Sagas with a call that was given up.", counts.failed},
+       {"drom_saga_timeouts_total", "Sagas whose timeout passed.", counts.timeouts},
+       {"drom_saga_retries_total", "Repeated calls.", counts.retries},
+       {"drom_saga_recovered_total", "Sagas that were taken up after an interruption.", counts.recovered},
+       {"drom_saga_conflicts_total", "Commits that lost the version check.", counts.conflicts},
+       {"drom_saga_signals_dropped_total", "Signals that found no open saga.", counts.dropped}});
+}
+
+}  // namespace drom::saga

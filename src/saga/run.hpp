@@ -1,0 +1,49 @@
+// Drives one saga until it ends or has to wait: makes the calls that the machine asks for, and commits
+// each result. A run that loses the version check, or its database, just ends; recovery reads the
+// row again. Event loop thread only.
+#pragma once
+
+#include "rt/wait_list.hpp"
+#include "saga/node.hpp"
+#include "spi/remote_call.hpp"
+
+namespace drom::saga {
+
+class Run {
+ public:
+  // `record` is what this process has written, or only an id, which is then loaded.
+  Run(Node& node, Record record);
+
+  // Runs in the background, so the saga does not depend on the caller, and waits up to 30 s.
+  // If `by` is in a transaction, both happen after its commit.
+  static async<> follow(std::shared_ptr<Run> run, const Exchange& by);
+  // A loaded saga is taken from its runner only if it still has the version `orphaned`.
+  async<Result<void>> drive(int64_t orphaned);
+
+  Record record;                   // as last committed
+  std::optional<Exchange> result;  // of the last action
+
+ private:
+  class AfterCommit;
+  static async<> start_and_wait(std::shared_ptr<Run> run);
+  static async<> in_background(std::shared_ptr<Run> run);
+
+  // These return false if the run ends here.
+  async<Result<bool>> take(int64_t orphaned);
+  async<Result<bool>> await_signals(bool overdue);
+  async<Result<bool>> call(Due due);
+  async<Result<bool>> succeed(Due due, Exchange& exchange);
+  async<Result<bool>> commit(Record next, UnitOfWork* unit);
+
+  Result<Exchange> input_of(Due due) const;
+  Result<void> pass_on(Record& next, const Exchange& output) const;
+  Record after_failure(Due due, const Error& error, const CallRecord& calls);
+
+  Node& node_;
+  const Policy& policy_;
+  std::optional<Hold> hold_;
+  WaitList ended_;
+  uint16_t depth_ = 0;  // a saga that starts itself ends at the limit of nested calls
+};
+
+}  // namespace drom::saga

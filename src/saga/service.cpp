@@ -1,0 +1,91 @@
+#include "saga/service.hpp"
+
+#include "saga/blocks.hpp"
+#include "saga/recovery.hpp"
+#include "spi/step_support.hpp"
+#include "sql/data_source.hpp"
+
+namespace drom::saga {
+namespace {
+
+ConfigSpec service_spec() {
+  using enum OptionType;
+  const int64_t day = 86'400'000;
+  ConfigSpec spec;
+  spec.name = "drom.sqlSagaService";
+  spec.title = "SQL saga service";
+  spec.doc =
+      "Keeps sagas in a database, so that they survive restarts. Processes whose beans have the same "
+      "name share the work. Sagas with named steps go on after a crash; saga blocks are compensated.";
+  spec.options = {
+      option("dataSource", reference, "The data source; by default the only one."),
+      option("createTable", boolean, "Creates missing tables; `drom saga init` prints them.", "true"),
+      bounded(option("maxRetryAttempts", integer,
+                     "Attempts of a call that must succeed, before its saga is parked.", "20"), 1, INT32_MAX),
+      bounded(option("retryDelay", duration, "The first pause between attempts; it doubles.", "1s"), 10, day),
+      bounded(option("maxRetryDelay", duration, "The longest pause between attempts.", "1m"), 10, day),
+      enum_option("onCompensationFailure", {"continue", "stop"},
+                  "Whether earlier steps are compensated after a compensation is given up.", "continue"),
+      option("undoneStatusCodes", list, "Answers to a compensation that mean: nothing to undo.", "404,410"),
+      bounded(option("lease", duration, "How long the sagas of a dead process wait for another.", "10s"), 300, day),
+      bounded(option("maxRecoveries", integer,
+                     "How many due or interrupted sagas a process runs at once.", "64"), 1, 10'000),
+      bounded(option("maxSteps", integer, "How many blocks can join one saga.", "1000"), 1, 100'000),
+      bounded(option("keepSignals", duration, "How long a signal waits for its saga to begin.", "1h"), 0, kTimeoutMax.count()),
+      bounded(option("retention", duration,
+                     "How long an ended saga is kept and turns duplicates away; 0: for ever.", "30d"), 0, kTimeoutMax.count())};
+  spec.example =
+      "- beans:\n    - name: db\n      type: drom.sqlite\n      properties: {file: shop.db}\n"
+      "    - name: sagas\n      type: drom.sqlSagaService\n";
+  return spec;
+}
+
+Options options_of(const std::string& name, const Config& config) {
+  const milliseconds delay = config.duration("retryDelay");
+  return {.service = name,
+          .policy = {.attempts_max = config.integer("maxRetryAttempts"),
+                     .backoff = {.initial = delay, .maximum = std::max(delay, config.duration("maxRetryDelay"))},
+                     .stops = config.text("onCompensationFailure") == "stop"},
+          .lease = config.duration("lease"),
+          .retention = config.duration("retention"),
+          .keep_signals = config.duration("keepSignals"),
+          .steps_max = config.integer("maxSteps"),
+          .recoveries_max = static_cast<size_t>(config.integer("maxRecoveries")),
+          .undone_codes = config.list("undoneStatusCodes"),
+          .create_tables = config.flag("createTable")};
+}
+
+Result<void> make_service(const std::string& name, const Config& config, BuildContext& context) {
+  if (!is_name(name))
+    return Error(ErrorKind::config, "'" + name + "' cannot name a saga service", kNameHint);
+  const Result<sql::Database*> database = sql::find_data_source(context.registry(), config.text("dataSource"));
+  if (!database) return database.error();
+  for (const std::string& code : config.list("undoneStatusCodes"))
+    if (code.size() != 3 || Value(code).to_int().value_or(0) < 300)
+      return Error(ErrorKind::config, "undoneStatusCodes has '" + code + "'", "list status codes of errors, such as 404,410");
+  const auto node = std::make_shared<Node>(options_of(name, config), **database, context);
+  const auto recovery = std::make_shared<Recovery>(*node);
+  context.registry().bind<Node>(name, node);
+  context.registry().bind<SagaService>(name, block_service(node));
+  context.on_start(name, [name, recovery, &context] {
+    // A hook that is added here runs after the producers have opened.
+    context.on_start(name, [recovery] { return recovery->start(); });
+    return recovery->open();
+  });
+  context.on_stop(name, [recovery] { return recovery->close(); });
+  SampleBoard::of(context).add(
+      recovery.get(),
+      {.labels = {{"service", name}},
+       .read = [recovery](Samples& out, const Labels& labels, int) { recovery->read(out, labels); },
+       .health_name = "saga:" + name,
+       .why_not_ready = [recovery] { return recovery->trouble(); }});
+  return {};
+}
+
+}  // namespace
+
+BeanInfo sql_service_bean() {
+  return {.type = "drom.sqlSagaService", .spec = service_spec, .make = make_service, .aliases = {}};
+}
+
+}  // namespace drom::saga

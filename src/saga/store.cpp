@@ -1,0 +1,249 @@
+#include "saga/store.hpp"
+
+#include "durable/bucket_owner.hpp"
+
+namespace drom::saga {
+namespace {
+
+using durable::integer;
+
+// The two statements share their first ten parameters.
+constexpr const char* kInsert = R"({insert} drom_saga (id, stamp, status, step, steps, signals, runner,
+  last_error, wake_at, ended_at, deadline_at, service, name, correlation, bucket, definition, options,
+  version, created_at)
+VALUES ($1{text}, $2{bigint}, $3{text}, $4{text}, $5{bigint}, $6{bigint}, $7{text}, $8{text},
+  {now} + $9{bigint}, {now} + $10{bigint}, {now} + $11{bigint}, $12{text}, $13{text}, $14{text},
+  $15{bigint}, $16{text}, $17{bytea}, 1, {now}){unless_known})";
+// $11: 1 while the deadline counts.
+constexpr const char* kUpdate = R"(UPDATE drom_saga SET stamp = $2{bigint}, status = $3{text},
+  step = $4{text}, steps = $5{bigint}, signals = $6{bigint}, runner = $7{text}, last_error = $8{text},
+  wake_at = CASE WHEN $11{bigint} = 1 AND ($9{bigint} IS NULL OR deadline_at < {now} + $9{bigint})
+    THEN deadline_at ELSE {now} + $9{bigint} END,
+  deadline_at = CASE WHEN $11{bigint} = 1 THEN deadline_at END, ended_at = {now} + $10{bigint},
+  options = CASE WHEN $10{bigint} IS NULL THEN options END, version = version + 1
+WHERE id = $1{text} AND version = $12{bigint})";
+
+// The random stamp shows that the first statement has won, without a round trip in between.
+constexpr const char* kWon = "FROM drom_saga WHERE id = $1{text} AND stamp = $2{bigint}";
+constexpr const char* kAddStep =
+    "INSERT INTO drom_saga_step (saga_id, seq, step, state, input, changed_at) "
+    "SELECT id, $3{bigint}, $4{text}, $5{text}, $6{bytea}, {now} {won}";
+constexpr const char* kChangeStep =
+    "UPDATE drom_saga_step SET state = $4{text}, attempts = $5{bigint}, doubt = $6{bigint}, "
+    "error = coalesce($7{text}, error), changed_at = {now} "
+    "WHERE saga_id = $1{text} AND seq = $3{bigint} AND EXISTS (SELECT 1 {won})";
+constexpr const char* kEraseInputs =
+    "UPDATE drom_saga_step SET input = NULL WHERE saga_id = $1{text} AND EXISTS (SELECT 1 {won})";
+constexpr const char* kEraseEvents =
+    "DELETE FROM drom_saga_event WHERE service = $3{text} AND name = $4{text} AND "
+    "correlation = $5{text} AND EXISTS (SELECT 1 {won})";
+
+// One statement, so that the row and its steps are of one version.
+constexpr const char* kLoad = R"(SELECT s.service, s.name, s.correlation, s.definition, s.status,
+  s.version, s.runner, s.wake_at - {now}, s.deadline_at - {now}, s.options, s.last_error,
+  t.state, t.attempts, t.doubt, t.targets, t.input, s.steps
+FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0
+WHERE s.id = $1{text} ORDER BY t.seq)";
+
+template <class Enum>
+bool read_name(std::span<const std::string_view> names, const Value& text, Enum& out) {
+  const auto found = std::ranges::find(names, text.raw());
+  if (found != names.end()) out = static_cast<Enum>(found - names.begin());
+  return found != names.end();
+}
+
+// The step that is due, awaited or given up.
+std::string current_step(const Record& record, std::optional<Due> due) {
+  const std::vector<Entry>& entries = record.state.entries;
+  if (due) return record.definition->steps[due->step].name;
+  if (ended(record.state.status) || entries.empty()) return {};
+  for (size_t i = entries.size(); i-- > 0;)
+    if (entries[i].mark == Mark::undo_failed || entries[i].mark == Mark::failed)
+      return record.definition->steps[i].name;
+  return record.definition->steps[entries.size() - 1].name;
+}
+
+}  // namespace
+
+std::string Record::key(Due due) const {
+  // One block can join several times.
+  return id + "/" + (is_block() ? std::to_string(due.step) : definition->steps[due.step].name) +
+         "/" + std::string(name_of(due.call));
+}
+
+Store::Store(sql::Database& database, Clock& clock)
+    : database_(database), syntax_(sql::Syntax::of(database.dialect())), clock_(clock) {}
+
+sql::Command Store::command(const char* text, List params) {
+  std::string& sql = statements_[text];
+  if (sql.empty())
+    sql = durable::statement(syntax_, text,
+                             {{"insert", syntax_.mysql() ? "INSERT IGNORE INTO" : "INSERT INTO"},
+                              {"unless_known", syntax_.mysql() ? "" : " ON CONFLICT DO NOTHING"},
+                              {"won", kWon}});
+  return {sql, std::move(params)};
+}
+
+async<Result<sql::Rows>> Store::query(sql::Command command, UnitOfWork* unit) {
+  Exchange carrier;
+  carrier.unit = unit;
+  co_return co_await sql::run(carrier, database_, std::move(command));
+}
+
+async<Result<std::vector<sql::Rows>>> Store::run(std::vector<sql::Command> commands,
+                                                 UnitOfWork* unit) {
+  Exchange carrier;
+  carrier.unit = unit;
+  co_return co_await sql::execute_all(carrier, database_, std::move(commands));
+}
+
+async<Result<void>> Store::define(DefinitionPtr definition) {
+  const sql::Command insert =
+      command("{insert} drom_saga_definition (hash, steps) VALUES ($1{text}, $2{text}){unless_known}",
+              {definition->hash, definition->text()});
+  const Result<sql::Rows> done = co_await query(insert);
+  if (!done) co_return done.error();
+  definitions_[definition->hash] = definition;
+  co_return Result<void>();
+}
+
+async<Result<DefinitionPtr>> Store::definition(std::string hash, UnitOfWork* unit) {
+  if (definitions_.contains(hash)) co_return definitions_[hash];
+  const sql::Command select =
+      command("SELECT steps FROM drom_saga_definition WHERE hash = $1{text}", {hash});
+  const Result<sql::Rows> found = co_await query(select, unit);
+  if (!found) co_return found.error();
+  auto out = std::make_shared<Definition>();
+  out->hash = hash;
+  const Result<void> read = out->read(found->rows.empty() ? "" : found->rows[0][0].raw());
+  if (!read) co_return read.error();
+  co_return definitions_[hash] = out;
+}
+
+async<Result<Store::Summary>> Store::find(const Address& address, UnitOfWork* unit) {
+  const sql::Command select = command(
+      "SELECT id, status, last_error FROM drom_saga "
+      "WHERE service = $1{text} AND name = $2{text} AND correlation = $3{text}",
+      {address.service, address.name, address.correlation});
+  const Result<sql::Rows> found = co_await query(select, unit);
+  if (!found) co_return found.error();
+  Summary out;
+  for (const List& row : found->rows) out = {row[0].to_text(), row[1].to_text(), row[2].to_text()};
+  co_return out;
+}
+
+async<Result<Record>> Store::load(std::string id, UnitOfWork* unit) {
+  const sql::Command select = command(kLoad, {id});
+  const Result<sql::Rows> found = co_await query(select, unit);
+  if (!found) co_return found.error();
+  if (found->rows.empty()) co_return Error(ErrorKind::rejected, "there is no saga " + id);
+  const List& head = found->rows[0];
+  Record out;
+  out.id = id;
+  out.address = {head[0].to_text(), head[1].to_text(), head[2].to_text()};
+  bool whole = read_name(kStatuses, head[4], out.state.status);
+  out.version = integer(head[5]);
+  out.runner = head[6].to_text();
+  out.state.pause = milliseconds(std::max<int64_t>(integer(head[7]), 0));
+  if (head[7].is_null()) out.state.pause.reset();
+  if (!head[8].is_null()) out.deadline = clock_.steady() + milliseconds(integer(head[8]));
+  out.options = head[9];
+  out.error = head[10].to_text();
+  const auto blocks = std::make_shared<Definition>();
+  for (const List& row : found->rows) {
+    if (row[11].is_null()) break;
+    Entry entry{.attempts = integer(row[12]), .doubt = integer(row[13]) != 0};
+    whole = whole && read_name(kMarks, row[11], entry.mark) &&
+            (row[14].is_null() || blocks->read(row[14].raw()));
+    out.stored.push_back(entry);
+    out.inputs.push_back(row[15]);
+  }
+  out.state.entries = out.stored;
+  Result<DefinitionPtr> steps = DefinitionPtr(blocks);
+  if (!head[3].raw().empty()) steps = co_await definition(head[3].to_text(), unit);
+  if (!steps) co_return steps.error();
+  out.definition = *steps;
+  if (!whole || out.stored.empty() || out.stored.size() > out.definition->steps.size() ||
+      std::ssize(out.stored) != integer(head[16]))
+    co_return Error(ErrorKind::config, "its rows are damaged, or a later version has written them");
+  co_return out;
+}
+
+async<Result<Record>> Store::lock(std::string id, UnitOfWork& unit) {
+  const sql::Command touch = command("UPDATE drom_saga SET stamp = 0 WHERE id = $1{text}", {id});
+  const Result<sql::Rows> locked = co_await query(touch, &unit);
+  if (!locked) co_return locked.error();
+  co_return co_await load(id, &unit);
+}
+
+sql::Command Store::write_head(const Record& record, int64_t stamp) {
+  State state = record.state;
+  const Policy policy;
+  const Machine machine(record.definition->rules, policy, state);
+  std::optional<milliseconds> left;
+  if (record.version == 0 && record.deadline) {
+    left = std::chrono::ceil<milliseconds>(*record.deadline - clock_.steady());
+    state.pause = std::min(*left, state.pause.value_or(*left));
+  }
+  const bool waits = state.status == Status::waiting;
+  List params{record.id,
+              stamp,
+              name_of(state.status),
+              or_null(current_step(record, machine.next())),
+              std::ssize(state.entries),
+              waits ? record.definition->rules[state.entries.size() - 1].signals : 0,
+              or_null(record.runner),
+              or_null(storable(record.error)),
+              or_null(state.pause),
+              ended(state.status) ? Value(0) : Value()};
+  if (record.version > 0) {
+    params.insert(params.end(), {Value(record.deadline ? 1 : 0), Value(record.version)});
+    return command(kUpdate, std::move(params));
+  }
+  const Address& at = record.address;
+  params.insert(params.end(), {or_null(left), at.service, at.name, at.correlation,
+                               durable::bucket_of(record.id), record.definition->hash,
+                               ended(state.status) ? Value() : record.options});
+  return command(kInsert, std::move(params));
+}
+
+std::vector<sql::Command> Store::writes(const Record& record) {
+  const int64_t stamp = new_stamp();
+  std::vector<sql::Command> out;
+  out.push_back(write_head(record, stamp));
+  for (size_t i = 0; i < record.state.entries.size(); ++i) {
+    const Entry& entry = record.state.entries[i];
+    const auto seq = static_cast<int64_t>(i);
+    const bool failed = record.step_error && record.step_error->first == i;
+    if (i >= record.stored.size()) {
+      out.push_back(command(kAddStep, {record.id, stamp, seq, record.definition->steps[i].name,
+                                       name_of(entry.mark), record.inputs[i]}));
+    } else if (failed || entry != record.stored[i]) {
+      out.push_back(command(
+          kChangeStep, {record.id, stamp, seq, name_of(entry.mark), entry.attempts, entry.doubt ? 1 : 0,
+                        failed ? Value(storable(record.step_error->second)) : Value()}));
+    }
+  }
+  if (!ended(record.state.status)) return out;
+  out.push_back(command(kEraseInputs, {record.id, stamp}));
+  const Address& at = record.address;
+  if (record.definition->waits())
+    out.push_back(command(kEraseEvents, {record.id, stamp, at.service, at.name, at.correlation}));
+  return out;
+}
+
+async<Result<bool>> Store::save(Record& record, UnitOfWork* unit) {
+  const Policy policy;
+  if (!record.machine(policy).can_cancel()) record.deadline.reset();
+  if (record.state.status == Status::waiting || record.state.pause != milliseconds(0))
+    record.runner.clear();
+  const Result<std::vector<sql::Rows>> done = co_await run(writes(record), unit);
+  if (!done) co_return done.error();
+  if (done->front().affected == 0) co_return false;
+  ++record.version;
+  record.stored = record.state.entries;
+  record.step_error.reset();
+  co_return true;
+}
+
+}  // namespace drom::saga

@@ -1,0 +1,82 @@
+// Reads and writes single sagas. Every write checks the version that was read, so a version has one
+// successor. A null `unit` means a transaction of its own. Event loop thread only.
+#pragma once
+
+#include <map>
+
+#include "drom/rt/clock.hpp"
+#include "drom/rt/random.hpp"
+#include "saga/definition.hpp"
+#include "saga/tables.hpp"
+
+namespace drom::saga {
+
+struct Address {
+  std::string service, name, correlation;
+};
+
+struct Record {
+  Machine machine(const Policy& policy) { return {definition->rules, policy, state}; }
+  bool is_block() const { return definition->hash.empty(); }
+  std::string key(Due due) const;  // the idempotency key
+
+  std::string id;
+  Address address;
+  DefinitionPtr definition;
+  State state;
+  std::vector<Entry> stored;  // the entries in the table
+  List inputs;                // a stored message for each entry
+  Value options;              // a stored message of headers
+  int64_t version = 0;        // 0: not stored
+  std::string runner;         // the process that makes the next call; empty: none
+  std::optional<SteadyTime> deadline;
+  std::string error;
+  std::optional<std::pair<size_t, std::string>> step_error;  // to be saved
+};
+
+class Store {
+ public:
+  Store(sql::Database& database, Clock& clock);
+
+  sql::Database& database() const { return database_; }
+  const sql::Syntax& syntax() const { return syntax_; }
+  std::string new_id() { return rng_.uuid(); }
+  int64_t new_stamp() { return static_cast<int64_t>(rng_.next() >> 1); }
+  // `text` is a literal with the words of durable::statement(), and {insert} ... {unless_known}.
+  sql::Command command(const char* text, List params);
+  async<Result<sql::Rows>> query(sql::Command command, UnitOfWork* unit = nullptr);
+  async<Result<std::vector<sql::Rows>>> run(std::vector<sql::Command> commands, UnitOfWork* unit);
+
+  async<Result<void>> define(DefinitionPtr definition);
+  async<Result<DefinitionPtr>> definition(std::string hash, UnitOfWork* unit);
+
+  struct Summary {
+    std::string id, status, error;  // all empty: there is no such saga
+  };
+  async<Result<Summary>> find(const Address& address, UnitOfWork* unit);
+  // Errors: `rejected` for an unknown id, `config` for rows that this version cannot read.
+  async<Result<Record>> load(std::string id, UnitOfWork* unit);
+  // As load(), and nobody else can write the saga until the unit ends.
+  async<Result<Record>> lock(std::string id, UnitOfWork& unit);
+  // False: another writer was first, or a new saga's correlation exists. Nothing was written.
+  async<Result<bool>> save(Record& record, UnitOfWork* unit);
+  // What save() runs. The first command changes one row or none, and the others depend on it.
+  std::vector<sql::Command> writes(const Record& record);
+
+ private:
+  sql::Command write_head(const Record& record, int64_t stamp);
+
+  sql::Database& database_;
+  const sql::Syntax& syntax_;
+  Clock& clock_;
+  Rng rng_{entropy_seed()};  // not the engine's: equal seeds must not give equal ids
+  std::map<const char*, std::string> statements_;
+  std::map<std::string, DefinitionPtr> definitions_;
+};
+
+inline Value or_null(const std::string& text) { return text.empty() ? Value() : Value(text); }
+inline Value or_null(std::optional<milliseconds> time) {
+  return time ? Value(time->count()) : Value();
+}
+
+}  // namespace drom::saga

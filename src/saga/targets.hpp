@@ -1,0 +1,31 @@
+// Finds what the keys in a stored definition stand for. A key is the URI of a route, or the place of
+// a target in the route files. So a table can only name what these files declare. Event loop thread.
+#pragma once
+
+#include "drom/spi/build_context.hpp"
+#include "saga/definition.hpp"
+
+namespace drom::saga {
+
+class Targets {
+ public:
+  explicit Targets(BuildContext& context) : context_(context) {}
+
+  // Returns the key to store. `uri` is empty for inline steps. `target` outlives all calls.
+  std::string add(const std::string& place, const std::string& uri, AsyncProcessor* target);
+  // Fails with `config` unless this program has all targets. Call it after the routes are built.
+  Result<void> check(const Definition& definition);
+  // For a key of a checked definition.
+  AsyncProcessor& at(const std::string& key) const { return *known_.at(key); }
+  bool has(const std::string& key) const { return known_.contains(key); }
+bool is_route(const std::string& uri) const;
+
+ private:
+  bool adopt(const std::string& uri);
+
+  BuildContext& context_;
+  std::map<std::string, AsyncProcessor*> known_;
+  std::vector<DynamicTarget> adopted_;  // routes that only older definitions call
+};
+
+}  // namespace drom::saga
