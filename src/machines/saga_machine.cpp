@@ -78,7 +78,9 @@ void Machine::failed(const Failure& failure, uint64_t dice) {
 void Machine::action_failed(const Failure& failure, uint64_t dice) {
   Entry& entry = s_.entries.back();
   const Rule& rule = rules_[s_.entries.size() - 1];
-  entry.doubt = !rule.local && !failure.settled && (entry.doubt || !failure.no_effect);
+  // A compensation is safer than trust in the target's keys, where there can be one.
+  const bool settled = rule.forward_only && failure.settled;
+  entry.doubt = !rule.local && !settled && (entry.doubt || !failure.no_effect);
   const bool unsettled = rule.forward_only && !rule.local && (failure.temporary || entry.doubt);
   if (past_return() || unsettled) {
     if (entry.attempts < policy_.attempts_max) return pause(entry, failure, dice);

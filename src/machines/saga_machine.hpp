@@ -25,8 +25,9 @@ enum class Mark : uint8_t { intended, done, refused, undone, undo_failed, comple
 
 // The stored names, in the order of the enumerations.
 inline constexpr std::string_view kStatuses[] = {
-    "running",   "waiting",     "completing", "compensating", "completion_failed", "compensation_failed",
-    "completed", "compensated", "abandoned"};
+    "running",      "waiting",           "completing",
+    "compensating", "completion_failed", "compensation_failed",
+    "completed",    "compensated",       "abandoned"};
 inline constexpr std::string_view kMarks[] = {"intended",    "done",      "refused", "undone",
                                               "undo_failed", "completed", "failed"};
 inline std::string_view name_of(Status status) { return kStatuses[static_cast<size_t>(status)]; }

@@ -6,7 +6,8 @@ namespace drom::saga {
 namespace {
 
 // A step joins without reading the others. $3 is its timeout, $4 the limit of steps.
-constexpr const char* kJoin = R"(UPDATE drom_saga SET stamp = $2{bigint}, version = version + 1, steps = steps + 1,
+constexpr const char* kJoin =
+    R"(UPDATE drom_saga SET stamp = $2{bigint}, version = version + 1, steps = steps + 1,
   wake_at = CASE WHEN wake_at IS NULL OR wake_at > {now} + $3{bigint} THEN {now} + $3{bigint} ELSE wake_at END,
   deadline_at = CASE WHEN deadline_at IS NULL OR deadline_at > {now} + $3{bigint}
     THEN {now} + $3{bigint} ELSE deadline_at END
@@ -34,7 +35,10 @@ class BlockSaga final : public Saga {
  public:
   // A new saga. It is stored with its first step.
   BlockSaga(Node& node, std::string route)
-      : node_(node), id_(node.store.new_id()), route_(std::move(route)), hold_(std::make_shared<Hold>(node, id_)) {}
+      : node_(node),
+        id_(node.store.new_id()),
+        route_(std::move(route)),
+        hold_(std::make_shared<Hold>(node, id_)) {}
   BlockSaga(Node& node, std::string route, std::string id)
       : node_(node), id_(std::move(id)), route_(std::move(route)), stored_(true) {}
 
@@ -45,14 +49,18 @@ class BlockSaga final : public Saga {
   // Not in the caller's transaction: a rollback does not undo the calls that the block has made.
   async<Result<void>> enlist(const SagaStep& step, Object options, const Exchange& by) override {
     if (decided()) co_return too_late("begin", status_);
-    if ((step.compensation && !node_.targets.has(step.compensation_key)) || (step.completion && !node_.targets.has(step.completion_key)))
-co_return saga_error("the block has another saga service than the saga that it joins", "give both the same sagaService");
-if (holds_the_writer(by))
-      co_return Error(ErrorKind::config, "a saga block cannot begin inside an open SQLite transaction",
+    if ((step.compensation && !node_.targets.has(step.compensation_key)) ||
+        (step.completion && !node_.targets.has(step.completion_key)))
+      co_return saga_error("the block has another saga service than the saga that it joins",
+                           "give both the same sagaService");
+    if (holds_the_writer(by))
+      co_return Error(ErrorKind::config,
+                      "a saga block cannot begin inside an open SQLite transaction",
                       "put it before the first SQL step, or use a saga with named steps");
     const Result<Value> input = store_options(options);
     if (!input) co_return input.error();
-    const Result<std::vector<sql::Rows>> done = co_await node_.store.run(joining(step, *input), nullptr);
+    const Result<std::vector<sql::Rows>> done =
+        co_await node_.store.run(joining(step, *input), nullptr);
     if (!done) co_return done.error();
     stored_ = true;
     if (step.timeout) node_.look_at(node_.shard.clock.steady() + *step.timeout);
@@ -62,7 +70,8 @@ if (holds_the_writer(by))
     if (std::ssize(saga->stored) >= node_.options.steps_max)
       co_return saga_error("the saga has " + std::to_string(saga->stored.size()) + " steps",
                            "raise maxSteps of the saga service");
-    co_return too_late("begin", undecided(saga->state.status) ? Status::compensating : saga->state.status);
+    co_return too_late("begin",
+                       undecided(saga->state.status) ? Status::compensating : saga->state.status);
   }
 
   async<Result<void>> end(SagaOutcome outcome, const Exchange& by) override {
@@ -122,7 +131,8 @@ if (holds_the_writer(by))
   std::vector<sql::Command> joining(const SagaStep& step, const Value& input) {
     Store& store = node_.store;
     const auto definition = std::make_shared<Definition>();
-    definition->add({step.route + "/" + step.id, {"", step.compensation_key, step.completion_key}}, {});
+    definition->add({step.route + "/" + step.id, {"", step.compensation_key, step.completion_key}},
+                    {});
     std::vector<sql::Command> out;
     if (!stored_) {
       Record record;
@@ -133,8 +143,10 @@ if (holds_the_writer(by))
       out = store.writes(record);
     }
     const int64_t stamp = store.new_stamp();
-    out.push_back(store.command(kJoin, {id_, stamp, or_null(step.timeout), node_.options.steps_max}));
-    out.push_back(store.command(kAddBlock, {id_, stamp, definition->steps[0].name, definition->text(), input}));
+    out.push_back(
+        store.command(kJoin, {id_, stamp, or_null(step.timeout), node_.options.steps_max}));
+    out.push_back(store.command(
+        kAddBlock, {id_, stamp, definition->steps[0].name, definition->text(), input}));
     return out;
   }
 

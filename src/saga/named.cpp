@@ -24,7 +24,7 @@ void report(Exchange& exchange, const Store::Summary& saga) {
   headers.set(kStatusHeader, saga.status);
   headers.erase(kErrorHeader);
   // An error text can name internal hosts, so no producer and no reply sends it by itself.
-  if (!saga.error.empty()) headers.set(kErrorHeader, storable(saga.error), HeaderOrigin::parameter);
+  if (!saga.error.empty()) headers.set(kErrorHeader, saga.error, HeaderOrigin::parameter);
 }
 
 class NamedSaga final : public AsyncProcessor {
@@ -49,7 +49,8 @@ class NamedSaga final : public AsyncProcessor {
  private:
   Result<Record> first_record(const Exchange& exchange, const Scope& scope) const {
     if (!independent_ && attached<Saga>(exchange))
-      return saga_error("the named saga '" + name_ + "' cannot join another saga", "give it propagation REQUIRES_NEW");
+      return saga_error("the named saga '" + name_ + "' cannot join another saga",
+                        "give it propagation REQUIRES_NEW");
     const Result<Value> correlation = correlation_->evaluate(exchange, scope.eval());
     if (!correlation) return correlation.error();
     Record out;
@@ -83,7 +84,8 @@ class NamedSaga final : public AsyncProcessor {
     if (!*fresh) {
       const Result<Store::Summary> known = co_await node_.store.find(record.address, exchange.unit);
       if (!known) co_return known.error();
-      if (known->id.empty()) co_return Error(ErrorKind::transient, "another process is starting the same saga");
+      if (known->id.empty())
+        co_return Error(ErrorKind::transient, "another process is starting the same saga");
       exchange.properties.set("CamelDuplicateMessage", true);
       report(exchange, *known);
       co_return Result<void>();
@@ -92,7 +94,8 @@ class NamedSaga final : public AsyncProcessor {
     if (record.state.status == Status::completed && run->result) {
       exchange.message = std::move(run->result->message);
       exchange.variables = std::move(run->result->variables);
-      for (auto& [name, value] : run->result->properties) exchange.properties.set(name, std::move(value));
+      for (auto& [name, value] : run->result->properties)
+        exchange.properties.set(name, std::move(value));
     }
     report(exchange, {record.id, std::string(name_of(record.state.status)), record.error});
     co_return Result<void>();
@@ -131,7 +134,8 @@ class Nudge final : public DeferredAction {
 
 }  // namespace
 
-Result<Object> evaluate(const OptionExpressions& options, const Exchange& exchange, const Scope& scope) {
+Result<Object> evaluate(const OptionExpressions& options, const Exchange& exchange,
+                        const Scope& scope) {
   Object out;
   for (const auto& [key, expression] : options) {
     Result<Value> value = expression->evaluate(exchange, scope.eval());
@@ -141,10 +145,12 @@ Result<Object> evaluate(const OptionExpressions& options, const Exchange& exchan
   return out;
 }
 
-Step make_named_saga(const StepSpec& spec, const Config& config, OptionExpressions options, BuildContext& context) {
+Step make_named_saga(const StepSpec& spec, const Config& config, OptionExpressions options,
+                     BuildContext& context) {
   const Result<Node*> node = durable_service(config, context);
   if (!node) {
-    context.diagnostics().error("E0502", config.where("sagaService"), node.error().what, node.error().hint);
+    context.diagnostics().error("E0502", config.where("sagaService"), node.error().what,
+                                node.error().hint);
     return Step();
   }
   context.joins((*node)->store.database().name(), config.where());
@@ -182,8 +188,9 @@ async<Result<void>> compensate(Node& node, Signal signal, Exchange& exchange) {
   const Result<Store::Summary> saga = co_await node.store.find(at, exchange.unit);
   if (!saga) co_return saga.error();
   if (saga->id.empty())
-    co_return Error(ErrorKind::transient, "no saga '" + at.name + "' has this correlation",
-                    "the message can have overtaken the one that starts the saga; deliver it again");
+    co_return Error(
+        ErrorKind::transient, "no saga '" + at.name + "' has this correlation",
+        "the message can have overtaken the one that starts the saga; deliver it again");
   const Decision decision = [&node](Record& record) {
     record.error = "a message has asked for the compensation";
     return undecided(record.state.status) && record.machine(node.options.policy).cancel();

@@ -13,10 +13,12 @@ inline constexpr std::string_view kStatusHeader = "SagaStatus";
 inline constexpr const char* kCompleteEvent = "complete";
 
 using OptionExpressions = std::vector<std::pair<std::string, ExpressionPtr>>;
-Result<Object> evaluate(const OptionExpressions& options, const Exchange& exchange, const Scope& scope);
+Result<Object> evaluate(const OptionExpressions& options, const Exchange& exchange,
+                        const Scope& scope);
 
 // `config` is that of the step `saga`.
-Step make_named_saga(const StepSpec& spec, const Config& config, OptionExpressions options, BuildContext& context);
+Step make_named_saga(const StepSpec& spec, const Config& config, OptionExpressions options,
+                     BuildContext& context);
 
 // The service that the option sagaService names, or the only durable one.
 Result<Node*> durable_service(const Config& config, BuildContext& context);

@@ -33,9 +33,9 @@ void Node::committed(const Record& record) {
   if (state.status == Status::compensated) ++counts.compensated;
   if (!parked(state.status)) return;
   ++counts.failed;
-  shard.log.error(record.address.name, "saga " + record.id + " is parked as " +
-                                           std::string(name_of(state.status)) + ": " + record.error +
-                                           " (mend the cause, then use `drom saga retry`)");
+  shard.log.error(record.address.name,
+                  "saga " + record.id + " is parked as " + std::string(name_of(state.status)) +
+                      ": " + record.error + " (mend the cause, then use `drom saga retry`)");
 }
 
 bool Node::time_out(Record& record) {

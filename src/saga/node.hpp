@@ -42,8 +42,8 @@ struct Node : std::enable_shared_from_this<Node> {
   Store store;
   Targets targets;
   durable::BucketOwner owner;
-  std::map<std::string, DefinitionPtr> named;     // the definitions for new sagas
-  std::unordered_map<std::string, size_t> held;  // the number of Hold objects, by saga id
+  std::map<std::string, DefinitionPtr> named;            // the definitions for new sagas
+  std::unordered_map<std::string, size_t> held;          // the number of Hold objects, by saga id
   std::set<std::pair<std::string, std::string>> events;  // saga and event that routes signal
   SteadyTime next_look = SteadyTime::max();
   struct {

@@ -1,5 +1,7 @@
 #include "saga/operate.hpp"
 
+#include "outbox/table/message.hpp"
+
 namespace drom::saga {
 namespace {
 
@@ -17,40 +19,59 @@ async<Result<sql::Rows>> select(Store& store, sql::Command command) {
 async<Result<Object>> head_of(Store& store, const std::string& which) {
   const size_t slash = which.find('/');
   const sql::Command command = store.command(
-      "SELECT id, service, name, correlation, definition, status, step, last_error, runner, "
+      "SELECT id, service, name, correlation, definition, status, step, last_error, runner, version, "
       "created_at, wake_at, deadline_at, ended_at FROM drom_saga "
       "WHERE id = $1{text} OR (name = $2{text} AND correlation = $3{text})",
       {which, which.substr(0, slash), slash == std::string::npos ? "" : which.substr(slash + 1)});
   const Result<sql::Rows> found = co_await select(store, command);
   if (!found) co_return found.error();
   if (found->rows.size() == 1) co_return found->object(0);
-  co_return Error(ErrorKind::rejected,
-                  (found->rows.empty() ? "there is no saga " : "several services have a saga ") + which,
-                  "`drom saga list` shows the ids");
+  co_return Error(
+      ErrorKind::rejected,
+      (found->rows.empty() ? "there is no saga " : "several services have a saga ") + which,
+      "`drom saga list` shows the ids");
+}
+
+// A saga that cannot be read keeps every process from starting, so it must be possible to end it.
+Record stand_in(const Object& head) {
+  Record out;
+  out.id = head.find("id")->to_text();
+  out.version = durable::integer(*head.find("version"));
+  out.definition = std::make_shared<Definition>();
+  if (!head.find("ended_at")->is_null()) out.state.status = Status::abandoned;
+  return out;
 }
 
 Error not_allowed(const std::string& verb, const Record& record) {
-  const char* hint = verb == "retry" ? "only a parked saga can be retried" : "its outcome is decided";
-  if (verb == "compensate" && undecided(record.state.status)) hint = "it has reached a forwardOnly step";
+  const char* hint =
+      verb == "retry" ? "only a parked saga can be retried" : "its outcome is decided";
+  if (verb == "compensate" && undecided(record.state.status))
+    hint = "it has reached a forwardOnly step";
   return {ErrorKind::rejected,
-          "cannot " + verb + " the saga " + record.id + ", which is " + std::string(name_of(record.state.status)), hint};
+          "cannot " + verb + " the saga " + record.id + ", which is " +
+              std::string(name_of(record.state.status)),
+          hint};
 }
 
 }  // namespace
 
 async<Result<sql::Rows>> count(Store& store) {
-  return select(store, store.command(
-      "SELECT name, nullif(definition, '') AS definition, status, count(*) AS sagas, "
-      "min(created_at) AS oldest_at, min(wake_at) AS due_at FROM drom_saga AS s "
-      "GROUP BY s.name, s.definition, s.status ORDER BY 1, 2, 3", {}));
+  return select(
+      store,
+      store.command("SELECT name, nullif(definition, '') AS definition, status, count(*) AS sagas, "
+                    "min(created_at) AS oldest_at, min(wake_at) AS due_at FROM drom_saga AS s "
+                    "GROUP BY s.name, s.definition, s.status ORDER BY 1, 2, 3",
+                    {}));
 }
 
 async<Result<sql::Rows>> list(Store& store, Filter filter) {
-  return select(store, store.command(
-      "SELECT id, name, correlation, status, step, created_at, last_error FROM drom_saga "
-      "WHERE name = coalesce($1{text}, name) AND (status = $2{text} OR ($2{text} IS NULL AND ended_at IS NULL)) "
-      "ORDER BY created_at, id LIMIT $3{bigint}",
-      {or_null(filter.name), or_null(filter.status), filter.limit}));
+  return select(
+      store,
+      store.command(
+          "SELECT id, name, correlation, status, step, created_at, last_error FROM drom_saga "
+          "WHERE name = coalesce($1{text}, name) AND (status = $2{text} OR ($2{text} IS NULL AND ended_at IS NULL)) "
+          "ORDER BY created_at, id LIMIT $3{bigint}",
+          {or_null(filter.name), or_null(filter.status), filter.limit}));
 }
 
 async<Result<Value>> show(Store& store, std::string which) {
@@ -59,12 +80,15 @@ async<Result<Value>> show(Store& store, std::string which) {
   const Result<Record> record = co_await store.load(out->find("id")->to_text(), nullptr);
   if (!record) co_return record.error();
   static constexpr std::pair<const char*, const char*> kParts[] = {
-      {"steps", "SELECT step, state, attempts, error, changed_at FROM drom_saga_step "
-                "WHERE saga_id = $1{text} AND seq >= 0 ORDER BY seq"},
-      {"signals", "SELECT e.event, e.message_id, e.created_at FROM drom_saga AS s JOIN drom_saga_event AS e "
-                  "USING (name, correlation, service) WHERE s.id = $1{text} ORDER BY e.created_at"},
-      {"operator", "SELECT step AS verb, error AS note, changed_at FROM drom_saga_step "
-                   "WHERE saga_id = $1{text} AND seq < 0 ORDER BY seq DESC"}};
+      {"steps",
+       "SELECT step, state, attempts, error, changed_at FROM drom_saga_step "
+       "WHERE saga_id = $1{text} AND seq >= 0 ORDER BY seq"},
+      {"signals",
+       "SELECT e.event, e.message_id, e.created_at FROM drom_saga AS s JOIN drom_saga_event AS e "
+       "USING (name, correlation, service) WHERE s.id = $1{text} ORDER BY e.created_at"},
+      {"operator",
+       "SELECT step AS verb, error AS note, changed_at FROM drom_saga_step "
+       "WHERE saga_id = $1{text} AND seq < 0 ORDER BY seq DESC"}};
   for (const auto& part : kParts) {
     const sql::Command command = store.command(part.second, {record->id});
     const Result<sql::Rows> found = co_await select(store, command);
@@ -89,20 +113,24 @@ async<Result<Status>> repair(Store& store, std::string which, std::string verb, 
   if (!head) co_return head.error();
   UnitOfWork unit;
   Result<Record> record = co_await store.lock(head->find("id")->to_text(), unit);
+  if (!record && record.error().kind == ErrorKind::config && verb == "abandon")
+    record = stand_in(*head);
   if (!record) co_return record.error();
   const Policy policy;
   Machine machine = record->machine(policy);
-  const bool allowed = (verb == "retry" && machine.retry()) || (verb == "compensate" && machine.cancel()) ||
+  const bool allowed = (verb == "retry" && machine.retry()) ||
+                       (verb == "compensate" && machine.cancel()) ||
                        (verb == "abandon" && machine.abandon());
   if (!allowed) co_return not_allowed(verb, *record);
   if (verb == "compensate") record->error = "compensated " + note;
   record->runner.clear();
   const Result<bool> saved = co_await store.save(*record, &unit);
   if (!saved) co_return saved.error();
+  if (!*saved) co_return Error(ErrorKind::transient, "the saga has changed meanwhile", "try again");
   const sql::Command remember = store.command(
       "INSERT INTO drom_saga_step (saga_id, seq, step, state, error, changed_at) "
       "VALUES ($1{text}, $2{bigint}, $3{text}, 'operator', $4{text}, {now})",
-      {record->id, -record->version, verb, storable(note)});
+      {record->id, -record->version, verb, outbox::storable_error(note)});
   const Result<sql::Rows> noted = co_await store.query(remember, &unit);
   if (!noted) co_return noted.error();
   const Result<void> committed = co_await unit.commit();

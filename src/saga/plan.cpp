@@ -22,17 +22,22 @@ ConfigSpec step_spec() {
       "crash. The action is an endpoint, or `steps`.";
   spec.options = {
       required_option("name", text, "Names the step in the tables and in idempotency keys."),
-      option("action", text, "The endpoint that does the work.", "", "direct:charge"),
-      option("compensation", text, "The endpoint that undoes the action.", "", "direct:refund"),
+      option("action", text, "The endpoint that does the work."),
+      option("compensation", text, "The endpoint that undoes the action."),
       option("completion", text, "The endpoint that is called when the whole saga has succeeded."),
-      option("transacted", boolean, "Commits the SQL and outbox rows of each call with the state of the saga.", "false"),
-      option("singleCall", boolean,
-             "The action has no effect but one call, so a certain refusal needs no compensation. By "
-             "default true if `action` is not a route."),
-      option("forwardOnly", boolean, "The action cannot be undone; after it the saga only goes forward.", "false"),
-      bounded(option("maxAttempts", integer,
-                     "Attempts of the action at temporary errors. By default 1, and with `transacted` "
-                     "the maxRetryAttempts of the service."), 1, INT32_MAX)};
+      option("transacted", boolean,
+             "Commits the SQL and outbox rows of each call with the state of the saga.", "false"),
+      option(
+          "singleCall", boolean,
+          "The action has no effect but one call, so a certain refusal needs no compensation. By "
+          "default true if `action` is not a route."),
+      option("forwardOnly", boolean,
+             "The action cannot be undone; after it the saga only goes forward.", "false"),
+      bounded(
+          option("maxAttempts", integer,
+                 "Attempts of the action at temporary errors. By default 1, and with `transacted` "
+                 "the maxRetryAttempts of the service."),
+          1, INT32_MAX)};
   spec.steps = StepsRule::optional;
   spec.example = kExample;
   return spec;
@@ -45,10 +50,14 @@ ConfigSpec wait_spec() {
   spec.title = "Saga wait";
   spec.doc = "Lets a saga that has a name wait in its database, for saga:signal or for a time.";
   spec.options = {
-      required_option("name", text, "The event of the signal, and the variable that gets its body."),
-      bounded(option("count", integer, "How many signals with different messageId it takes.", "1"), 1, kSignalsMax),
-      bounded(option("timeout", duration, "How long it waits; by default without limit."), 1, kTimeoutMax.count()),
-      enum_option("onTimeout", {"compensate", "continue"}, "What the saga does at the timeout.", "compensate")};
+      required_option("name", text,
+                      "The event of the signal, and the variable that gets its body."),
+      bounded(option("count", integer, "How many signals with different messageId it takes.", "1"),
+              1, kSignalsMax),
+      bounded(option("timeout", duration, "How long it waits; by default without limit."), 1,
+              kTimeoutMax.count()),
+      enum_option("onTimeout", {"compensate", "continue"}, "What the saga does at the timeout.",
+                  "compensate")};
   spec.example = kExample;
   return spec;
 }
@@ -60,7 +69,8 @@ class Reader {
 
   Plan read(const StepSpec& saga, const Config& config) {
     check(config);
-    if (config.has("compensation") || config.has("completion")) add_calls("saga", saga, config, {}, {});
+    if (config.has("compensation") || config.has("completion"))
+      add_calls("saga", saga, config, {}, {});
     for (const StepSpec& step : saga.steps) {
       if (is_disabled(step, context_)) continue;
       if (step.name == "sagaStep") {
@@ -88,11 +98,14 @@ class Reader {
   }
 
   void check(const Config& config) {
-    if (!is_name(name_)) refuse(config.where("name"), "'" + name_ + "' cannot name a saga", kNameHint);
+    if (!is_name(name_))
+      refuse(config.where("name"), "'" + name_ + "' cannot name a saga", kNameHint);
     if (!config.has("correlation"))
-      context_.diagnostics().error("E0503", config.where(), "a saga with a name needs `correlation`",
-                                   "give the key by which a duplicate is known, such as the order id");
-    if (!config.text("propagation").starts_with("REQUIRE") || config.has("joinId") || config.has("joinRoutes"))
+      context_.diagnostics().error(
+          "E0503", config.where(), "a saga with a name needs `correlation`",
+          "give the key by which a duplicate is known, such as the order id");
+    if (!config.text("propagation").starts_with("REQUIRE") || config.has("joinId") ||
+        config.has("joinRoutes"))
       refuse(config.where("propagation"), "a saga with a name joins no other saga",
              "remove propagation, joinId and joinRoutes; messages reach it by saga:signal");
   }
@@ -100,7 +113,8 @@ class Reader {
   void add_step(const StepSpec& spec, const Config& config) {
     const std::string& name = config.text("name");
     Rule rule{.local = config.flag("transacted"), .forward_only = config.flag("forwardOnly")};
-    rule.single_call = config.has("singleCall") ? config.flag("singleCall")
+    rule.single_call = config.has("singleCall")
+                           ? config.flag("singleCall")
                            : config.has("action") && !node_.targets.is_route(config.text("action"));
     if (rule.local) rule.attempts_max = node_.options.policy.attempts_max;
     if (config.has("maxAttempts")) rule.attempts_max = config.integer("maxAttempts");
@@ -116,18 +130,24 @@ class Reader {
     add_calls(name, spec, config, std::move(action), rule);
   }
 
-  void add_calls(const std::string& name, const StepSpec& spec, const Config& config, std::string action, const Rule& rule) {
-    add({name, {std::move(action), endpoint(name, "compensation", spec, config, rule),
-                endpoint(name, "completion", spec, config, rule)}}, rule, config);
+  void add_calls(const std::string& name, const StepSpec& spec, const Config& config,
+                 std::string action, const Rule& rule) {
+    add({name,
+         {std::move(action), endpoint(name, "compensation", spec, config, rule),
+          endpoint(name, "completion", spec, config, rule)}},
+        rule, config);
   }
 
   void add_wait(const Config& config) {
-    Rule rule{.signals = config.integer("count"), .goes_on = config.text("onTimeout") == "continue"};
+    Rule rule{.signals = config.integer("count"),
+              .goes_on = config.text("onTimeout") == "continue"};
     if (config.has("timeout")) rule.timeout = config.duration("timeout");
     if (config.given("onTimeout") && !rule.timeout)
-      refuse(config.where("onTimeout"), "'onTimeout' has no effect without a timeout", "set `timeout`");
+      refuse(config.where("onTimeout"), "'onTimeout' has no effect without a timeout",
+             "set `timeout`");
     if (forward_ && rule.timeout && !rule.goes_on)
-      refuse(config.where("timeout"), "a saga cannot be compensated after a forwardOnly step", "set `onTimeout: continue`");
+      refuse(config.where("timeout"), "a saga cannot be compensated after a forwardOnly step",
+             "set `onTimeout: continue`");
     add({config.text("name")}, rule, config);
   }
 
@@ -152,13 +172,15 @@ class Reader {
     return target(step + "/" + role, config.text(role), {to}, rule);
   }
 
-  std::string target(const std::string& place, const std::string& uri, const std::vector<StepSpec>& steps, const Rule& rule) {
+  std::string target(const std::string& place, const std::string& uri,
+                     const std::vector<StepSpec>& steps, const Rule& rule) {
     context_.begin_unit(rule.local ? BuildContext::Unit::own : BuildContext::Unit::none);
     context_.joins(node_.store.database().name(), steps[0].where);
     plan_.calls.push_back(context_.build_pipeline(steps));
     context_.end_unit();
     // A step that becomes transacted, or ceases to be, is another target for older sagas.
-    return node_.targets.add(name_ + "/" + place + (rule.local ? " (transacted)" : ""), uri, plan_.calls.back().get());
+    return node_.targets.add(name_ + "/" + place + (rule.local ? " (transacted)" : ""), uri,
+                             plan_.calls.back().get());
   }
 
   Node& node_;
@@ -172,8 +194,9 @@ class Reader {
 Step misplaced(const StepSpec& spec, const Config&, BuildContext& context) {
   // The children of a saga with a wrong option come here too.
   if (!context.diagnostics().has_errors())
-    context.diagnostics().error("E0505", spec.where, "'" + spec.name + "' is not in a saga with a name",
-                                "put it directly in the `steps` of a saga with `name` and `correlation`");
+    context.diagnostics().error(
+        "E0505", spec.where, "'" + spec.name + "' is not in a saga with a name",
+        "put it directly in the `steps` of a saga with `name` and `correlation`");
   return Step();
 }
 

@@ -42,9 +42,12 @@ Result<void> check_waits(const Node& node, const Record& saga) {
   for (size_t i = 0; i < saga.definition->steps.size(); ++i) {
     const Rule& rule = saga.definition->rules[i];
     const std::string& name = saga.definition->steps[i].name;
-    if (rule.signals == 0 || rule.goes_on || node.events.contains({saga.address.name, name})) continue;
-    if (current == node.named.end() || std::ranges::count(current->second->steps, name, &StepText::name) == 0)
-      return Error(ErrorKind::config, "its step '" + name + "' waits for a signal that these routes do not send",
+    if (rule.signals == 0 || rule.goes_on || node.events.contains({saga.address.name, name}))
+      continue;
+    if (current == node.named.end() ||
+        std::ranges::count(current->second->steps, name, &StepText::name) == 0)
+      return Error(ErrorKind::config,
+                   "its step '" + name + "' waits for a signal that these routes do not send",
                    "keep that saga:signal, with retired=true, until these sagas have ended");
   }
   return {};
@@ -54,9 +57,10 @@ Result<void> check_waits(const Node& node, const Record& saga) {
 
 Recovery::Recovery(Node& node)
     : node_(node),
-      due_sql_(durable::statement(node.store.syntax(), kDue,
-                                  {{"mine", node.store.syntax().in_ids("bucket", "$3")},
-                                   {"alive", durable::is_alive(node.store.syntax(), "$5", "s.runner")}})),
+      due_sql_(durable::statement(
+          node.store.syntax(), kDue,
+          {{"mine", node.store.syntax().in_ids("bucket", "$3")},
+           {"alive", durable::is_alive(node.store.syntax(), "$5", "s.runner")}})),
       loop_(node.shard.io, node.shard.clock, node.shard.log) {}
 
 async<Result<void>> Recovery::open() {
@@ -77,17 +81,20 @@ async<Result<void>> Recovery::check_open_sagas() {
     const Result<Record> saga = co_await node_.store.load(row[0].to_text(), nullptr);
     Result<void> fit = saga ? node_.targets.check(*saga->definition) : saga.error();
     if (fit) fit = check_waits(node_, *saga);
-if (fit) continue;
-    fit.error().what = "cannot finish the open saga " + row[0].to_text() + " of '" + row[1].to_text() +
-                       "' (" + row[2].to_text() + " of its kind): " + fit.error().what;
+    if (fit) continue;
+    if (fit.error().kind == ErrorKind::config && !saga)
+      fit.error().hint = "use the version that began it, or end it with `drom saga abandon`";
+    fit.error().what = "cannot finish the open saga " + row[0].to_text() + " of '" +
+                       row[1].to_text() + "' (" + row[2].to_text() +
+                       " of its kind): " + fit.error().what;
     co_return fit;
   }
   co_return Result<void>();
 }
 
 async<Result<void>> Recovery::start() {
-if (loop_.empty()) loop_.spawn("saga", loop());
-co_return Result<void>();
+  if (loop_.empty()) loop_.spawn("saga", loop());
+  co_return Result<void>();
 }
 
 async<> Recovery::close() {
@@ -127,22 +134,24 @@ async<Result<void>> Recovery::look() {
   Store& store = node_.store;
   const auto look_in = [this](const Value& ms) {
     if (integer(ms) > 0)
-      node_.next_look = std::min(node_.next_look, node_.shard.clock.steady() + milliseconds(integer(ms)));
+      node_.next_look =
+          std::min(node_.next_look, node_.shard.clock.steady() + milliseconds(integer(ms)));
   };
   // The next alarm is read first, so none falls between the two statements.
   const sql::Command select_next = store.command(kNext, {node_.options.service});
   const Result<sql::Rows> next = co_await store.query(select_next);
   if (!next) co_return next.error();
   for (const List& row : next->rows) look_in(row[0]);
-  const sql::Command select_due{
-      due_sql_,
-      {node_.options.service, node_.owner.id(), sql::id_list(store.syntax().dialect, node_.owner.serving()),
-       2 * node_.options.lease.count(), node_.owner.resource(), limit()}};
+  const sql::Command select_due{due_sql_,
+                                {node_.options.service, node_.owner.id(),
+                                 sql::id_list(store.syntax().dialect, node_.owner.serving()),
+                                 2 * node_.options.lease.count(), node_.owner.resource(), limit()}};
   const Result<sql::Rows> due = co_await store.query(select_due);
   if (!due) co_return due.error();
   for (const List& row : due->rows) {
     look_in(row[3]);
-    const bool under_way = row[2].raw() == node_.owner.id() && node_.held.contains(row[0].to_text());
+    const bool under_way =
+        row[2].raw() == node_.owner.id() && node_.held.contains(row[0].to_text());
     // A deadline does not wait for a call that hangs.
     if (!under_way || row[3].to_int().value_or(1) <= 0) resume(row);
   }
@@ -173,7 +182,8 @@ async<> Recovery::drive(Version saga) {
   if (unfit_.size() >= kUnfitMax) unfit_.clear();
   if (error.kind == ErrorKind::config || error.kind == ErrorKind::data) unfit_.insert(saga);
   if (std::exchange(last_warning_, error.what) != error.what)
-    node_.shard.log.warn(node_.options.service, "saga " + saga.first + " cannot go on here: " + error.message());
+    node_.shard.log.warn(node_.options.service,
+                         "saga " + saga.first + " cannot go on here: " + error.message());
 }
 
 async<Result<void>> Recovery::chores() {
@@ -188,7 +198,8 @@ async<Result<void>> Recovery::chores() {
   if (!counted) co_return counted.error();
   census_ = std::move(counted->rows);
   // These statements read all open sagas, so they get a twentieth of the time at most.
-  chores_at_ = begin + std::max<nanoseconds>(node_.options.lease / 2, 20 * (node_.shard.clock.steady() - begin));
+  chores_at_ = begin + std::max<nanoseconds>(node_.options.lease / 2,
+                                             20 * (node_.shard.clock.steady() - begin));
   if (!node_.owner.holds(0)) co_return Result<void>();
   const sql::Command drop =
       store.command(kDropSignals, {node_.options.service, node_.options.keep_signals.count()});
@@ -245,7 +256,8 @@ void Recovery::read(Samples& out, const Labels& labels) const {
        {"drom_saga_failed_total", "Sagas with a call that was given up.", counts.failed},
        {"drom_saga_timeouts_total", "Sagas whose timeout passed.", counts.timeouts},
        {"drom_saga_retries_total", "Repeated calls.", counts.retries},
-       {"drom_saga_recovered_total", "Sagas that were taken up after an interruption.", counts.recovered},
+       {"drom_saga_recovered_total", "Sagas that were taken up after an interruption.",
+        counts.recovered},
        {"drom_saga_conflicts_total", "Commits that lost the version check.", counts.conflicts},
        {"drom_saga_signals_dropped_total", "Signals that found no open saga.", counts.dropped}});
 }

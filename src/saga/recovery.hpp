@@ -38,7 +38,7 @@ class Recovery {
   std::string due_sql_;
   TaskGroup loop_;
   std::set<Version> running_;
-  std::set<Version> unfit_;  // for this process; passed over, so that they block no others
+  std::set<Version> unfit_;   // for this process; passed over, so that they block no others
   std::vector<List> census_;  // name, status, count, age, lag
   SteadyTime chores_at_{};
   std::string trouble_, last_warning_;

@@ -36,7 +36,8 @@ class ClosedSaga final : public Saga {
 void fail_if_cut_short(Exchange& exchange) {
   if (exchange.failed()) return;
   if (exchange.handled) {
-    exchange.fail(exchange.caught ? *exchange.caught : Error(ErrorKind::rejected, "an error was handled"));
+    exchange.fail(exchange.caught ? *exchange.caught
+                                  : Error(ErrorKind::rejected, "an error was handled"));
   } else if (exchange.properties.find("CamelRollbackOnly") ||
              (exchange.unit && exchange.unit->rollback_only())) {
     exchange.fail(Error(ErrorKind::rejected, "the transaction was marked for rollback"));
@@ -46,7 +47,8 @@ void fail_if_cut_short(Exchange& exchange) {
 Failure failure_of(const Error& error, const CallRecord& calls, const Rule& rule) {
   const bool barred = is_refusal(error);
   // Most producers keep no record. A step that cannot be undone has to go by the kind of the error.
-  const bool unsent = barred || calls.unsent + calls.barred > 0 || (rule.forward_only && error.refused());
+  const bool unsent =
+      barred || calls.unsent + calls.barred > 0 || (rule.forward_only && error.refused());
   return {.temporary = error.retryable(),
           .counts = !barred && error.kind != ErrorKind::not_connected,
           .no_effect = calls.sent == calls.refused && (unsent || calls.refused > 0),
@@ -70,7 +72,10 @@ class Run::AfterCommit final : public DeferredAction {
 };
 
 Run::Run(Node& node, Record given)
-    : record(std::move(given)), node_(node), policy_(node.options.policy), hold_(std::in_place, node, record.id) {}
+    : record(std::move(given)),
+      node_(node),
+      policy_(node.options.policy),
+      hold_(std::in_place, node, record.id) {}
 
 async<> Run::follow(std::shared_ptr<Run> run, const Exchange& by) {
   run->depth_ = by.depth;
@@ -87,7 +92,8 @@ async<> Run::start_and_wait(std::shared_ptr<Run> run) {
 async<> Run::in_background(std::shared_ptr<Run> run) {
   const Result<void> driven = co_await run->drive(0);
   if (!driven)
-    run->node_.shard.log.warn("saga", "saga " + run->record.id + " goes on later: " + driven.error().message());
+    run->node_.shard.log.warn(
+        "saga", "saga " + run->record.id + " goes on later: " + driven.error().message());
   run->hold_.reset();
   run->ended_.ring_all();
 }
@@ -178,7 +184,8 @@ async<Result<bool>> Run::await_signals(bool overdue) {
 // Ends the current step with `output`, which is the input of the next one. An error changes nothing.
 Result<void> Run::pass_on(Record& next, const Exchange& output) const {
   Result<std::string> bytes = std::string();
-  if (next.state.entries.size() < next.definition->steps.size()) bytes = durable::store_message(output);
+  if (next.state.entries.size() < next.definition->steps.size())
+    bytes = durable::store_message(output);
   if (!bytes) return bytes.error();
   next.machine(policy_).succeeded();
   next.inputs.resize(next.state.entries.size(), durable::blob(std::move(*bytes)));
@@ -193,7 +200,8 @@ Result<Exchange> Run::input_of(Due due) const {
   if (!record.options.is_null()) {
     Result<Exchange> options = durable::restore_message(record.options.raw());
     if (!options) return options;
-    for (const auto& [name, value] : options->message.headers) out->message.headers.set(name, value);
+    for (const auto& [name, value] : options->message.headers)
+      out->message.headers.set(name, value);
   }
   if (!record.is_block() && due.step + 1 < record.inputs.size()) {
     Result<Exchange> after = durable::restore_message(record.inputs[due.step + 1].raw());

@@ -19,21 +19,35 @@ ConfigSpec service_spec() {
       "name share the work. Sagas with named steps go on after a crash; saga blocks are compensated.";
   spec.options = {
       option("dataSource", reference, "The data source; by default the only one."),
-      option("createTable", boolean, "Creates missing tables; `drom saga init` prints them.", "true"),
+      option("createTable", boolean, "Creates missing tables; `drom saga init` prints them.",
+             "true"),
       bounded(option("maxRetryAttempts", integer,
-                     "Attempts of a call that must succeed, before its saga is parked.", "20"), 1, INT32_MAX),
-      bounded(option("retryDelay", duration, "The first pause between attempts; it doubles.", "1s"), 10, day),
-      bounded(option("maxRetryDelay", duration, "The longest pause between attempts.", "1m"), 10, day),
+                     "Attempts of a call that must succeed, before its saga is parked.", "20"),
+              1, INT32_MAX),
+      bounded(option("retryDelay", duration, "The first pause between attempts; it doubles.", "1s"),
+              10, day),
+      bounded(option("maxRetryDelay", duration, "The longest pause between attempts.", "1m"), 10,
+              day),
       enum_option("onCompensationFailure", {"continue", "stop"},
-                  "Whether earlier steps are compensated after a compensation is given up.", "continue"),
-      option("undoneStatusCodes", list, "Answers to a compensation that mean: nothing to undo.", "404,410"),
-      bounded(option("lease", duration, "How long the sagas of a dead process wait for another.", "10s"), 300, day),
+                  "Whether earlier steps are compensated after a compensation is given up.",
+                  "continue"),
+      option("undoneStatusCodes", list, "Answers to a compensation that mean: nothing to undo.",
+             "404,410"),
+      bounded(option("lease", duration, "How long the sagas of a dead process wait for another.",
+                     "10s"),
+              300, day),
       bounded(option("maxRecoveries", integer,
-                     "How many due or interrupted sagas a process runs at once.", "64"), 1, 10'000),
-      bounded(option("maxSteps", integer, "How many blocks can join one saga.", "1000"), 1, 100'000),
-      bounded(option("keepSignals", duration, "How long a signal waits for its saga to begin.", "1h"), 0, kTimeoutMax.count()),
-      bounded(option("retention", duration,
-                     "How long an ended saga is kept and turns duplicates away; 0: for ever.", "30d"), 0, kTimeoutMax.count())};
+                     "How many due or interrupted sagas a process runs at once.", "64"),
+              1, 10'000),
+      bounded(option("maxSteps", integer, "How many blocks can join one saga.", "1000"), 1,
+              100'000),
+      bounded(
+          option("keepSignals", duration, "How long a signal waits for its saga to begin.", "1h"),
+          0, kTimeoutMax.count()),
+      bounded(
+          option("retention", duration,
+                 "How long an ended saga is kept and turns duplicates away; 0: for ever.", "30d"),
+          0, kTimeoutMax.count())};
   spec.example =
       "- beans:\n    - name: db\n      type: drom.sqlite\n      properties: {file: shop.db}\n"
       "    - name: sagas\n      type: drom.sqlSagaService\n";
@@ -44,7 +58,8 @@ Options options_of(const std::string& name, const Config& config) {
   const milliseconds delay = config.duration("retryDelay");
   return {.service = name,
           .policy = {.attempts_max = config.integer("maxRetryAttempts"),
-                     .backoff = {.initial = delay, .maximum = std::max(delay, config.duration("maxRetryDelay"))},
+                     .backoff = {.initial = delay,
+                                 .maximum = std::max(delay, config.duration("maxRetryDelay"))},
                      .stops = config.text("onCompensationFailure") == "stop"},
           .lease = config.duration("lease"),
           .retention = config.duration("retention"),
@@ -58,11 +73,13 @@ Options options_of(const std::string& name, const Config& config) {
 Result<void> make_service(const std::string& name, const Config& config, BuildContext& context) {
   if (!is_name(name))
     return Error(ErrorKind::config, "'" + name + "' cannot name a saga service", kNameHint);
-  const Result<sql::Database*> database = sql::find_data_source(context.registry(), config.text("dataSource"));
+  const Result<sql::Database*> database =
+      sql::find_data_source(context.registry(), config.text("dataSource"));
   if (!database) return database.error();
   for (const std::string& code : config.list("undoneStatusCodes"))
     if (code.size() != 3 || Value(code).to_int().value_or(0) < 300)
-      return Error(ErrorKind::config, "undoneStatusCodes has '" + code + "'", "list status codes of errors, such as 404,410");
+      return Error(ErrorKind::config, "undoneStatusCodes has '" + code + "'",
+                   "list status codes of errors, such as 404,410");
   const auto node = std::make_shared<Node>(options_of(name, config), **database, context);
   const auto recovery = std::make_shared<Recovery>(*node);
   context.registry().bind<Node>(name, node);

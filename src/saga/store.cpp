@@ -2,13 +2,16 @@
 
 #include "durable/bucket_owner.hpp"
 
+#include "outbox/table/message.hpp"
+
 namespace drom::saga {
 namespace {
 
 using durable::integer;
 
 // The two statements share their first ten parameters.
-constexpr const char* kInsert = R"({insert} drom_saga (id, stamp, status, step, steps, signals, runner,
+constexpr const char* kInsert =
+    R"({insert} drom_saga (id, stamp, status, step, steps, signals, runner,
   last_error, wake_at, ended_at, deadline_at, service, name, correlation, bucket, definition, options,
   version, created_at)
 VALUES ($1{text}, $2{bigint}, $3{text}, $4{text}, $5{bigint}, $6{bigint}, $7{text}, $8{text},
@@ -98,9 +101,9 @@ async<Result<std::vector<sql::Rows>>> Store::run(std::vector<sql::Command> comma
 }
 
 async<Result<void>> Store::define(DefinitionPtr definition) {
-  const sql::Command insert =
-      command("{insert} drom_saga_definition (hash, steps) VALUES ($1{text}, $2{text}){unless_known}",
-              {definition->hash, definition->text()});
+  const sql::Command insert = command(
+      "{insert} drom_saga_definition (hash, steps) VALUES ($1{text}, $2{text}){unless_known}",
+      {definition->hash, definition->text()});
   const Result<sql::Rows> done = co_await query(insert);
   if (!done) co_return done.error();
   definitions_[definition->hash] = definition;
@@ -193,7 +196,7 @@ sql::Command Store::write_head(const Record& record, int64_t stamp) {
               std::ssize(state.entries),
               waits ? record.definition->rules[state.entries.size() - 1].signals : 0,
               or_null(record.runner),
-              or_null(storable(record.error)),
+              or_null(outbox::storable_error(record.error)),
               or_null(state.pause),
               ended(state.status) ? Value(0) : Value()};
   if (record.version > 0) {
@@ -201,9 +204,9 @@ sql::Command Store::write_head(const Record& record, int64_t stamp) {
     return command(kUpdate, std::move(params));
   }
   const Address& at = record.address;
-  params.insert(params.end(), {or_null(left), at.service, at.name, at.correlation,
-                               durable::bucket_of(record.id), record.definition->hash,
-                               ended(state.status) ? Value() : record.options});
+  params.insert(params.end(),
+                {or_null(left), at.service, at.name, at.correlation, durable::bucket_of(record.id),
+                 record.definition->hash, ended(state.status) ? Value() : record.options});
   return command(kInsert, std::move(params));
 }
 
@@ -219,9 +222,10 @@ std::vector<sql::Command> Store::writes(const Record& record) {
       out.push_back(command(kAddStep, {record.id, stamp, seq, record.definition->steps[i].name,
                                        name_of(entry.mark), record.inputs[i]}));
     } else if (failed || entry != record.stored[i]) {
-      out.push_back(command(
-          kChangeStep, {record.id, stamp, seq, name_of(entry.mark), entry.attempts, entry.doubt ? 1 : 0,
-                        failed ? Value(storable(record.step_error->second)) : Value()}));
+      out.push_back(
+          command(kChangeStep,
+                  {record.id, stamp, seq, name_of(entry.mark), entry.attempts, entry.doubt ? 1 : 0,
+                   failed ? Value(outbox::storable_error(record.step_error->second)) : Value()}));
     }
   }
   if (!ended(record.state.status)) return out;

@@ -9,8 +9,8 @@ namespace drom::saga {
 std::vector<durable::Table> tables() {
   return {
       {.name = "drom_saga",
-       .columns = {"id varchar(36) NOT NULL", "service varchar(64) NOT NULL", "name {name} NOT NULL",
-                   "correlation {name} NOT NULL", "bucket integer NOT NULL",
+       .columns = {"id varchar(36) NOT NULL", "service varchar(64) NOT NULL",
+                   "name {name} NOT NULL", "correlation {name} NOT NULL", "bucket integer NOT NULL",
                    "definition varchar(20) NOT NULL", "status varchar(20) NOT NULL", "step {long}",
                    "steps bigint NOT NULL", "signals bigint NOT NULL", "version bigint NOT NULL",
                    "stamp bigint NOT NULL", "runner varchar(36)", "wake_at bigint",
@@ -47,17 +47,11 @@ Result<void> check_key(const std::string& text, const std::string& what) {
   std::string finding;
   if (text.empty()) finding = "is empty";
   if (text.size() > kCorrelationMax) finding = "has " + std::to_string(text.size()) + " bytes";
-  if (!is_utf8(text) || text.find('\0') != std::string::npos) finding = "is not text";
+  if (find_invalid_utf8(text) != std::string::npos || text.find('\0') != std::string::npos)
+    finding = "is not text";
   if (finding.empty()) return {};
   return Error(ErrorKind::data, "the " + what + " " + finding,
                "its expression must give 1 to 200 bytes of UTF-8 without NUL");
-}
-
-std::string storable(std::string text) {
-  text.resize(std::min<size_t>(text.size(), 1000));
-  const bool valid = is_utf8(text);
-  std::ranges::replace_if(text, [&](unsigned char c) { return c < ' ' || (c > '~' && !valid); }, '?');
-  return text;
 }
 
 }  // namespace drom::saga

@@ -16,7 +16,5 @@ bool is_name(std::string_view text);
 inline constexpr const char* kNameHint = "use 1 to 64 letters, digits, '.', '_' and '-'";
 // Fails with `data` unless all databases store the text exactly. `what` names it in the error.
 Result<void> check_key(const std::string& text, const std::string& what);
-// Shortens an error text and replaces what a text column cannot hold.
-std::string storable(std::string text);
 
 }  // namespace drom::saga

@@ -5,7 +5,8 @@
 namespace drom::saga {
 
 bool Targets::is_route(const std::string& uri) const {
-  const ComponentInfo* const component = context_.registry().component(uri.substr(0, uri.find(':')));
+  const ComponentInfo* const component =
+      context_.registry().component(uri.substr(0, uri.find(':')));
   return component && component->calls_route;
 }
 

@@ -18,7 +18,7 @@ class Targets {
   // For a key of a checked definition.
   AsyncProcessor& at(const std::string& key) const { return *known_.at(key); }
   bool has(const std::string& key) const { return known_.contains(key); }
-bool is_route(const std::string& uri) const;
+  bool is_route(const std::string& uri) const;
 
  private:
   bool adopt(const std::string& uri);

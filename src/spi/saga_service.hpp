@@ -17,7 +17,7 @@ struct SagaStep {
   std::string id;
   Producer* compensation = nullptr;
   Producer* completion = nullptr;
-  std::optional<milliseconds> timeout;  // the earliest deadline of all steps counts
+  std::optional<milliseconds> timeout;           // the earliest deadline of all steps counts
   std::string compensation_key, completion_key;  // from SagaService::key_of()
 };
 
@@ -44,7 +44,9 @@ class SagaService {
   // Null: unknown or ended.
   virtual async<Result<SagaPtr>> find(std::string id) = 0;
   // Load time: the key by which a later process finds a target. `place` is stable and has no secret.
-  virtual std::string key_of(const std::string& /*place*/, const std::string& /*uri*/, Producer*) { return {}; }
+  virtual std::string key_of(const std::string& /*place*/, const std::string& /*uri*/, Producer*) {
+    return {};
+  }
 };
 
 // The saga of an exchange; null if it has none. Fails if a copy (seda, wireTap) has outlived it.

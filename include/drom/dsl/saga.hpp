@@ -18,7 +18,8 @@ class SagaSteps {
   SagaSteps& step(const std::string& name, const std::string& action, Here here = Here::current()) {
     return step(name, Steps::Block(), here).with("action", action);
   }
-  SagaSteps& step(const std::string& name, const Steps::Block& action, Here here = Here::current()) {
+  SagaSteps& step(const std::string& name, const Steps::Block& action,
+                  Here here = Here::current()) {
     steps_.then("sagaStep", {{"name", name}}, action, here);
     return *this;
   }
@@ -28,7 +29,9 @@ class SagaSteps {
     return *this;
   }
   SagaSteps& sleep(const std::string& name, milliseconds time, Here here = Here::current()) {
-    return wait(name, here).with("timeout", std::to_string(time.count())).with("onTimeout", "continue");
+    return wait(name, here)
+        .with("timeout", std::to_string(time.count()))
+        .with("onTimeout", "continue");
   }
 
   // These set an option of the most recently added step.

@@ -2,7 +2,9 @@
 #include <CLI/CLI.hpp>
 
 #include "app/cli/database_session.hpp"
+#include "app/cli/outbox_print.hpp"
 #include "drom/base/json.hpp"
+#include "observe/spd_log.hpp"
 #include "rt/environment.hpp"
 #include "saga/operate.hpp"
 
@@ -26,15 +28,7 @@ void print(const sql::Rows& table, bool json) {
     for (const Value& cell : table.rows[i])
       lines.back().push_back(cell.is_null() ? "-" : escape_controls(cell.to_text()));
   }
-  if (json) return;
-  std::vector<size_t> widths(table.columns.size());
-  for (const auto& line : lines)
-    for (size_t i = 0; i < line.size(); ++i) widths[i] = std::max(widths[i], line[i].size());
-  for (const auto& line : lines) {
-    for (size_t i = 0; i + 1 < line.size(); ++i)
-      std::printf("%-*s  ", static_cast<int>(widths[i]), line[i].c_str());
-    std::puts(line.back().c_str());
-  }
+  if (!json) print_table(lines);
 }
 
 Result<void> status(DatabaseSession& session, saga::Store& store, const Arguments& given) {
@@ -46,7 +40,8 @@ Result<void> status(DatabaseSession& session, saga::Store& store, const Argument
     if (!given.watch || shown == given.times) return {};
     if (!given.json) std::puts("");
     std::fflush(stdout);
-    session.sleep(milliseconds(given.watch_s > 0 ? static_cast<int64_t>(given.watch_s * 1000) : 2000));
+    session.sleep(
+        milliseconds(given.watch_s > 0 ? static_cast<int64_t>(given.watch_s * 1000) : 2000));
   }
 }
 
@@ -65,14 +60,15 @@ Result<void> show(DatabaseSession& session, saga::Store& store, const Arguments&
 }
 
 Work repair(const std::string& verb) {
-  return [verb](DatabaseSession& session, saga::Store& store, const Arguments& given) -> Result<void> {
-    const std::string note = "by " + environment_variable("USER").value_or("an unknown user") +
-                             (given.reason.empty() ? "" : ": " + given.reason);
-    const Result<saga::Status> now = session.run(saga::repair(store, given.id, verb, note));
-    if (!now) return now.error();
-    std::puts(("saga " + given.id + " is " + std::string(name_of(*now))).c_str());
-    return {};
-  };
+  return
+      [verb](DatabaseSession& session, saga::Store& store, const Arguments& given) -> Result<void> {
+        const std::string note = "by " + environment_variable("USER").value_or("an unknown user") +
+                                 (given.reason.empty() ? "" : ": " + given.reason);
+        const Result<saga::Status> now = session.run(saga::repair(store, given.id, verb, note));
+        if (!now) return now.error();
+        std::puts(("saga " + given.id + " is " + std::string(name_of(*now))).c_str());
+        return {};
+      };
 }
 
 int with_store(const Arguments& given, const Work& work) {
@@ -80,7 +76,8 @@ int with_store(const Arguments& given, const Work& work) {
   const auto session = DatabaseSession::open(given.url, given.apply, exit_code);
   if (!session) return exit_code;
   saga::Store store(session->database(), session->clock());
-  Result<void> done = session->run(durable::prepare(session->database(), saga::tables(), given.apply, "drom saga init"));
+  Result<void> done = session->run(
+      durable::prepare(session->database(), saga::tables(), given.apply, "drom saga init"));
   session->about("drom_saga");
   if (done && work) done = work(*session, store, given);
   return done ? kOk : complain(done.error());
@@ -98,14 +95,17 @@ int init(const Arguments& given) {
 void add_saga(CLI::App& app, int& exit_code) {
   CLI::App* const parent = app.add_subcommand("saga", "Shows and repairs durable sagas");
   parent->require_subcommand(1);
-  parent->footer("Examples:\n  drom saga status --url shop.db --watch\n  drom saga show order/42 --url shop.db");
+  parent->footer(
+      "Examples:\n  drom saga status --url shop.db --watch\n  drom saga show order/42 --url shop.db");
   const auto given = std::make_shared<Arguments>();
   const auto add = [&](const std::string& name, const char* doc, const char* example, Work work) {
     CLI::App* const verb = parent->add_subcommand(name, doc);
-    verb->add_option("--url", given->url, "The database: an SQLite file, postgresql://... or mysql://...")
+    verb->add_option("--url", given->url,
+                     "The database: an SQLite file, postgresql://... or mysql://...")
         ->required(work != nullptr);
     verb->footer("Examples:\n  drom saga " + name + " " + example + " --url shop.db");
-    verb->callback([given, work, &exit_code] { exit_code = work ? with_store(*given, work) : init(*given); });
+    verb->callback(
+        [given, work, &exit_code] { exit_code = work ? with_store(*given, work) : init(*given); });
     return verb;
   };
   const auto add_for_one = [&](const char* name, const char* doc, Work work) {
@@ -127,20 +127,26 @@ void add_saga(CLI::App& app, int& exit_code) {
       ->type_name("[SECONDS]")
       ->check(CLI::Range(0.1, 86400.0))
       ->each([given](const std::string&) { given->watch = true; });
-  verb->add_option("--times", given->times, "With --watch: end after so many")->check(CLI::Range(1, 1000000));
+  verb->add_option("--times", given->times, "With --watch: end after so many")
+      ->check(CLI::Range(1, 1000000));
 
-  verb = add("list", "Lists sagas, oldest first; without --status the open ones", "--status compensation_failed", list);
+  verb = add("list", "Lists sagas, oldest first; without --status the open ones",
+             "--status compensation_failed", list);
   verb->add_flag("--json", given->json, "One JSON object per line");
   verb->add_option("--name", given->filter.name, "Sagas of this name");
   verb->add_option("--status", given->filter.status, "Sagas with this status")
-      ->check(CLI::IsMember(std::vector<std::string>(std::begin(saga::kStatuses), std::end(saga::kStatuses))));
-  verb->add_option("--limit", given->filter.limit, "At most this many")->check(CLI::Range(1, 100000))->capture_default_str();
+      ->check(CLI::IsMember(
+          std::vector<std::string>(std::begin(saga::kStatuses), std::end(saga::kStatuses))));
+  verb->add_option("--limit", given->filter.limit, "At most this many")
+      ->check(CLI::Range(1, 100000))
+      ->capture_default_str();
 
   add_for_one("show", "Shows a saga with its steps, signals and history, as JSON", show);
   for (const auto& [name, doc] : {std::pair("retry", "Takes up the steps of a parked saga again"),
                                   std::pair("compensate", "Turns an undecided saga back"),
                                   std::pair("abandon", "Ends a saga without further calls")})
-    add_for_one(name, doc, repair(name))->add_option("--reason", given->reason, "Kept in its history");
+    add_for_one(name, doc, repair(name))
+        ->add_option("--reason", given->reason, "Kept in its history");
 }
 
 }  // namespace drom::cli

@@ -32,8 +32,8 @@ class CorrelatedProducer final : public Producer {
   }
 
  private:
-  Result<void> read(const ExpressionPtr& expression, const std::string& what, const Exchange& exchange,
-                    const Scope& scope, std::string& out) const {
+  Result<void> read(const ExpressionPtr& expression, const std::string& what,
+                    const Exchange& exchange, const Scope& scope, std::string& out) const {
     if (!expression) return {};
     const Result<Value> value = expression->evaluate(exchange, scope.eval());
     if (!value) return value.error();
@@ -53,20 +53,24 @@ class CorrelatedEndpoint final : public Endpoint {
     return std::unique_ptr<Producer>(std::make_unique<CorrelatedProducer>(to_));
   }
   Result<void> verify() const override {
- if (to_.retired) return {};
+    if (to_.retired) return {};
     const auto found = to_.node->named.find(to_.name);
     if (found == to_.node->named.end())
-      return Error(ErrorKind::config, "no saga has the name '" + to_.name + "'", "use the `name` of a step saga in these routes");
+      return Error(ErrorKind::config, "no saga has the name '" + to_.name + "'",
+                   "use the `name` of a step saga in these routes");
     if (to_.event.empty()) return {};
     const saga::Definition& saga = *found->second;
     for (size_t i = 0; i < saga.steps.size(); ++i) {
       if (saga.steps[i].name != to_.event || saga.rules[i].signals == 0) continue;
       if (saga.rules[i].signals == 1 || to_.message_id) return {};
-      return Error(ErrorKind::config, "the wait '" + to_.event + "' takes several signals", "set messageId, which tells them from duplicates");
+      return Error(ErrorKind::config, "the wait '" + to_.event + "' takes several signals",
+                   "set messageId, which tells them from duplicates");
     }
-    return Error(ErrorKind::config, "the saga '" + to_.name + "' does not wait for '" + to_.event + "'",
-                 to_.action == "complete" ? "give it completionMode MANUAL"
-                     : "use the name of a sagaWait; if only older sagas wait for it, set retired=true");
+    return Error(
+        ErrorKind::config, "the saga '" + to_.name + "' does not wait for '" + to_.event + "'",
+        to_.action == "complete"
+            ? "give it completionMode MANUAL"
+            : "use the name of a sagaWait; if only older sagas wait for it, set retired=true");
   }
 
  private:
@@ -75,19 +79,23 @@ class CorrelatedEndpoint final : public Endpoint {
 
 ExpressionPtr template_of(const Config& config, std::string_view name, BuildContext& context) {
   if (!config.has(name)) return nullptr;
-  if (!config.is_data(name)) return compile_template(config.text(name), config.where(name), context);
+  if (!config.is_data(name))
+    return compile_template(config.text(name), config.where(name), context);
   return make_expression([text = config.text(name)](const Exchange&) { return Value(text); });
 }
 
 }  // namespace
 
-Result<std::unique_ptr<Endpoint>> make_correlated_endpoint(const Config& config, BuildContext& context) {
+Result<std::unique_ptr<Endpoint>> make_correlated_endpoint(const Config& config,
+                                                           BuildContext& context) {
   const std::string& action = config.text("action");
   if (!saga::is_name(config.text("name")) || !config.has("correlation"))
-    return Error(ErrorKind::config, "saga:" + action + " needs the name and the correlation of a saga",
+    return Error(ErrorKind::config,
+                 "saga:" + action + " needs the name and the correlation of a saga",
                  "add name=order&correlation=${header.order}");
   if (action == "signal" ? !saga::is_name(config.text("event")) : config.has("event"))
-    return Error(ErrorKind::config, "saga:signal needs an event, and the other actions take none", "the event is the name of a sagaWait");
+    return Error(ErrorKind::config, "saga:signal needs an event, and the other actions take none",
+                 "the event is the name of a sagaWait");
   const Result<saga::Node*> node = saga::durable_service(config, context);
   if (!node) return node.error();
   Target target{.node = *node,

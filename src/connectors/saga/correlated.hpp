@@ -5,6 +5,7 @@
 
 namespace drom {
 
-Result<std::unique_ptr<Endpoint>> make_correlated_endpoint(const Config& config, BuildContext& context);
+Result<std::unique_ptr<Endpoint>> make_correlated_endpoint(const Config& config,
+                                                           BuildContext& context);
 
 }  // namespace drom

@@ -58,19 +58,25 @@ ConfigSpec endpoint_spec() {
       "Ends the saga that the message is part of. A saga with completionMode MANUAL needs it. With `name` and `correlation` it ends or signals a named saga.";
   spec.syntax = "saga:action";
   spec.produces = true;
-  spec.options = {{.name = "action",
-                   .type = OptionType::enumeration,
-                   .doc = "How the saga ends, or a signal for a sagaWait.",
-                   .example = "complete",
-                   .values = {"complete", "compensate", "signal"},
-                   .required = true,
-                   .path = true},
-{.name = "name", .doc = "The name of the saga."},
-{.name = "correlation", .doc = "The correlation of the saga; can hold ${...}."},
-{.name = "event", .doc = "The name of the sagaWait that gets the signal."},
-{.name = "messageId", .doc = "Tells the signals for one wait apart; can hold ${...}."},
-{.name = "retired", .type = OptionType::boolean, .doc = "Allows a name or event that only the sagas of an older definition have.", .fallback = "false"},
-{.name = "sagaService", .type = OptionType::reference, .doc = "The bean that keeps the named saga; by default the only one."}};
+  spec.options = {
+      {.name = "action",
+       .type = OptionType::enumeration,
+       .doc = "How the saga ends, or a signal for a sagaWait.",
+       .example = "complete",
+       .values = {"complete", "compensate", "signal"},
+       .required = true,
+       .path = true},
+      {.name = "name", .doc = "The name of the saga."},
+      {.name = "correlation", .doc = "The correlation of the saga; can hold ${...}."},
+      {.name = "event", .doc = "The name of the sagaWait that gets the signal."},
+      {.name = "messageId", .doc = "Tells the signals for one wait apart; can hold ${...}."},
+      {.name = "retired",
+       .type = OptionType::boolean,
+       .doc = "Allows a name or event that only the sagas of an older definition have.",
+       .fallback = "false"},
+      {.name = "sagaService",
+       .type = OptionType::reference,
+       .doc = "The bean that keeps the named saga; by default the only one."}};
   spec.example =
       "- route:\n    from:\n      uri: direct:paid\n      steps:\n"
       "        - saga: {propagation: MANDATORY}\n        - to: saga:complete\n";
@@ -78,8 +84,9 @@ ConfigSpec endpoint_spec() {
 }
 
 Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildContext& context) {
-for (const char* option : {"name", "correlation", "event", "messageId", "retired", "sagaService"})
-if (config.given(option) || config.text("action") == "signal") return make_correlated_endpoint(config, context);
+  for (const char* option : {"name", "correlation", "event", "messageId", "retired", "sagaService"})
+    if (config.given(option) || config.text("action") == "signal")
+      return make_correlated_endpoint(config, context);
   return std::unique_ptr<Endpoint>(
       std::make_unique<SagaEndpoint>(config.text("action"), context.registry()));
 }

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <array>
 
+#include "durable/bucket_owner.hpp"
 #include "eip/memory_saga_service.hpp"
 #include "eip/rollback_mark.hpp"
-#include "durable/bucket_owner.hpp"
 #include "saga/named.hpp"
 #include "saga/plan.hpp"
 #include "saga/service.hpp"
@@ -94,9 +94,9 @@ class SagaBlock final : public AsyncProcessor {
     } else if (owns && !p_.manual) {
       result = co_await saga->end(SagaOutcome::complete, exchange);
     } else if (owns) {
-const Result<void> left = co_await saga->leave(exchange);
-if (!exchange.failed()) result = left;
-}
+      const Result<void> left = co_await saga->leave(exchange);
+      if (!exchange.failed()) result = left;
+    }
     // The caller of a manual saga learns its id and can end it.
     const bool stays = owns && p_.manual && !outer;
     set_saga(exchange, stays && !saga->decided() ? saga : outer);
@@ -132,9 +132,9 @@ if (!exchange.failed()) result = left;
   }
 
   async<Result<void>> enlist(Saga& saga, const Exchange& exchange, Scope& scope) {
-Result<Object> options = saga::evaluate(p_.options, exchange, scope);
-if (!options) co_return std::move(options.error());
-co_return co_await saga.enlist(p_.step, std::move(*options), exchange);
+    Result<Object> options = saga::evaluate(p_.options, exchange, scope);
+    if (!options) co_return std::move(options.error());
+    co_return co_await saga.enlist(p_.step, std::move(*options), exchange);
   }
 
   Parts p_;
@@ -195,8 +195,11 @@ ConfigSpec saga_spec() {
       {.name = "joinRoutes",
        .type = list,
        .doc = "The routes whose sagas joinId may name; required with it."},
-{.name = "name", .doc = "Makes it a saga of named steps, which needs drom.sqlSagaService."},
-{.name = "correlation", .type = expression, .doc = "The key of a named saga. Signals find it by this key, and duplicates start nothing."}};
+      {.name = "name", .doc = "Makes it a saga of named steps, which needs drom.sqlSagaService."},
+      {.name = "correlation",
+       .type = expression,
+       .doc =
+           "The key of a named saga. Signals find it by this key, and duplicates start nothing."}};
   spec.steps = StepsRule::optional;
   spec.clauses = {option_spec()};
   spec.example =
@@ -219,8 +222,10 @@ void check_combination(const Parts& parts, const Config& config, Diagnostics& pr
   if (parts.manual && (outside || parts.propagation == Propagation::supports))
     refuse("completionMode");
   if (parts.join_id && (outside || parts.suspends())) refuse("joinId");
-  if (config.has("correlation")) problems.error("E0503", config.where("correlation"), "correlation needs a saga with a name", "set `name`, and write the steps as sagaStep");
-if ((parts.join_id == nullptr) != parts.join_routes.empty())
+  if (config.has("correlation"))
+    problems.error("E0503", config.where("correlation"), "correlation needs a saga with a name",
+                   "set `name`, and write the steps as sagaStep");
+  if ((parts.join_id == nullptr) != parts.join_routes.empty())
     problems.error("E0503", config.where(), "joinId and joinRoutes need each other",
                    "list the routes whose sagas a message may join");
 }
@@ -251,8 +256,9 @@ Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context
     const Config option = clause_config(option_spec(), clause, context);
     parts.options.emplace_back(option.text("key"), option.expression("expression"));
   }
-if (config.has("name")) return saga::make_named_saga(spec, config, std::move(parts.options), context);
-parts.step.route = context.route_id();
+  if (config.has("name"))
+    return saga::make_named_saga(spec, config, std::move(parts.options), context);
+  parts.step.route = context.route_id();
   parts.step.compensation = target_of(config, "compensation", context);
   parts.step.completion = target_of(config, "completion", context);
   if (config.has("timeout")) parts.step.timeout = config.duration("timeout");
@@ -272,8 +278,11 @@ parts.step.route = context.route_id();
   parts.service = *service;
   // A generated step id changes with the route, and could then name another block's target.
   const auto key_of = [&](const std::string& role, Producer* target) {
-    const std::string block = spec.find("id") ? std::string(spec.text("id")) : std::to_string(durable::stable_hash(spec.text(role)) % 1'000'000'000);
-    return parts.service->key_of(parts.step.route + "#" + block + "/" + role, config.text(role), target);
+    const std::string block =
+        spec.find("id") ? std::string(spec.text("id"))
+                        : std::to_string(durable::stable_hash(spec.text(role)) % 1'000'000'000);
+    return parts.service->key_of(parts.step.route + "#" + block + "/" + role, config.text(role),
+                                 target);
   };
   parts.step.compensation_key = key_of("compensation", parts.step.compensation);
   parts.step.completion_key = key_of("completion", parts.step.completion);
@@ -285,8 +294,8 @@ parts.step.route = context.route_id();
 void register_saga_step(Registry& registry) {
   registry.add(StepInfo{"saga", saga_spec, make_saga, {.takes_rest = true}});
   registry.add(memory_saga_service_bean());
-registry.add(saga::sql_service_bean());
-saga::register_plan_steps(registry);
+  registry.add(saga::sql_service_bean());
+  saga::register_plan_steps(registry);
 }
 
 }  // namespace drom

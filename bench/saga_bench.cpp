@@ -1,0 +1,134 @@
+// Sagas a second, one at a time: a start with its inbox key, then three transacted steps, the last of
+// which writes an outbox row. The bare loop runs the same statements in the same four commits.
+// Promise: 60 %.
+#include "bare/stores.hpp"
+#include "drom/dsl/saga.hpp"
+#include "outbox/table/sql.hpp"
+#include "saga/store.hpp"
+#include "sql/inbox/sql_idempotent_repository.hpp"
+
+namespace drom::bench {
+namespace {
+
+constexpr size_t kPayload = 200;
+
+// The bare drivers bind no nulls, so these become part of the text.
+Command bare(const sql::Command& command) {
+  Command out;
+  std::vector<std::string> marks;
+  for (const Value& value : command.params) {
+    if (value.is_int()) out.params.emplace_back(*value.as_int());
+    if (value.is_text()) out.params.emplace_back(value.to_text());
+    marks.push_back(value.is_null() ? "NULL" : "$" + std::to_string(out.params.size()));
+  }
+  for (const char* at = command.sql.c_str(); *at != '\0';) {
+    if (*at == '$') {
+      char* end = nullptr;
+      out.sql += marks.at(std::strtoul(at + 1, &end, 10) - 1);
+      at = end;
+    } else {
+      out.sql += *at++;
+    }
+  }
+  return out;
+}
+
+double run_bare(BareDatabase& db, saga::Store& store, size_t sagas) {
+  const auto definition = std::make_shared<saga::Definition>();
+  for (const char* name : {"a", "b", "c"}) definition->add({name, {"x", "", ""}}, {.local = true});
+  const std::string payload(kPayload, 'x');
+  const std::string inbox =
+      "INSERT INTO drom_inbox (consumer, message_id) VALUES ('bare', $1) ON " +
+      std::string(store.syntax().mysql() ? "DUPLICATE KEY UPDATE deliveries = deliveries + 1"
+                                         : "CONFLICT DO NOTHING");
+  const std::string event =
+      outbox::make_statements(db.dialect(), "outbox_saga", outbox::SentPolicy::mark).insert;
+  const saga::Policy policy;
+  std::vector<std::vector<Command>> commits;
+  for (size_t i = 0; i < sagas; ++i) {
+    saga::Record record;
+    record.id = record.runner = store.new_id();
+    record.address = {"bare", "order", record.id};
+    record.definition = definition;
+    record.inputs.resize(3, payload);
+    record.machine(policy).advance();
+    const Command work{"INSERT INTO saga_work VALUES ($1)", {record.id}};
+    for (const Command& first : {Command{inbox, {record.id}}, work, work,
+                                 bare({event, {record.id, {}, {}, payload, {}, "{}", {}, {}}})}) {
+      if (record.version > 0) record.machine(policy).succeeded();
+      commits.push_back({first});
+      for (const sql::Command& write : store.writes(record)) commits.back().push_back(bare(write));
+      record.stored = record.state.entries;
+      ++record.version;
+    }
+  }
+  const auto start = std::chrono::steady_clock::now();
+  for (const std::vector<Command>& commit : commits) db.run(commit, true);
+  return static_cast<double>(sagas) / seconds_since(start);
+}
+
+double run_engine(Engine& engine, saga::Store& store, size_t sagas) {
+  const auto start = std::chrono::steady_clock::now();
+  for (size_t i = 0; i < sagas; ++i) {
+    Exchange order(Message{Value(std::string(kPayload, 'x')), {}});
+    order.message.headers.set("id", store.new_id());
+    const Exchange done = engine.send_now("direct:order", std::move(order));
+    check(!done.failed(), "a saga", done.failed() ? done.error->what : "");
+  }
+  return static_cast<double>(sagas) / seconds_since(start);
+}
+
+void drop_tables(BareDatabase& db) {
+  for (const durable::Table& table : saga::tables())
+    db.script("DROP TABLE IF EXISTS " + table.name);
+  for (const std::string table : {"saga_work", "outbox_saga", "drom_inbox"})
+    db.script("DROP TABLE IF EXISTS " + table);
+}
+
+bool bench(const StorePlace& place) {
+  const auto db = place.open();
+  drop_tables(*db);
+  db->script("CREATE TABLE saga_work (id varchar(36))");
+  db->script(inbox_ddl(db->dialect(), "drom_inbox"));
+  fill_outbox(*db, "outbox_saga", 0);
+  Engine engine;
+  register_builtin(engine.registry());
+  Routes routes;
+  routes.bean("db", place.bean_type, {{place.option, place.value}});
+  routes.bean("inbox", "drom.sqlIdempotentRepository");
+  routes.bean("sagas", "drom.sqlSagaService");
+  routes.from("direct:order").transacted([](Steps& unit) {
+    unit.idempotent_consumer(header("id"), "inbox", [](Steps& once) {
+      named_saga(once, "order", header("id"), [](SagaSteps& saga) {
+        for (const char* name : {"a", "b"})
+          saga.step(name, "sql:INSERT INTO saga_work VALUES (:#id)").transacted();
+        saga.step("c", "outbox:saga").transacted();
+      });
+    });
+  });
+  engine.add(routes.take());
+  check(engine.build(), "the route", engine.diagnostics().render());
+  check(engine.start_now().ok(), "start");
+  saga::Store store(*engine.registry().find<sql::Database>("db"), engine.clock());
+  const size_t sagas = scaled(300);
+  Race race;
+  for (size_t round = 0; round < rounds(); ++round) {
+    race.bare.push_back(run_bare(*db, store, sagas));
+    race.engine.push_back(run_engine(engine, store, sagas));
+  }
+  engine.stop_now();
+  for (const std::string rows : {"drom_saga WHERE status = 'completed'", "outbox_saga"})
+    check(db->number("SELECT count(*) FROM " + rows) == static_cast<int64_t>(2 * rounds() * sagas),
+          "rows are missing", rows);
+  drop_tables(*db);
+  return race.report("saga " + place.name, "sagas/s", 0.6);
+}
+
+}  // namespace
+}  // namespace drom::bench
+
+int main() {
+  const drom::bench::Stores stores;
+  return std::ranges::count_if(stores.all(), drom::bench::bench) == std::ssize(stores.all()) ? 0
+                                                                                             : 1;
+}

@@ -1,0 +1,287 @@
+"""Durable sagas in real processes on each database: crashes, fencing, races, upgrades, `drom saga`."""
+import concurrent.futures
+import json
+import pathlib
+import signal
+import subprocess
+import sys
+import threading
+import unittest
+import urllib.error
+import urllib.request
+
+from saga_rig import Database, Target, until
+from service import Service, data_folder, free_port
+
+DROM = sys.argv.pop(1)
+ROUTES = """
+- beans:
+    - BEAN
+    - {name: sagas, type: drom.sqlSagaService, properties: {retryDelay: 20ms, maxRetryAttempts: 2, SETTINGS}}
+- from:
+    uri: platform-http:/start
+    steps:
+      - saga: {name: order, correlation: {header: n}, steps: [STEPS]}
+      - setBody: {header: SagaStatus}
+"""
+SIGNAL = """
+- from:
+    uri: platform-http:/signal
+    steps:
+      - transacted: {}
+      - to: "saga:signal?name=order&event=go&correlation=${header.n}&messageId=${body}"
+"""
+BLOCKS = """
+- route:
+    id: book
+    from:
+      uri: platform-http:/book
+      steps:
+        - saga: {completionMode: MANUAL, timeout: 1h, compensation: URL/cancel, completion: URL/done, option: [{key: x, simple: "${body}"}]}
+        - to: URL/book
+        - setBody: {header: Long-Running-Action}
+- from:
+    uri: platform-http:/pay
+    steps:
+      - transacted: {}
+      - saga: {propagation: MANDATORY, joinId: {simple: "${body}"}, joinRoutes: [book], timeout: 30m}
+      - to: saga:complete
+"""
+A, B, C = (f"sagaStep: {{name: {name}, action: URL/{name}, compensation: URL/un{name}}}" for name in "abc")
+WAIT = "sagaWait: {name: go}"
+
+
+class Sqlite(unittest.TestCase):
+    store = "sqlite"
+
+    @classmethod
+    def setUpClass(cls):
+        cls.db = cls.enterClassContext(Database(cls.store, cls.enterClassContext(data_folder())))
+        subprocess.run([DROM, "saga", "init", "--apply", "--url", cls.db.url], check=True)
+
+    def setUp(self):
+        for table in ("drom_saga", "drom_lease"):
+            self.db.rows("DELETE FROM " + table)
+        self.calls, self.answers, self.hang = [], {}, None
+        self.release = threading.Event()
+        self.target = self.enterContext(Target(self.answer))
+        self.addCleanup(self.release.set)
+        self.pool = concurrent.futures.ThreadPoolExecutor(8)
+
+    def answer(self, path, headers):
+        self.calls.append((path, headers))
+        if path == self.hang:
+            self.hang = None
+            self.release.wait(120)
+        return self.answers.get(path, 200), "from " + path
+
+    def paths(self):
+        return " ".join(path for path, _ in self.calls)
+
+    def node(self, *steps, more="", settings="lease: 5m"):
+        data = self.enterContext(data_folder())
+        text = (ROUTES + more).replace("STEPS", ", ".join(steps)).replace("URL", self.target.url)
+        pathlib.Path(data, "r.yaml").write_text(text.replace("SETTINGS", settings).replace("BEAN", self.db.bean))
+        pathlib.Path(data, "application.properties").write_text("drom.http.host=127.0.0.1\ndrom.http.port={{port}}\n")
+        self.management = free_port()
+        node = Service([DROM, "run", data + "/r.yaml", "--management-port", str(self.management)], data)
+        self.addCleanup(node.kill)
+        return node
+
+    def post(self, node, path, body="x"):
+        status, _, text = node.request("POST", path, body, {"Content-Type": "text/plain"})
+        self.assertEqual(status, 200, node.log())
+        return text.decode()
+
+    def page(self, path):
+        try:
+            with urllib.request.urlopen(f"http://127.0.0.1:{self.management}{path}") as answer:
+                return answer.read().decode()
+        except urllib.error.HTTPError as error:
+            return str(error.code)
+
+    def cli(self, *words, code=0):
+        done = subprocess.run([DROM, "saga", *words, "--url", self.db.url], capture_output=True, text=True)
+        self.assertEqual(done.returncode, code, done.stderr)
+        return done.stdout + done.stderr
+
+    def reaches(self, status, count=1):
+        until(lambda: self.db.count(f"drom_saga WHERE status = '{status}'") == count, lambda: self.cli("list"))
+
+    def stuck_in(self, call, node, path="/start?n=1", body="x"):
+        self.hang = call
+        self.pool.submit(node.request, "POST", path, body, {"Content-Type": "text/plain"})
+        until(lambda: not self.hang, node.log)
+
+    def test_a_killed_saga_goes_on_with_the_same_key_and_input(self):
+        node = self.node(A, B, C, settings="lease: 500ms")
+        self.stuck_in("b", node)
+        node.kill()
+        node = self.node(A, B, C)
+        self.reaches("completed")
+        self.assertEqual(self.post(node, "/start?n=1"), "completed")
+        self.assertEqual(self.paths(), "a b b c")
+        saga = json.loads(self.cli("show", "order/1"))["id"]
+        for _, call in self.calls[1:3]:
+            self.assertEqual((call["idempotency-key"].strip('"'), call["body"]), (saga + "/b/do", "from a"))
+        self.assertEqual(self.db.count(f"drom_saga_step WHERE saga_id = '{saga}' AND input IS NOT NULL"), 0)
+
+    def test_a_node_that_was_taken_for_dead_commits_nothing(self):
+        if self.store == "sqlite":
+            self.skipTest("a frozen writer can hold the lock of the file")
+        old = self.node(A, B, settings="lease: 500ms")
+        self.stuck_in("a", old)
+        old.process.send_signal(signal.SIGSTOP)
+        management = self.management
+        self.node(A, B, settings="lease: 500ms")
+        self.reaches("completed")
+        self.release.set()
+        old.process.send_signal(signal.SIGCONT)
+        self.management = management
+        until(lambda: 'conflicts_total{service="sagas"} 1' in self.page("/metrics"), old.log)
+        self.assertEqual(self.paths(), "a a b")
+
+    def test_racing_starts_and_signals_make_one_saga(self):
+        nodes = [self.node(A, "sagaWait: {name: go, count: 50}", B, more=SIGNAL) for _ in range(2)]
+        posts = [(nodes[i % 2], "/start?n=race" if 4 <= i < 12 else "/signal?n=race", str(i % 50)) for i in range(70)]
+        list(self.pool.map(lambda post: self.post(*post), posts))
+        self.reaches("completed")
+        self.assertEqual(self.paths(), "a b")
+        self.assertNotRegex("".join(node.log() for node in nodes), "(?i) (warn|error)")
+
+    def test_only_a_certain_refusal_needs_no_compensation(self):
+        node = self.node(A, B)
+        for status, paths in ((422, "a b una"), (409, "a b unb una"), (504, "a b unb una")):
+            self.calls, self.answers = [], {"b": status, "unb": 404}
+            self.assertEqual(self.post(node, f"/start?n={status}"), "compensated")
+            self.assertEqual(self.paths(), paths)
+
+    def test_correlations_compare_exactly_and_have_limits(self):
+        node = self.node(WAIT)
+        good = ["a", "A", "a%20", "%C3%A4", "%F0%9F%90%AA", "'", "x" * 200]
+        for key in good:
+            self.post(node, "/start?n=" + key)
+        for key in ("", "x" * 201, "a%00b"):
+            self.assertGreaterEqual(node.request("POST", "/start?n=" + key)[0], 400)
+        self.assertEqual(self.db.count("drom_saga"), len(good))
+
+    def test_an_operator_retries_compensates_and_abandons(self):
+        node = self.node(A, B, WAIT, settings="lease: 600ms")
+        self.answers["unb"] = 500
+        for key in "12":
+            self.assertEqual(self.post(node, "/start?n=" + key), "waiting")
+        self.calls.clear()
+        self.assertIn("only a parked saga", self.cli("retry", "order/1", code=1))
+        self.assertIn("there is no saga", self.cli("show", "order/3", code=1))
+        self.cli("abandon", "order/2")
+        self.cli("compensate", "order/1", "--reason", "by phone")
+        self.reaches("compensation_failed")
+        self.assertEqual(json.loads(self.cli("list", "--json"))["step"], "b")
+        until(lambda: 'drom_saga_parked{service="sagas"} 1' in self.page("/metrics"))
+        self.answers.clear()
+        self.cli("retry", "order/1")
+        self.reaches("compensated")
+        self.assertEqual(self.paths(), "unb unb una unb")
+        history = json.loads(self.cli("show", "order/1"))["operator"]
+        self.assertEqual([entry["verb"] for entry in history], ["compensate", "retry"])
+        self.assertIn("by phone", history[0]["note"])
+        self.assertEqual(self.cli("status", "--watch", "0.1", "--times", "2").count("abandoned"), 2)
+
+    def test_an_upgrade_finishes_old_sagas_or_does_not_start(self):
+        gift = '\n- from: {uri: "direct:gift", steps: [to: URL/gift]}\n'
+        old = self.node(A, WAIT, 'sagaStep: {name: gift, action: "direct:gift"}', more=SIGNAL + gift)
+        self.post(old, "/start?n=old")
+        with self.assertRaisesRegex(AssertionError, "(?s)code 78.*'order'.*step 'gift' needs 'direct:gift'"):
+            self.node(B, A, WAIT, more=SIGNAL)
+        with self.assertRaisesRegex(AssertionError, "(?s)code 78.*step 'go' waits for a signal"):
+            self.node(B, A, more=gift)
+        new = self.node(B, A, more=SIGNAL.replace("event=go", "event=go&retired=true") + gift)
+        self.post(new, "/start?n=new")
+        self.post(new, "/signal?n=old")
+        self.reaches("completed", 2)
+        self.assertEqual(self.paths(), "a b a gift")
+        self.assertEqual((old.terminate(), new.terminate()), (0, 0))
+
+    def test_an_old_node_leaves_new_sagas_to_a_new_one(self):
+        old = self.node(WAIT, more=SIGNAL)
+        new = self.node(WAIT, B, more=SIGNAL, settings="lease: 500ms")
+        self.post(new, "/start?n=mixed")
+        self.post(old, "/signal?n=mixed")
+        self.reaches("completed")
+        self.assertEqual(self.paths(), "b")
+
+    def test_a_damaged_saga_can_be_abandoned(self):
+        node = self.node(WAIT)
+        self.post(node, "/start?n=1")
+        self.db.rows("DELETE FROM drom_saga_step")
+        with self.assertRaisesRegex(AssertionError, "damaged.*drom saga abandon"):
+            self.node(WAIT)
+        self.cli("abandon", "order/1")
+        self.assertEqual(self.post(self.node(WAIT), "/start?n=1"), "abandoned")
+
+    def test_an_overdue_timeout_fires_once(self):
+        steps = (A, "sagaWait: {name: go, timeout: 1h}")
+        node = self.node(*steps)
+        self.post(node, "/start?n=1")
+        self.assertEqual(node.terminate(), 0)
+        self.db.rows("UPDATE drom_saga SET wake_at = wake_at - 7200000")
+        list(self.pool.map(lambda _: self.node(*steps), range(2)))
+        self.reaches("compensated")
+        self.assertEqual(self.paths(), "a una")
+
+    def test_a_manual_block_survives_and_an_interrupted_one_is_compensated(self):
+        node = self.node(A, more=BLOCKS, settings="lease: 500ms")
+        saga = self.post(node, "/book", "kept")
+        self.stuck_in("book", node, "/book", "cut")
+        node.kill()
+        with self.assertRaisesRegex(AssertionError, "(?s)code 78.*step 'book/saga1' needs"):
+            self.node(A)
+        node = self.node(A, more=BLOCKS)
+        self.reaches("compensated")
+        self.post(node, "/pay", saga)
+        self.reaches("completed")
+        self.assertEqual([(path, call["x"]) for path, call in self.calls[2:]], [("cancel", "cut"), ("done", "kept")])
+
+    def test_old_rows_are_purged_and_a_missing_table_is_not_ready(self):
+        node = self.node(WAIT, A, more=SIGNAL, settings="lease: 500ms, retention: 1ms, keepSignals: 1ms")
+        for path in ("/start?n=open", "/start?n=ends", "/signal?n=ends", "/signal?n=stray"):
+            self.post(node, path)
+        until(lambda: self.db.rows("SELECT correlation FROM drom_saga") == [["open"]], node.log)
+        until(lambda: self.db.count("drom_saga_event") == 0, node.log)
+        self.db.rows("ALTER TABLE drom_saga RENAME TO away")
+        until(lambda: self.page("/health/ready") == "503")
+        self.assertGreaterEqual(node.request("POST", "/start?n=2")[0], 400)
+        self.db.rows("ALTER TABLE away RENAME TO drom_saga")
+        until(lambda: self.page("/health/ready") != "503")
+
+
+class Postgres(Sqlite):
+    store = "postgres"
+
+
+class MariaDb(Sqlite):
+    store = "mysql"
+
+
+class Validate(unittest.TestCase):
+    def test_wrong_sagas_are_refused(self):
+        forward = "sagaStep: {name: f, forwardOnly: true}, "
+        for steps, more, finding in [
+                ("log: x", "", "cannot go on at 'log'"), ("", "", "has no steps"), (f"{A}, {A}", "", "two steps"),
+                ("sagaStep: {name: a/b}", "", "cannot name a step"), ("sagaStep: {}", "", "name"),
+                ("sagaWait: {name: go, count: 0}", "", "count"), (forward + A, "", "'compensation' has no effect"),
+                (forward + "sagaWait: {name: go, timeout: 1s}", "", "cannot be compensated"),
+                (A, SIGNAL, "does not wait for 'go'"), (WAIT, SIGNAL.replace("=order", "=odrer"), "no saga has the name"),
+                ("sagaWait: {name: go, count: 2}", SIGNAL.replace("&messageId=${body}", ""), "set messageId"),
+                (A, "      - " + WAIT, "is not in a saga with a name")]:
+            with self.subTest(finding), data_folder() as data:
+                text = (ROUTES + more).replace("STEPS", steps).replace("URL/", "mock:").replace(", SETTINGS", "")
+                pathlib.Path(data, "r.yaml").write_text(text.replace("BEAN", Database("sqlite", data).bean))
+                done = subprocess.run([DROM, "validate", data], capture_output=True, text=True)
+                self.assertEqual(done.returncode, 78, done.stderr)
+                self.assertIn(finding, done.stderr)
+                self.assertFalse(pathlib.Path(data, "saga.db").exists())
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,299 @@
+"""Kills and freezes three nodes that run sagas, cuts their database sessions, and checks the history.
+
+    saga_chaos_test.py DROM [--kills N] [--seed N] [--stores sqlite postgres mysql] [--plant FAULT]
+
+--kills counts for each store. The seed fixes the faults and their order, not the scheduling of the processes.
+"""
+import argparse
+import collections
+import concurrent.futures
+import copy
+import dataclasses
+import pathlib
+import random
+import signal
+import subprocess
+import sys
+import tempfile
+import threading
+import time
+import unittest
+
+from saga_rig import STORES, Database, Target, until
+
+ROUTES = """
+- beans:
+    - BEAN
+    - {name: inbox, type: drom.sqlIdempotentRepository}
+    - {name: sagas, type: drom.sqlSagaService, properties: {lease: 300ms, retryDelay: 20ms, maxRetryDelay: 100ms,
+                                                           maxRetryAttempts: 1000, maxRecoveries: 4}}
+- from:
+    uri: timer:pull?delay=0&period=2
+    steps:
+      - to: "{{target}}/next"
+      - unmarshal: {json: {}}
+      - setHeader: {name: n, simple: "${body[n]}"}
+      - setVariable: {name: job, simple: "${body[kind]} ${body[n]}"}
+      - toD: "direct:${body[kind]}"
+      - setBody: {variable: job}
+      - to: "{{target}}/ack"
+- from: {uri: "direct:idle", steps: [delay: {constant: 50}, stop: {}]}
+- from: {uri: "direct:packed", steps: [to: "saga:signal?name=order&event=packed&correlation=${header.n}"]}
+- from: {uri: "direct:cancel", steps: [transacted: {}, to: "saga:compensate?name=order&correlation=${header.n}"]}
+- from:
+    uri: direct:inbox
+    steps:
+      - transacted: {}
+      - idempotentConsumer: {name: orders, header: n, idempotentRepository: inbox}
+      - to: direct:start
+- from:
+    uri: direct:start
+    steps:
+      - saga:
+          name: order
+          correlation: {header: n}
+          option: [{key: n, header: n}]
+          steps:
+            - sagaStep: {name: reserve, transacted: true, action: "sql:insert into journal values (:#n, 'reserve')",
+                         compensation: "sql:insert into journal values (:#n, 'release')"}
+            - sagaStep: {name: a, action: "{{target}}/a/do", compensation: "{{target}}/a/undo", maxAttempts: 2}
+            - sagaWait: {name: packed}
+            - sagaStep: {name: b, action: "{{target}}/b/do", compensation: "{{target}}/b/undo"}
+            - sagaStep: {name: c, action: "{{target}}/c/do", forwardOnly: true}
+            - sagaStep: {name: confirm, transacted: true, action: "sql:insert into journal values (:#n, 'confirm')"}
+- route:
+    id: block
+    from:
+      uri: direct:block
+      steps:
+        - saga: {compensation: "{{target}}/a/undo"}
+        - to: "{{target}}/a/do"
+        - saga: {compensation: "{{target}}/b/undo"}
+        - to: "{{target}}/b/do"
+"""
+# Faults in the routes. With --plant the campaign passes only if the checker objects.
+PLANTS = {
+    "no-transaction": ("transacted: true, ", ""),
+    "no-compensation": (', compensation: "{{target}}/b/undo"', ""),
+    "no-correlation": ("correlation: {header: n}", 'correlation: {simple: "${exchangeId}"}\n          timeout: 1s'),
+    "early-ack": ("- toD:", '- to: {uri: "{{target}}/ack", variableSend: job, variableReceive: x}\n      - toD:'),
+}
+
+
+@dataclasses.dataclass
+class History:
+    orders: set    # whose start was acknowledged
+    sagas: dict    # id -> name, correlation, status
+    effects: dict  # id -> what the target has applied, in order
+    journal: dict  # correlation -> rows of the local steps
+
+
+def check(history):
+    """Yields a rule and a subject for each violation."""
+    orders = {correlation for name, correlation, _ in history.sagas.values() if name == "order"}
+    yield from (("lost", order) for order in history.orders - orders)
+    yield from (("invented", order) for order in (orders - history.orders) | (set(history.journal) - orders))
+    yield from (("effect without saga", saga) for saga in set(history.effects) - set(history.sagas))
+    for saga, (name, correlation, status) in history.sagas.items():
+        remote, local = history.effects.get(saga, []), sorted(history.journal.get(correlation, []))
+        subject = f"{name} {correlation} {status} {remote} {local}"
+        whole = (["a/do", "b/do", "c/do"], ["confirm", "reserve"]) if name == "order" else (["a/do", "b/do"], [])
+        undone = [effect[0] for effect in remote if effect.endswith("undo")]
+        if len(set(remote + local)) < len(remote + local):
+            yield "twice", subject
+        if undone != sorted(undone, reverse=True):
+            yield "order", subject
+        if status == "completed":
+            if (remote, local) != whole:
+                yield "not whole", subject
+        elif status != "compensated":
+            yield "half-way", subject
+        elif any(effect[0] not in undone for effect in remote) or local not in ([], ["release", "reserve"]):
+            yield "effect left", subject
+
+
+def check_the_checker():
+    good = History({"1", "2"}, {"x": ["order", "1", "completed"], "y": ["order", "2", "compensated"]},
+                   {"x": ["a/do", "b/do", "c/do"], "y": ["a/do", "b/undo", "a/undo"]},
+                   {"1": ["reserve", "confirm"], "2": ["reserve", "release"]})
+    assert not list(check(good))
+    for rule, damage in [("lost", lambda h: h.orders.add("3")), ("invented", lambda h: h.orders.remove("1")),
+                         ("effect without saga", lambda h: h.effects.update(z=["a/do"])),
+                         ("twice", lambda h: h.effects["y"].append("a/undo")),
+                         ("twice", lambda h: h.journal["2"].append("release")),
+                         ("order", lambda h: h.effects["y"].reverse()), ("not whole", lambda h: h.journal["1"].pop()),
+                         ("not whole", lambda h: h.effects["x"].append("b/undo")),
+                         ("half-way", lambda h: h.sagas.update(y=["order", "2", "compensating"])),
+                         ("effect left", lambda h: h.effects["y"].pop()), ("effect left", lambda h: h.journal["2"].pop())]:
+        bad = copy.deepcopy(good)
+        damage(bad)
+        assert rule in dict(check(bad)), rule
+
+
+class World:
+    """A source that delivers until it is acknowledged, and a service that honours keys."""
+
+    def __init__(self, seed):
+        self.dice = random.Random(seed)
+        self.changed = threading.Condition()
+        self.requests = collections.Counter()  # by node
+        self.jobs = {}                         # -> when it is delivered next
+        self.effects, self.answers, self.orders = {}, {}, set()
+        self.made = self.repeats = 0
+        self.stormy = True
+
+    def answer(self, path, headers):
+        node, _, path = path.partition("/")
+        with self.changed:
+            self.requests[node] += 1
+            self.changed.notify_all()
+            if path == "next":
+                return 200, '{"kind": "%s", "n": "%s"}' % tuple(self.next_job().split())
+            if path != "ack":
+                return self.call(path, headers), ""
+            kind, _, order = headers["body"].partition(" ")
+            if kind in ("start", "inbox"):
+                self.orders.add(order)
+            if self.dice.random() > 0.1:
+                self.jobs.pop(headers["body"], None)
+            return 200, ""
+
+    def next_job(self):
+        now = time.monotonic()
+        due = [job for job, at in self.jobs.items() if at <= now]
+        if not due and self.stormy:
+            self.made += 1
+            kinds = self.dice.choice(["start packed", "inbox packed", "start inbox packed", "start packed cancel", "block"])
+            due = [f"{kind} {self.made}" for kind in kinds.split()]
+            self.jobs.update(dict.fromkeys(due, now))
+        if not due:
+            return "idle 0"
+        job = self.dice.choice(due)
+        self.jobs[job] = now + 0.5
+        if job.startswith(("cancel", "block")):
+            del self.jobs[job]
+        return job
+
+    def call(self, path, headers):
+        saga = headers["long-running-action"]
+        key = headers.get("idempotency-key") or object()
+        fault = self.dice.random() if self.stormy else 1
+        if fault < 0.05:
+            return 503
+        self.repeats += key in self.answers
+        if key not in self.answers:
+            effects = self.effects.setdefault(saga, [])
+            refused = path.endswith("/do") and (f"{path[0]}/undo" in effects or self.dice.random() < 0.1)
+            self.answers[key] = 422 if refused else 200
+            effects += [] if refused else [path]
+        return 504 if fault < 0.12 else self.answers[key]
+
+
+class Campaign:
+    def __init__(self, options, database, folder):
+        self.options, self.database, self.folder = options, database, pathlib.Path(folder)
+        self.world = World(options.seed)
+        self.faults = []
+        self.processes = {}
+
+    def start(self, node, target):
+        with open(self.folder / f"{node}.log", "w") as log:
+            self.processes[node] = subprocess.Popen(
+                [self.options.drom, "run", self.folder / "routes.yaml", "-D", f"target={target.url}/{node}"],
+                stdout=log, stderr=log)
+        return self.processes[node]
+
+    def log(self, node):
+        return (self.folder / f"{node}.log").read_text()[-3000:]
+
+    def let_work(self, node, dice):
+        """Returns shortly after a request of the node, so that the next fault hits work in flight."""
+        world = self.world
+        with world.changed:
+            wanted = world.requests[node] + dice.randint(1, 10)
+            worked = world.changed.wait_for(
+                lambda: world.requests[node] >= wanted or self.processes[node].poll() is not None, 90)
+        assert worked, self.log(node)
+        time.sleep(dice.choice([0, 0.001, 0.005]) * dice.random())
+
+    def torment(self, index, target):
+        node, dice = str(index), random.Random(f"{self.options.seed}/{index}")
+        for kill in range(index, self.options.kills, 3):
+            process = self.start(node, target)
+            self.let_work(node, dice)
+            if kill % 50 == 7:
+                process.send_signal(signal.SIGSTOP)
+                time.sleep(0.8)
+                process.send_signal(signal.SIGCONT)
+                self.faults.append("freezes")
+                self.let_work(node, dice)
+            if kill % 100 == 11 and self.database.store != "sqlite":
+                self.database.cut_connections()
+                self.faults.append("cuts")
+                self.let_work(node, dice)
+            process.kill()
+            assert process.wait() == -signal.SIGKILL, self.log(node)
+            self.faults.append("kills")
+
+    def settle(self, target):
+        self.world.stormy = False
+        last = [self.start(node, target) for node in "ab"]
+        until(lambda: not self.world.jobs and all(self.world.requests[node] for node in "ab"), lambda: self.log("a"))
+        # Waits as long as sagas end. The checker reports those that are left.
+        patience, left, deadline = 5 if self.options.plant else 60, -1, 0
+        while (now := self.database.count("drom_saga WHERE ended_at IS NULL")) > 0:
+            if now != left:
+                left, deadline = now, time.monotonic() + patience
+            if time.monotonic() > deadline:
+                break
+            time.sleep(0.2)
+        for node, process in zip("ab", last):
+            process.terminate()
+            assert process.wait(90) == 0, self.log(node)
+
+    def run(self):
+        routes = ROUTES.replace("BEAN", self.database.bean).replace(*PLANTS.get(self.options.plant, ("", "")))
+        (self.folder / "routes.yaml").write_text(routes)
+        self.database.rows("CREATE TABLE journal (n varchar(20), what varchar(20))")
+        with Target(self.world.answer) as target:
+            try:
+                with concurrent.futures.ThreadPoolExecutor(3) as pool:
+                    list(pool.map(self.torment, range(3), [target] * 3))
+                self.settle(target)
+            finally:
+                for process in self.processes.values():
+                    process.kill()
+                    process.wait()
+        sagas = {row[0]: row[1:] for row in self.database.rows("SELECT id, name, correlation, status FROM drom_saga")}
+        journal = {}
+        for order, what in self.database.rows("SELECT n, what FROM journal"):
+            journal.setdefault(order, []).append(what)
+        found = list(check(History(self.world.orders, sagas, self.world.effects, journal)))
+        counts = collections.Counter(self.faults + [status for _, _, status in sagas.values()])
+        print(f"{self.database.store}, seed {self.options.seed}:", *(f"{n} {what}," for what, n in counts.items()),
+              f"{self.world.repeats} repeated calls, {len(found)} violations", *found[:5], flush=True)
+        assert sagas, "no saga has run"
+        return bool(found) == bool(self.options.plant)
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("drom")
+    parser.add_argument("--kills", type=int, default=60)
+    parser.add_argument("--seed", type=int, default=random.randrange(10**6))
+    parser.add_argument("--stores", nargs="+", choices=STORES, default=STORES)
+    parser.add_argument("--plant", choices=PLANTS)
+    options = parser.parse_args()
+    check_the_checker()
+    passed = []
+    for store in options.stores:
+        try:
+            with tempfile.TemporaryDirectory(prefix="drom-saga-") as folder, Database(store, folder) as database:
+                passed.append(Campaign(options, database, folder).run())
+        except unittest.SkipTest as reason:
+            print(f"{store}: skipped, {reason}")
+    return int(not all(passed)) if passed else 77
+
+
+if __name__ == "__main__":
+    sys.exit(main())

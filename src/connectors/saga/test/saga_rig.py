@@ -1,0 +1,96 @@
+"""Databases and a called service for the tests of durable sagas."""
+import contextlib
+import os
+import socketserver
+import sqlite3
+import subprocess
+import threading
+import time
+import unittest
+import uuid
+
+STORES = ("sqlite", "postgres", "mysql")
+
+
+def until(condition, explain=str, seconds=90):
+    deadline = time.monotonic() + seconds
+    while not condition():
+        if time.monotonic() > deadline:
+            raise AssertionError(f"never happened: {explain()}")
+        time.sleep(0.1)
+
+
+class Database(contextlib.AbstractContextManager):
+    """A fresh database, which is dropped at the end."""
+
+    def __init__(self, store, folder):
+        self.store = store
+        self.name = "saga_" + uuid.uuid4().hex[:12]
+        self.url = f"{folder}/saga.db"
+        if store != "sqlite":
+            variable = "DROM_TEST_POSTGRES" if store == "postgres" else "DROM_TEST_MARIADB"
+            if variable not in os.environ:
+                assert "DROM_CI" not in os.environ, f"{variable} is not set"
+                raise unittest.SkipTest(f"{variable} is not set")
+            self.server = os.environ[variable]
+            self.url = self.server + (" dbname=" if store == "postgres" else "") + self.name
+            self.rows(f"CREATE DATABASE {self.name}", inside=False)
+        option = "synchronous: 'OFF', file" if store == "sqlite" else "poolSize: 3, url"
+        self.bean = f'{{name: db, type: drom.{store}, properties: {{{option}: "{self.url}"}}}}'
+
+    def __exit__(self, *_):
+        if self.store != "sqlite":
+            self.rows(f"DROP DATABASE {self.name}" + " WITH (FORCE)" * (self.store == "postgres"), inside=False)
+
+    def rows(self, text, inside=True):
+        if self.store == "sqlite":
+            with contextlib.closing(sqlite3.connect(self.url, timeout=60, isolation_level=None)) as db:
+                return [[str(value) for value in row] for row in db.execute(text)]
+        if self.store == "postgres":
+            client = ["psql", "-XqtA", "-F", "\t", "-d", self.url if inside else self.server, "-c"]
+        else:
+            client = ["mariadb", "--no-defaults", "-uroot", "-BN", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"],
+                      *[self.name] * inside, "-e"]
+        done = subprocess.run([*client, text], check=True, capture_output=True, text=True)
+        return [line.split("\t") for line in done.stdout.splitlines()]
+
+    def count(self, rest):
+        return int(self.rows("SELECT count(*) FROM " + rest)[0][0])
+
+    def cut_connections(self):
+        """Ends the sessions of this database, and of no other."""
+        if self.store == "postgres":
+            self.rows(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{self.name}'", False)
+        if self.store == "mysql":
+            found = self.rows(f"SELECT id FROM information_schema.processlist WHERE db = '{self.name}'", False)
+            with contextlib.suppress(subprocess.CalledProcessError):  # a session has ended by itself
+                self.rows("DO 0" + "".join(f"; KILL {session}" for [session] in found), False)
+
+
+class Handler(socketserver.StreamRequestHandler):
+    def handle(self):
+        with contextlib.suppress(OSError):  # the caller was killed
+            while first := self.rfile.readline().split():
+                headers = {}
+                while line := self.rfile.readline().decode().strip():
+                    name, _, value = line.partition(": ")
+                    headers[name.lower()] = value
+                headers["body"] = self.rfile.read(int(headers.get("content-length", 0))).decode()
+                status, body = self.server.answer(first[1].decode()[1:], headers)
+                self.wfile.write(f"HTTP/1.1 {status} X\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+
+
+class Target(socketserver.ThreadingTCPServer):
+    """An HTTP server. answer(path, headers) gives status and body."""
+    daemon_threads = True
+    request_queue_size = 512
+
+    def __init__(self, answer):
+        super().__init__(("127.0.0.1", 0), Handler)
+        self.answer = answer
+        self.url = f"http://127.0.0.1:{self.server_address[1]}"
+        threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
