@@ -16,17 +16,21 @@
         - to: "http://{{service}}/{{path}}?bridgeEndpoint=true&throwExceptionOnFailure=false"
 
 - templatedRoute:
+    routeId: orders
     routeTemplateRef: proxy
     parameters:
       - { name: path, value: orders }
       - { name: service, value: "{{shop.orders:localhost:8081}}" }
       - { name: methods, value: "GET,POST" }
 - templatedRoute:
+    routeId: warehouse
     routeTemplateRef: proxy
     parameters: [{ name: path, value: stock }, { name: service, value: "{{shop.warehouse:localhost:8082}}" }]
 - templatedRoute:
+    routeId: payments
     routeTemplateRef: proxy
     parameters: [{ name: path, value: revenue }, { name: service, value: "{{shop.payments:localhost:8083}}" }]
 - templatedRoute:
+    routeId: shipping
     routeTemplateRef: proxy
     parameters: [{ name: path, value: shipments }, { name: service, value: "{{shop.shipping:localhost:8084}}" }]

@@ -201,6 +201,12 @@ class Sqlite(unittest.TestCase):
         gate.set()
         self.assertEqual((answer.result()[0], self.post(self.a)[0], self.effects()), (409, 201, 1))
 
+    def test_a_missing_table_is_reported_with_its_ddl(self):
+        strict = self.routes.with_name("strict.yaml")
+        strict.write_text(self.routes.read_text().replace("transacted: false", "createTable: false, table: absent"))
+        done = subprocess.run([PROGRAM, "run", strict, "-D", "drom.http.port=0"], capture_output=True, text=True, timeout=PATIENCE_S)
+        self.assertIn("CREATE TABLE IF NOT EXISTS absent", done.stderr)
+
     def test_the_openapi_document_names_the_header(self):
         paths = self.a.json("/openapi")["paths"]
         self.assertEqual([one["name"] for one in paths["/do/{tag}"]["post"]["parameters"]], ["tag", "Idempotency-Key"])

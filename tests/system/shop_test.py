@@ -39,7 +39,7 @@ class EmbeddedShop(unittest.TestCase):
         self.assertRegex(self.say("load --orders 6 --clients 3"), r"confirmed +6 ")
         self.assertRegex(self.say("saga status"), r"completed +6")
         self.assertIn("payments", self.say("breaker list"))
-        self.assertIn("outbox:events", self.say("outbox status"))
+        self.assertRegex(self.say("outbox status"), r"dead +0")
         self.say("stop")
         self.assertEqual(self.owner.wait(), 0)
         self.assertEqual((self.shop.request("orders", "/orders")[0], self.shop.folder.exists()), (0, False))

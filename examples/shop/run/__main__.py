@@ -44,7 +44,7 @@ def parse() -> argparse.Namespace:
     verb.add_argument("names", nargs="+", choices=EXPERIMENTS)
     verb.add_argument("--outage", type=number, default=20, help="seconds of broker-outage (20)")
     verb.add_argument("--seconds", type=number, default=60, help="length of kill-anything (60)")
-    verb.add_argument("--seed", type=number, default=1, help="of failures and kills (1)")
+    verb.add_argument("--seed", type=number, default=3, help="of failures and kills (3)")
     verb.add_argument("--suite", action="store_true", help="always a Shop of their own, with long timeouts and a short break")
     for name in ("saga", "outbox", "breaker"):
         verbs.add_parser(name, help=f"run `drom {name} ...` for orders").add_argument("rest", nargs="...")
@@ -122,8 +122,9 @@ def act(shop: Shop, options: argparse.Namespace) -> int:
             load.place("load", options.orders, max(1, options.clients))
             load.print_table()
         case _:
-            target = ["--url", f"http://127.0.0.1:{shop.ports['orders-admin']}"] if options.verb == "breaker" else shop.files("orders")
-            return subprocess.call([f"{shop.programs}/drom", options.verb, *options.rest[:1], *target, *options.rest[1:]],
+            url = f"http://127.0.0.1:{shop.ports['orders-admin']}" if options.verb == "breaker" else shop.databases + "orders"
+            which = ["--name", "events"] if options.verb == "outbox" else []
+            return subprocess.call([f"{shop.programs}/drom", options.verb, *options.rest, "--url", url, *which],
                                    env=os.environ | shop.environment("orders"))
     return 0
 

@@ -105,6 +105,7 @@ def kill_at_random(shop: Shop, options: Namespace) -> Counter[str]:
         for name in dice.sample(parts, len(parts)):
             if time.monotonic() > end and len(kills) == len(parts):
                 return kills
+            check(time.monotonic() < end + 240, "all parts come back")
             time.sleep(dice.uniform(0.5, 2.5))
             if not shop.listens(name):
                 continue

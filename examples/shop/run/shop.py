@@ -9,7 +9,7 @@ import signal
 import socket
 import sqlite3
 import tempfile
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 from typing import Any
 
@@ -29,6 +29,14 @@ def is_free(port: int) -> bool:
     return False
 
 
+def free_ports() -> Iterator[int]:
+    """Below the ports of outgoing connections, so that a restarted part finds its port free."""
+    for block in random.sample(range(10000, 20000, 20), 500):
+        with contextlib.suppress(OSError):
+            socket.create_server(("127.0.0.1", block)).detach()  # keeps other Shops out of the block while this process runs
+            yield from filter(is_free, range(block + 1, block + 20))
+
+
 class Shop:
     def __init__(self, folder: Path) -> None:
         self.folder = folder
@@ -40,14 +48,14 @@ class Shop:
         self.embedded = self.events == "embedded"
         self.parts = SERVERS[self.events] + [name for name in SERVICES if not (self.embedded and name == "shipping")]
         self.url = f"http://127.0.0.1:{self.ports['gateway']}"
+        self.databases = f"{folder}/" if self.embedded else f"postgresql://127.0.0.1:{self.ports['postgres']}/"
         self.detached = True  # False: what this process starts dies with it
 
     @staticmethod
     def create(events: str, programs: Path, port: int = 0) -> "Shop":
         if not is_free(port):
             raise Failure(f"port {port} is in use; choose another with --port")
-        # Below the ports of outgoing connections, so that a restarted part finds its port free.
-        free = filter(is_free, random.sample(range(10000, 20000), 200))
+        free = free_ports()
         ports = {name: next(free) for name in [*SERVICES, *(f"{one}-admin" for one in SERVICES), *SERVERS["rabbitmq"], "cluster"]}
         ports["gateway"] = port or ports["gateway"]
         if events == "embedded":
@@ -66,7 +74,7 @@ class Shop:
         return Process(self.folder, name)
 
     def environment(self, name: str) -> dict[str, str]:
-        database = f"sqlite:{self.folder}/" if self.embedded else f"postgresql://127.0.0.1:{self.ports['postgres']}/"
+        database = f"sqlite:{self.databases}" if self.embedded else self.databases
         addresses = {f"SHOP_{one.upper()}": f"127.0.0.1:{self.ports[one]}" for one in [*SERVICES, "broker"]}
         return addresses | {"SHOP_PORT": str(self.ports[name]), "SHOP_EVENTS": self.events, "SHOP_DATABASE": f"jdbc:{database}",
                             "PGUSER": "shop", "PGPASSWORD": self.password, "DROM_MANAGEMENT_TOKEN": self.password}
