@@ -1,5 +1,7 @@
 #include "connectors/platform_http/keyed_route.hpp"
 
+#include <algorithm>
+#include <array>
 #include <map>
 
 #include "connectors/platform_http/request_key.hpp"
