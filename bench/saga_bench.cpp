@@ -12,19 +12,16 @@ namespace {
 
 constexpr size_t kPayload = 200;
 
-// The bare drivers bind no nulls, so these become part of the text.
+// The bare drivers bind parameters in the order of the text, and no nulls.
 Command bare(const sql::Command& command) {
   Command out;
-  std::vector<std::string> marks;
-  for (const Value& value : command.params) {
-    if (value.is_int()) out.params.emplace_back(*value.as_int());
-    if (value.is_text()) out.params.emplace_back(value.to_text());
-    marks.push_back(value.is_null() ? "NULL" : "$" + std::to_string(out.params.size()));
-  }
   for (const char* at = command.sql.c_str(); *at != '\0';) {
     if (*at == '$') {
       char* end = nullptr;
-      out.sql += marks.at(std::strtoul(at + 1, &end, 10) - 1);
+      const Value& value = command.params.at(std::strtoul(at + 1, &end, 10) - 1);
+      if (value.is_int()) out.params.emplace_back(*value.as_int());
+      if (value.is_text()) out.params.emplace_back(value.to_text());
+      out.sql += value.is_null() ? "NULL" : "$" + std::to_string(out.params.size());
       at = end;
     } else {
       out.sql += *at++;

@@ -12,10 +12,11 @@ constexpr milliseconds kCloseLimit{2000};
 constexpr int64_t kPurgeChunk = 500;
 constexpr size_t kUnfitMax = 10'000;
 
-// Any process takes a saga that is long overdue: the owner of its bucket can be an older program.
+// Any process takes the sagas of a dead runner, without waiting for its buckets. So it does with
+// long overdue alarms, because the owner of their bucket can be an older program.
 constexpr const char* kDue = R"(SELECT id, version, runner, deadline_at - {now} FROM drom_saga AS s
 WHERE service = $1{text} AND wake_at <= {now} AND (runner = $2{text} OR
-  (({mine} OR wake_at < {now} - $4{bigint}) AND (runner IS NULL OR NOT {alive})))
+  CASE WHEN runner IS NULL THEN {mine} OR wake_at < {now} - $4{bigint} ELSE NOT {alive} END)
 ORDER BY wake_at LIMIT $6{bigint})";
 constexpr const char* kNext =
     "SELECT wake_at - {now} FROM drom_saga WHERE service = $1{text} AND wake_at > {now} "

@@ -113,7 +113,7 @@ async<Result<void>> Run::drive(int64_t orphaned) {
     }
   }
   if (!more) co_return more.error();
-  hold_->finished = true;
+  hold_->finished = !outdated_;
   co_return Result<void>();
 }
 
@@ -301,7 +301,10 @@ Record Run::after_failure(Due due, const Error& error, const CallRecord& calls) 
 async<Result<bool>> Run::commit(Record next, UnitOfWork* unit) {
   next.runner = node_.owner.id();
   Result<bool> saved = co_await node_.store.save(next, unit);
-  if (saved && !*saved) ++node_.counts.conflicts;
+  if (saved && !*saved) {
+    ++node_.counts.conflicts;
+    outdated_ = true;
+  }
   if (!saved || !*saved) co_return saved;
   if (unit) {
     const Result<void> done = co_await unit->commit();

@@ -43,7 +43,8 @@ class Run {
   const Policy& policy_;
   std::optional<Hold> hold_;
   WaitList ended_;
-  uint16_t depth_ = 0;  // a saga that starts itself ends at the limit of nested calls
+  bool outdated_ = false;  // perhaps by its own commit, whose answer was lost
+  uint16_t depth_ = 0;     // a saga that starts itself ends at the limit of nested calls
 };
 
 }  // namespace drom::saga
