@@ -17,7 +17,10 @@ std::string unquoted(std::string_view text) {
   std::string out;
   for (size_t i = 1; i < text.size(); ++i) {
     if (text[i] == '"') return i + 1 == text.size() ? out : "";
-    if (text[i] == '\\' && (++i == text.size() || (text[i] != '"' && text[i] != '\\'))) break;
+    if (text[i] == '\\') {
+      ++i;
+      if (i == text.size() || (text[i] != '"' && text[i] != '\\')) break;
+    }
     out += text[i];
   }
   return "";
