@@ -65,6 +65,7 @@ int run_program(int argc, char** argv) {
   add_breaker(app, exit_code);
   add_schema(app, exit_code);
   add_groups(app, exit_code);
+  add_saga(app, exit_code);
   add_outbox(app, exit_code);
   app.add_subcommand("version", "Prints the version")->callback([] {
     std::printf("drom %s\n", DROM_VERSION);
