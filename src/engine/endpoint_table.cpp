@@ -204,7 +204,7 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
   return out;
 }
 
-// `toD: jms:${header.queue}` would fail at the first message.
+// `toD: nats:${header.queue}` would fail at the first message.
 void EndpointTable::check_dynamic_scheme(const StepSpec& spec) {
   const OptionText* const uri = spec.find("uri");
   if (uri && spec.name == "toD" && !stubbed(split_uri(uri->text).scheme))

@@ -29,10 +29,10 @@ class Cluster(contextlib.ExitStack):
         if kind != "sqlite":
             server = os.environ[SERVERS[kind]]
             if kind == "postgres":
-                self.url = f"{server} dbname={name}"
+                self.url = f"{server} dbname={name} sslmode=disable"
                 admin, self.client = (["psql", "-XAtq", "-F\t", "-d", url, "-c"] for url in (server, self.url))
             else:
-                self.url = server + name
+                self.url = f"{server}{name}?sslmode=disable"  # TLS would dominate the cost of a start
                 base = ["mariadb", "--no-defaults", "-NB", "-uroot", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"]]
                 admin, self.client = [*base, "-e"], [*base, name, "-e"]
             subprocess.run([*admin, f"CREATE DATABASE {name}"], check=True)
@@ -73,14 +73,14 @@ class Cluster(contextlib.ExitStack):
 class Node:
     """Keeps its port over restarts."""
 
-    def __init__(self, cluster, **properties):
-        self.cluster, self.port = cluster, free_port()
+    def __init__(self, cluster, options=(), **properties):
+        self.cluster, self.options, self.port = cluster, options, free_port()
         self.properties = {"drom.http.host": "127.0.0.1", "drom.http.port": self.port, **properties}
         self.start()
         cluster.callback(self.kill)
 
     def start(self):
-        command = [self.cluster.program, "run", self.cluster.folder / "routes.yaml"]
+        command = [self.cluster.program, "run", self.cluster.folder / "routes.yaml", *self.options]
         command += [f"-D{name}={value}" for name, value in self.properties.items()]
         self.process = subprocess.Popen(command, stdout=self.cluster.output, stderr=subprocess.STDOUT)
 
