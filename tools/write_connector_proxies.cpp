@@ -4,6 +4,7 @@
 #include <iomanip>
 
 #include "drom/spi/registry.hpp"
+#include "spi/bean_constructor.hpp"
 
 namespace drom {
 
@@ -33,8 +34,16 @@ void write_bean(std::ostream& out, const BeanInfo& info) {
   out << "}});\n";
 }
 
+void write_constructor(std::ostream& out, const std::string& type, const BeanConstructor& info) {
+  out << "    into.bind(" << std::quoted(type)
+      << ", std::make_shared<BeanConstructor>(BeanConstructor{{";
+  for (const std::string& option : info.options) out << std::quoted(option) << ", ";
+  out << "}}));\n";
+}
+
 bool write(std::ostream& out) {
-  out << std::boolalpha << "#include \"app/shared_connector.hpp\"\nnamespace drom {\n"
+  out << std::boolalpha << "#include \"app/shared_connector.hpp\"\n"
+      << "#include \"spi/bean_constructor.hpp\"\nnamespace drom {\n"
       << "void register_inner_plugins(Registry&);\n"
       << "void register_plugins(Registry& into) {\n  register_inner_plugins(into);\n";
   for (const auto& [name, fill] : separate_connectors()) {
@@ -47,6 +56,8 @@ bool write(std::ostream& out) {
     for (const std::string& scheme : own.component_names())
       write_component(out, *own.component(scheme));
     for (const std::string& type : own.bean_types()) write_bean(out, *own.bean_type(type));
+    for (const std::string& type : own.names<BeanConstructor>())
+      write_constructor(out, type, *own.find<BeanConstructor>(type));
     out << "  }\n";
   }
   return (out << "}\n}\n").flush().good();

@@ -68,6 +68,11 @@ class SharedConnectors(unittest.TestCase):
             subprocess.run([program, "doc", "--write", self.folder / program.name], check=True)
         subprocess.run(["diff", "-rq", CORE.name, STATIC.name], cwd=self.folder, check=True)
 
+    @unittest.skipUnless((CORE.parents[1] / "lib/drom/libdrom-amqp.so").exists(), "no AMQP connector")
+    def test_a_bean_takes_constructor_arguments(self):
+        self.routes.write_text(ROUTES + "- beans: [{name: b, type: drom.amqp, constructors: {0: 'amqp://127.0.0.1:1'}}]")
+        subprocess.run([CORE, "validate", self.routes, "-D", "source=jms:a", "-D", "target=amqp:a"], check=True)
+
     def test_a_missing_connector_is_named(self):
         self.assertRegex(self.refusal(None), "this build was made without the component 'rabbitmq'")
 

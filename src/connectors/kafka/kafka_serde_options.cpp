@@ -96,7 +96,7 @@ Result<std::shared_ptr<FetchingFormat>> make_format(const Texts& texts, const Lo
   const FormatInfo* const info = context.registry().format("schemaRegistry");
   if (!info)
     return Error(ErrorKind::config, "this build was made without the format schemaRegistry",
-                 "build it with libprotobuf-dev");
+                 "build it with libprotobuf-dev and libprotoc-dev");
   if (texts.at("url").empty())
     return Error(ErrorKind::config, "Confluent's serializers need a schema registry",
                  "set schemaRegistryURL");
