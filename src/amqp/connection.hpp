@@ -1,6 +1,6 @@
 // An AMQP 1.0 client connection: Qpid Proton's protocol engine on our socket, with TLS, SASL and
 // heartbeats. It is opened once; to reconnect, make a new one. Its time limits run on real time,
-// and virtual time stands still while it awaits the peer. Event loop thread only.
+// and virtual time does not run ahead while it awaits the peer. Event loop thread only.
 #pragma once
 
 #include "amqp/link.hpp"

@@ -23,7 +23,7 @@ from pages import PAGES, ROOT, STEPS, blocks, broken_links, files, name_of, writ
 PROGRAM = ""
 TESTS = Path(__file__).resolve().parent
 # Servers that an example takes for granted.
-OUTSIDE = re.compile(r"https?://|(?:kafka|rabbitmq|webhook):|drom.postgres")
+OUTSIDE = re.compile(r"https?://|(?:amqp|kafka|rabbitmq|webhook):|drom.postgres")
 COMMAND = re.compile(r"^    (?:\$ )?(drom .*)", re.MULTILINE)
 CURL = re.compile(r"^    \$ (curl .*)\n    (.*)", re.MULTILINE)
 ORDERS = "CREATE TABLE orders (id INTEGER PRIMARY KEY, customer TEXT NOT NULL)"

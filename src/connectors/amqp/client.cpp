@@ -2,6 +2,7 @@
 
 #include "amqp/message.hpp"
 #include "observe/samples.hpp"
+#include "rt/real_clock.hpp"
 
 namespace drom::jms {
 namespace {
@@ -213,7 +214,11 @@ std::shared_ptr<Client> Client::of(const EndpointOptions& options, amqp::Role ro
 }
 
 Client::Client(Broker broker, const Shard& shard, Counts& counts)
-    : broker_(std::move(broker)), shard_(shard), counts_(counts), turns_(shard.clock) {
+    : broker_(std::move(broker)),
+      shard_(shard),
+      real_clock_(make_real_clock(shard.io)),
+      counts_(counts),
+      turns_(shard.clock) {
   broker_.connect.properties.add(Data::symbol("product"), Data::string("Dromedary"));
 }
 

@@ -107,10 +107,15 @@ class Client {
   // Ends the waits of the only user.
   void interrupt();
   Counts& counts() { return counts_; }
+  // For the times in a message. The broker compares them with its own clock, also under `drom test`.
+  Shard in_real_time() const {
+    return {shard_.io, *real_clock_, shard_.log, shard_.rng, shard_.env};
+  }
 
  private:
   Broker broker_;
   Shard shard_;
+  std::unique_ptr<Clock> real_clock_;
   Counts& counts_;
   Turns turns_;
   size_t users_ = 0;

@@ -344,7 +344,8 @@ class AmqpConsumer final : public Consumer {
     const Destination to = *held_.at(exchange.delivery).reply_to;
     MappingOptions mapping = options_.mapping;
     mapping.persistent = options_.reply.persistent;
-    Result<amqp::WireMessage> wire = to_wire(exchange, to, mapping, peer(), shard_);
+    Result<amqp::WireMessage> wire =
+        to_wire(exchange, to, mapping, peer(), client_->in_real_time());
     if (!wire) co_return wire.error();
     wire->correlation_id = held_.at(exchange.delivery).correlation_id;
     const Result<LinkPtr> link = co_await session->sender(to);

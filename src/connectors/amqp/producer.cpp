@@ -92,7 +92,8 @@ class AmqpProducer final : public Producer {
   // Fails the exchange if it cannot be encoded.
   std::optional<std::string> encode(Exchange& exchange, const Way& way) const {
     const PeerTraits& peer = way.session->peer();
-    Result<WireMessage> wire = to_wire(exchange, way.to, options_.mapping, peer, shard_);
+    Result<WireMessage> wire =
+        to_wire(exchange, way.to, options_.mapping, peer, client_->in_real_time());
     if (!wire) {
       exchange.fail(std::move(wire.error()));
       return std::nullopt;
@@ -191,7 +192,8 @@ class AmqpProducer final : public Producer {
     if (!way) co_return exchange.fail(way.error());
     MappingOptions mapping = options_.mapping;
     if (mapping.time_to_live.count() <= 0) mapping.time_to_live = *timeout;
-    Result<WireMessage> wire = to_wire(exchange, way->to, mapping, way->session->peer(), shard_);
+    Result<WireMessage> wire =
+        to_wire(exchange, way->to, mapping, way->session->peer(), client_->in_real_time());
     if (!wire) co_return exchange.fail(wire.error());
     const std::string given = id_text(wire->correlation_id);
     // With both ids equal, it does not matter which of them the other side returns.

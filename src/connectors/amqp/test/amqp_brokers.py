@@ -73,7 +73,8 @@ class AnyBroker:
         self.assertEqual(self.get("out").body, "good")
 
     def test_every_subscriber_of_a_topic_gets_the_message_also_after_a_failure(self):
-        self.start(door("send", "amqp:topic:@news"), *(route("amqp:topic:@news?redeliveryDelay=5", when(COUNT + " == 1", FAIL), body(name), "amqp:@out") for name in "ab"))
+        self.start(door("send", "amqp:topic:@news"),
+                   *(route("amqp:topic:@news?redeliveryDelay=5", when(COUNT + " == 1", FAIL), body(name), "amqp:@out") for name in "ab"))
         self.post("send", "x")
         self.assertCountEqual(self.bodies("out", 2), "ab")
 
@@ -92,7 +93,8 @@ class JmsBroker(AnyBroker):
 
     def test_qpid_jms_sees_its_own_types(self):
         self.start(route("amqp:@in", header("seen", "${header.JMSPriority} ${header.JMSXGroupID} ${header[a.b]}")),
-                   route("timer:t?repeatCount=1&delay=0", body("ping"), "amqp:@in.java?exchangePattern=InOut&requestTimeout=5m", "amqp:@out"))
+                   route("timer:t?repeatCount=1&delay=0", body("ping"), "amqp:@in.java?exchangePattern=InOut&requestTimeout=5m",
+                         "amqp:@out"))
         jars = subprocess.check_output([ROOT + "/tests/support/maven_jars.sh", "org.apache.qpid:qpid-jms-client:2.6.1"], text=True).strip()
         seen = subprocess.check_output(["java", "-XX:TieredStopAtLevel=1", "-cp", jars + "/*", os.path.dirname(__file__) + "/JmsPeer.java",
                                         self.url, self.name + "in"], text=True, timeout=240)
@@ -101,7 +103,8 @@ class JmsBroker(AnyBroker):
         self.assertEqual(self.get("out").body, "Text ping true")
 
     def test_hopeless_exhausted_and_oversize_messages_become_dead_letters(self):
-        self.start(route("amqp:@in?redeliveryDelay=5&maximumDeliveries=3&maxMessageSize=10KB", when("${body} contains 'poison'", POISON), FAIL))
+        self.start(route("amqp:@in?redeliveryDelay=5&maximumDeliveries=3&maxMessageSize=10KB", when("${body} contains 'poison'", POISON),
+                         FAIL))
         for text in ("poison", "weak", "x" * 300_000):
             self.put("in", self.name + text)
             self.assertEqual(self.dead(), text)
@@ -135,7 +138,8 @@ class JmsBroker(AnyBroker):
         self.logged("refused the link")
 
     def test_durable_subscriptions_of_one_client_collect_while_it_is_away(self):
-        routes = [route(f"amqp:topic:@news?clientId=@c&durableSubscriptionName={name}", body(name + "${body}"), "amqp:@out") for name in "ab"]
+        routes = [route(f"amqp:topic:@news?clientId=@c&durableSubscriptionName={name}", body(name + "${body}"),
+                        "amqp:@out") for name in "ab"]
         self.start(*routes)
         self.stop()
         self.start(door("send", "amqp:topic:@news"))
@@ -192,7 +196,8 @@ class Artemis(JmsBroker, Case):
     dead_letters = "DLQ"
 
     def test_one_refused_send_rolls_the_transaction_back(self):
-        self.start(door("fill", "amqp:small.@q"), route("amqp:@in?transacted=true&redeliveryDelay=1h&sendTimeout=2s", "amqp:@out", "amqp:small.@q"))
+        self.start(door("fill", "amqp:small.@q"),
+                   route("amqp:@in?transacted=true&redeliveryDelay=1h&sendTimeout=2s", "amqp:@out", "amqp:small.@q"))
         self.service.until(lambda: self.service.request("POST", "/fill", "x")[0] != 200, "the queue is full")
         self.put("in", "x")
         self.counted("retried_total", 1)
@@ -275,6 +280,16 @@ class Artemis(JmsBroker, Case):
         self.assertEqual(self.bodies("q0", 2) + self.bodies("q139", 1), ["0", "0", "139"])
         self.counted("connects_total", 1)
 
+    def test_a_request_does_not_expire_by_the_virtual_clock_of_drom_test(self):
+        uri = f"amqp:{self.name}in?brokerUrl={self.url}"
+        routes = [route("direct:a", uri), route(uri + "&redeliveryDelay=5", when(COUNT + " == 1", FAIL), body("re"))]
+        case = {"name": "asks", "do": [{"send": {"to": "direct:a", "body": "x"}, "expect": {"body": "re"}}]}
+        with open(self.data + "/a_test.yaml", "w") as file:
+            json.dump({"inline": json.dumps(routes), "tests": [case]}, file)
+        ended = subprocess.run([self.program, "test", file.name], env={**os.environ, "PN_TRACE_FRM": "1"}, capture_output=True, check=False)
+        self.assertEqual(ended.returncode, 0, ended.stdout)
+        self.assertIn(b"@modified(39) [delivery-failed=true", ended.stderr)
+
     def test_camels_beans_and_schemes(self):
         beans = [{"name": "plain", "type": "#class:org.apache.activemq.artemis.jms.client.ActiveMQConnectionFactory",
                   "properties": {"brokerURL": self.url.replace("amqp", "tcp"), "user": "u", "password": "swordfish"}},
@@ -292,7 +307,8 @@ class Classic(JmsBroker, Case):
     dead_letters = "ActiveMQ.DLQ"
 
     def test_shared_subscriptions_stop_the_start(self):
-        self.refused(route("amqp:topic:@t?subscriptionShared=true&subscriptionName=s", "log:x"), "ActiveMQ Classic has no shared subscriptions")
+        self.refused(route("amqp:topic:@t?subscriptionShared=true&subscriptionName=s", "log:x"),
+                     "ActiveMQ Classic has no shared subscriptions")
 
 
 class Rabbit(AnyBroker, Case):

@@ -28,8 +28,10 @@ class Options(unittest.TestCase):
 
     def test_refusals_have_hints(self):
         for uri, hint in (("a?transferExchange=true", "`marshal`"), ("a?durableSubscriptionName=s", "write topic:NAME"),
-                          ("topic:a?durableSubscriptionName=s", "set clientId"), ("topic:a?subscriptionShared=true", "set subscriptionName"),
-                          ("a?transactionManager=#t", "needs no manager"), ("a?password=secret", "set username"), ("queue:", "amqp:queue:NAME"),
+                          ("topic:a?durableSubscriptionName=s", "set clientId"),
+                          ("topic:a?subscriptionShared=true", "set subscriptionName"),
+                          ("a?transactionManager=#t", "needs no manager"), ("a?password=secret", "set username"),
+                          ("queue:", "amqp:queue:NAME"),
                           ("a?trustStoreLocation=ca.pem", "write amqps://"), ("a?trustStoreType=JKS", "PEM")):
             self.assertIn(hint, validate("jms:" + uri))
 
@@ -37,7 +39,8 @@ class Options(unittest.TestCase):
         for key in ("camel.component.activemq.brokerURL", "spring.artemis.broker-url"):
             for url, words in (("vm://localhost", "no supported scheme"), ("amqp://u:herring@h", "user before the host"),
                                ("amqp://h:70000", "host and port"), ("failover:(amqp://h", "parenthesis"), ("failover:()", "scheme"),
-                               ("amqp://h?jms.password=a&herring", "NAME=VALUE"), ("amqp://h?jms.presettlePolicy.presettleAll=true", "unsupported"),
+                               ("amqp://h?jms.password=a&herring", "NAME=VALUE"),
+                               ("amqp://h?jms.presettlePolicy.presettleAll=true", "unsupported"),
                                ("amqp://h?jms.username=u&amqp.saslMechanisms=ANONYMOUS", "does not fit")):
                 said = validate("activemq:a", f"{key}={url}")
                 self.assertIn(words, said)
