@@ -8,7 +8,7 @@
 namespace drom {
 namespace {
 
-class PatternProducer final : public Producer {
+class PatternProducer final : public Producer, public Wrapper<Producer> {
  public:
   PatternProducer(std::unique_ptr<Producer> inner, ExchangePattern pattern)
       : inner_(std::move(inner)), pattern_(pattern) {}
@@ -19,6 +19,7 @@ class PatternProducer final : public Producer {
     co_await inner_->run(batch, scope);
     for (size_t i = 0; i < batch.size(); ++i) batch[i].pattern = before[i];
   }
+  Producer& wrapped() const override { return *inner_; }
   async<Result<void>> open() override { return inner_->open(); }
   async<> close() override { return inner_->close(); }
   std::string data_source() const override { return inner_->data_source(); }
@@ -94,7 +95,7 @@ class PatternEndpoint final : public Endpoint, public Wrapper<Endpoint> {
 }  // namespace
 
 CommonEndpointOptions::CommonEndpointOptions(const std::vector<OptionText>& written,
-                                             ConfigSpec& spec) {
+                                             ConfigSpec& spec, BuildContext& context) {
   const auto add = [&](const OptionSpec& option) {
     const auto same = [&](const auto& other) { return same_option(other.name, option.name); };
     if (std::ranges::none_of(written, same) || std::ranges::any_of(spec.options, same))
@@ -104,9 +105,19 @@ CommonEndpointOptions::CommonEndpointOptions(const std::vector<OptionText>& writ
   };
   pattern_ = add(
       {.name = "exchangePattern", .type = OptionType::enumeration, .values = {"InOnly", "InOut"}});
+  const auto forwarded = [&](const OptionText& one) {
+    return spec.free_parameters && same_option(one.name, "resilience") &&
+           stays_a_parameter(one.text, one.where, context);
+  };
+  policy_ = std::ranges::none_of(written, forwarded) && add({.name = "resilience"});
+  retries_ = std::ranges::count(spec.options, "maxRetries", &OptionSpec::name) > 0;
   // These have no effect: targets connect when they are used, and waiting blocks no thread.
   add({.name = "lazyStartProducer", .type = OptionType::boolean});
   if (!spec.free_parameters) add({.name = "synchronous", .type = OptionType::boolean});
+}
+
+PolicyChoice CommonEndpointOptions::policy(const Config& config) const {
+  return {policy_ ? config.text("resilience") : "", retries_ && config.given("maxRetries")};
 }
 
 std::unique_ptr<Endpoint> CommonEndpointOptions::apply(const Config& config,
