@@ -15,6 +15,7 @@
 #include <boost/asio/write.hpp>
 
 #include "amqp/engine.hpp"
+#include "amqp/message_format.hpp"
 #include "base/lazy_library.hpp"
 #include "net/http/client/socket.hpp"
 #include "net/stream/addresses.hpp"
@@ -83,9 +84,10 @@ class Driver final : public Connection, public Engine, public std::enable_shared
   async<Result<std::shared_ptr<Link>>> attach(LinkOptions options) override {
     if (failure_) co_return *failure_;
     DROM_ASSERT(opened_);
-    const Counted awaited(awaited_answers());
+    const Counted awaited(options.long_poll ? Outside::of(io_).news : awaited_answers());
     const SteadyTime end = clock_->steady() + options.timeout;
-    if (options.name.empty()) options.name = id_ + "." + std::to_string(++links_);
+    if (options.name.empty() || (options.name_is_wish && has_link(options.name)))
+      options.name = id_ + "." + std::to_string(++links_);
     if (!options.own_session && !session_) session_ = begin_session();
     pn_session_t* const session = options.own_session ? begin_session() : session_;
     const auto link = open_link(shared_from_this(), session, std::move(options));
@@ -218,6 +220,12 @@ class Driver final : public Connection, public Engine, public std::enable_shared
     read();
   }
 
+  bool has_link(const std::string& name) const {
+    for (pn_link_t* link = pn_link_head(driver_.connection, 0); link; link = pn_link_next(link, 0))
+      if (name == pn_link_name(link)) return true;
+    return false;
+  }
+
   pn_session_t* begin_session() const {
     pn_session_t* const session = pn_session(driver_.connection);
     pn_session_open(session);
@@ -258,12 +266,14 @@ class Driver final : public Connection, public Engine, public std::enable_shared
   }
 
   void write() {
+    const size_t begin = output_.size();
     for (;;) {
       const pn_bytes_t bytes = pn_connection_driver_write_buffer(&driver_);
       if (bytes.size == 0) break;
       output_.append(bytes.start, bytes.size);
       pn_connection_driver_write_done(&driver_, bytes.size);
     }
+    apply_formats(output_, begin);
     if (output_.empty() || !socket_->out.empty()) return;
     socket_->out.swap(output_);
     http::Wire& wire = socket_->wire;

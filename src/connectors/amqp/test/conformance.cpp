@@ -1,4 +1,5 @@
 #include "conformance/connectors/proxied.hpp"
+#include "connectors/amqp/test/ibmmq_conformance.hpp"
 
 namespace drom::conformance {
 namespace {
@@ -57,6 +58,7 @@ class RabbitPlugin final : public Amqp {
 }  // namespace
 
 void register_amqp(Connectors& all) {
+  all.add<IbmMq>("ibmmq");
   all.add<Amqp>("amqp");
   all.add<Classic>("amqp_classic");
   all.add<RabbitPlugin>("amqp_rabbitmq");
