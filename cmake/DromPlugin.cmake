@@ -109,7 +109,7 @@ endfunction()
 function(_drom_header_names)
   get_property(reserved GLOBAL PROPERTY DROM_HEADERS)
   list(PREPEND reserved Camel org.apache.camel drom.)
-  list(APPEND reserved amqp. redis. nats.)  # of connectors to come
+  list(APPEND reserved nats.)  # of a connector to come
   list(JOIN reserved "\", \"" reserved)
   get_property(camel GLOBAL PROPERTY DROM_CAMEL)
   list(SORT camel ORDER DESCENDING)  # a name before its prefixes
