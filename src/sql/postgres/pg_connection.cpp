@@ -74,6 +74,9 @@ PgConnection::PgConnection(PgCore& core)
 PgConnection::~PgConnection() { watcher_.forget(); }
 
 Error PgConnection::lost() {
+  // libpq has closed the socket. A later forget() would stop the events of whichever socket has got
+  // the same number meanwhile.
+  if (PQsocket(handle_.get()) < 0) watcher_.forget();
   return pg_not_connected("lost the connection to PostgreSQL", PQerrorMessage(handle_.get()),
                           options_.password);
 }

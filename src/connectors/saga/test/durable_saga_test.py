@@ -1,11 +1,13 @@
 """Durable sagas in real processes on each database: crashes, fencing, races, upgrades, `drom saga`."""
 import concurrent.futures
+import http.client
 import json
 import pathlib
 import signal
 import subprocess
 import sys
 import threading
+import time
 import unittest
 import urllib.error
 import urllib.request
@@ -257,6 +259,23 @@ class Sqlite(unittest.TestCase):
 
 class Postgres(Sqlite):
     store = "postgres"
+
+    def test_a_socket_keeps_its_events_when_the_lost_listener_reconnects(self):
+        node = self.node(A)
+        listeners = "pg_stat_activity WHERE datname = current_database() AND query LIKE 'LISTEN%'"
+        until(lambda: self.db.count(listeners) == 1)
+        sockets = pathlib.Path(f"/proc/{node.process.pid}/fd")
+        before = len(list(sockets.iterdir()))
+        cut = self.pool.submit(self.db.rows, "SELECT pg_terminate_backend(pid, 60000) FROM " + listeners)
+        while not cut.done() and len(list(sockets.iterdir())) >= before:
+            time.sleep(0.001)
+        client = http.client.HTTPConnection("127.0.0.1", node.port, timeout=60)
+        self.addCleanup(client.close)
+        client.connect()  # gets the number of the listener's socket
+        cut.result()
+        until(lambda: self.db.count(listeners) == 1)
+        client.request("POST", "/start?n=1")
+        self.assertEqual(client.getresponse().read(), b"completed")
 
 
 class MariaDb(Sqlite):
