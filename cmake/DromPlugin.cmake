@@ -4,6 +4,7 @@
 # drom_connector(NAME ...), drom_format(NAME ...), drom_language(NAME ...):
 #   LIBRARY lib header   the plugin is left out where these are missing, or with -DDROM_NAME=OFF;
 #                        the program loads lib on first use, if the plugin uses none of its variables
+#                        further names are libraries of the same package
 #   INCLUDE folder       where that header is below /usr/include; only this plugin searches it
 #   USES layer           an optional layer (xml) whose library several plugins share; left out without it
 #   PACKAGES ...         Debian packages of that library; ./dev reads this line
@@ -40,7 +41,7 @@ function(_drom_plugin kind name)
     if(NOT ${switch})
       return()
     endif()
-    target_link_libraries(drom PUBLIC ${library})
+    target_link_libraries(drom PUBLIC ${library} ${arg_LIBRARY})
     target_compile_definitions(drom_switches INTERFACE ${switch}=1)
   endif()
   set(test ${name})
@@ -50,6 +51,10 @@ function(_drom_plugin kind name)
   drom_folder(drom_${kind}_${name} ${CMAKE_CURRENT_SOURCE_DIR} ${test})
   if(library)
     drom_uses(drom_${kind}_${name} ${name} ${switch})
+    foreach(further ${arg_LIBRARY})
+      find_library(${switch}_${further}_LIBRARY ${further} REQUIRED)
+      drom_uses(drom_${kind}_${name} ${name} ${switch}_${further})
+    endforeach()
   endif()
   if(arg_USES)
     drom_uses(drom_${kind}_${name} ${name} ${layer})

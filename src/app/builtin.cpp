@@ -1,5 +1,6 @@
 #include "app/kamelet_finder.hpp"
 #include "drom/app.hpp"
+#include "durable/sql_groups.hpp"
 #include "eip/steps.hpp"
 #include "resilience/policies.hpp"
 #include "rest/routes.hpp"
@@ -20,6 +21,7 @@ void register_builtin(Registry& registry) {
   register_kamelet_finder(registry);
   sql::register_sql(registry);
   register_sql_idempotent(registry);
+  durable::register_sql_groups(registry);
   register_memory_idempotent_repository(registry);
 }
 

@@ -113,8 +113,8 @@ bool is_secret_name(std::string_view name) {
     if (text == harmless) return false;
   if (text == "sig") return true;  // shared access signatures; too common as a substring
   for (const std::string_view word :
-       {"authorization", "cookie", "password", "passwd", "pwd", "passphrase", "token", "secret",
-        "apikey", "credential", "privatekey", "accesskey", "signature", "keypem",
+       {"authorization", "connectionstring", "cookie", "password", "passwd", "pwd", "passphrase",
+        "token", "secret", "apikey", "credential", "privatekey", "accesskey", "signature", "keypem",
         "oauthbearerconfig", "authuserinfo"})
     if (text.find(word) != std::string::npos) return true;
   return false;

@@ -8,6 +8,8 @@
 
 namespace drom::durable {
 
+inline constexpr size_t kKeyBytesMax = 1000;
+
 // One atomic change. A store either locks the keys in read(), or compares their stamps in commit().
 // Destroying it before commit() changes nothing.
 class GroupUpdate {
@@ -54,6 +56,7 @@ struct Settlement {
 struct Taken {
   std::vector<Delivery> deliveries;
   milliseconds next = milliseconds::max();  // if there are none: until one is due, if known
+  bool postponed = false;                   // the store has not looked; ask again after `next`
 };
 
 struct DueKeys {

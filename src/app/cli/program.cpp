@@ -3,6 +3,7 @@
 #include <cstdio>
 
 #include "app/cli/common.hpp"
+#include "app/cli/groups.hpp"
 
 namespace drom::cli {
 namespace {
@@ -63,6 +64,7 @@ int run_program(int argc, char** argv) {
   add_doc(app, exit_code);
   add_breaker(app, exit_code);
   add_schema(app, exit_code);
+  add_groups(app, exit_code);
   add_saga(app, exit_code);
   add_outbox(app, exit_code);
   app.add_subcommand("version", "Prints the version")->callback([] {
