@@ -9,6 +9,7 @@ import collections
 import concurrent.futures
 import copy
 import dataclasses
+import json
 import pathlib
 import random
 import signal
@@ -148,7 +149,8 @@ class World:
             self.requests[node] += 1
             self.changed.notify_all()
             if path == "next":
-                return 200, '{"kind": "%s", "n": "%s"}' % tuple(self.next_job().split())
+                kind, order = self.next_job().split()
+                return 200, json.dumps({"kind": kind, "n": order})
             if path != "ack":
                 return self.call(path, headers), ""
             kind, _, order = headers["body"].partition(" ")
@@ -247,7 +249,7 @@ class Campaign:
             if time.monotonic() > deadline:
                 break
             time.sleep(0.2)
-        for node, process in zip("ab", last):
+        for node, process in zip("ab", last, strict=True):
             process.terminate()
             assert process.wait(90) == 0, self.log(node)
 

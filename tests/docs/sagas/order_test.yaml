@@ -1,4 +1,4 @@
-routes: order-saga.yaml
+routes: order.yaml
 tests:
   - name: a packed order is shipped, and one that is not is refunded
     do:
