@@ -18,6 +18,7 @@ constexpr size_t kPropertiesMax = 1000;
 constexpr size_t kPropertyBytesMax = 128 * 1024;
 constexpr std::string_view kOctets = "application/octet-stream";
 constexpr std::string_view kAnnotation = "JMS_AMQP_MA_";
+constexpr std::string_view kKept = "amqp.kept";  // true: the body is in the encoding of AMQP
 constexpr std::string_view kUuidId = "ID:AMQP_UUID:";
 constexpr std::string_view kNumberId = "ID:AMQP_ULONG:";
 constexpr std::string_view kBinaryId = "ID:AMQP_BINARY:";
@@ -277,7 +278,9 @@ Result<WireMessage> to_wire(const Exchange& exchange, const Destination& to,
   out.to = address_of(to, peer);
   out.subject = text("JMSType");
   out.group_id = text("JMSXGroupID");
-  if (out.group_id.empty() && options.group_by_key) out.group_id = valid_text(exchange.key);
+  // The key of a kept send can be its endpoint; as a group, that would feed only one consumer.
+  if (out.group_id.empty() && options.group_by_key && !message.headers.find(kKept))
+    out.group_id = valid_text(exchange.key);
   out.creation_time =
       std::chrono::floor<milliseconds>(shard.clock.wall().time_since_epoch()).count();
   annotate("x-opt-jms-msg-type", *type, peer, out);
@@ -322,6 +325,40 @@ Result<Message> from_wire(WireMessage& wire, const std::string& destination,
   out.body = amqp::take_body(wire);
   if (out.body.is_bytes()) read_by_type(out.body, out.headers.text("Content-Type"));
   return out;
+}
+
+void to_kept_form(Message& message, const MappingOptions& options) {
+  Headers& headers = message.headers;
+  headers.erase_if([](const Headers::Entry& entry) {
+    return entry.origin != HeaderOrigin::route &&
+           (is_field(entry.first) || instructs_broker(entry.first));
+  });
+  const Value* const wanted = headers.find("CamelJmsMessageType");
+  const MessageType type =
+      (wanted ? message_type(wanted->raw()) : options.type).value_or(type_of(message.body));
+  if (type == MessageType::bytes && !wanted) headers.set("CamelJmsMessageType", "Bytes");
+  const bool typed = type == MessageType::map || type == MessageType::stream;
+  headers.set(kKept, typed);
+  if (!typed) return;
+  // The list around it keeps the table from taking the bytes for text.
+  std::string bytes;
+  amqp::encode(Data::list({message.body.is_bytes() ? Data::binary(std::string(message.body.raw()))
+                                                   : amqp::from_value(message.body)}),
+               bytes);
+  message.body = Bytes(std::move(bytes));
+}
+
+Result<void> from_kept_form(Exchange& exchange) {
+  Message& message = exchange.message;
+  const Value* const typed = message.headers.find(kKept);
+  if (!typed || !typed->to_bool().value_or(false)) return {};
+  std::string_view bytes = message.body.raw();
+  const Result<Data> list = amqp::decode(bytes);
+  if (!list || list->items.size() != 1)
+    return Error(ErrorKind::data, "the stored body of this send is damaged");
+  message.body = amqp::to_value(list->items[0]);
+  message.headers.set(kKept, false);
+  return {};
 }
 
 void set_reply_to(const Destination& to, const PeerTraits& peer, WireMessage& wire) {

@@ -3,6 +3,7 @@
 #include "connectors/amqp/mapping.hpp"
 #include "model/attachment.hpp"
 #include "rt/run_all.hpp"
+#include "spi/kept_form.hpp"
 
 namespace drom::jms {
 namespace {
@@ -19,7 +20,7 @@ std::string selector_for(const std::string& id) {
   return out + "'";
 }
 
-class AmqpProducer final : public Producer {
+class AmqpProducer final : public Producer, public KeptForm {
  public:
   AmqpProducer(const EndpointOptions& options, BuildContext& context)
       : options_(options),
@@ -30,6 +31,7 @@ class AmqpProducer final : public Producer {
 
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return options_.joins; }
+  void prepare_to_keep(Message& message) const override { to_kept_form(message, options_.mapping); }
 
   async<Result<void>> open() override {
     if (!std::exchange(joined_, true)) client_->join();
@@ -53,7 +55,9 @@ class AmqpProducer final : public Producer {
     std::vector<async<>> works;
     for (Exchange& exchange : batch) {
       const std::shared_ptr<Transaction> open = attached<Transaction>(exchange);
-      if (exchange.pattern == ExchangePattern::in_out && !options_.reply.disabled)
+      if (const Result<void> restored = from_kept_form(exchange); !restored)
+        exchange.fail(restored.error());
+      else if (exchange.pattern == ExchangePattern::in_out && !options_.reply.disabled)
         works.push_back(request(exchange));
       else if (joins && open && open->session && *open->broker == identity_)
         co_await enlist(exchange, open);

@@ -290,6 +290,17 @@ class Artemis(JmsBroker, Case):
         self.assertEqual(ended.returncode, 0, ended.stdout)
         self.assertIn(b"@modified(39) [delivery-failed=true", ended.stderr)
 
+    def test_a_send_that_is_kept_in_a_table_stays_the_same_message(self):
+        beans = [{"name": "db", "type": "drom.sqlite", "properties": {"file": self.data + "/db", "outbox": "sends"}}]
+        unit = {"transacted": {"steps": [{"to": "sql:SELECT 1?outputHeader=rows"}, {"to": "amqp:@out"}]}}
+        self.start({"beans": beans}, route("amqp:@in", unit), door("send", unit))
+        for sent in ({"a": 1.5, "b": b"x"}, [1, "x"], b"bytes", "text"):
+            self.put("in", sent)
+            got = self.get("out")
+            self.assertEqual((got.body, got.group_id, "eventId" in got.properties), (sent, None, True))
+        self.post("send", "x", {"JMSXGroupID": "g"})
+        self.assertIsNone(self.get("out").group_id)
+
     def test_camels_beans_and_schemes(self):
         beans = [{"name": "plain", "type": "#class:org.apache.activemq.artemis.jms.client.ActiveMQConnectionFactory",
                   "properties": {"brokerURL": self.url.replace("amqp", "tcp"), "user": "u", "password": "swordfish"}},
