@@ -3,7 +3,7 @@
     steps:
       - to: sftp:files.example.com/reports
       - to: "jdbc:shop"
-      - toD: "jms:queue:${header.queue}"
+      - toD: "nats:queue.${header.queue}"
       - to:
           uri: direct:x
           parameters: { synchronous: true, exceptionHandler: "#mine" }
