@@ -4,8 +4,10 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "expr/variables.hpp"
 #include "model/header_nature.hpp"
+#include "spi/final_unit.hpp"
 #include "spi/intercepted_producer.hpp"
 #include "spi/kept_form.hpp"
+#include "spi/remote_call.hpp"
 #include "spi/step_support.hpp"
 #include "spi/wrapper.hpp"
 
@@ -38,6 +40,9 @@ class DeferredSend final : public DeferredAction {
     if (target_.empty()) return std::nullopt;
     if (const auto* const form = interface_of<KeptForm>(producer_))
       form->prepare_to_keep(batch_.front().message);
+    if (const auto key = attached<CallKey>(batch_.front());
+        key && interface_of<RemoteCall>(producer_))
+      batch_.front().message.headers.set("Idempotency-Key", key->value);
     return KeptSend{std::move(target_), std::move(batch_.front())};
   }
 
@@ -69,6 +74,12 @@ class Deferral final : public AsyncProcessor {
 
 bool deferred(const Exchange& exchange, const Producer& producer, const SendOptions& options) {
   return exchange.unit && may_wait(producer, options);
+}
+
+Result<void> can_wait(const Exchange& exchange, Producer& producer, const SendOptions& options) {
+  const std::shared_ptr<FinalUnit> rule = attached<FinalUnit>(exchange);
+  if (!rule || rule->unit != exchange.unit) return {};
+  return rule->admits(producer, options.target);
 }
 
 }  // namespace
@@ -117,6 +128,9 @@ async<> send(Exchange& exchange, Producer& producer, const SendOptions& options,
   if (auto* const intercepted = later ? interface_of<InterceptedProducer>(producer) : nullptr) {
     Deferral deferral(intercepted->target(), options, std::move(lease));
     co_await intercepted->run_around(deferral, exchange, scope);
+  } else if (Result<void> safe = later ? can_wait(exchange, producer, options) : Result<void>();
+             !safe) {
+    exchange.fail(std::move(safe.error()));
   } else if (later) {
     exchange.unit->defer(std::make_unique<DeferredSend>(exchange.copy(), producer, scope,
                                                         options.target, std::move(lease)));

@@ -208,7 +208,8 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
 void EndpointTable::check_dynamic_scheme(const StepSpec& spec) {
   const OptionText* const uri = spec.find("uri");
   if (uri && spec.name == "toD" && !stubbed(split_uri(uri->text).scheme))
-    check_computed_send(written_policy(*uri, spec.parameters, context_.properties()), uri->where,
+    check_computed_send(split_uri(uri->text).scheme,
+                        written_policy(*uri, spec.parameters, context_.properties()), uri->where,
                         context_);
   if (!uri || uri->text.find("${") == std::string::npos) return;
   const std::string scheme = split_uri(uri->text).scheme;

@@ -128,6 +128,14 @@ class GuardedEndpoint final : public Endpoint, public Wrapper<Endpoint> {
   Policies& policies_;
 };
 
+// A computed URI has no producer yet. Those that are a RemoteCall take an idempotency key.
+bool can_be_remote(const std::string& scheme, BuildContext& context) {
+  const ComponentInfo* const component = context.registry().component(scheme);
+  if (!component) return true;
+  const ConfigSpec spec = component->spec();
+  return std::ranges::count(spec.options, "idempotencyKey", &OptionSpec::name) > 0;
+}
+
 bool can_apply(const PolicyChoice& choice, const Policies& policies) {
   return choice.name.empty() ? policies.has_standard() : choice.name != Policies::kNone;
 }
@@ -161,18 +169,21 @@ void note_guarded_send(Producer& producer, const Location& where, BuildContext& 
                                    {.remote = found->guarded().target().remote != nullptr}, where);
 }
 
-void check_computed_send(const PolicyChoice& choice, const Location& where, BuildContext& context) {
+void check_computed_send(const std::string& scheme, const PolicyChoice& choice,
+                         const Location& where, BuildContext& context) {
   Policies& policies = Policies::of(context);
   if (!can_apply(choice, policies) || choice.name.find("${") != std::string::npos) return;
   const auto report = [&](const Error& error) {
     context.diagnostics().error("E0402", where, error.what, error.hint);
   };
   if (stays_a_parameter(choice.name, where, context)) return;
+  const bool remote = can_be_remote(scheme, context);
+  if (choice.name.empty() && !remote) return;
   if (choice.own_retries) return report(two_retries(choice.name));
-  if (choice.name.empty()) return;
+  if (choice.name.empty()) return policies.note_standard_use(where);
   const Result<std::shared_ptr<Policy>> policy = policies.named(choice.name);
   if (!policy) return report(policy.error());
-  policies.note_use(**policy, {.remote = true}, where);
+  policies.note_use(**policy, {.remote = remote}, where);
 }
 
 }  // namespace drom

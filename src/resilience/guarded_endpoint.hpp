@@ -18,7 +18,8 @@ Result<std::unique_ptr<Endpoint>> guard_endpoint(std::unique_ptr<Endpoint> endpo
 // The route being built sends to `producer`.
 void note_guarded_send(Producer& producer, const Location& where, BuildContext& context);
 // Reports at load time what would fail each message of a step with a computed URI.
-void check_computed_send(const PolicyChoice& choice, const Location& where, BuildContext& context);
+void check_computed_send(const std::string& scheme, const PolicyChoice& choice,
+                         const Location& where, BuildContext& context);
 // An endpoint that forwards unknown parameters forwards `resilience` too, with a warning, unless
 // the engine has policies.
 bool stays_a_parameter(const std::string& name, const Location& where, BuildContext& context);

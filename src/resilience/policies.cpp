@@ -117,6 +117,12 @@ void Policies::note_use(Policy& policy, Use use, const Location& where) {
         "set `repeatable: true` in the policy if it can");
 }
 
+void Policies::note_standard_use(const Location& where) {
+  if (model_) return note_use(*model_, {.remote = true}, where);
+  Policy any("standard", *standard_, context_);
+  note_use(any, {.remote = true}, where);
+}
+
 void register_resilience(Registry& registry) {
   const auto make = [](const std::string& name, const Config& config, BuildContext& context) {
     return Policies::of(context).add(name, read_policy_options(config, context.diagnostics()));

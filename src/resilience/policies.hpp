@@ -35,6 +35,8 @@ class Policies {
   };
   // The route being built uses `policy`.
   void note_use(Policy& policy, Use use, const Location& where);
+  // The same for the standard policy of a service that is not known yet.
+  void note_standard_use(const Location& where);
 
  private:
   using ByName = std::map<std::string, std::shared_ptr<Policy>, std::less<>>;

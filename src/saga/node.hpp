@@ -45,7 +45,9 @@ struct Node : std::enable_shared_from_this<Node> {
   std::map<std::string, DefinitionPtr> named;            // the definitions for new sagas
   std::unordered_map<std::string, size_t> held;          // the number of Hold objects, by saga id
   std::set<std::pair<std::string, std::string>> events;  // saga and event that routes signal
+  std::set<std::string> names;  // for scopes, which late work keeps beyond its call
   SteadyTime next_look = SteadyTime::max();
+  SteadyTime next_outage_report = SteadyTime::min();
   struct {
     uint64_t completed = 0, compensated = 0, failed = 0, timeouts = 0, retries = 0;
     uint64_t conflicts = 0, recovered = 0, dropped = 0;

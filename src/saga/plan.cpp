@@ -2,6 +2,7 @@
 
 #include "saga/named.hpp"
 #include "saga/node.hpp"
+#include "spi/final_unit.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::saga {
@@ -176,7 +177,10 @@ class Reader {
                      const std::vector<StepSpec>& steps, const Rule& rule) {
     context_.begin_unit(rule.local ? BuildContext::Unit::own : BuildContext::Unit::none);
     context_.joins(node_.store.database().name(), steps[0].where);
+    bool& captures = FinalUnit::of(context_).captures;
+    const bool outer = std::exchange(captures, !rule.local || node_.store.database().sends());
     plan_.calls.push_back(context_.build_pipeline(steps));
+    captures = outer;
     context_.end_unit();
     // A step that becomes transacted, or ceases to be, is another target for older sagas.
     return node_.targets.add(name_ + "/" + place + (rule.local ? " (transacted)" : ""), uri,

@@ -4,12 +4,14 @@
 #include "drom/rt/body_stream.hpp"
 #include "durable/stored_message.hpp"
 #include "rt/completions.hpp"
+#include "spi/final_unit.hpp"
 #include "spi/saga_service.hpp"
 
 namespace drom::saga {
 namespace {
 
 constexpr milliseconds kCallerWaitMax{30'000};
+constexpr milliseconds kOutageReportPeriod{60'000};
 constexpr std::string_view kKeyProperty = "SagaKey";
 
 // What a saga block inside an action finds. Its compensation would not be part of the definition.
@@ -49,8 +51,10 @@ Failure failure_of(const Error& error, const CallRecord& calls, const Rule& rule
   // Most producers keep no record. A step that cannot be undone has to go by the kind of the error.
   const bool unsent =
       barred || calls.unsent + calls.barred > 0 || (rule.forward_only && error.refused());
+  // A target that has got the call and says that it is unavailable is no outage.
+  const bool answered = error.status != 0 && calls.sent > 0 && calls.unsent == 0;
   return {.temporary = error.retryable(),
-          .counts = !barred && error.kind != ErrorKind::not_connected,
+          .counts = !barred && (error.kind != ErrorKind::not_connected || answered),
           .no_effect = calls.sent == calls.refused && (unsent || calls.refused > 0),
           // A wrong password says nothing about earlier attempts.
           .settled = calls.refused > 0 && error.kind == ErrorKind::rejected,
@@ -221,16 +225,21 @@ Result<Exchange> Run::input_of(Due due) const {
 async<Result<bool>> Run::call(Due due) {
   const DefinitionPtr definition = record.definition;
   const StepText& step = definition->steps[due.step];
-  const std::string name = record.address.name;
+  const std::string& name = *node_.names.insert(record.address.name).first;
+  const std::string& step_name = *node_.names.insert(step.name).first;
   const auto calls = std::make_shared<CallRecord>();
   Result<Exchange> input = input_of(due);
   if (!input) co_return co_await commit(after_failure(due, input.error(), *calls), nullptr);
   Exchange& exchange = *input;
   attach(exchange, calls);
   UnitOfWork unit;
-  if (definition->rules[due.step].local) exchange.unit = &unit;
+  if (definition->rules[due.step].local) {
+    exchange.unit = &unit;
+    attach(exchange, std::make_shared<FinalUnit>(
+                         FinalUnit{&unit, node_.store.database().sends() != nullptr}));
+  }
   const Shard& shard = node_.shard;
-  Scope scope{shard.clock, shard.log, shard.rng, shard.env, name, step.name, nullptr};
+  Scope scope{shard.clock, shard.log, shard.rng, shard.env, name, step_name, nullptr};
   co_await run_one(node_.targets.at(step.target(due.call)), exchange, scope);
   fail_if_cut_short(exchange);
   Result<bool> saved = false;
@@ -277,8 +286,12 @@ Record Run::after_failure(Due due, const Error& error, const CallRecord& calls) 
   next.step_error.emplace(due.step, error.what);
   if (node_.time_out(next)) return next;
   const Rule& rule = record.definition->rules[due.step];
-  if (due.call == Call::compensation && !rule.local &&
+  // In a route, the error has skipped the steps after the call.
+  if (due.call == Call::compensation && !rule.local && calls.sent > 0 &&
+      !node_.targets.is_route(record.definition->steps[due.step].target(due.call)) &&
       std::ranges::count(node_.options.undone_codes, std::to_string(error.status)) > 0) {
+    node_.shard.log.info(record.address.name,
+                         "saga " + record.key(due) + " has nothing to undo: " + error.what);
     next.machine(policy_).succeeded();
     return next;
   }
@@ -290,7 +303,10 @@ Record Run::after_failure(Due due, const Error& error, const CallRecord& calls) 
     next.error = text;
   const bool again = next.state.pause > milliseconds(0);
   if (again) ++node_.counts.retries;
-  if (failure.counts || !again)
+  const SteadyTime now = node_.shard.clock.steady();
+  const bool reports_outage = again && !failure.counts && now >= node_.next_outage_report;
+  if (reports_outage) node_.next_outage_report = now + kOutageReportPeriod;
+  if (failure.counts || !again || reports_outage)
     node_.shard.log.warn(record.address.name,
                          "saga " + record.key(due) + " has failed" +
                              (again ? " and is repeated in " + to_string(*next.state.pause) : "") +
@@ -310,9 +326,9 @@ async<Result<bool>> Run::commit(Record next, UnitOfWork* unit) {
     const Result<void> done = co_await unit->commit();
     if (!unit->committed()) co_return done.error();
     if (!done)
-      node_.shard.log.error(next.address.name,
-                            "saga " + next.id + ": a send after the commit of a step is lost: " +
-                                done.error().what + " (give the data source an `outbox`)");
+      node_.shard.log.error(next.address.name, "saga " + next.id +
+                                                   ": work after the commit of a step is lost: " +
+                                                   done.error().message());
   }
   record = std::move(next);
   node_.committed(record);

@@ -31,8 +31,10 @@ ConfigSpec service_spec() {
       enum_option("onCompensationFailure", {"continue", "stop"},
                   "Whether earlier steps are compensated after a compensation is given up.",
                   "continue"),
-      option("undoneStatusCodes", list, "Answers to a compensation that mean: nothing to undo.",
-             "404,410"),
+      option(
+          "undoneStatusCodes", list,
+          "Answers to a compensation that mean: nothing to undo. 1 to 16 are those of gRPC. Not for routes.",
+          "404,410,5"),
       bounded(option("lease", duration, "How long the sagas of a dead process wait for another.",
                      "10s"),
               300, day),
@@ -70,6 +72,12 @@ Options options_of(const std::string& name, const Config& config) {
           .create_tables = config.flag("createTable")};
 }
 
+bool is_error_status(const std::string& text) {
+  const int64_t code = Value(text).to_int().value_or(0);
+  return text == std::to_string(code) &&
+         ((code >= 1 && code <= 16) || (code >= 300 && code <= 999));
+}
+
 Result<void> make_service(const std::string& name, const Config& config, BuildContext& context) {
   if (!is_name(name))
     return Error(ErrorKind::config, "'" + name + "' cannot name a saga service", kNameHint);
@@ -77,7 +85,7 @@ Result<void> make_service(const std::string& name, const Config& config, BuildCo
       sql::find_data_source(context.registry(), config.text("dataSource"));
   if (!database) return database.error();
   for (const std::string& code : config.list("undoneStatusCodes"))
-    if (code.size() != 3 || Value(code).to_int().value_or(0) < 300)
+    if (!is_error_status(code))
       return Error(ErrorKind::config, "undoneStatusCodes has '" + code + "'",
                    "list status codes of errors, such as 404,410");
   const auto node = std::make_shared<Node>(options_of(name, config), **database, context);

@@ -21,6 +21,7 @@ inline: |
                   steps:
                     - to: "sql:INSERT INTO t VALUES (1)"
                     - validate: { simple: "${body} != 'sold out'" }
+                    - filter: { simple: "${body} == 'sends'", steps: [to: "stub:any", to: "direct:sends"] }
               - sagaStep: { name: charge, action: "direct:charge", compensation: "direct:refund" }
               - sagaWait: { name: packed, timeout: 3h }
               - sagaStep:
@@ -44,6 +45,20 @@ inline: |
       steps:
         - setBody: { simple: "${body}/${header.item}/${exchangeProperty.SagaResult}" }
         - to: mock:refund
+  - from: { uri: "direct:sends", steps: [to: "mock:never?transacted=true"] }
+  - from:
+      uri: direct:outlived
+      steps:
+        - saga:
+            name: a-saga-whose-call-ends-before-its-work
+            correlation: { constant: one }
+            steps:
+              - sagaStep:
+                  name: a
+                  steps:
+                    - circuitBreaker:
+                        resilience4jConfiguration: { timeoutEnabled: true, timeoutDuration: 1000, timeoutCancelRunningFuture: false }
+                        steps: [delay: { constant: 60000 }, log: "late in ${routeId}"]
   - from: { uri: "direct:packed", steps: [to: "saga:signal?name=order&event=packed&correlation=one"] }
   - from: { uri: "direct:cancel", steps: [to: "saga:compensate?name=order&correlation=one"] }
   - from: { uri: "direct:rows", steps: [to: "sql:SELECT count(*) || ' sum ' || coalesce(sum(n), 0) FROM t?outputType=SelectOne"] }
@@ -93,6 +108,18 @@ tests:
     do:
       - { send: { to: "direct:order", body: sold out }, expect: { headers: { SagaStatus: compensated } } }
       - { send: { to: "direct:rows" }, expect: { body: 0 sum 0 } }
+  - name: a transacted step does not commit with a send that can be lost
+    do:
+      - { send: { to: "direct:order", body: sends }, expect: { headers: { SagaStatus: compensated } } }
+      - { send: { to: "direct:rows" }, expect: { body: 0 sum 0 } }
+    expect:
+      log: ["can lose its send to 'mock:never"]
+  - name: work that outlives its call still knows its saga
+    do:
+      - send: { to: "direct:outlived" }
+      - advance: 2m
+    expect:
+      log: [late in a-saga-whose-call-ends-before-its-work]
   - name: a handled error compensates its own step too
     do:
       - { send: { to: "direct:order", body: handled }, expect: { headers: { SagaStatus: compensated, SagaError: "charge: declined" } } }
@@ -115,6 +142,8 @@ tests:
       - { send: { to: "direct:cancel" }, expect: { headers: { SagaStatus: compensating } } }
       - advance: 1h
       - { send: { to: "direct:cancel" }, expect: { headers: { SagaStatus: compensated } } }
+    expect:
+      log: [/charge/undo has failed and is repeated]
   - name: a forward-only step with an unknown outcome is parked, never compensated
     mocks: { ship: { failNext: 3, error: timeout } }
     do:

@@ -223,6 +223,8 @@ class Resilience(unittest.TestCase):
             ({}, [redelivery, self.to()], 0, "E0570"),
             ({}, [redelivery, {"to": plain}], 0, "E0570"),
             ({}, [redelivery, self.to("toD", "${body}")], 0, "E0570"),
+            ({}, [redelivery, {"toD": plain + "${body}"}], 0, "E0570"),
+            ({"maxRetries": 1}, [{"toD": "mock:${body}?resilience=p"}], 0, "retries nothing here"),
             ({"maxRetries": 1}, [{"to": "mock:a?resilience=p"}], 0, "retries nothing here"),
             ({"failureRatio": 50}, [self.to()], 78, "no ratio"),
             ({"lastGood": "k"}, [self.to()], 78, "needs 'maxAge'"),

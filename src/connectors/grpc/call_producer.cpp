@@ -181,8 +181,10 @@ class CallProducer final : public Producer, public RemoteCall, public BoundedCal
       --record->sent;
       ++record->unsent;
     } else if (record && error.refused() && call.queued() <= 1 &&
-               status.code != GRPC_STATUS_RESOURCE_EXHAUSTED) {
-      // A reply that is too large, or a part of a stream, follows an effect.
+               status.code != GRPC_STATUS_RESOURCE_EXHAUSTED &&
+               status.code != GRPC_STATUS_ALREADY_EXISTS) {
+      // A reply that is too large, or a part of a stream, follows an effect. What exists already
+      // can be the effect of an earlier attempt.
       ++record->refused;
     }
     Object trailers;

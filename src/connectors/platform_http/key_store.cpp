@@ -132,7 +132,7 @@ KeyStore::KeyStore(sql::Database& database, KeyOptions options, const Shard& sha
     : database_(database),
       options_(std::move(options)),
       log_(shard.log),
-      closed_(shard.clock.make_alarm()),
+      alarm_(shard.clock.make_alarm()),
       tasks_(shard.io, shard.clock, shard.log) {}
 
 std::string KeyStore::statement(const char* text) const {
@@ -162,13 +162,15 @@ async<Result<void>> KeyStore::open() {
   }
   if (!there && there.error().refused()) there.error().hint = "the table is made by: " + ddl;
   if (!there) co_return std::move(there.error());
+  open_ = true;
   tasks_.spawn(options_.table, renew_leases());
   co_return Result<void>();
 }
 
 async<> KeyStore::close() {
   if (tasks_.empty()) co_return;
-  closed_->ring();
+  open_ = false;
+  alarm_->ring();
   const bool ended = co_await tasks_.wait(kCloseLimit);
   if (!ended) tasks_.cancel();
 }
@@ -188,6 +190,7 @@ async<Result<KeyState>> KeyStore::claim(std::shared_ptr<const KeyClaim> request)
     const Result<sql::Rows> written = co_await execute(write, std::move(params));
     if (!written) co_return written.error();
     if (written->affected == 0) continue;
+    if (claims_.empty()) alarm_->ring();
     claims_.emplace_back(request);
     co_return KeyState{KeyState::claimed};
   }
@@ -212,9 +215,10 @@ async<> KeyStore::release(const KeyClaim& claim) {
 
 async<> KeyStore::renew_leases() {
   const milliseconds period = std::min(options_.lease / 3, milliseconds(5000));
-  while (true) {
-    const bool closed = co_await closed_->wait(period);
-    if (closed) co_return;
+  while (open_) {
+    const milliseconds pause = claims_.empty() ? milliseconds::max() : period;
+    const bool rung = co_await alarm_->wait(pause);
+    if (rung) continue;
     std::erase_if(claims_, [](const auto& claim) { return claim.expired(); });
     const std::vector<std::weak_ptr<const KeyClaim>> claims = claims_;
     for (const auto& weak : claims) {

@@ -57,7 +57,8 @@ class KeyStore {
   KeyOptions options_;
   Log& log_;
   std::vector<std::weak_ptr<const KeyClaim>> claims_;
-  std::unique_ptr<Alarm> closed_;
+  std::unique_ptr<Alarm> alarm_;
+  bool open_ = false;
   TaskGroup tasks_;
 };
 

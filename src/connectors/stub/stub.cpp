@@ -6,6 +6,7 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "rt/wait_list.hpp"
+#include "spi/final_unit.hpp"
 
 namespace drom {
 namespace {
@@ -70,7 +71,7 @@ class StubConsumer final : public Consumer {
   bool stopped_ = false;
 };
 
-class StubProducer final : public Producer {
+class StubProducer final : public Producer, public StandIn {
  public:
   StubProducer(Channel& channel, std::string uri, size_t size)
       : channel_(channel), uri_(std::move(uri)), size_(size) {}

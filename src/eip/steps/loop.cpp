@@ -1,6 +1,7 @@
 // Loop: runs its children a number of times, or while a condition holds.
 #include "drom/rt/body_stream.hpp"
 #include "eip/named_function.hpp"
+#include "eip/part_key.hpp"
 #include "eip/rounds.hpp"
 #include "spi/run_services.hpp"
 
@@ -59,6 +60,7 @@ class Loop final : public AsyncProcessor {
     const Result<int64_t> count = count_for(one.front(), scope);
     if (!count) co_return one.front().fail(count.error());
     const Exchange input = options_.copies ? one.front().copy() : Exchange();
+    const std::shared_ptr<CallKey> key = attached<CallKey>(one.front());
     Scope inner = scope;
     for (int64_t index = 0; index < *count && goes_on(one.front(), index, scope); ++index) {
       Exchange& exchange = one.front();
@@ -68,7 +70,9 @@ class Loop final : public AsyncProcessor {
         exchange.variables = input.variables;
       }
       exchange.properties.set("CamelLoopIndex", index);
+      if (key) set_part_key(exchange, *key, index);
       co_await children_.run(one, inner);
+      if (key) replace_call_key(one.front(), key->value);
       if (has_streams(one) && options_.conditional && options_.expression->reads_body())
         co_await read_in(one);
       if ((index + 1) % kRoundsPerTurn == 0) co_await scope.clock.sleep(milliseconds(0));

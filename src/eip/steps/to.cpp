@@ -1,6 +1,7 @@
 // Message Endpoint: `to` sends to a fixed endpoint; the reply, if there is one, becomes the
 // message. Inside `transacted`, sends to the outside wait for the commit (send.hpp).
 #include "eip/send.hpp"
+#include "spi/final_unit.hpp"
 #include "spi/send_targets.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trail.hpp"
@@ -70,6 +71,9 @@ Step make_to(const StepSpec& spec, const Config& config, BuildContext& context) 
   if (endpoint && may_wait(*producer, options)) {
     options.target = endpoint->uri();
     SendTargets::of(context).add(options.target, *producer, where, context.diagnostics());
+    const Result<void> safe = FinalUnit::of(context).admits(*producer, options.target);
+    if (!safe && context.in_unit())
+      context.diagnostics().error("E0505", where, safe.error().what, safe.error().hint);
   }
   return Step(std::make_unique<To>(*producer, endpoint ? camel_uri(endpoint->uri()) : std::string(),
                                    std::move(options), context.in_unit()));

@@ -68,6 +68,24 @@ class Client(Case):
             for code in codes.split():
                 self.assertRegex(self.post("one", code), f"^{kind}: .*{code}: as asked")
 
+    def test_a_saga_sends_keys_and_compensates_what_can_have_worked(self):
+        peer = self.serve()
+        sagas = {"beans": [{"name": "sagas", "type": "drom.sqlSagaService", "properties": {"retryDelay": "10ms", "maxRetryAttempts": 1}}]}
+        step = {"name": "a", "maxAttempts": 2, "action": f"{PEER}?{ONE}", "compensation": f"{PEER}?{ONE}"}
+        self.start(DATABASE, sagas, *(
+            route("platform-http:/" + name,
+                  {"saga": {"name": name, "correlation": {"simple": "${body[item]}"}, "steps": [{"sagaStep": {**step, **more}}]}},
+                  {"setBody": {"header": "SagaStatus"}})
+            for name, more in (("single", {}), ("always", {"singleCall": False}))))
+        for name, code, status, calls in (("single", "FAILED_PRECONDITION", "compensated", "do"),
+                                          ("single", "ALREADY_EXISTS", "compensation_failed", "do undo"),
+                                          ("single", "UNAVAILABLE", "compensation_failed", "do do undo"),
+                                          ("always", "NOT_FOUND", "compensated", "do undo")):
+            peer.calls.clear()
+            self.drom.until(lambda name=name, code=code: not self.post(name, code).endswith("ing"), "the end of the saga")
+            self.assertEqual(self.post(name, code), status)
+            self.assertEqual([call["idempotency-key"].split("/a/")[1] for call in peer.calls], calls.split())
+
     def test_limits(self):
         peer = self.serve()
         self.start(caller("one", ONE), caller("short", ONE + "&deadline=200ms"), caller("down", "method=Down&maxBufferSize=10KB"),

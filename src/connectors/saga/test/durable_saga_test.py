@@ -80,10 +80,11 @@ class Sqlite(unittest.TestCase):
     def paths(self):
         return " ".join(path for path, _ in self.calls)
 
-    def node(self, *steps, more="", settings="lease: 5m"):
+    def node(self, *steps, more="", settings="lease: 5m", source=""):
         data = self.enterContext(data_folder())
         text = (ROUTES + more).replace("STEPS", ", ".join(steps)).replace("URL", self.target.url)
-        pathlib.Path(data, "r.yaml").write_text(text.replace("SETTINGS", settings).replace("BEAN", self.db.bean))
+        bean = self.db.bean.replace("properties: {", "properties: {" + source)
+        pathlib.Path(data, "r.yaml").write_text(text.replace("SETTINGS", settings).replace("BEAN", bean))
         pathlib.Path(data, "application.properties").write_text("drom.http.host=127.0.0.1\ndrom.http.port={{port}}\n")
         self.management = free_port()
         node = Service([DROM, "run", data + "/r.yaml", "--management-port", str(self.management)], data)
@@ -157,6 +158,21 @@ class Sqlite(unittest.TestCase):
             self.calls, self.answers = [], {"b": status, "unb": 404}
             self.assertEqual(self.post(node, f"/start?n={status}"), "compensated")
             self.assertEqual(self.paths(), paths)
+
+    def test_a_404_does_not_cut_a_compensating_route_short(self):
+        node = self.node(A.replace("URL/una", "'direct:undo'"), more="- from: {uri: 'direct:undo', steps: [to: URL/x, to: URL/y]}")
+        self.answers = {"a": 500, "x": 404}
+        self.post(node, "/start?n=1")
+        self.reaches("compensation_failed")
+
+    def test_parts_rounds_and_captured_calls_have_their_own_keys(self):
+        parts = "split: {tokenize: ',', aggregationStrategy: UseLatest, steps: [loop: {constant: 2, steps: [to: URL/a]}]}"
+        node = self.node(f"sagaStep: {{name: a, steps: [{parts}, to: URL/a]}}",
+                         "sagaStep: {name: b, transacted: true, action: 'URL/b?exchangePattern=InOnly'}", source="outbox: sends, ")
+        self.post(node, "/start?n=1", "x,x")
+        until(lambda: "b" in self.paths(), node.log)
+        self.assertEqual([headers.get("idempotency-key", "").partition("/")[2] for _, headers in self.calls],
+                         ["a/do/0/0", "a/do/0/1", "a/do/1/0", "a/do/1/1", "a/do", "b/do"])
 
     def test_correlations_compare_exactly_and_have_limits(self):
         node = self.node(WAIT)
@@ -292,6 +308,7 @@ class Validate(unittest.TestCase):
                 (forward + "sagaWait: {name: go, timeout: 1s}", "", "cannot be compensated"),
                 (A, SIGNAL, "does not wait for 'go'"), (WAIT, SIGNAL.replace("=order", "=odrer"), "no saga has the name"),
                 ("sagaWait: {name: go, count: 2}", SIGNAL.replace("&messageId=${body}", ""), "set messageId"),
+                ("sagaStep: {name: a, transacted: true, action: 'file:out'}", "", "can lose its send"),
                 (A, "      - " + WAIT, "is not in a saga with a name")]:
             with self.subTest(finding), data_folder() as data:
                 text = (ROUTES + more).replace("STEPS", steps).replace("URL/", "mock:").replace(", SETTINGS", "")
