@@ -11,6 +11,7 @@
 #   HEADERS prefix...    message headers that are dropped on input and never sent
 #   CAMEL Prefix=ours... Camel's names of these headers, for expressions
 #   SERVERS name...      test/NAME.sh: servers that the conformance suite starts for itself
+#   CHAOS name=kills...  campaigns of test/chaos.cpp, each on the server test/NAME.sh
 # HEADERS and CAMEL count in a build without the plugin too: one process can write a row that another
 # one relays, so every build must reserve the same names.
 
@@ -24,7 +25,7 @@ function(drom_uses target part switch)
 endfunction()
 
 function(_drom_plugin kind name)
-  cmake_parse_arguments(arg "" "INCLUDE;USES" "LIBRARY;PACKAGES;HEADERS;CAMEL;SERVERS" ${ARGN})
+  cmake_parse_arguments(arg "" "INCLUDE;USES" "LIBRARY;PACKAGES;HEADERS;CAMEL;SERVERS;CHAOS" ${ARGN})
   set_property(GLOBAL APPEND PROPERTY DROM_HEADERS ${arg_HEADERS})
   set_property(GLOBAL APPEND PROPERTY DROM_CAMEL ${arg_CAMEL})
   string(TOUPPER DROM_${arg_USES} layer)
@@ -66,6 +67,7 @@ function(_drom_plugin kind name)
   endif()
   set_property(GLOBAL APPEND PROPERTY DROM_PLUGIN_FOLDERS ${CMAKE_CURRENT_SOURCE_DIR})
   set_property(GLOBAL APPEND PROPERTY DROM_PLUGIN_SERVERS ${arg_SERVERS})
+  set_property(GLOBAL APPEND PROPERTY DROM_PLUGIN_CHAOS ${arg_CHAOS})
   if(DROM_TESTS)
     drom_system_tests(${CMAKE_CURRENT_SOURCE_DIR}/test)
   endif()
@@ -110,6 +112,7 @@ function(_drom_header_names)
   get_property(reserved GLOBAL PROPERTY DROM_HEADERS)
   list(PREPEND reserved Camel org.apache.camel drom.)
   list(APPEND reserved nats.)  # of a connector to come
+  list(REMOVE_DUPLICATES reserved)
   list(JOIN reserved "\", \"" reserved)
   get_property(camel GLOBAL PROPERTY DROM_CAMEL)
   list(SORT camel ORDER DESCENDING)  # a name before its prefixes

@@ -104,7 +104,7 @@ constexpr std::string_view kComponents = R"(
   zookeeper-master ZooKeeper Master
 > use [kafka], whose protocol it speaks
   azure-eventhubs Azure Event Hubs
-> use [rabbitmq] or [kafka], which are other brokers | use [rabbitmq] | use [kafka]
+> use [rabbitmq] or [kafka], which are other brokers | use [rabbitmq] | use [kafka] | use [amqp]
   hazelcast-queue Hazelcast Queue
   hazelcast-seda Hazelcast SEDA
   hazelcast-topic Hazelcast Topic
@@ -134,7 +134,7 @@ constexpr std::string_view kComponents = R"(
   mybatis-bean MyBatis Bean
   pgvector PGVector
   sql-stored SQL Stored Procedure
-> use [sql] with a table of your own
+> use [redis], or [sql] with a table of your own | use [sql] with a table of your own
   caffeine-cache Caffeine Cache
   caffeine-loadcache Caffeine LoadCache
   ehcache Ehcache
@@ -826,7 +826,7 @@ constexpr std::string_view kOthers = R"(
   http4 Camel 2
 > use [azure-servicebus] | use [http] to call its API
   asb redb.Route
-> use `ibmmq`, a preset of [amqp] | use [http] to call its API
+> use [ibmmq] | use [http] to call its API
   wmq redb.Route
 )";
 

@@ -1,16 +1,27 @@
-// A second interface of a Producer to which lists and maps mean more than their JSON text. A send
-// that waits in a table keeps only text, bytes and simple headers. Event loop thread only.
+// A send that waits in a table keeps only text or bytes as its body, and gets its endpoint as its key
+// if it has none. This undoes both for producers to which it matters. Event loop thread only.
 #pragma once
 
 #include "drom/model/exchange.hpp"
 
 namespace drom {
 
+// Rewrites the body so that restore_body() returns it with all its kinds.
+void preserve_body(Message& message);
+// Can be repeated, and ignores other messages. Errors: data.
+Result<void> restore_body(Message& message);
+
+// Gives a send a key that only orders its row.
+void lend_key(Exchange& exchange, const std::string& key);
+// The key to pass on. As a group, a lent key would make all messages wait for each other.
+std::string_view own_key(const Exchange& exchange);
+
+// A second interface of a Producer.
 class KeptForm {
  public:
   virtual ~KeptForm() = default;
   // Rewrites the message so that the producer sends the same after it was stored.
-  virtual void prepare_to_keep(Message& message) const = 0;
+  virtual void prepare_to_keep(Message& message) const { preserve_body(message); }
 };
 
 }  // namespace drom

@@ -33,24 +33,14 @@ if(DROM_POSTGRES AND TARGET drom_cli)
     add_test(NAME chaos_subscribers
       COMMAND drom_chaos --store postgres --mode subscribers --kills 100 --seed 23)
     set_tests_properties(chaos_cdc chaos_tableless chaos_subscribers PROPERTIES LABELS system TIMEOUT 300)
-    if(DROM_AMQP)  # shorter campaigns on the mock peers
-      list(REMOVE_ITEM brokers azure_servicebus)
-      foreach(mock azure_servicebus ibmmq)
-        add_test(NAME chaos_${mock}
-          COMMAND ${CMAKE_COMMAND} -E env DROM_SERVERS=${mock} ${PROJECT_SOURCE_DIR}/tests/support/with_servers.sh
-            $<TARGET_FILE:drom_chaos> --sink ${mock} --store postgres --kills 20 --round 20 --seed 31)
-        set_tests_properties(chaos_${mock} PROPERTIES LABELS system TIMEOUT 600 SKIP_RETURN_CODE 77)
-      endforeach()
-    endif()
     # With a broker of their own between relay and consumer, which they kill, pause and cut off.
-    set(grpc_kills 40)
-    foreach(broker ${brokers})
-      if(NOT ${broker}_kills)
-        set(${broker}_kills 100)
-      endif()
+    get_property(campaigns GLOBAL PROPERTY DROM_PLUGIN_CHAOS)
+    foreach(campaign ${campaigns})
+      string(REPLACE "=" ";" campaign ${campaign})
+      list(POP_FRONT campaign broker kills)
       add_test(NAME chaos_${broker}
         COMMAND ${CMAKE_COMMAND} -E env DROM_SERVERS=${broker} ${PROJECT_SOURCE_DIR}/tests/support/with_servers.sh
-          $<TARGET_FILE:drom_chaos> --sink ${broker} --store postgres --kills ${${broker}_kills} --round 50 --seed 31)
+          $<TARGET_FILE:drom_chaos> --sink ${broker} --store postgres --kills ${kills} --round 50 --seed 31)
       set_tests_properties(chaos_${broker} PROPERTIES LABELS system TIMEOUT 600 SKIP_RETURN_CODE 77)
     endforeach()
     if(DROM_MYSQL)

@@ -249,7 +249,9 @@ class AmqpConsumer final : public Consumer {
         wire ? from_wire(*wire, options_.destination.name, options_.mapping) : wire.error();
     Exchange& exchange = batch.emplace_back();
     exchange.delivery = id;
-    exchange.sequence = held.group;
+    exchange.key = exchange.sequence = held.group;
+    if (!held.group.empty())
+      attach_lasting(exchange, typeid(KeyIsGroup), std::make_shared<KeyIsGroup>());
     if (options_.transacted) {
       held.transaction = std::make_shared<Transaction>(Transaction{identity_, session_, {}});
       attach(exchange, held.transaction);

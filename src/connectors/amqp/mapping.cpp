@@ -2,9 +2,12 @@
 
 #include <algorithm>
 
+#include "amqp/message_id.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
+#include "model/attachment.hpp"
 #include "model/typed_body.hpp"
+#include "spi/kept_form.hpp"
 
 namespace drom::jms {
 namespace {
@@ -18,7 +21,6 @@ constexpr size_t kPropertiesMax = 1000;
 constexpr size_t kPropertyBytesMax = 128 * 1024;
 constexpr std::string_view kOctets = "application/octet-stream";
 constexpr std::string_view kAnnotation = "JMS_AMQP_MA_";
-constexpr std::string_view kKept = "amqp.kept";  // true: the body is in the encoding of AMQP
 constexpr std::string_view kUuidId = "ID:AMQP_UUID:";
 constexpr std::string_view kNumberId = "ID:AMQP_ULONG:";
 constexpr std::string_view kBinaryId = "ID:AMQP_BINARY:";
@@ -271,16 +273,15 @@ Result<WireMessage> to_wire(const Exchange& exchange, const Destination& to,
   if (!type) type = type_of(message.body);
 
   WireMessage out;
-  const std::string event = text("outbox.eventId");
-  out.message_id = Data::string("ID:" + (event.empty() ? shard.rng.uuid() : event));
+  out.message_id = Data::string(
+      "ID:" + amqp::message_id_for(exchange, own_header(exchange, "outbox.eventId"), shard.rng));
   if (const std::string id = text("JMSCorrelationID"); !id.empty())
     out.correlation_id = id_data(id, peer);
   out.to = address_of(to, peer);
   out.subject = text("JMSType");
   out.group_id = text("JMSXGroupID");
-  // The key of a kept send can be its endpoint; as a group, that would feed only one consumer.
-  if (out.group_id.empty() && options.group_by_key && !message.headers.find(kKept))
-    out.group_id = valid_text(exchange.key);
+  if (out.group_id.empty() && options.group_by_key && !attached<KeyIsGroup>(exchange))
+    out.group_id = valid_text(std::string(own_key(exchange)));
   out.creation_time =
       std::chrono::floor<milliseconds>(shard.clock.wall().time_since_epoch()).count();
   annotate("x-opt-jms-msg-type", *type, peer, out);
@@ -327,38 +328,12 @@ Result<Message> from_wire(WireMessage& wire, const std::string& destination,
   return out;
 }
 
-void to_kept_form(Message& message, const MappingOptions& options) {
-  Headers& headers = message.headers;
-  headers.erase_if([](const Headers::Entry& entry) {
+void to_kept_form(Message& message) {
+  message.headers.erase_if([](const Headers::Entry& entry) {
     return entry.origin != HeaderOrigin::route &&
            (is_field(entry.first) || instructs_broker(entry.first));
   });
-  const Value* const wanted = headers.find("CamelJmsMessageType");
-  const MessageType type =
-      (wanted ? message_type(wanted->raw()) : options.type).value_or(type_of(message.body));
-  if (type == MessageType::bytes && !wanted) headers.set("CamelJmsMessageType", "Bytes");
-  const bool typed = type == MessageType::map || type == MessageType::stream;
-  headers.set(kKept, typed);
-  if (!typed) return;
-  // The list around it keeps the table from taking the bytes for text.
-  std::string bytes;
-  amqp::encode(Data::list({message.body.is_bytes() ? Data::binary(std::string(message.body.raw()))
-                                                   : amqp::from_value(message.body)}),
-               bytes);
-  message.body = Bytes(std::move(bytes));
-}
-
-Result<void> from_kept_form(Exchange& exchange) {
-  Message& message = exchange.message;
-  const Value* const typed = message.headers.find(kKept);
-  if (!typed || !typed->to_bool().value_or(false)) return {};
-  std::string_view bytes = message.body.raw();
-  const Result<Data> list = amqp::decode(bytes);
-  if (!list || list->items.size() != 1)
-    return Error(ErrorKind::data, "the stored body of this send is damaged");
-  message.body = amqp::to_value(list->items[0]);
-  message.headers.set(kKept, false);
-  return {};
+  preserve_body(message);
 }
 
 void set_reply_to(const Destination& to, const PeerTraits& peer, WireMessage& wire) {

@@ -15,10 +15,11 @@ Result<amqp::WireMessage> to_wire(const Exchange& exchange, const Destination& t
 Result<Message> from_wire(amqp::WireMessage& wire, const std::string& destination,
                           const MappingOptions& options);
 
-// A send that waits in an outbox table loses the kind of its body and the origin of its headers,
-// and gets a key. The pair of these functions makes it the same JMS message as a direct send.
-void to_kept_form(Message& message, const MappingOptions& options);
-Result<void> from_kept_form(Exchange& exchange);
+// An attachment: the key of the exchange is a received group, so JMSXGroupID alone passes it on.
+struct KeyIsGroup {};
+
+// A table loses the origin of headers, so those that must not steer the send are removed first.
+void to_kept_form(Message& message);
 
 void set_reply_to(const Destination& to, const PeerTraits& peer, amqp::WireMessage& wire);
 std::optional<Destination> reply_to_of(const amqp::WireMessage& wire);

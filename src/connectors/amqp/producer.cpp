@@ -31,7 +31,7 @@ class AmqpProducer final : public Producer, public KeptForm {
 
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return options_.joins; }
-  void prepare_to_keep(Message& message) const override { to_kept_form(message, options_.mapping); }
+  void prepare_to_keep(Message& message) const override { to_kept_form(message); }
 
   async<Result<void>> open() override {
     if (!std::exchange(joined_, true)) client_->join();
@@ -55,9 +55,7 @@ class AmqpProducer final : public Producer, public KeptForm {
     std::vector<async<>> works;
     for (Exchange& exchange : batch) {
       const std::shared_ptr<Transaction> open = attached<Transaction>(exchange);
-      if (const Result<void> restored = from_kept_form(exchange); !restored)
-        exchange.fail(restored.error());
-      else if (exchange.pattern == ExchangePattern::in_out && !options_.reply.disabled)
+      if (exchange.pattern == ExchangePattern::in_out && !options_.reply.disabled)
         works.push_back(request(exchange));
       else if (joins && open && open->session && *open->broker == identity_)
         co_await enlist(exchange, open);

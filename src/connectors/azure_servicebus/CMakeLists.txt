@@ -1,5 +1,6 @@
 drom_connector(azure_servicebus
   USES amqp
-  HEADERS servicebus.
-  CAMEL CamelAzureServiceBus=servicebus.
-  SERVERS azure_servicebus)
+  HEADERS amqp.
+  CAMEL CamelAzureServiceBus=amqp.servicebus.
+  SERVERS azure_servicebus
+  CHAOS azure_servicebus=20)

@@ -257,7 +257,7 @@ void register_azure_servicebus_connector(Registry& registry) {
   ComponentInfo info{servicebus::kScheme, servicebus::endpoint_spec, servicebus::make_endpoint};
   info.steering = {
       {"CamelAzureServiceBusProducerOperation", "write producerOperation at the endpoint"},
-      {"servicebus.", "write messageId, sessionId, subject and so on at the endpoint"}};
+      {"amqp.servicebus.", "write messageId, sessionId, subject and so on at the endpoint"}};
   registry.add(std::move(info));
 }
 

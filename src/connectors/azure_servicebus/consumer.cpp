@@ -284,7 +284,7 @@ class ServiceBusConsumer final : public Consumer {
     }
     Exchange& exchange = waiting_.emplace_back(std::move(*message));
     exchange.delivery = id;
-    exchange.key = exchange.message.headers.text("servicebus.sessionId");
+    exchange.key = exchange.message.headers.text("amqp.servicebus.sessionId");
     if (feed->session) exchange.sequence = "session " + *feed->session;  // its id can be empty
   }
 

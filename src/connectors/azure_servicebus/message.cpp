@@ -1,9 +1,11 @@
 #include "connectors/azure_servicebus/message.hpp"
 
+#include "amqp/message_id.hpp"
 #include "base/moment.hpp"
 #include "base/utf8.hpp"
 #include "drom/base/json.hpp"
 #include "model/typed_body.hpp"
+#include "spi/kept_form.hpp"
 
 namespace drom::servicebus {
 namespace {
@@ -18,7 +20,6 @@ constexpr size_t kPropertiesMax = 2000;
 constexpr size_t kExchangeBytesMax = size_t{256} << 20;  // each item of a list repeats the headers
 constexpr const char* kScheduled = "x-opt-scheduled-enqueue-time";
 constexpr const char* kPropertiesHeader = "CamelAzureServiceBusApplicationProperties";
-constexpr const char* kFlatHeader = "servicebus.flatList";
 
 // Reads a setting from Camel's header, or else from the option. Keeps the first error.
 struct Settings {
@@ -75,7 +76,7 @@ Data application_properties(Settings& settings) {
   const Headers& headers = settings.exchange.message.headers;
   for (const Headers::Entry& entry : headers)
     if (!stays_behind(entry) && !iequals(entry.first, "Content-Type"))
-      add(entry.first, entry.second);
+      add(iequals(entry.first, "traceparent") ? "traceparent" : entry.first, entry.second);
   if (const Value* const more = headers.find(kPropertiesHeader); more && !more->is_null()) {
     const Result<Value> map =
         more->is_object() ? Result<Value>(*more) : parse_json(more->letters());
@@ -110,14 +111,6 @@ void set_times(Settings& settings, amqp::WireMessage& wire) {
                        Data::of(Type::timestamp, (now + *wait).time_since_epoch().count()));
 }
 
-// The parts of one event must not share its id: duplicate detection would drop all but the first.
-std::string default_id(const Exchange& exchange, Rng& rng) {
-  const Value* const event = exchange.message.headers.find("outbox.eventId");
-  const bool part =
-      exchange.properties.find("CamelSplitIndex") || exchange.properties.find("CamelLoopIndex");
-  return event && !event->is_null() && !part ? event->to_text() : rng.uuid();
-}
-
 std::string bytes_of(const Value& body, std::string& content_type) {
   if (content_type.empty() && (body.is_object() || body.is_list()))
     content_type = "application/json";
@@ -149,12 +142,12 @@ Result<Message> from_wire(amqp::WireMessage wire, const Data& token) {
   if (!wire.content_type.empty()) out.headers.set("Content-Type", wire.content_type);
   const auto put = [&](const char* name, const Data& value) {
     if (!value.is_null() && !(value.is_text() && value.bytes.empty()))
-      out.headers.append(std::string("servicebus.") + name, amqp::to_value(value));
+      out.headers.append(std::string("amqp.servicebus.") + name, amqp::to_value(value));
   };
   const auto copy = [&](const char* name, const Data& map, const char* key) {
     if (const Data* const value = map.find(key)) put(name, *value);
   };
-  out.headers.append("servicebus.applicationProperties", std::move(properties));
+  out.headers.append("amqp.servicebus.applicationProperties", std::move(properties));
   put("messageId", wire.message_id);
   put("correlationId", wire.correlation_id);
   put("contentType", Data::string(wire.content_type));
@@ -186,13 +179,7 @@ Result<Message> from_wire(amqp::WireMessage wire, const Data& token) {
 Result<Outgoing> to_wire(const Exchange& exchange, const Options& options, Scope& scope) {
   const Headers& headers = exchange.message.headers;
   Settings settings{exchange, options, scope};
-  Value body = exchange.message.body;
-  if (headers.find(kFlatHeader)) {
-    std::string_view flat = body.raw();
-    const Result<Data> items = amqp::decode(flat);
-    if (!items) return items.error();
-    body = amqp::to_value(*items);
-  }
+  const Value& body = exchange.message.body;
   Outgoing out;
   amqp::WireMessage wire;
   wire.durable = true;
@@ -207,7 +194,7 @@ Result<Outgoing> to_wire(const Exchange& exchange, const Options& options, Scope
     wire.annotations.add(Data::symbol(kPartitionKey), Data::string(out.partition));
   }
   const std::string correlation =
-      settings.text("correlationId", headers.text("servicebus.correlationId"));
+      settings.text("correlationId", headers.text("amqp.servicebus.correlationId"));
   if (!correlation.empty()) wire.correlation_id = Data::string(correlation);
   wire.subject = settings.text("subject");
   wire.reply_to = settings.text("replyTo");
@@ -218,8 +205,9 @@ Result<Outgoing> to_wire(const Exchange& exchange, const Options& options, Scope
   const List* const list = body.as_list();
   const size_t count = list ? list->size() : 1;
   const size_t suffix = list ? std::to_string(count).size() + 1 : 0;
-  const std::string id =
-      settings.text("messageId", default_id(exchange, scope.rng), kIdMax - suffix);
+  const std::string id = settings.text(
+      "messageId", amqp::message_id_for(exchange, headers.find("outbox.eventId"), scope.rng),
+      kIdMax - suffix);
   if (settings.error) return *settings.error;
   wire.body.resize(1);
   size_t total = 0;
@@ -261,17 +249,7 @@ void flatten(Message& message) {
   for (const char* const name : {kPropertiesHeader, kSequenceHeader})
     if (const Value* const value = message.headers.find(name); value && !value->is_null())
       message.headers.set(name, value->to_text());
-  const List* const list = message.body.as_list();
-  if (!list) return;
-  Data items = Data::list({});
-  for (const Value& item : *list)
-    items.items.push_back(amqp::from_value(item.is_bytes() ? item : Value(item.to_text())));
-  if (!message.headers.find("Content-Type") && std::ranges::all_of(*list, &Value::is_object))
-    message.headers.set("Content-Type", "application/json");
-  std::string flat;
-  amqp::encode(items, flat);
-  message.body = Bytes(std::move(flat));
-  message.headers.set(kFlatHeader, true);
+  preserve_body(message);
 }
 
 }  // namespace drom::servicebus

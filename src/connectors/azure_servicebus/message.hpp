@@ -1,6 +1,6 @@
 // Converts between exchanges and the messages of Service Bus. No I/O; event loop thread.
 //
-// A received message is described by the headers `servicebus.*`. A producer reads the headers
+// A received message is described by the headers `amqp.servicebus.*`. A producer reads the headers
 // `CamelAzureServiceBus*`, which only a step can set, so a forwarded message does not inherit the
 // id, the schedule or the expiry of the received one.
 #pragma once

@@ -1,5 +1,6 @@
 if(DROM_PROTOBUF)
   drom_connector(grpc
     LIBRARY grpc grpc/grpc.h gpr
-    PACKAGES libgrpc-dev)
+    PACKAGES libgrpc-dev
+    CHAOS grpc=40)
 endif()

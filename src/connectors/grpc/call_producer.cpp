@@ -5,6 +5,7 @@
 #include "connectors/grpc/ends.hpp"
 #include "net/http/wire/header_rules.hpp"
 #include "spi/bounded_call.hpp"
+#include "spi/kept_form.hpp"
 #include "spi/remote_call.hpp"
 
 namespace drom::grpc {
@@ -53,7 +54,7 @@ class Waiting {
   uint64_t signs_;
 };
 
-class CallProducer final : public Producer, public RemoteCall, public BoundedCall {
+class CallProducer final : public Producer, public RemoteCall, public BoundedCall, public KeptForm {
  public:
   CallProducer(BuildContext& context, Options options, Producer* replies)
       : client_(context, std::move(options), replies) {}

@@ -33,7 +33,15 @@ Result<Value> parsed(const Value& body, const protobuf::Messages& type, const Op
   const bool document = begin < text.size() && (text[begin] == '{' || text[begin] == '[');
   if (is_own_tree(body, type, options) && (type.scalar || !document)) return body;
   if (text.empty()) return Value();
-  if (body.is_text() || (document && begin == 0)) return parse_json(text);
+  if (document && begin == 0) return parse_json(text);
+  if (body.is_text()) {
+    // A table returns a message as text if its bytes are valid UTF-8.
+    Result<Value> tree = parse_json(text);
+    if (tree || !type.starts_with_field(text) ||
+        !type.read(text, {.bytes_max = options.buffer_max}))
+      return tree;
+    return Value(Bytes(std::string(text)));
+  }
   // A message whose first field has 123 bytes begins with "\n{".
   if (document && body.is_readable() && options.format != BodyFormat::protobuf)
     if (Result<Value> tree = parse_json(text)) return tree;

@@ -3,4 +3,5 @@ drom_connector(kafka
   PACKAGES librdkafka-dev
   HEADERS kafka.
   CAMEL CamelKafka=kafka.
-  SERVERS kafka)
+  SERVERS kafka
+  CHAOS kafka=100)

@@ -1,6 +1,7 @@
 // The target: sends through the client for its settings, or through the transactional clients of
 // the engine.
 #include "connectors/kafka/kafka_endpoint.hpp"
+#include "spi/kept_form.hpp"
 
 namespace drom::kafka {
 namespace {
@@ -8,7 +9,7 @@ namespace {
 // Routes have already awaited their sends; remaining records belong to abandoned exchanges.
 constexpr milliseconds kFlush{3000};
 
-class KafkaProducer final : public Producer {
+class KafkaProducer final : public Producer, public KeptForm {
  public:
   KafkaProducer(const Options& options, std::shared_ptr<Sender> sender)
       : options_(options), sender_(std::move(sender)) {}
@@ -19,6 +20,9 @@ class KafkaProducer final : public Producer {
   }
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return options_.defers; }
+  void prepare_to_keep(Message& message) const override {
+    if (options_.serde) preserve_body(message);
+  }
 
   async<> run(Batch& batch, Scope& scope) override {
     if (!sender_->usable()) {
@@ -41,13 +45,16 @@ class KafkaProducer final : public Producer {
   bool joined_ = false;
 };
 
-class TransactionalProducer final : public Producer {
+class TransactionalProducer final : public Producer, public KeptForm {
  public:
   TransactionalProducer(TargetPtr target, std::shared_ptr<Transactions> transactions,
                         TransactionTable& table)
       : target_(std::move(target)), transactions_(std::move(transactions)), table_(table) {}
 
   bool defers_in_transaction() const override { return target_->options.defers; }
+  void prepare_to_keep(Message& message) const override {
+    if (target_->options.serde) preserve_body(message);
+  }
   // All effects are in the transaction of the exchanges, unless a database transaction is open and
   // would not undo them.
   bool takes_batches() const override { return target_->options.defers; }

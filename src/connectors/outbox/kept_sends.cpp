@@ -3,6 +3,7 @@
 #include "connectors/outbox/kept_headers.hpp"
 #include "drom/spi/endpoint.hpp"
 #include "drom/spi/route_spec.hpp"
+#include "spi/kept_form.hpp"
 #include "spi/send_targets.hpp"
 #include "spi/step_support.hpp"
 #include "sql/send_keeper.hpp"
@@ -22,9 +23,9 @@ class OutboxSends final : public SendStore {
     for (KeptSend& send : sends) {
       Exchange exchange = std::move(send.exchange);
       exchange.unit = &unit;
-      keep_local_headers(exchange.message.headers);
       // Messages without a key keep the order of their endpoint.
-      if (exchange.key.empty()) exchange.key = send.target;
+      if (exchange.key.empty()) lend_key(exchange, send.target);
+      keep_local_headers(exchange.message.headers);
       exchange.properties.set(kTargetProperty, std::move(send.target));
       batch.push_back(std::move(exchange));
     }
@@ -107,6 +108,8 @@ class SendCaptured final : public AsyncProcessor {
     }
     exchange.message.headers.erase(kTypeHeader);  // ours, not the receiver's
     restore_local_headers(exchange.message.headers);
+    if (Result<void> restored = restore_body(exchange.message); !restored)
+      co_return exchange.fail(std::move(restored.error()));
     co_await run_one(*producer, exchange, scope);
   }
 

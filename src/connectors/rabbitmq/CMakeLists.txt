@@ -4,4 +4,5 @@ drom_connector(rabbitmq
   HEADERS rabbitmq.
   CAMEL CamelRabbitmq=rabbitmq. CamelRabbitmqExchangeName=rabbitmq.exchange
     CamelSpringRabbitmq=rabbitmq. CamelSpringRabbitmqExchangeName=rabbitmq.exchange
-  SERVERS rabbitmq)
+  SERVERS rabbitmq
+  CHAOS rabbitmq=100)

@@ -2,4 +2,5 @@ drom_connector(redis
   LIBRARY hiredis hiredis/hiredis.h
   PACKAGES libhiredis-dev
   HEADERS redis.
-  SERVERS redis)
+  SERVERS redis
+  CHAOS redis=100)

@@ -5,6 +5,7 @@
 
 #include "config/option_value.hpp"
 #include "connectors/redis/message.hpp"
+#include "spi/kept_form.hpp"
 
 namespace drom::redis {
 namespace {
@@ -105,7 +106,7 @@ class RequestWriter {
     } else if (word == "count" && info_.shape == Shape::places) {
       if (const auto count = find(word)) add_value(command_.add("COUNT"), *count);
     } else if (word == "messageKey") {
-      const std::string key = find(word).value_or(exchange_.key).to_text();
+      const std::string key = find(word).value_or(own_key(exchange_)).to_text();
       if (!key.empty()) command_.add(kKeyField).add(key);
     } else {
       return false;

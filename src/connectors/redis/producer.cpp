@@ -2,6 +2,7 @@
 #include "connectors/redis/endpoint.hpp"
 #include "model/attachment.hpp"
 #include "rt/completions.hpp"
+#include "spi/kept_form.hpp"
 
 namespace drom::redis {
 namespace {
@@ -32,7 +33,7 @@ async<> require_end(std::shared_ptr<Transaction> transaction, Exchange& exchange
   co_return;
 }
 
-class RedisProducer final : public Producer {
+class RedisProducer final : public Producer, public KeptForm {
  public:
   RedisProducer(TargetOptions options, BuildContext& context)
       : options_(std::move(options)),

@@ -1,6 +1,7 @@
 #include <algorithm>
 
 #include "base/to_number.hpp"
+#include "config/secrets.hpp"
 #include "connectors/redis/message.hpp"
 #include "connectors/redis/queue.hpp"
 
@@ -33,8 +34,8 @@ class Stream final : public Queue {
 
   // A full server refuses XGROUP CREATE even for an existing group, so look first.
   async<Result<void>> open() override {
-    Result<Reply> reply =
-        co_await s_.reader.command(o_.key, "XPENDING", o_.key, o_.group, "IDLE", "0", "-", "+", "1");
+    Result<Reply> reply = co_await s_.reader.command(o_.key, "XPENDING", o_.key, o_.group, "IDLE",
+                                                     "0", "-", "+", "1");
     if (!reply && reply.error().type == "ERR") reply.error().hint = "use Redis 6.2 or later";
     if (!reply && reply.error().type == "NOGROUP") {
       const char* const start = o_.from_start || s_.state.was_open ? "0" : "$";
@@ -74,7 +75,7 @@ class Stream final : public Queue {
   CallPtr dead_letter(const Entry& entry, const Error& why) const override {
     Command command{"XADD", o_.dead_letter_key, "*"};
     for (const Reply& word : entry.data.items) command.add(word.text);
-    command.add("deadLetterId").add(entry.id).add("deadLetterReason").add(why.what);
+    command.add("deadLetterId").add(entry.id).add("deadLetterReason").add(mask_secrets(why.what));
     return make_write(o_.dead_letter_key, command);
   }
 

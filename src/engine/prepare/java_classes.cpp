@@ -18,6 +18,10 @@ constexpr std::string_view kIbmMq =
 constexpr Nearest kNearest[] = {
     {"com.ibm.mq.", kIbmMq},
     {"com.ibm.msg.", kIbmMq},
+    {"redis", "use drom.redis; values are text or bytes, which `marshal` and `unmarshal` convert"},
+    {".messaging.servicebus.", "give azure-servicebus: its connectionString"},
+    {"io.grpc.", "give grpc: its protoFile and options; headers travel as metadata"},
+    {"io.confluent.", "give kafka: its schemaRegistryURL, or use the format schemaRegistry"},
     {"DataSource", "use drom.postgres, drom.mysql, drom.sqlite, or drom.jdbc with a JDBC url"},
     {"SqlSource", "use drom.postgres, drom.mysql, drom.sqlite, or drom.jdbc with a JDBC url"},
     {"ConnectionFactory", "use drom.amqp if the broker speaks AMQP 1.0, or drom.rabbitmq"},

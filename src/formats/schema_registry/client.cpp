@@ -8,6 +8,7 @@
 #include "drom/base/json.hpp"
 #include "net/http/client/status_error.hpp"
 #include "net/http/wire/url.hpp"
+#include "observe/samples.hpp"
 
 namespace drom::schema_registry {
 namespace {
@@ -101,7 +102,24 @@ Result<std::string> fields_of(const Config& config) {
   return out;
 }
 
+const char* outcome_of(const Result<Document>& answer) {
+  if (answer) return "ok";
+  if (answer.error().kind == ErrorKind::denied) return "denied";
+  if (answer.error().kind != ErrorKind::rejected) return "unavailable";
+  return answer.error().status == 404 ? "not_found" : "rejected";
+}
+
 }  // namespace
+
+struct Client::Tally {
+  void read(Samples& out) const {
+    for (const auto& [outcome, count] : requests)
+      out.add({{"outcome", outcome}},
+              {{"drom_schema_registry_requests_total", "Requests to schema registries.", count}});
+  }
+  std::map<std::string, uint64_t> requests = {
+      {"ok", 0}, {"not_found", 0}, {"rejected", 0}, {"denied", 0}, {"unavailable", 0}};
+};
 
 std::string version_path(const std::string& subject, const std::string& version) {
   return subject_path(subject) + "/versions/" + version;
@@ -110,6 +128,7 @@ std::string version_path(const std::string& subject, const std::string& version)
 Result<Client> Client::make(const Config& config, BuildContext& context) {
   Client out;
   out.http_ = http::HttpClient::of(context).shared_from_this();
+  out.tally_ = &shared_tally<Tally>(context);
   out.normalizes_ = config.flag("normalizeSchemas");
   Result<std::string> fields = fields_of(config);
   if (!fields) return fields.error();
@@ -199,6 +218,7 @@ async<Result<void>> Client::resolve(std::vector<Reference>& references, Texts& t
 async<Result<Document>> Client::call(std::string path, std::string body) {
   for (size_t left = servers_.size();; --left) {
     Result<Document> out = co_await ask(servers_.front(), path, body);
+    ++tally_->requests[outcome_of(out)];
     if (out || !out.error().retryable()) co_return out;
     std::ranges::rotate(servers_, servers_.begin() + 1);
     if (left == 1) co_return out;

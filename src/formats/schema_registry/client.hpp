@@ -39,6 +39,7 @@ class Client {
   async<Result<void>> resolve(std::vector<Reference>& references, Texts& texts, size_t depth = 0);
 
  private:
+  struct Tally;
   struct Server {
     http::ClientOptions options;
     std::string base;
@@ -53,6 +54,7 @@ class Client {
   std::shared_ptr<http::TokenSource> tokens_;
   std::vector<Server> servers_;  // the one that has answered last is the first
   std::string fields_;           // secret
+  Tally* tally_ = nullptr;
   bool normalizes_ = false;
 };
 

@@ -301,6 +301,19 @@ class Artemis(JmsBroker, Case):
         self.post("send", "x", {"JMSXGroupID": "g"})
         self.assertIsNone(self.get("out").group_id)
 
+    def test_a_group_is_the_key_in_an_outbox_and_parts_have_their_own_ids(self):
+        beans = [{"name": "db", "type": "drom.sqlite", "properties": {"file": self.data + "/db", "outbox": "sends"}}]
+        unit = {"transacted": {"steps": [{"to": "outbox:events"}]}}
+        keep = {"transacted": {"steps": [{"to": "sql:SELECT 1?outputHeader=rows"}, {"to": "amqp:@kept"}]}}
+        self.start({"beans": beans}, route("amqp:@in", {"removeHeader": "JMSXGroupID"}, "amqp:@free", unit),
+                   route("outbox:events", {"split": {"tokenize": ",", "steps": [{"to": "amqp:@out"}, keep]}}))
+        self.put("in", "a,b", group_id="g")
+        self.assertIsNone(self.get("free").group_id)
+        for queue in ("out", "kept"):
+            first, second = self.get(queue), self.get(queue)
+            self.assertEqual((first.group_id, second.group_id), ("g", "g"))
+            self.assertNotEqual(first.id, second.id)
+
     def test_camels_beans_and_schemes(self):
         beans = [{"name": "plain", "type": "#class:org.apache.activemq.artemis.jms.client.ActiveMQConnectionFactory",
                   "properties": {"brokerURL": self.url.replace("amqp", "tcp"), "user": "u", "password": "swordfish"}},

@@ -52,7 +52,7 @@ class Sending(Case):
         steps = header("CorrelationId", "c"), header("ApplicationProperties", '{"n": 1, "deep": [2]}')
         send = self.to("out//", messageId="id-${body}", subject="s", timeToLive="1m", partitionKey="p", replyTo="r")
         self.start(route("platform-http:/send", *steps, send))
-        self.post("/send", "7", traceparent=TRACE, Authorization="secret", CamelAzureServiceBusSubject="forged")
+        self.post("/send", "7", Traceparent=TRACE, Authorization="secret", CamelAzureServiceBusSubject="forged")
         (got,) = self.out.all()
         self.assertEqual((got.body, got.id, got.correlation_id, got.subject, got.reply_to), (b"7", "id-7", "c", "s", "r"))
         self.assertEqual((got.ttl, got.content_type, got.annotations["x-opt-partition-key"]), (60000, "application/json", "p"))
@@ -98,6 +98,18 @@ class Sending(Case):
         self.post("/send", "a,b")
         self.until(lambda: self.out.texts() == ["a", "b"])
 
+    def test_a_group_is_no_duplicate_of_its_event(self):
+        self.out.detects = True
+        group = {"correlationExpression": {"constant": "all"}, "aggregationStrategy": "text", "completionTimeout": 20}
+        database = {"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/db"}}
+        self.start(
+            {"beans": [database, {"name": "text", "type": "drom.joinedText"}]},
+            route("platform-http:/send", {"transacted": {"steps": [{"to": "outbox:events"}]}}),
+            route("outbox:events", self.to(), {"aggregate": {**group, "steps": [body("group"), self.to()]}}),
+        )
+        self.post("/send", "a")
+        self.until(lambda: self.out.texts() == ["a", "group"])
+
     def test_schedule_and_cancel(self):
         self.out.detects = True
         schedule = self.to(producerOperation="scheduleMessages", scheduledEnqueueTime="2099-01-01T01:00:00+01:00", messageId="${body}")
@@ -139,7 +151,7 @@ class Sending(Case):
 class Receiving(Case):
     def test_properties_become_headers_and_steer_nothing(self):
         subscription, other = self.peer.topic("t", "s", "other")
-        sent = {"n": 1, "CamelAzureServiceBusSubject": "forged", "servicebus.sessionId": "forged", "Diagnostic-Id": TRACE}
+        sent = {"servicebus.n": 1, "CamelAzureServiceBusSubject": "forged", "amqp.servicebus.sessionId": "forged", "Diagnostic-Id": TRACE}
         fields = {"id": "i", "subject": "s", "correlation_id": "c", "ttl": UInt(600000), "content_type": Symbol("text/plain")}
         self.peer.put(self.peer.entities["t"], b"a", application=sent, **fields)
         subscription.all()[0].expires = Timestamp(253402300800000)  # .NET's "never", rounded up
@@ -150,7 +162,7 @@ class Receiving(Case):
         (got,) = self.out.all()
         self.assertRegex(got.text, r"^i\|s\|0\|600000\|\|.")
         self.assertEqual((got.id == "i", got.subject, got.ttl, got.correlation_id), (False, None, None, "c"))
-        self.assertEqual(got.application, {"n": 1, "Diagnostic-Id": TRACE, "traceparent": TRACE})
+        self.assertEqual(got.application, {"servicebus.n": 1, "Diagnostic-Id": TRACE, "traceparent": TRACE})
         self.assertEqual(other.texts(), ["a"])
 
     def test_a_failed_message_is_abandoned_until_the_service_gives_up(self):
@@ -210,7 +222,7 @@ class Receiving(Case):
 
     def test_a_time_to_live_can_exceed_its_field(self):
         self.filled([])
-        show = body("${header[servicebus.timeToLive]}")
+        show = body("${header[amqp.servicebus.timeToLive]}")
         self.start(route("platform-http:/send", self.to("q", timeToLive="2400h")), route(self.at(), show, self.to()))
         self.post("/send")
         self.until(lambda: self.out.texts() == ["8640000000"])

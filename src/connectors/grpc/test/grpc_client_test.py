@@ -167,6 +167,14 @@ class Client(Case):
         self.assertLess(peer.calls[0]["left"], 21)
         self.assertEqual([attempts(name, 9) for name in ("look", "keyed", "one")], [3, 2, 0], "one breaker for the service")
 
+    def test_stored_protobuf_bytes_that_look_like_text_are_still_a_message(self):
+        peer = self.serve()
+        call = {"to": {"uri": PEER + "?method=One", "pattern": "InOnly"}}
+        block = [{"to": "outbox:events"}, {"to": PEER + "?method=Look&bodyFormat=protobuf"}, call]  # the reply is a list of bytes
+        self.start(DATABASE, route("platform-http:/write", {"transacted": {"steps": block}}), route("outbox:events", call))
+        self.post("write", Order(item="a").SerializeToString())
+        self.drom.until(lambda: [call["request"].item for call in peer.calls] == ["a"] * 3, "the calls")
+
     def test_an_in_only_call_waits_for_the_commit_and_outlasts_an_outage(self):
         self.start(DATABASE, route("platform-http:/write", {"unmarshal": {"json": {}}}, {"transacted": {"steps": [
             {"to": "sql:SELECT 1?outputHeader=one"}, {"to": {"uri": PEER + "?method=One", "pattern": "InOnly"}},

@@ -121,7 +121,7 @@ class Commands(Case):
 
     def test_writes_wait_for_the_commit_and_outlive_an_outage(self):
         block = [{"to": "sql:INSERT INTO t VALUES (1)?noop=true"}, header("Key", "${header.key}"), header("Values", "${body}"),
-                 {"setBody": {"constant": "event"}}, to("HMSET"), to("XADD", key="events"),
+                 to("XADD", key="maps", values="${body}"), {"setBody": {"constant": "event"}}, to("HMSET"), to("XADD", key="events"),
                  {"validate": {"simple": "${header.key} != 'bad'"}}]
         drom = self.start(bean("db", "drom.sqlite", file="{{data}}/db", outbox="sends", init="CREATE TABLE t (n)"),
                           served("write", {"unmarshal": {"json": {}}}, {"transacted": {"steps": block}}))
@@ -130,7 +130,8 @@ class Commands(Case):
         self.redis.kill()
         self.assertEqual(drom.post("write", '{"a": 2}', key="good"), "event")
         self.redis.start()
-        self.until(lambda: sorted(self.redis("KEYS", "*")), ["events", "good"])
+        self.until(lambda: sorted(self.redis("KEYS", "*")), ["events", "good", "maps"])
+        self.assertEqual(self.redis.entries("maps"), [{"a": "2"}])
         self.assertEqual(self.redis("HGETALL", "good"), ["a", "2"])
         self.assertEqual([entry["key"] for entry in self.redis.entries("events")], ["good"])
 

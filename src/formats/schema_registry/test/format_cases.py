@@ -2,6 +2,7 @@
 import base64
 import json
 import subprocess
+import urllib.request
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
@@ -198,6 +199,10 @@ class Registry(WithFormat):
         self.assertIn("/schemas/ids/200 answered 404", self.read(prefix(200) + ONE_BYTES))
         self.registry.add("s", ORDER)
         self.service.until(lambda: self.read(prefix(200) + ONE_BYTES) == ONE, "the schema")
+        with urllib.request.urlopen(f"http://127.0.0.1:{self.management}/metrics", timeout=60) as page:
+            metrics = page.read().decode()
+        for outcome, count in {"ok": 1, "not_found": 1, "unavailable": 1, "denied": 0}.items():
+            self.assertIn(f'drom_schema_registry_requests_total{{outcome="{outcome}"}} {count}\n', metrics)
 
     def test_logins(self):
         self.registry.add("orders-value", ORDER)

@@ -97,6 +97,15 @@ class Kafka(WithRegistry):
         self.assertEqual([name for name, _ in self.take(self.other, 1)[0].headers()], ["__value_schema_id"])
         self.assertEqual(list(self.registry.subjects)[2:], [self.other + "-key", "shop.Order"])
 
+    def test_a_list_that_waits_in_a_table_is_still_several_records(self):
+        self.registry.add(self.topic + "-value", ORDER)
+        steps = [{"unmarshal": {"json": {}}}, {"transacted": {}}, {"to": "sql:SELECT 1?outputHeader=one"},
+                 {"to": self.endpoint(self.topic, {"valueSerializer": AVRO + "Serializer"})}]
+        self.run_routes([{"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/db", "outbox": "sends"}}]},
+                         {"from": {"uri": "platform-http:/orders", "steps": steps}}])
+        self.service.request("POST", "/orders", json.dumps(ORDERS), {"Content-Type": "application/json"})
+        self.assertEqual(self.decoded(self.topic, 6), [(None, order) for order in ORDERS], self.service.log())
+
     def test_orders_from_the_outbox_reach_an_inbox_once_their_schema_is_registered(self):
         self.registry.authorization = "Basic dTpw"
         login = {"additionalProperties.basic.auth.credentials.source": "USER_INFO", "additionalProperties.basic.auth.user.info": "u:p"}

@@ -6,7 +6,7 @@ from pathlib import Path
 
 from confluent_kafka.schema_registry import SchemaRegistryClient
 from mock_registry import Registry
-from service import Service, data_folder
+from service import Service, data_folder, free_port
 
 PROGRAM = os.environ["DROM_PROGRAM"]
 
@@ -37,6 +37,7 @@ class WithRegistry(unittest.TestCase):
         return str(path)
 
     def run_routes(self, items):
+        self.management = free_port()
         self.service = Service([PROGRAM, "run", self.file("routes.yaml", items), "-D", "drom.http.port={{port}}",
-                                "-D", "drom.http.host=127.0.0.1"], str(self.folder))
+                                "-D", "drom.http.host=127.0.0.1", "--management-port", str(self.management)], str(self.folder))
         self.addCleanup(lambda service: self.assertEqual(service.terminate(), 0, service.log()), self.service)
