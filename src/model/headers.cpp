@@ -86,6 +86,12 @@ bool stays_behind(const Headers::Entry& entry) {
 }
 
 HeaderOrigin received_origin(std::string_view name) {
+  // Instructions for a JMS broker. As `answer` they travel like other headers, but are not obeyed.
+  static constexpr std::string_view kInstructions[] = {
+      "JMSReplyTo", "JMSPriority", "JMSDeliveryMode", "JMSExpiration", "JMSXGroupSeq", "JMS_",
+      "_AMQ",       "AMQ_",        "scheduledJobId"};
+  for (const std::string_view prefix : kInstructions)
+    if (starts_with_ignoring_case(name, prefix)) return HeaderOrigin::answer;
   return is_private_header(name) ? HeaderOrigin::request : HeaderOrigin::route;
 }
 

@@ -92,6 +92,11 @@ Leases::Statements::Statements(const Syntax& syntax) {
   release_all = text("UPDATE drom_lease SET owner = '', expires_at = {now}{owned}");
   release = release_all + " AND " + syntax.in_ids("bucket", "$3");
   forget_owners = text("DELETE FROM drom_lease WHERE bucket = -1 AND {expired}");
+  // After an outage, each owner locks its own expired heartbeat and would wait for the other's.
+  if (syntax.postgres())
+    forget_owners += text(
+        " AND resource IN (SELECT resource FROM drom_lease WHERE bucket = -1 AND {expired} "
+        "FOR UPDATE SKIP LOCKED)");
   leave = text("DELETE FROM drom_lease WHERE bucket = -1 AND resource = {member}");
   heartbeat = "INSERT INTO drom_lease (resource, bucket, owner, token, expires_at)";
   count_owners = "SELECT count(*) FROM drom_lease WHERE bucket = -1 AND ";

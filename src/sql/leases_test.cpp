@@ -53,6 +53,20 @@ TEST_P(SqlLeases, ATakeoverFencesTheFormerOwner) {
   EXPECT_FALSE(passes_fence("a", before));
 }
 
+TEST_P(SqlLeases, ExpiredOwnersAreForgottenWithoutWaitingForOneThatReturns) {
+  for (const char* const owner : {"a", "b", "gone"}) update(owner, {});
+  run("UPDATE drom_lease SET expires_at = '2000-01-01'");
+  if (Syntax::of(GetParam()).postgres()) {
+    auto other = harness.run(database->begin());
+    ASSERT_TRUE(
+        harness.run((*other)->execute("UPDATE drom_lease SET token = 0 WHERE owner = 'b'", {})));
+    EXPECT_EQ(update("a", {}).relays, 1);
+    ASSERT_TRUE(harness.run((*other)->commit()));
+  }
+  update("a", {});
+  EXPECT_EQ(run("SELECT owner FROM drom_lease WHERE bucket = -1").rows.size(), 1U);
+}
+
 INSTANTIATE_TEST_SUITE_P(Dialects, SqlLeases, ::testing::ValuesIn(testing::all_dialects()),
                          testing::dialect_name);
 

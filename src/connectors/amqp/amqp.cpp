@@ -1,5 +1,6 @@
 #include "connectors/amqp/options.hpp"
 #include "spi/bean_constructor.hpp"
+#include "spi/steering.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -30,6 +31,10 @@ class AmqpEndpoint final : public Endpoint {
   }
 
   Result<std::unique_ptr<Producer>> make_producer() override {
+    const Result<void> plain = refuse_steering(
+        context_, {"CamelJmsDestination",
+                   "choose the destination at the step: `toD: jms:queue:${header.queue}`"});
+    if (!plain) return plain.error();
     return jms::make_producer(options_, context_);
   }
 
@@ -91,13 +96,10 @@ void register_amqp_connector(Registry& registry) {
                         {"org.apache.activemq.pool.PooledConnectionFactory",
                          "org.apache.activemq.jms.pool.PooledConnectionFactory",
                          "org.springframework.jms.connection.CachingConnectionFactory"}});
-  registry.add(ComponentInfo{
-      .scheme = "amqp",
-      .spec = jms::endpoint_spec,
-      .make = jms::make_amqp,
-      .aliases = {"jms", "activemq", "activemq6", "sjms", "sjms2"},
-      .steering = {{"CamelJmsDestination",
-                    "choose the destination at the step: `toD: jms:queue:${header.queue}`"}}});
+  registry.add(ComponentInfo{.scheme = "amqp",
+                             .spec = jms::endpoint_spec,
+                             .make = jms::make_amqp,
+                             .aliases = {"jms", "activemq", "activemq6", "sjms", "sjms2"}});
 }
 
 }  // namespace drom

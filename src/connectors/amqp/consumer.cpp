@@ -7,6 +7,7 @@
 #include "connectors/amqp/mapping.hpp"
 #include "model/attachment.hpp"
 #include "rt/outside.hpp"
+#include "spi/source_group.hpp"
 #include "spi/unreadable.hpp"
 
 namespace drom::jms {
@@ -261,6 +262,7 @@ class AmqpConsumer final : public Consumer {
       return fail_unreadable(exchange, message.error());
     }
     exchange.message = std::move(*message);
+    offer_key(exchange);
     note_reply(*wire, held);
     if (held.reply_to && !wire->reply_to.empty()) exchange.pattern = ExchangePattern::in_out;
   }

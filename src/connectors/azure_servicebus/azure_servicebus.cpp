@@ -2,6 +2,7 @@
 #include "connectors/azure_servicebus/options.hpp"
 #include "net/stream/tls.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/steering.hpp"
 
 namespace drom {
 namespace servicebus {
@@ -227,6 +228,12 @@ class ServiceBusEndpoint final : public Endpoint {
     if (options_.config.has("scheduledEnqueueTime") && options_.operation == Operation::send)
       return wrong("scheduledEnqueueTime has no effect on sendMessages",
                    "add producerOperation=scheduleMessages");
+    const SteeringHeader steering[] = {
+        {"CamelAzureServiceBusProducerOperation", "write producerOperation at the endpoint"},
+        {"amqp.servicebus.", "write messageId, sessionId, subject and so on at the endpoint"}};
+    for (const SteeringHeader& header : steering)
+      if (const Result<void> plain = refuse_steering(context_, header); !plain)
+        return plain.error();
     return servicebus::make_producer(options_, context_);
   }
 
@@ -254,11 +261,8 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
 }  // namespace servicebus
 
 void register_azure_servicebus_connector(Registry& registry) {
-  ComponentInfo info{servicebus::kScheme, servicebus::endpoint_spec, servicebus::make_endpoint};
-  info.steering = {
-      {"CamelAzureServiceBusProducerOperation", "write producerOperation at the endpoint"},
-      {"amqp.servicebus.", "write messageId, sessionId, subject and so on at the endpoint"}};
-  registry.add(std::move(info));
+  registry.add(
+      ComponentInfo{servicebus::kScheme, servicebus::endpoint_spec, servicebus::make_endpoint});
 }
 
 }  // namespace drom

@@ -8,6 +8,7 @@
 #include "connectors/azure_servicebus/locks.hpp"
 #include "connectors/azure_servicebus/message.hpp"
 #include "rt/outside.hpp"
+#include "spi/source_group.hpp"
 
 namespace drom::servicebus {
 namespace {
@@ -285,6 +286,7 @@ class ServiceBusConsumer final : public Consumer {
     Exchange& exchange = waiting_.emplace_back(std::move(*message));
     exchange.delivery = id;
     exchange.key = exchange.message.headers.text("amqp.servicebus.sessionId");
+    offer_key(exchange);
     if (feed->session) exchange.sequence = "session " + *feed->session;  // its id can be empty
   }
 

@@ -94,8 +94,8 @@ Data application_properties(Settings& settings) {
   return out;
 }
 
-void set_times(Settings& settings, amqp::WireMessage& wire) {
-  const auto now = std::chrono::floor<milliseconds>(settings.scope.clock.wall());
+void set_times(Settings& settings, WallTime real_now, amqp::WireMessage& wire) {
+  const auto now = std::chrono::floor<milliseconds>(real_now);
   if (const std::optional<milliseconds> life = settings.wait("timeToLive", now)) {
     if (life->count() <= 0)
       settings.fail("timeToLive is over", "leave it out to use that of the entity");
@@ -176,7 +176,8 @@ Result<Message> from_wire(amqp::WireMessage wire, const Data& token) {
   return out;
 }
 
-Result<Outgoing> to_wire(const Exchange& exchange, const Options& options, Scope& scope) {
+Result<Outgoing> to_wire(const Exchange& exchange, const Options& options, Scope& scope,
+                         WallTime real_now) {
   const Headers& headers = exchange.message.headers;
   Settings settings{exchange, options, scope};
   const Value& body = exchange.message.body;
@@ -200,7 +201,7 @@ Result<Outgoing> to_wire(const Exchange& exchange, const Options& options, Scope
   wire.reply_to = settings.text("replyTo");
   wire.reply_to_group_id = settings.text("replyToSessionId", "", kIdMax);
   wire.properties = application_properties(settings);
-  set_times(settings, wire);
+  set_times(settings, real_now, wire);
   const std::string type = settings.text("contentType", headers.text("Content-Type"));
   const List* const list = body.as_list();
   const size_t count = list ? list->size() : 1;

@@ -29,8 +29,9 @@ struct Outgoing {
   std::string partition;
 };
 
-// Errors: data, or that of an expression.
-Result<Outgoing> to_wire(const Exchange& exchange, const Options& options, Scope& scope);
+// The service does not follow a virtual clock. Errors: data, or that of an expression.
+Result<Outgoing> to_wire(const Exchange& exchange, const Options& options, Scope& scope,
+                         WallTime real_now);
 // The array of the scheduled messages that the exchange cancels.
 Result<amqp::Data> sequence_numbers(const Exchange& exchange, const Options& options, Scope& scope);
 // Rewrites lists and maps, which a row of an outbox would not give back as such.

@@ -146,7 +146,7 @@ class ServiceBusProducer final : public Producer, public KeptForm {
         job.exchange.fail(numbers.error());
       return !job.cancelled.items.empty();
     }
-    Result<Outgoing> messages = to_wire(job.exchange, options_, scope);
+    Result<Outgoing> messages = to_wire(job.exchange, options_, scope, site_->clock->wall());
     if (messages)
       job.messages = std::move(*messages);
     else

@@ -4,6 +4,7 @@
 
 #include "base/utf8.hpp"
 #include "model/typed_body.hpp"
+#include "spi/source_group.hpp"
 
 namespace drom::kafka {
 namespace {
@@ -77,7 +78,7 @@ Value key_value_of(const rd_kafka_message_t& record) {
 
 Value inherited_key(const Exchange& exchange) {
   const Value* found = nullptr;
-  for (const char* const name : {"CamelKafkaKey", kKey, "outbox.key"})
+  for (const char* const name : {"CamelKafkaKey", kKey, "outbox.key", kSourceGroupHeader})
     if (!found) found = exchange.message.headers.find(name);
   const List* const keys = found ? found->as_list() : nullptr;
   if (!keys) return found ? *found : Value();

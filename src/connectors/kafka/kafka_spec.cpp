@@ -230,7 +230,8 @@ std::vector<OptionSpec> producer_options() {
        .doc =
            "Key of the record; records of one key stay in one partition, in order. A list, for a "
            "body that is a list, has the key of each. Without this option it is the header "
-           "kafka.key (CamelKafkaKey), else that of the event that an outbox relays.",
+           "kafka.key (CamelKafkaKey), else that of the event that an outbox relays, else the "
+           "group, session or key of a message from another broker.",
        .example = "${header.orderId}"},
       {.name = "partitionKey",
        .type = OptionType::expression,

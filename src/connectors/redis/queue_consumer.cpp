@@ -8,6 +8,7 @@
 #include "observe/samples.hpp"
 #include "rt/hold.hpp"
 #include "rt/outside.hpp"
+#include "spi/source_group.hpp"
 
 namespace drom::redis {
 namespace {
@@ -137,6 +138,7 @@ class Session : public std::enable_shared_from_this<Session> {
       exchange.delivery = number;
       exchange.key = item.entry->key;
       queue_->fill(exchange, item.entry);
+      offer_key(exchange);
       exchange.message.headers.append("redis.deliveryCount", item.entry->deliveries);
     }
     return batch;

@@ -54,6 +54,7 @@ bool has_address(const Config& config) {
 
 // The bean of a user that names none. Camel autowires a single template even beside an address.
 Result<std::string> implied_bean(const Config& config, const Registry& registry) {
+  if (config.given("endpoint")) return std::string();  // Camel's repository uses no template
   const std::vector<std::string> all = registry.names<Factory>();
   std::vector<std::string> outermost = all;
   std::vector<std::string> templates;

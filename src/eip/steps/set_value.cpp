@@ -6,29 +6,11 @@
 
 #include "eip/written_targets.hpp"
 #include "expr/variables.hpp"
+#include "spi/steering.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
 namespace {
-
-// Reports a header that chooses the target in Camel: here the message would go elsewhere.
-void check_steering(const Config& config, BuildContext& context) {
-  const std::string& name = config.text("name");
-  for (const std::string& scheme : context.registry().component_names()) {
-    for (const SteeringHeader& header : context.registry().component(scheme)->steering) {
-      if (!iequals(name.substr(0, header.prefix.size()), header.prefix)) continue;
-      if (header.with_bridge)
-        context.diagnostics().warning(
-            "E0510", config.where("name"),
-            "'" + name + "' steers " + scheme + ": only with bridgeEndpoint", header.instead);
-      else
-        context.diagnostics().error("E0510", config.where("name"),
-                                    "the header '" + name + "' steers nothing and is not sent",
-                                    header.instead);
-      return;
-    }
-  }
-}
 
 // Where a value goes. `name` is unused by the body.
 struct ToBody {
@@ -226,7 +208,8 @@ Assignment read(const StepSpec& spec, const Config& config, bool named, BuildCon
 
 template <class Target, bool kNamed>
 Step make_set(const StepSpec& spec, const Config& config, BuildContext& context) {
-  if constexpr (std::is_same_v<Target, ToHeader>) check_steering(config, context);
+  if constexpr (std::is_same_v<Target, ToHeader>)
+    check_steering(context, config.text("name"), config.where("name"));
   Assignment assignment = read(spec, config, kNamed, context);
   if (!assignment.value) return Step();
   return Step(std::make_unique<SetValue<Target>>(std::move(assignment)));
@@ -243,7 +226,7 @@ Step make_set_several(const StepSpec& spec, const Config&, BuildContext& context
   for (const StepSpec& clause : spec.clauses) {
     if (is_disabled(clause, context)) continue;
     const Config config = clause_config(clause_spec, clause, context);
-    if (kHeaders) check_steering(config, context);
+    if (kHeaders) check_steering(context, config.text("name"), config.where("name"));
     assignments.push_back(read(clause, config, true, context));
     if (!assignments.back().value) return Step();
   }

@@ -97,6 +97,11 @@ Result<void> MysqlConnection::dial() {
                           CLIENT_FOUND_ROWS)) {
     Error error = failure();
     error.what = "cannot connect: " + error.what;
+    constexpr unsigned kTlsFailed = 2026;  // in an open session it only means that it has ended
+    if (mysql_errno(mysql) == kTlsFailed)
+      error.hint =
+          "check the server's certificate; sslrootcert names the authority, sslmode sets how "
+          "much is checked";
     return error;
   }
   if (tls == Tls::require && !mysql_get_ssl_cipher(mysql)) return no_tls(options_);

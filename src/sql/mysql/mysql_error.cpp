@@ -59,10 +59,6 @@ Meaning meaning_of(unsigned code) {
     case 1054:
     case 1146: return {ErrorKind::denied, "the schema is not the one that the statement is for"};
     case 1049: return {ErrorKind::denied, "check the name of the database"};
-    case 2026:
-      return {ErrorKind::not_connected,
-              "check the server's certificate; sslrootcert names the authority, sslmode sets how "
-              "much is checked"};
     default: break;
   }
   if (ends_session(code)) return {ErrorKind::not_connected, ""};

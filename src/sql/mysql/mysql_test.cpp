@@ -436,6 +436,8 @@ TEST(MysqlError, MapsItsNumbers) {
   EXPECT_EQ(mysql_error(1969, "70100", "x").kind, ErrorKind::transient);
   EXPECT_EQ(mysql_error(2006, "HY000", "x").kind, ErrorKind::not_connected);
   EXPECT_EQ(mysql_error(2013, "HY000", "x").kind, ErrorKind::not_connected);
+  EXPECT_EQ(mysql_error(2026, "HY000", "x").kind, ErrorKind::not_connected);
+  EXPECT_EQ(mysql_error(2026, "HY000", "unexpected eof").hint, "");
   EXPECT_EQ(mysql_error(1040, "08004", "x").kind, ErrorKind::not_connected);
   EXPECT_EQ(mysql_error(1153, "08S01", "x").kind, ErrorKind::data);
   EXPECT_EQ(mysql_error(1062, "23000", "Duplicate entry 'a' for key 'b' for key 'PRIMARY'").what,

@@ -117,6 +117,7 @@ class PgReplication final : public ReplicationStream {
 
  private:
   Error lost() {
+    if (PQsocket(handle_.get()) < 0) watcher_.forget();  // see PgConnection::lost()
     return pg_not_connected("lost the replication stream of PostgreSQL",
                             PQerrorMessage(handle_.get()), options_.password);
   }

@@ -2,10 +2,12 @@
 
 import os
 import subprocess
+import uuid
 from pathlib import Path
 
 from amqp_peer.case import PeerCase, body, main, route, throw, when
 from ibmmq_mock import QueueManager
+from kafka_topics import make_topic
 
 
 class IbmMq(PeerCase):
@@ -41,6 +43,32 @@ class IbmMq(PeerCase):
         self.peer.put("IN", None, sections=[b"\xff"])
         self.until_logged("invalid AMQP data")
         self.assertEqual((self.drom.terminate(), len(self.peer.queues["IN"])), (0, 1))
+
+    def test_a_destination_header_is_refused_only_beside_a_real_target(self):
+        steers = {"setHeader": {"name": "CamelJmsDestinationName", "constant": "BACKOUT"}}
+        for steps in (steers, self.to()), (self.to(), steers):
+            self.refused("E0510", route("direct:a", *steps))
+        dynamic = {"toD": f"ibmmq:${{body}}?host=127.0.0.1&port={self.peer.port}&disableReplyTo=true"}
+        self.start(route("platform-http:/stub", steers, {"to": "jms:a"}), route("platform-http:/real", steers, dynamic),
+                   arguments=["--stub", "jms"])
+        self.assertEqual([self.post(path, "OUT")[0] for path in ("/stub", "/real", "/real")], [200, 500, 500])
+        self.until_logged("steers nothing")
+
+    def test_a_bridge_over_kafka_keeps_the_group_and_obeys_no_received_instruction(self):
+        if "DROM_TEST_KAFKA" not in os.environ and "DROM_CI" not in os.environ:
+            self.skipTest("DROM_TEST_KAFKA is not set")
+        if self.validate(route("direct:a", {"to": "kafka:a?brokers=localhost"}))[0]:
+            self.skipTest("built without Kafka")
+        name = uuid.uuid4().hex
+        make_topic(name)
+        topic = f"kafka:{name}?brokers={os.environ['DROM_TEST_KAFKA']}&groupId={name}&autoOffsetReset=earliest"
+        sets = [{"setHeader": {"name": one, "constant": "9"}} for one in ("JMSReplyTo", "JMSPriority", "_AMQ_A", "_AMQ_B")]
+        self.peer.put("IN", "x", group="g")
+        self.start(route(self.at(), *sets, {"to": topic}),
+                   route(topic, sets[3], body("${header[kafka.key]} ${header._AMQ_A}"), self.to(preserveMessageQos=True)))
+        self.until(lambda: self.peer.texts("OUT"))
+        (got,) = self.peer.queues["OUT"]
+        self.assertEqual((got.text, got.reply_to, got.priority, got.application), ("g 9", None, 4, {"_AMQ_B": "9"}))
 
     def test_a_dead_letter_channel_fills_the_backout_queue(self):
         self.peer.put("IN", "bad")

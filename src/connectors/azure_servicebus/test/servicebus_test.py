@@ -3,6 +3,8 @@
 import base64
 import hmac
 import json
+import subprocess
+import sys
 import urllib.parse
 
 from amqp_peer.case import GATE, TRACE, PeerCase, body, main, route, throw, when
@@ -125,6 +127,25 @@ class Sending(Case):
         self.assertEqual(self.out.scheduled, {})
         self.post("/soon", "4")
         self.until(lambda: self.out.texts() == ["4"])
+
+    def test_the_virtual_clock_of_drom_test_does_not_reach_the_service(self):
+        self.filled("")
+        later = self.to(producerOperation="scheduleMessages", scheduledEnqueueTime="1h", timeToLive="2h")
+        routes = [route("direct:a", self.to("q"), {"delay": {"constant": 86_400_000}}, later)]
+        case = {"name": "sends", "do": [{"send": {"to": "direct:a", "body": "x"}, "expect": {"body": "x"}}]}
+        file = self.folder / "a_test.yaml"
+        file.write_text(json.dumps({"inline": json.dumps(routes), "tests": [case]}))
+        before = self.peer.now(0)
+        ended = subprocess.run([sys.argv[1], "test", file], capture_output=True, timeout=60)
+        self.assertEqual(ended.returncode, 0, ended)
+        (got,) = self.out.scheduled.values()
+        self.assertTrue(before <= got.created <= self.peer.now(0))
+        self.assertEqual((got.annotations[SCHEDULED] - got.created, got.expires - got.created), (3_600_000, 7_200_000))
+
+    def test_a_session_is_offered_as_a_key(self):
+        self.filled(["a1"], sessions=True)
+        self.start(route(self.at(sessionEnabled=True), {"log": "key ${header[drom.sourceGroup]}."}))
+        self.until_logged("key a.")
 
     def test_throttling_is_waited_out_and_keeps_the_order_of_a_session(self):
         queue = self.filled("abcde")
@@ -334,7 +355,9 @@ class Access(Case):
         }.items():
             self.assertNotIn(KEY[:8], self.refused(expected, route(endpoint, {"log": "got"})))
         self.refused("add producerOperation", route("direct:a", self.to(scheduledEnqueueTime="1m")))
-        self.refused("at the endpoint", route("direct:a", header("ProducerOperation", "scheduleMessages")))
+        steers = header("ProducerOperation", "scheduleMessages")
+        self.refused("at the endpoint", route("direct:a", steers, self.to()))
+        self.assertEqual(self.validate(route(self.at(), steers))[0], 0)
         self.assertEqual(self.validate(route(self.at(amqpTransportType="AMQP"), self.to(binary=True)))[0], 0)
         self.assertEqual(self.peer.counts, {})
 

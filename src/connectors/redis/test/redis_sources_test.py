@@ -3,7 +3,7 @@ import json
 import pathlib
 from concurrent.futures import ThreadPoolExecutor
 
-from redis_support import GATE, OUT, Case, bean, main, route, served, to, uri
+from redis_support import GATE, OUT, Case, Redis, bean, main, route, served, to, uri
 
 QUICKSTART = pathlib.Path(__file__).resolve().parents[4] / "examples/quickstart/orders.yaml"
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -122,6 +122,12 @@ class Streams(Queue, Case):
 
     def dead(self):
         return [entry["body"] for entry in self.redis.entries("dead")]
+
+    def test_the_key_of_an_entry_is_offered_to_targets(self):
+        self.add("a", key="k")
+        self.add("b")
+        self.start(route(self.source(), {"setBody": {"simple": "${body}${header[drom.sourceGroup]}"}}, OUT))
+        self.until_list("out", ["ak", "b"])
 
     def test_the_quickstarts_orders_ship_once_through_kills(self):
         text = QUICKSTART.read_text().replace("to: direct:shipping", "to: " + uri("XADD", key="in"))
@@ -300,6 +306,14 @@ class Groups(Case):
                  "aggregationRepository": "groups", "steps": steps, **completion}
         return self.start(bean("joined", "drom.joinedText", delimiter=","), served("add", {"aggregate": group}),
                           bean("groups", "drom.redisAggregationRepository", lease=lease, recoveryInterval=10))
+
+    def test_a_template_does_not_replace_the_endpoint_of_the_repository(self):
+        own = Redis(self)
+        group = {"correlationExpression": {"constant": "k"}, "aggregationStrategy": "joined", "aggregationRepository": "groups"}
+        self.start(bean("template", "drom.redisTemplate", connectionFactory="cache"), bean("joined", "drom.joinedText"),
+                   bean("groups", "drom.redisAggregationRepository", endpoint=own.address),
+                   served("add", {"aggregate": {**group, "completionSize": 2, "steps": [OUT]}})).post("add", "a")
+        self.assertEqual([one("EXISTS", "groups:heads") for one in (own, self.redis)], [1, 0])
 
     def test_open_and_running_groups_survive_a_kill_in_order(self):
         first = self.node(*GATE, OUT, completionSize=2)
