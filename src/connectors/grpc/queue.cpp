@@ -20,6 +20,7 @@ Queue::~Queue() {
   for (const auto& operation : pending_) operation->abandon();
   grpc_completion_queue_shutdown(handle_);
   lane_.reset();
+  while (next_event().type != GRPC_QUEUE_SHUTDOWN) continue;
   pending_.clear();
   grpc_completion_queue_destroy(handle_);
 }
@@ -31,7 +32,7 @@ grpc_completion_queue* Queue::handle() {
   grpc_init();
   handle_ = grpc_completion_queue_create_for_next(nullptr);
   lane_ = std::make_unique<Lane>(io_, "drom-grpc");
-  lane_->push([this] { wait_for_events(); });
+  wait_on_lane();
   return handle_;
 }
 
@@ -42,34 +43,39 @@ void* Queue::expect(std::unique_ptr<Operation> operation) {
   return tag;
 }
 
-void Queue::wait_for_events() {
-  while (true) {
-    const grpc_event event =
-        grpc_completion_queue_next(handle_, gpr_inf_future(GPR_CLOCK_MONOTONIC), nullptr);
-    if (event.type == GRPC_QUEUE_SHUTDOWN) return;
-    {
-      const std::lock_guard lock(mutex_);
-      events_.push_back(event);
-      if (events_.size() > 1) continue;
-    }
-    boost::asio::post(io_, [weak = weak_from_this()] {
-      if (const auto self = weak.lock()) self->deliver();
-    });
-  }
+grpc_event Queue::next_event() const {
+  return grpc_completion_queue_next(handle_, gpr_inf_future(GPR_CLOCK_MONOTONIC), nullptr);
 }
 
-void Queue::deliver() {
-  std::vector<grpc_event> events;
-  {
-    const std::lock_guard lock(mutex_);
-    events.swap(events_);
-  }
-  for (const grpc_event& event : events) {
+void Queue::wait_on_lane() {
+  lane_->push([this] { poll_soon(next_event()); });
+}
+
+void Queue::poll_soon(grpc_event first) {
+  boost::asio::post(io_, [weak = weak_from_this(), first] {
+    if (const auto self = weak.lock()) self->poll(first);
+  });
+}
+
+// A thread that waits on the queue is woken for every operation, which halves the throughput.
+void Queue::poll(grpc_event first) {
+  constexpr int kEventsMax = 256;   // before other routes get a turn
+  constexpr int kIdlePollsMax = 8;  // turns of the loop in which routes can react to the events
+  int count = 0;
+  for (; count < kEventsMax; ++count) {
+    const grpc_event event =
+        count == 0 && first.type == GRPC_OP_COMPLETE
+            ? first
+            : grpc_completion_queue_next(handle_, gpr_inf_past(GPR_CLOCK_MONOTONIC), nullptr);
+    if (event.type != GRPC_OP_COMPLETE) break;
     auto* const operation = static_cast<Operation*>(event.tag);
     operation->completed(event.success != 0);
     pending_.erase(operation->place_);
   }
   if (pending_.empty()) busy_.reset();
+  idle_polls_ = count > 0 ? 0 : idle_polls_ + 1;
+  if (idle_polls_ > kIdlePollsMax) return wait_on_lane();
+  poll_soon({GRPC_QUEUE_TIMEOUT, 0, nullptr});
 }
 
 }  // namespace drom::grpc

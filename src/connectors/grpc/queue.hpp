@@ -1,5 +1,5 @@
-// The completion queue of an engine. A lane waits on it and hands the events to the event loop in
-// batches. The library and the lane start on first use. Event loop thread only.
+// The completion queue of an engine. The event loop polls it while events keep coming, and a lane
+// waits on it otherwise. The library and the lane start on first use. Event loop thread only.
 #pragma once
 
 #include <grpc/grpc.h>
@@ -7,7 +7,6 @@
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <list>
-#include <mutex>
 
 #include "drom/spi/build_context.hpp"
 #include "rt/lane.hpp"
@@ -43,15 +42,16 @@ class Queue : public std::enable_shared_from_this<Queue> {
   void* expect(std::unique_ptr<Operation> operation);
 
  private:
-  void wait_for_events();  // on the lane
-  void deliver();
+  grpc_event next_event() const;  // blocks
+  void wait_on_lane();
+  void poll_soon(grpc_event first);  // any thread
+  void poll(grpc_event first);
 
   boost::asio::io_context& io_;
   grpc_completion_queue* handle_ = nullptr;
   std::list<std::unique_ptr<Operation>> pending_;
   std::optional<boost::asio::executor_work_guard<boost::asio::io_context::executor_type>> busy_;
-  std::mutex mutex_;
-  std::vector<grpc_event> events_;  // guarded by mutex_
+  int idle_polls_ = 0;
   std::unique_ptr<Lane> lane_;
 };
 
