@@ -211,7 +211,8 @@ void Call::start(unsigned parts) {
   busy_ |= parts;
   begun_ |= parts;
   Operations& batch = *operations;
-  batch.submit(queue_.expect(std::move(operations)));
+  const auto submit = [&batch, tag = queue_.expect(std::move(operations))] { batch.submit(tag); };
+  client_ ? queue_.submit_soon(submit) : submit();
 }
 
 void Call::write(std::string bytes) {

@@ -18,6 +18,7 @@ Queue& Queue::of(BuildContext& context) {
 Queue::~Queue() {
   if (!handle_) return;
   for (const auto& operation : pending_) operation->abandon();
+  submit_all();
   grpc_completion_queue_shutdown(handle_);
   lane_.reset();
   while (next_event().type != GRPC_QUEUE_SHUTDOWN) continue;
@@ -41,6 +42,19 @@ void* Queue::expect(std::unique_ptr<Operation> operation) {
   Operation* const tag = operation.get();
   tag->place_ = pending_.insert(pending_.end(), std::move(operation));
   return tag;
+}
+
+void Queue::submit_soon(std::function<void()> submit) {
+  unsubmitted_.push_back(std::move(submit));
+  if (unsubmitted_.size() > 1) return;
+  boost::asio::post(io_, [weak = weak_from_this()] {
+    if (const auto self = weak.lock()) self->submit_all();
+  });
+}
+
+void Queue::submit_all() {
+  for (const auto& submit : unsubmitted_) submit();
+  unsubmitted_.clear();
 }
 
 grpc_event Queue::next_event() const {

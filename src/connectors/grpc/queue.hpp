@@ -40,8 +40,12 @@ class Queue : public std::enable_shared_from_this<Queue> {
   grpc_completion_queue* handle();
   // Returns the tag for the library.
   void* expect(std::unique_ptr<Operation> operation);
+  // Runs `submit` after the exchanges that are ready now. The library is faster when its calls
+  // follow each other, with its code in the processor's cache.
+  void submit_soon(std::function<void()> submit);
 
  private:
+  void submit_all();
   grpc_event next_event() const;  // blocks
   void wait_on_lane();
   void poll_soon(grpc_event first);  // any thread
@@ -51,6 +55,7 @@ class Queue : public std::enable_shared_from_this<Queue> {
   grpc_completion_queue* handle_ = nullptr;
   std::list<std::unique_ptr<Operation>> pending_;
   std::optional<boost::asio::executor_work_guard<boost::asio::io_context::executor_type>> busy_;
+  std::vector<std::function<void()>> unsubmitted_;
   int idle_polls_ = 0;
   std::unique_ptr<Lane> lane_;
 };
