@@ -67,7 +67,7 @@ class IbmMq(PeerCase):
         self.start(route(self.at(), *sets, {"to": topic}),
                    route(topic, sets[3], body("${header[kafka.key]} ${header._AMQ_A}"), self.to(preserveMessageQos=True)))
         self.until(lambda: self.peer.texts("OUT"))
-        (got,) = self.peer.queues["OUT"]
+        (got,) = self.peer.queues["OUT"].values()
         self.assertEqual((got.text, got.reply_to, got.priority, got.application), ("g 9", None, 4, {"_AMQ_B": "9"}))
 
     def test_a_dead_letter_channel_fills_the_backout_queue(self):
