@@ -37,6 +37,8 @@ constexpr Absence kAbsences[] = {{"E0207", "is not supported"},
                                  {"E0408", "Java class"},
                                  {"E0409", "there is no "},
                                  {"E0409", "no known database"},
+                                 {"E0408", "not supported yet"},
+                                 {"E0409", "not supported yet"},
                                  {"E0411", ""},
                                  {"E0420", ""},
                                  {"E0502", ""}};

@@ -42,6 +42,12 @@ TEST_F(WhenThere, DoesNotWaitForWhatWillNotMendItself) {
   }
 }
 
+TEST_F(WhenThere, RepeatsAfterATransientErrorThreeTimes) {
+  EXPECT_TRUE(start(3, ErrorKind::transient));
+  calls = 0;
+  EXPECT_FALSE(start(4, ErrorKind::transient));
+}
+
 TEST_F(WhenThere, EndsWhenItIsStopped) {
   stop->ring();
   const Result<void> started = start(50, ErrorKind::timeout);
