@@ -8,8 +8,8 @@
 
 namespace drom {
 
-// Retries the hook while its server is unreachable. If `stop` rings, returns an error of kind
-// `cancelled`.
+// Retries the hook while its server is unreachable, and three times after a transient error.
+// If `stop` rings, returns an error of kind `cancelled`.
 async<Result<void>> start_when_there(EngineContext::Hook& hook, Alarm& stop, Log& log);
 
 }  // namespace drom

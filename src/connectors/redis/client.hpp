@@ -55,7 +55,7 @@ class Client : public std::enable_shared_from_this<Client> {
   Shard shard_;
   Server server_;
   std::vector<Node> nodes_;
-  std::vector<uint32_t> owners_;  // the node of each slot, or one for all keys; empty: unknown
+  std::vector<uint32_t> owners_;   // the node of each slot, or one for all keys; empty: unknown
   std::vector<CallPtr> unplaced_;  // wait for `owners_`
   std::shared_ptr<Client> guide_;  // the sentinel or node that was asked last
   SteadyTime locate_at_{};

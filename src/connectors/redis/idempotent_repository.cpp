@@ -115,8 +115,9 @@ class Repository final : public IdempotentRepository,
 
   CallPtr claim(const std::string& key, std::string_view id, milliseconds lease) const {
     const bool alone = id.empty() || client_->server().topology == Topology::cluster;
-    Command command = alone ? script(kClaim, key)
-                            : Command{"EVAL", kClaim, "3", key, name_, name_ + ":" + std::string(id)};
+    Command command = alone
+                          ? script(kClaim, key)
+                          : Command{"EVAL", kClaim, "3", key, name_, name_ + ":" + std::string(id)};
     return make_call(key, command.add(token_).add(std::to_string(lease.count())).add(id));
   }
 
@@ -168,10 +169,15 @@ ConfigSpec repository_spec() {
       "Remembers handled message ids in Redis, for all processes. A crash between an effect and its "
       "key repeats the effect: for effects in a database, use the SQL repository.";
   spec.options = {
-      option("repositoryName", OptionType::text, "The prefix of the keys; by default the bean's name."),
+      option("repositoryName", OptionType::text,
+             "The prefix of the keys; by default the bean's name."),
       option("processorName", OptionType::text, "An older name of repositoryName."),
-      bounded(option("expiry", OptionType::integer, "Seconds for which an id is kept; 0: for ever.", "0"), 0, INT32_MAX),
-      bounded(option("lease", OptionType::duration, "How long the id of a running message stays taken after a crash.", "30s"), 100, 3'600'000),
+      bounded(option("expiry", OptionType::integer, "Seconds for which an id is kept; 0: for ever.",
+                     "0"),
+              0, INT32_MAX),
+      bounded(option("lease", OptionType::duration,
+                     "How long the id of a running message stays taken after a crash.", "30s"),
+              100, 3'600'000),
       enum_option("flushOnStartup", {"false"}, "Only false: Camel's true erases the database."),
   };
   add_repository_options(spec);
@@ -200,7 +206,8 @@ void register_idempotent_repository(Registry& registry) {
     info.aliases.push_back(std::string("org.apache.camel.component.redis.processor.idempotent.") +
                            kind + "IdempotentRepository");
   registry.add(std::move(info));
-  registry.bind(kType, std::make_shared<BeanConstructor>(BeanConstructor{{"redisTemplate", "repositoryName"}}));
+  registry.bind(kType, std::make_shared<BeanConstructor>(
+                           BeanConstructor{{"redisTemplate", "repositoryName"}}));
 }
 
 }  // namespace drom::redis

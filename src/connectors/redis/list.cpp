@@ -102,7 +102,8 @@ class ListQueue final : public Queue {
   // Waits for an element and leaves it in its place.
   CallPtr arrival() const {
     const Value seconds(std::chrono::duration<double>(o_.period()).count());
-    CallPtr out = make_call(o_.key, {"BLMOVE", o_.key, o_.key, o_.side, o_.side, seconds.to_text()});
+    CallPtr out =
+        make_call(o_.key, {"BLMOVE", o_.key, o_.key, o_.side, o_.side, seconds.to_text()});
     out->blocks = o_.period();
     out->listens = true;
     return out;
