@@ -48,7 +48,7 @@ function(drom_sources_are_cold)
 endfunction()
 
 # The test build links the shared form from the same objects as the static one.
-if(DROM_CONNECTORS STREQUAL shared OR (DROM_TESTS AND NOT DROM_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Debug))
+if(DROM_CONNECTORS STREQUAL "shared" OR (DROM_TESTS AND NOT DROM_SANITIZE AND CMAKE_BUILD_TYPE STREQUAL Debug))
   set(DROM_SHARED_FORM ON)
   add_compile_options(-fPIC -fno-semantic-interposition)
 endif()
