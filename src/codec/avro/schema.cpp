@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "codec/member.hpp"
 #include "codec/walk.hpp"
 #include "config/option_value.hpp"
 #include "drom/base/json.hpp"
@@ -19,10 +20,7 @@ constexpr std::array<std::string_view, 13> kKinds = {
     "string", "record",  "enum", "fixed", "array", "map"};
 constexpr int64_t kPrecisionMax = 1000;  // converting a decimal takes quadratic time
 
-Value member(const Value& node, std::string_view name) {
-  const Value* const found = node.is_object() ? node.as_object()->find(name) : nullptr;
-  return found ? *found : Value();
-}
+using codec::member;
 
 std::string full_name(const std::string& name, const std::string& space) {
   return space.empty() || name.find('.') != std::string::npos ? name : space + "." + name;

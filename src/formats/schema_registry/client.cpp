@@ -4,6 +4,7 @@
 #include <boost/url/rfc/unreserved_chars.hpp>
 
 #include "base/base64.hpp"
+#include "codec/member.hpp"
 #include "config/option_value.hpp"
 #include "drom/base/json.hpp"
 #include "net/http/client/status_error.hpp"
@@ -17,10 +18,7 @@ constexpr size_t kAnswerBytesMax = size_t{2} << 20;
 constexpr size_t kReferencesMax = 100;
 constexpr size_t kReferenceDepthMax = 20;
 
-Value member(const Value& node, std::string_view name) {
-  const Value* const found = node.is_object() ? node.as_object()->find(name) : nullptr;
-  return found ? *found : Value();
-}
+using codec::member;
 
 std::string subject_path(const std::string& subject) {
   return "/subjects/" + boost::urls::encode(subject, boost::urls::unreserved_chars);
