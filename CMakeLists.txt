@@ -53,16 +53,16 @@ drom_layer(observe)
 drom_layer(resilience COLD "(options|policies|board)\\.cpp$")
 drom_sources_are_hot(src/resilience/policy.cpp src/machines/breaker.cpp)
 if(DROM_XML)
-  drom_layer(xml PCH std)
+  drom_layer(codec/xml PCH std)
   drom_uses(drom_xml xml DROM_XML)
 endif()
-drom_layer(net)
-drom_layer(codec)
+drom_layer(net WITHOUT ^amqp/)
+drom_layer(codec WITHOUT ^xml/ ^protobuf/)
 if(DROM_PROTOBUF)
-  drom_layer(protobuf PCH std)
+  drom_layer(codec/protobuf PCH std)
 endif()
 if(DROM_AMQP)
-  drom_layer(amqp)
+  drom_layer(net/amqp)
   drom_uses(drom_amqp amqp DROM_AMQP)
   target_compile_definitions(drom_switches INTERFACE DROM_AMQP=1)
 endif()
@@ -78,8 +78,8 @@ drom_layer(admin COLD .)
 drom_sources_are_hot(
   src/base/value.cpp src/model/exchange.cpp src/model/headers.cpp src/spi/pipeline.cpp
   src/expr/basic_nodes.cpp src/expr/languages.cpp src/expr/references.cpp
-  src/eip/aggregation.cpp src/eip/fan_out.cpp src/eip/group_content.cpp src/eip/holding_step.cpp
-  src/eip/gathering.cpp src/eip/split_pieces.cpp
+  src/eip/aggregation.cpp src/eip/fan_out.cpp src/eip/steps/aggregate/group_content.cpp src/eip/holding_step.cpp
+  src/eip/gathering.cpp src/eip/steps/split/split_pieces.cpp
   src/eip/steps/aggregate.cpp src/eip/steps/set_value.cpp src/eip/steps/split.cpp)
 drom_layer(app COLD . WITHOUT ^main ^cli/)
 drom_plugins()

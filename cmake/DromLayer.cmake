@@ -68,9 +68,10 @@ function(drom_folder target folder test)
   endif()
 endfunction()
 
-# drom_layer(NAME ...): src/NAME as a part of the library; arguments as for drom_folder.
-function(drom_layer name)
-  drom_folder(drom_${name} ${PROJECT_SOURCE_DIR}/src/${name} ${name} ${ARGN})
+# drom_layer(PATH ...): src/PATH as a part of the library; arguments as for drom_folder.
+function(drom_layer path)
+  cmake_path(GET path FILENAME name)
+  drom_folder(drom_${name} ${PROJECT_SOURCE_DIR}/src/${path} ${name} ${ARGN})
   target_sources(drom PRIVATE $<TARGET_OBJECTS:drom_${name}>)
 endfunction()
 

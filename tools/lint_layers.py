@@ -6,8 +6,9 @@ from collections.abc import Collection, Iterator
 from lint_text import LITERAL, line_of
 
 # Lowest first: a layer includes only itself and layers before it.
-MIDDLE = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe", "resilience", "xml",
-          "net/stream", "net/http/wire", "net/http/client", "net/http/server", "codec", "protobuf", "amqp", "sql",
+MIDDLE = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe", "resilience",
+          "net/stream", "net/http/wire", "net/http/client", "net/http/server", "net/amqp",
+          "codec", "codec/xml", "codec/protobuf", "sql",
           "outbox/machine", "outbox/table", "outbox/operate", "outbox/relay", "durable", "saga",
           "eip", "eip/steps", "engine", "dsl"]
 PLUGINS = ["formats", "languages", "connectors", "rest"]
@@ -15,7 +16,7 @@ LAYERS = [*MIDDLE, *PLUGINS, "admin", "app"]
 HIGHEST_LIBRARY = "saga"
 PURE = {"machines": {"base", "machines"}, "outbox/machine": {"base", "machines", "outbox/machine"}}
 # A library can use the name of the connector that is built on it.
-OWN_NAMES = {"net": {"http"}, "sql": {"sql"}, "outbox": {"outbox"}, "amqp": {"amqp"}, "saga": {"saga"}}
+OWN_NAMES = {"net": {"http", "amqp"}, "sql": {"sql"}, "outbox": {"outbox"}, "saga": {"saga"}}
 # Also words of the middle: keys of the schema, placeholders, options of polling sources.
 COMMON_WORDS = {"bean", "language", "scheduler"}
 NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language",

@@ -7,7 +7,7 @@
 #include "config/option_value.hpp"
 #include "dsl/yaml_reader.hpp"
 #include "rt/files/text_file.hpp"
-#include "spi/route_template.hpp"
+#include "spi/specs/route_template.hpp"
 
 namespace drom {
 namespace {

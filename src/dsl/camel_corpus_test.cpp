@@ -16,7 +16,7 @@
 #include "dsl/yaml_reader.hpp"
 #include "dsl/yaml_templates.hpp"
 #include "rt/files/text_file.hpp"
-#include "spi/route_template.hpp"
+#include "spi/specs/route_template.hpp"
 
 namespace drom {
 namespace {

@@ -5,7 +5,7 @@
 #include "config/option_value.hpp"
 #include "dsl/reference.hpp"
 #include "dsl/yaml_reader.hpp"
-#include "engine/catalog.hpp"
+#include "engine/catalog/catalog.hpp"
 
 namespace drom {
 namespace {

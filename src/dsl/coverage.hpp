@@ -1,4 +1,4 @@
-// Reports which Camel features are supported, from engine/catalog.hpp, the registry and the
+// Reports which Camel features are supported, from engine/catalog/catalog.hpp, the registry and the
 // reference pages. Produces a page for docs/reference and the `drom doc` answer for a name without
 // a page. Pure.
 #pragma once

@@ -6,7 +6,7 @@
 #include "drom/dsl/steps.hpp"
 #include "dsl/reference.hpp"
 #include "dsl/yaml_reader.hpp"
-#include "engine/catalog.hpp"
+#include "engine/catalog/catalog.hpp"
 #include "spi/step_support.hpp"
 #include "support/eval_env.hpp"
 #include "support/harness.hpp"

@@ -7,8 +7,8 @@
 #include "drom/spi/route_specs.hpp"
 #include "dsl/coverage.hpp"
 #include "dsl/schema.hpp"
-#include "spi/around_specs.hpp"
-#include "spi/route_template.hpp"
+#include "spi/specs/around_specs.hpp"
+#include "spi/specs/route_template.hpp"
 
 namespace drom {
 namespace {

@@ -3,8 +3,8 @@
 #include "drom/base/json.hpp"
 #include "drom/spi/route_specs.hpp"
 #include "dsl/schema_node.hpp"
-#include "spi/around_specs.hpp"
-#include "spi/route_template.hpp"
+#include "spi/specs/around_specs.hpp"
+#include "spi/specs/route_template.hpp"
 
 namespace drom {
 namespace {

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "dsl/yaml_node_reader.hpp"
-#include "spi/around_specs.hpp"
+#include "spi/specs/around_specs.hpp"
 
 namespace drom {
 

@@ -9,7 +9,7 @@
 
 #include "config/yaml_tree.hpp"
 #include "drom/spi/registry.hpp"
-#include "engine/catalog.hpp"
+#include "engine/catalog/catalog.hpp"
 
 namespace drom {
 

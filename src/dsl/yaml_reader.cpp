@@ -5,7 +5,7 @@
 #include "dsl/yaml_arounds.hpp"
 #include "dsl/yaml_routes.hpp"
 #include "dsl/yaml_templates.hpp"
-#include "spi/around_specs.hpp"
+#include "spi/specs/around_specs.hpp"
 
 namespace drom {
 namespace {

@@ -4,7 +4,7 @@
 
 #include "dsl/yaml_node_reader.hpp"
 #include "dsl/yaml_routes.hpp"
-#include "spi/route_template.hpp"
+#include "spi/specs/route_template.hpp"
 
 namespace drom {
 namespace {

@@ -56,10 +56,10 @@ async<Result<milliseconds>> leased_for(sql::Database& database, std::string reso
   if (!rows) co_return rows.error();
   const milliseconds left(std::max<int64_t>(0, rows->rows[0][0].to_int().value_or(0)));
   if (left.count() == 0 || !syntax.sqlite()) co_return left;
-  const Result<std::string> file = co_await outbox::sqlite_file(database);
+  const Result<std::string> file = co_await sql::sqlite_file(database);
   if (!file) co_return file.error();
   if (file->empty()) co_return left;
-  const Result<bool> unlocked = outbox::RelayLock(lock_path(*file, resource)).try_acquire();
+  const Result<bool> unlocked = sql::RelayLock(lock_path(*file, resource)).try_acquire();
   co_return unlocked && *unlocked ? milliseconds(0) : left;
 }
 
@@ -81,9 +81,9 @@ BucketOwner::BucketOwner(sql::Database& database, const Shard& shard, Options op
 async<Result<void>> BucketOwner::open() {
   if (open_) co_return Result<void>();
   if (database_.dialect() == sql::Dialect::sqlite) {
-    const Result<std::string> file = co_await outbox::sqlite_file(database_);
+    const Result<std::string> file = co_await sql::sqlite_file(database_);
     if (!file) co_return file.error();
-    if (!file->empty()) lock_ = std::make_unique<outbox::RelayLock>(lock_path(*file, resource()));
+    if (!file->empty()) lock_ = std::make_unique<sql::RelayLock>(lock_path(*file, resource()));
   }
   Result<void> renewed = co_await renew();
   if (!renewed) co_return renewed;

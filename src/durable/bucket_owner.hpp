@@ -5,9 +5,9 @@
 #pragma once
 
 #include "drom/spi/build_context.hpp"
-#include "outbox/relay/relay_lock.hpp"
 #include "rt/task_group.hpp"
 #include "sql/leases.hpp"
+#include "sql/relay_lock.hpp"
 
 namespace drom::durable {
 
@@ -78,7 +78,7 @@ class BucketOwner {
   sql::Leases table_;
   BucketLease lease_;
   std::array<int, kLeaseBuckets> load_{};
-  std::unique_ptr<outbox::RelayLock> lock_;
+  std::unique_ptr<sql::RelayLock> lock_;
   std::unique_ptr<Alarm> news_, renewal_;
   TaskGroup tasks_;
   std::string lease_error_, round_error_;

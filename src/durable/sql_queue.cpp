@@ -3,8 +3,8 @@
 #include <charconv>
 
 #include "durable/stranded.hpp"
-#include "outbox/table/message.hpp"
 #include "sql/data_source.hpp"
+#include "sql/storable_error.hpp"
 
 namespace drom::durable {
 namespace {
@@ -403,16 +403,16 @@ async<Result<void>> QueueReader::settle(std::vector<Settlement> settlements) {
       trip.add(release_, {held.seq, one.id, owner_.id()});
     } else if (one.fate == Fate::dead) {
       trip.add(bury_,
-               {held.seq, one.id, owner_.id(), one.failures, outbox::storable_error(one.error)});
+               {held.seq, one.id, owner_.id(), one.failures, sql::storable_error(one.error)});
     } else {
       if (held.timer) {
         if_cancelled.emplace_back(trip.commands.size(), &one);
         trip.add(bury_ + " AND size = 0",
                  {held.seq, one.id, owner_.id(), one.failures,
-                  outbox::storable_error("cancelled during this attempt: " + one.error)});
+                  sql::storable_error("cancelled during this attempt: " + one.error)});
       }
-      trip.add(retry_, {held.seq, one.id, owner_.id(), one.failures,
-                        outbox::storable_error(one.error), int64_t{one.delay.count()}, held.lane});
+      trip.add(retry_, {held.seq, one.id, owner_.id(), one.failures, sql::storable_error(one.error),
+                        int64_t{one.delay.count()}, held.lane});
     }
   }
   // The row first: whoever claims it holds its lock while it reads the members.

@@ -1,7 +1,7 @@
 #include "eip/enrichment.hpp"
 
-#include "eip/java_options.hpp"
-#include "eip/written_targets.hpp"
+#include "eip/send/java_options.hpp"
+#include "eip/send/written_targets.hpp"
 
 namespace drom {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "eip/aggregation.hpp"
-#include "eip/dynamic_targets.hpp"
+#include "eip/send/dynamic_targets.hpp"
 
 namespace drom {
 

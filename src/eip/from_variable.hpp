@@ -1,7 +1,7 @@
 // `variableReceive` of `from`: moves the received body into a variable before the first step.
 #pragma once
 
-#include "eip/send.hpp"
+#include "eip/send/send.hpp"
 
 namespace drom {
 

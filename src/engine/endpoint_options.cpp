@@ -4,7 +4,7 @@
 
 #include "config/option_value.hpp"
 #include "config/uri_text.hpp"
-#include "engine/catalog.hpp"
+#include "engine/catalog/catalog.hpp"
 
 namespace drom {
 namespace {

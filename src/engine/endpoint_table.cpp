@@ -4,7 +4,7 @@
 
 #include "base/lazy_library.hpp"
 #include "config/option_value.hpp"
-#include "engine/catalog.hpp"
+#include "engine/catalog/catalog.hpp"
 #include "engine/common_options.hpp"
 #include "engine/context.hpp"
 #include "engine/endpoint_options.hpp"

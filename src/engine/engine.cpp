@@ -13,7 +13,7 @@
 #include "engine/context.hpp"
 #include "engine/engine_env.hpp"
 #include "engine/prepare/prepare.hpp"
-#include "engine/route_set.hpp"
+#include "engine/run/route_set.hpp"
 #include "engine/stand_ins.hpp"
 #include "engine/start_when_there.hpp"
 #include "observe/listening.hpp"

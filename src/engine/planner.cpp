@@ -9,7 +9,7 @@
 #include "eip/inbox_checks.hpp"
 #include "eip/unbatched.hpp"
 #include "engine/around/arounds.hpp"
-#include "engine/catalog.hpp"
+#include "engine/catalog/catalog.hpp"
 #include "engine/context.hpp"
 #include "engine/engine_env.hpp"
 #include "engine/stand_ins.hpp"

@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "engine/route_loop.hpp"
+#include "engine/run/route_loop.hpp"
 
 namespace drom {
 

@@ -1,6 +1,6 @@
 #include "saga/operate.hpp"
 
-#include "outbox/table/message.hpp"
+#include "sql/storable_error.hpp"
 
 namespace drom::saga {
 namespace {
@@ -130,7 +130,7 @@ async<Result<Status>> repair(Store& store, std::string which, std::string verb, 
   const sql::Command remember = store.command(
       "INSERT INTO drom_saga_step (saga_id, seq, step, state, error, changed_at) "
       "VALUES ($1{text}, $2{bigint}, $3{text}, 'operator', $4{text}, {now})",
-      {record->id, -record->version, verb, outbox::storable_error(note)});
+      {record->id, -record->version, verb, sql::storable_error(note)});
   const Result<sql::Rows> noted = co_await store.query(remember, &unit);
   if (!noted) co_return noted.error();
   const Result<void> committed = co_await unit.commit();

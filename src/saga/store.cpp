@@ -2,7 +2,7 @@
 
 #include "durable/bucket_owner.hpp"
 
-#include "outbox/table/message.hpp"
+#include "sql/storable_error.hpp"
 
 namespace drom::saga {
 namespace {
@@ -205,7 +205,7 @@ sql::Command Store::write_head(const Record& record, int64_t stamp) {
               std::ssize(state.entries),
               waits ? record.definition->rules[state.entries.size() - 1].signals : 0,
               or_null(record.runner),
-              or_null(outbox::storable_error(record.error)),
+              or_null(sql::storable_error(record.error)),
               or_null(state.pause),
               ended(state.status) ? Value(0) : Value()};
   if (record.version > 0) {
@@ -234,7 +234,7 @@ std::vector<sql::Command> Store::writes(const Record& record) {
       out.push_back(
           command(kChangeStep,
                   {record.id, stamp, seq, name_of(entry.mark), entry.attempts, doubt_column(entry),
-                   failed ? Value(outbox::storable_error(record.step_error->second)) : Value()}));
+                   failed ? Value(sql::storable_error(record.step_error->second)) : Value()}));
     }
   }
   if (!ended(record.state.status)) return out;

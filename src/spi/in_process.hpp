@@ -1,5 +1,5 @@
 // Marks the connectors whose sends stay inside the process. Message data may name their endpoints
-// (eip/dynamic_targets.hpp). Load time.
+// (eip/send/dynamic_targets.hpp). Load time.
 #pragma once
 
 #include "drom/spi/registry.hpp"

@@ -1,8 +1,8 @@
 // Any bytes are refused or read as an AMQP message; what was read survives encoding and decoding.
 #include <cstdint>
 
-#include "amqp/message.hpp"
 #include "drom/base/assert.hpp"
+#include "net/amqp/message.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace drom::amqp;

@@ -58,7 +58,7 @@ struct BeanSpec {
   std::vector<OptionText> constructors = {};  // named by their position
 };
 
-// Defined in spi/route_template.hpp.
+// Defined in spi/specs/route_template.hpp.
 struct RouteTemplateSpec;
 struct TemplatedRouteSpec;
 

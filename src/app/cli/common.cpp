@@ -8,7 +8,7 @@
 #include <set>
 
 #include "config/properties.hpp"
-#include "engine/catalog.hpp"
+#include "engine/catalog/catalog.hpp"
 #include "observe/spd_log.hpp"
 #include "rt/files/text_file.hpp"
 

@@ -1,6 +1,6 @@
 #include "connectors/amqp/client.hpp"
 
-#include "amqp/message.hpp"
+#include "net/amqp/message.hpp"
 #include "observe/samples.hpp"
 #include "rt/real_clock.hpp"
 

@@ -2,8 +2,8 @@
 // headers. Event loop thread only.
 #pragma once
 
-#include "amqp/message.hpp"
 #include "connectors/amqp/options.hpp"
+#include "net/amqp/message.hpp"
 
 namespace drom::jms {
 

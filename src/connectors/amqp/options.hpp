@@ -1,8 +1,8 @@
 // The options of connection factories and endpoints, checked and typed. Load time.
 #pragma once
 
-#include "amqp/connection.hpp"
 #include "connectors/amqp/peers.hpp"
+#include "net/amqp/connection.hpp"
 
 namespace drom::jms {
 

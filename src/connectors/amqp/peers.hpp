@@ -1,7 +1,7 @@
 // What brokers differ in, and how a queue, a topic or a subscription is asked for. Pure functions.
 #pragma once
 
-#include "amqp/connection.hpp"
+#include "net/amqp/connection.hpp"
 
 namespace drom::jms {
 

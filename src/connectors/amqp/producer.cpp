@@ -1,7 +1,7 @@
-#include "amqp/requests.hpp"
 #include "connectors/amqp/client.hpp"
 #include "connectors/amqp/mapping.hpp"
 #include "model/attachment.hpp"
+#include "net/amqp/requests.hpp"
 #include "rt/run_all.hpp"
 #include "spi/kept_form.hpp"
 

@@ -3,9 +3,9 @@
 // all times are real. Event loop thread only.
 #pragma once
 
-#include "amqp/requests.hpp"
 #include "connectors/azure_servicebus/line.hpp"
 #include "connectors/azure_servicebus/options.hpp"
+#include "net/amqp/requests.hpp"
 #include "rt/task_group.hpp"
 #include "rt/wait_list.hpp"
 

@@ -5,8 +5,8 @@
 // id, the schedule or the expiry of the received one.
 #pragma once
 
-#include "amqp/message.hpp"
 #include "connectors/azure_servicebus/options.hpp"
+#include "net/amqp/message.hpp"
 
 namespace drom::servicebus {
 

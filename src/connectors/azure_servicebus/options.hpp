@@ -1,7 +1,7 @@
 // The options of an Azure Service Bus endpoint, and its credentials. Plain data; any thread.
 #pragma once
 
-#include "amqp/connection.hpp"
+#include "net/amqp/connection.hpp"
 
 namespace drom::servicebus {
 

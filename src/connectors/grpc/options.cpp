@@ -6,9 +6,9 @@
 
 #include "base/to_number.hpp"
 #include "codec/options.hpp"
+#include "codec/protobuf/proto_text.hpp"
 #include "config/option_value.hpp"
 #include "net/stream/tls.hpp"
-#include "protobuf/proto_text.hpp"
 #include "rt/files/text_file.hpp"
 #include "spi/endpoint_support.hpp"
 

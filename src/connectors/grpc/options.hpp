@@ -5,9 +5,9 @@
 
 #include <map>
 
+#include "codec/protobuf/service.hpp"
 #include "connectors/grpc/jwt.hpp"
 #include "drom/spi/build_context.hpp"
-#include "protobuf/service.hpp"
 
 namespace drom::grpc {
 

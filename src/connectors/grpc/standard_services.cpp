@@ -1,6 +1,6 @@
 // The health and reflection services. Names and numbers are those of their public protocols.
+#include "codec/protobuf/proto_text.hpp"
 #include "connectors/grpc/server.hpp"
-#include "protobuf/proto_text.hpp"
 
 namespace drom::grpc {
 namespace {

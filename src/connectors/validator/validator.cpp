@@ -7,7 +7,7 @@
 
 #include <mutex>
 
-#include "xml/document.hpp"
+#include "codec/xml/document.hpp"
 
 namespace drom {
 namespace {

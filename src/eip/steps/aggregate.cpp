@@ -1,9 +1,9 @@
 // Aggregator: merges messages with the same key into a group, and runs the children once for each
 // complete group. The message itself continues after the step.
 #include "durable/group_store.hpp"
-#include "eip/aggregate_options.hpp"
-#include "eip/group_content.hpp"
 #include "eip/holding_step.hpp"
+#include "eip/steps/aggregate/aggregate_options.hpp"
+#include "eip/steps/aggregate/group_content.hpp"
 #include "machines/aggregator.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/step_support.hpp"

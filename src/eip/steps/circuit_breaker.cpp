@@ -5,8 +5,8 @@
 #include <array>
 
 #include "base/refusal.hpp"
-#include "eip/breaker_options.hpp"
 #include "eip/step_samples.hpp"
+#include "eip/steps/circuit_breaker/breaker_options.hpp"
 #include "resilience/guarded.hpp"
 #include "resilience/policies.hpp"
 #include "rt/gate.hpp"

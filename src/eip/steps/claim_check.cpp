@@ -2,10 +2,10 @@
 // option `store` goes where another process can fetch it (stored_claim.hpp).
 #include <algorithm>
 
-#include "eip/claim_filter.hpp"
 #include "eip/enrichment.hpp"
 #include "eip/named_bean.hpp"
-#include "eip/stored_claim.hpp"
+#include "eip/steps/claim_check/claim_filter.hpp"
+#include "eip/steps/claim_check/stored_claim.hpp"
 #include "spi/claim_shelf.hpp"
 
 namespace drom {

@@ -1,7 +1,7 @@
 // Content Enricher: sends a copy of the message as a request and merges the reply into the message.
 #include "drom/rt/body_stream.hpp"
 #include "eip/enrichment.hpp"
-#include "eip/send.hpp"
+#include "eip/send/send.hpp"
 #include "model/header_nature.hpp"
 #include "rt/completions.hpp"
 #include "spi/trail.hpp"

@@ -1,6 +1,6 @@
 // marshal and unmarshal: write and read the body in one of the registered data formats.
 #include "eip/lazy_rows.hpp"
-#include "eip/through_variables.hpp"
+#include "eip/steps/marshal/through_variables.hpp"
 #include "spi/fetching_format.hpp"
 #include "spi/step_support.hpp"
 

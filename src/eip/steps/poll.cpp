@@ -2,9 +2,9 @@
 #include <algorithm>
 
 #include "drom/rt/body_stream.hpp"
-#include "eip/dynamic_send.hpp"
 #include "eip/enrichment.hpp"
-#include "eip/polled_sources.hpp"
+#include "eip/send/dynamic_send.hpp"
+#include "eip/steps/poll/polled_sources.hpp"
 #include "model/polled_row.hpp"
 #include "spi/call_id.hpp"
 #include "spi/trail.hpp"

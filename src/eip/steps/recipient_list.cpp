@@ -1,8 +1,8 @@
 // Recipient List: sends a copy of the message to each endpoint that an expression names, and merges
 // the replies. Which endpoints are allowed: dynamic_targets.hpp. Errors: fan_out.hpp.
-#include "eip/dynamic_targets.hpp"
 #include "eip/fan_out.hpp"
-#include "eip/send.hpp"
+#include "eip/send/dynamic_targets.hpp"
+#include "eip/send/send.hpp"
 #include "model/attachment.hpp"
 #include "spi/call_id.hpp"
 #include "spi/trail.hpp"

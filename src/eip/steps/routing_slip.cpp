@@ -1,8 +1,8 @@
 // Routing Slip and Dynamic Router: a message visits the endpoints that an expression names. Each
 // visit is a step of its own for the error handler, so a redelivery repeats no earlier visit.
-#include "eip/dynamic_targets.hpp"
 #include "eip/rounds.hpp"
-#include "eip/send.hpp"
+#include "eip/send/dynamic_targets.hpp"
+#include "eip/send/send.hpp"
 #include "spi/call_id.hpp"
 #include "spi/handling.hpp"
 #include "spi/step_support.hpp"

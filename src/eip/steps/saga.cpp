@@ -4,8 +4,8 @@
 #include <array>
 
 #include "durable/bucket_owner.hpp"
-#include "eip/memory_saga_service.hpp"
 #include "eip/rollback_mark.hpp"
+#include "eip/steps/saga/memory_saga_service.hpp"
 #include "saga/call_target.hpp"
 #include "saga/named.hpp"
 #include "saga/plan.hpp"

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <type_traits>
 
-#include "eip/written_targets.hpp"
+#include "eip/send/written_targets.hpp"
 #include "expr/variables.hpp"
 #include "spi/steering.hpp"
 #include "spi/step_support.hpp"

@@ -1,7 +1,7 @@
 // Message Endpoint: `to` sends to a fixed endpoint; the reply, if there is one, becomes the
 // message. Inside `transacted`, sends to the outside wait for the commit (send.hpp).
 #include "eip/inbox_checks.hpp"
-#include "eip/send.hpp"
+#include "eip/send/send.hpp"
 #include "spi/final_unit.hpp"
 #include "spi/send_targets.hpp"
 #include "spi/step_support.hpp"

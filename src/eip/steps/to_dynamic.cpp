@@ -1,5 +1,5 @@
 // Recipient chosen per message: the URI of `toD` is a template.
-#include "eip/dynamic_send.hpp"
+#include "eip/send/dynamic_send.hpp"
 
 namespace drom {
 namespace {

@@ -14,7 +14,7 @@
 
 #include "drom/rt/unit_of_work.hpp"
 #include "eip/rollback_mark.hpp"
-#include "eip/unit_deadline.hpp"
+#include "eip/steps/transacted/unit_deadline.hpp"
 #include "rt/route_units.hpp"
 #include "spi/held_permits.hpp"
 #include "spi/recall.hpp"

@@ -3,8 +3,8 @@
 #include <deque>
 
 #include "drom/rt/unit_of_work.hpp"
-#include "eip/dynamic_send.hpp"
 #include "eip/named_function.hpp"
+#include "eip/send/dynamic_send.hpp"
 #include "rt/completions.hpp"
 #include "spi/background_work.hpp"
 #include "spi/call_sites.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "spi/around_specs.hpp"
+#include "spi/specs/around_specs.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {

@@ -1,7 +1,7 @@
 // What Dromedary has in the place of Java classes that are no bean type. Pure functions.
 #pragma once
 
-#include "engine/catalog.hpp"
+#include "engine/catalog/catalog.hpp"
 
 namespace drom {
 

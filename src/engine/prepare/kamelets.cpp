@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "eip/written_targets.hpp"
+#include "eip/send/written_targets.hpp"
 #include "engine/context.hpp"
 #include "engine/prepare/kamelet_uri.hpp"
 #include "engine/prepare/walk.hpp"

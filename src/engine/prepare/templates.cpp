@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "config/option_value.hpp"
-#include "engine/catalog.hpp"
+#include "engine/catalog/catalog.hpp"
 #include "engine/prepare/locals.hpp"
 #include "engine/prepare/walk.hpp"
 #include "engine/stand_ins.hpp"

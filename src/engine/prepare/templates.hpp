@@ -3,7 +3,7 @@
 #pragma once
 
 #include "engine/engine_properties.hpp"
-#include "spi/route_template.hpp"
+#include "spi/specs/route_template.hpp"
 
 namespace drom {
 

@@ -1,8 +1,8 @@
 // The data format jacksonXml: XML to and from the values that JSON has.
 #include "codec/jackson.hpp"
+#include "codec/xml/document.hpp"
 #include "drom/spi/data_format.hpp"
 #include "formats/jackson_xml/mapping.hpp"
-#include "xml/document.hpp"
 
 namespace drom {
 namespace {

@@ -1,8 +1,8 @@
 #include <algorithm>
 
 #include "codec/walk.hpp"
+#include "codec/xml/document.hpp"
 #include "formats/jackson_xml/mapping.hpp"
-#include "xml/document.hpp"
 
 namespace drom::xml {
 namespace {

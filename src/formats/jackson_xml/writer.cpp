@@ -2,9 +2,9 @@
 #include "base/utf8.hpp"
 #include "codec/jackson.hpp"
 #include "codec/walk.hpp"
+#include "codec/xml/document.hpp"
 #include "config/option_value.hpp"
 #include "formats/jackson_xml/mapping.hpp"
-#include "xml/document.hpp"
 
 namespace drom::xml {
 namespace {

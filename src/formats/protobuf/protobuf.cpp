@@ -1,9 +1,9 @@
 // Protocol Buffers as a data format, by a descriptor set instead of generated classes.
 #include "codec/binary.hpp"
 #include "codec/options.hpp"
+#include "codec/protobuf/message_type.hpp"
 #include "drom/base/json.hpp"
 #include "drom/spi/data_format.hpp"
-#include "protobuf/message_type.hpp"
 
 namespace drom {
 namespace {

@@ -2,11 +2,11 @@
 
 #include "codec/avro/schema.hpp"
 #include "codec/json_schema/schema.hpp"
+#include "codec/protobuf/message_type.hpp"
 #include "config/option_value.hpp"
 #include "drom/base/json.hpp"
 #include "formats/schema_registry/schema_id.hpp"
 #include "model/body_text.hpp"
-#include "protobuf/message_type.hpp"
 
 namespace drom::schema_registry {
 namespace {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
+#include "codec/protobuf/proto_text.hpp"
 #include "drom/base/value.hpp"
-#include "protobuf/proto_text.hpp"
 
 namespace drom::schema_registry {
 

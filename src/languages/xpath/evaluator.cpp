@@ -6,9 +6,9 @@
 #include <cmath>
 #include <cstring>
 
+#include "codec/xml/document.hpp"
 #include "drom/base/json.hpp"
 #include "expr/text_tools.hpp"
-#include "xml/document.hpp"
 
 namespace drom::xpath {
 namespace {

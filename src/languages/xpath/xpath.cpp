@@ -1,10 +1,10 @@
 // The language `xpath`: its options, and what runs in the engine.
+#include "codec/xml/document.hpp"
 #include "config/language_specs.hpp"
 #include "drom/spi/registry.hpp"
 #include "expr/abilities.hpp"
 #include "languages/xpath/evaluator.hpp"
 #include "spi/sandboxed_expression.hpp"
-#include "xml/document.hpp"
 
 namespace drom {
 namespace {

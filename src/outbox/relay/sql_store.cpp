@@ -6,7 +6,6 @@
 #include "base/moment.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/relay/blocked_rows.hpp"
-#include "outbox/relay/relay_lock.hpp"
 #include "outbox/relay/sent_purge.hpp"
 #include "outbox/relay/subscriber_feed.hpp"
 #include "outbox/table/log_sql.hpp"
@@ -14,6 +13,8 @@
 #include "outbox/table/subscribers.hpp"
 #include "rt/failpoint.hpp"
 #include "sql/leases.hpp"
+#include "sql/relay_lock.hpp"
+#include "sql/storable_error.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -84,16 +85,16 @@ class OutboxStore final : public RelayStore {
   sql::Leases leases_;
   SentPurge purge_;
   BlockedRows blocked_;
-  std::unique_ptr<RelayLock> lock_;  // SQLite in a file: its holder is the relay
+  std::unique_ptr<sql::RelayLock> lock_;  // SQLite in a file: its holder is the relay
 };
 
 async<Result<void>> OutboxStore::open() {
   if (!syntax_.sqlite()) co_return Result<void>();
-  const Result<std::string> file = co_await sqlite_file(database_);
+  const Result<std::string> file = co_await sql::sqlite_file(database_);
   if (!file) co_return file.error();
   // A database in memory belongs to this process; its leases are enough.
   if (!file->empty())
-    lock_ = std::make_unique<RelayLock>(relay_lock_path(*file, options_.shape.table));
+    lock_ = std::make_unique<sql::RelayLock>(sql::relay_lock_path(*file, options_.shape.table));
   co_return Result<void>();
 }
 
@@ -181,7 +182,7 @@ sql::Command OutboxStore::failed_marks(const std::vector<FailedMark>& marks) con
     entry.append("status", status_of(mark.to));
     entry.append("attempts", mark.attempts);
     entry.append("delay", int64_t{mark.delay.count()});
-    entry.append("error", storable_error(mark.error));
+    entry.append("error", sql::storable_error(mark.error));
     list.push_back(std::move(entry));
   }
   return {statements_.mark_failed,

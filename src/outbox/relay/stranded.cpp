@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "outbox/operate/admin.hpp"
-#include "outbox/relay/relay_lock.hpp"
 #include "outbox/table/subscribers.hpp"
+#include "sql/relay_lock.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -18,10 +18,10 @@ async<Result<bool>> has_relay(sql::Database& database, std::string table) {
   const Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(params));
   if (!rows) co_return rows.error();
   if (rows->rows.empty() || !syntax.sqlite()) co_return !rows->rows.empty();
-  const Result<std::string> file = co_await sqlite_file(database);
+  const Result<std::string> file = co_await sql::sqlite_file(database);
   if (!file) co_return file.error();
   if (file->empty()) co_return true;
-  const Result<bool> free = RelayLock(relay_lock_path(*file, table)).try_acquire();
+  const Result<bool> free = sql::RelayLock(sql::relay_lock_path(*file, table)).try_acquire();
   if (!free) co_return free.error();
   co_return !*free;
 }

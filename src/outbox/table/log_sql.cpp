@@ -3,6 +3,7 @@
 #include "drom/base/json.hpp"
 #include "outbox/table/message.hpp"
 #include "outbox/table/sql.hpp"
+#include "sql/storable_error.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -265,7 +266,7 @@ std::string holds_json(const std::vector<Hold>& holds) {
     entry.append("status", status_of(hold.to));
     entry.append("attempts", hold.attempts);
     entry.append("delay", int64_t{hold.delay.count()});
-    entry.append("error", hold.error.empty() ? Value() : Value(storable_error(hold.error)));
+    entry.append("error", hold.error.empty() ? Value() : Value(sql::storable_error(hold.error)));
     if (hold.id == 0) append_columns(hold.columns, entry);
     list.emplace_back(std::move(entry));
   }

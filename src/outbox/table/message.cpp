@@ -8,6 +8,7 @@
 #include "model/common_fields.hpp"
 #include "outbox/table/sql.hpp"
 #include "spi/storable.hpp"
+#include "sql/storable_error.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -137,19 +138,6 @@ bool HeaderFilter::names(std::string_view name) const {
                              [&](const std::string& pattern) { return iequals(pattern, name); });
 }
 
-std::string storable_error(std::string text) {
-  constexpr size_t kMax = 2000;
-  text.resize(std::min(text.size(), 2 * kMax));
-  std::erase(text, '\0');
-  for (size_t at = find_invalid_utf8(text); at != std::string::npos; at = find_invalid_utf8(text))
-    text[at] = '?';
-  if (text.size() <= kMax) return text;
-  size_t end = kMax;
-  while (end > 0 && is_utf8_tail(text[end])) --end;
-  text.resize(end);
-  return text;
-}
-
 StoredBody store_body(const Value& body) {
   StoredBody out;
   switch (body.kind()) {
@@ -203,7 +191,7 @@ Value store_headers(const Headers& headers, const HeaderFilter& filter, bool jso
   if (caught) {
     Error clean = *caught;
     for (std::string* const text : {&clean.what, &clean.where, &clean.hint, &clean.type})
-      *text = storable_error(std::move(*text));
+      *text = sql::storable_error(std::move(*text));
     kept.append(std::string(kCaught), store_error(clean));
   }
   return kept.empty() ? Value() : Value(to_json(Value(std::move(kept))));

@@ -40,10 +40,6 @@ Value store_key(const Value& key);
 Value store_headers(const Headers& headers, const HeaderFilter& filter, bool json_body,
                     const Error* caught = nullptr);
 
-// Makes an error text storable in every database: UTF-8 without NUL, at most 2000 bytes, cut at a
-// character boundary. Errors can quote arbitrary data from a broker or server.
-std::string storable_error(std::string text);
-
 // The exchange of a row. An error of kind data when its headers are no JSON object.
 Result<Exchange> restore(RelayRow row);
 

@@ -1,0 +1,175 @@
+#include "codec/xml/document.hpp"
+
+#include <libxml/SAX2.h>
+#include <libxml/parser.h>
+
+#include <algorithm>
+
+#include "base/charset.hpp"
+#include "base/lazy_library.hpp"
+#include "base/utf8.hpp"
+#include "model/body_text.hpp"
+
+namespace drom::xml {
+namespace {
+
+using namespace std::string_view_literals;
+
+// The library needs quadratic time for each of these.
+constexpr int kAttributesMax = 1000;
+constexpr int kNamespacesMax = 1000;
+constexpr int kNamesMax = 100'000;
+
+constexpr size_t kBytesMax = size_t{1} << 29;  // the library counts in int
+
+// XML 1.0, appendix F.
+std::string_view charset_of(std::string_view bytes) {
+  if (bytes.starts_with("\xFF\xFE\0\0"sv) || bytes.starts_with("<\0\0\0"sv)) return "UTF-32LE";
+  if (bytes.starts_with("\0\0\xFE\xFF"sv) || bytes.starts_with("\0\0\0<"sv)) return "UTF-32BE";
+  if (bytes.starts_with("<\0"sv)) return "UTF-16LE";
+  if (bytes.starts_with("\0<"sv)) return "UTF-16BE";
+  if (!bytes.starts_with("<?xml ")) return "UTF-8";
+  const std::string_view head = bytes.substr(0, bytes.substr(0, 200).find("?>")).substr(0, 200);
+  const size_t quote = head.find_first_of("\"'", head.find("encoding"));
+  if (quote == std::string_view::npos) return "UTF-8";
+  const std::string_view rest = head.substr(quote + 1);
+  const std::string_view name = rest.substr(0, rest.find(head[quote]));
+  // A declaration that is readable as ASCII is not in UTF-16, although .NET often says so.
+  return iequals(name.substr(0, 3), "UTF") ? "UTF-8" : name;
+}
+
+Result<std::string_view> to_utf8(const Value& body, std::string& buffer) {
+  const Bytes* const bytes = body.as_bytes();
+  const std::string_view charset = bytes && !bytes->encoded() ? charset_of(body.raw()) : "UTF-8";
+  if (is_utf8_charset(charset)) return text_to_parse(body, buffer);
+  Result<std::string> text = decode_text(body.raw(), charset);
+  if (!text) return text.error();
+  return without_byte_order_mark(buffer = std::move(*text));
+}
+
+// The library continues after an error, so it gets its input in blocks, and none after an error.
+struct Parser {
+  xmlParserCtxt* context;
+  std::string_view rest;
+  size_t nodes_max;
+  size_t nodes = 0;
+  std::optional<Error> error = {};
+
+  static Parser& of(void* context) {
+    return *static_cast<Parser*>(static_cast<xmlParserCtxt*>(context)->_private);
+  }
+  void fail(const std::string& what, std::string hint = {}) {
+    if (error) return;
+    error.emplace(ErrorKind::data,
+                  "invalid XML in line " + std::to_string(xmlSAX2GetLineNumber(context)) +
+                      ", column " + std::to_string(xmlSAX2GetColumnNumber(context)) + ": " + what,
+                  std::move(hint));
+  }
+  void limit(size_t count, size_t most, const char* what, const char* hint = "") {
+    if (count > most) fail("more than " + std::to_string(most) + " " + what, hint);
+  }
+  bool admits(size_t count) {
+    limit(nodes += count, nodes_max, "nodes", "split the document with tokenize first");
+    return !error;
+  }
+};
+
+int read_block(void* state, char* into, int size) {
+  Parser& parser = *static_cast<Parser*>(state);
+  // Stops inside a huge tag. An attribute has five slots, and their array grows by doubling.
+  parser.limit(parser.context->maxatts / 20, kAttributesMax, "attributes in one element");
+  parser.limit(parser.context->nsNr / 2, kNamespacesMax, "namespaces in scope");
+  parser.limit(xmlDictSize(parser.context->dict), kNamesMax, "different names");
+  if (parser.error) return 0;
+  const size_t count = parser.rest.copy(into, size);
+  parser.rest.remove_prefix(count);
+  return static_cast<int>(count);
+}
+
+void on_element(void* context, const xmlChar* name, const xmlChar* prefix, const xmlChar* uri,
+                int namespace_count, const xmlChar** namespaces, int attribute_count, int defaulted,
+                const xmlChar** attributes) {
+  Parser& parser = Parser::of(context);
+  parser.limit(parser.context->nodeNr + 1, kDepthMax, "nested elements");
+  parser.limit(attribute_count, kAttributesMax, "attributes in one element");
+  parser.admits(1 + namespace_count + attribute_count);
+  xmlSAX2StartElementNs(context, name, prefix, uri, namespace_count, namespaces, attribute_count,
+                        defaulted, attributes);
+}
+
+void set_handlers(xmlSAXHandler& sax) {
+  sax.startElementNs = on_element;
+  sax.comment = [](void* context, const xmlChar* text) {
+    if (Parser::of(context).admits(1)) xmlSAX2Comment(context, text);
+  };
+  sax.processingInstruction = [](void* context, const xmlChar* target, const xmlChar* text) {
+    if (Parser::of(context).admits(1)) xmlSAX2ProcessingInstruction(context, target, text);
+  };
+  sax.internalSubset = [](void* context, const xmlChar*, const xmlChar*, const xmlChar*) {
+    Parser& parser = Parser::of(context);
+    parser.fail("a DOCTYPE is not allowed", "remove it: a DTD can read files and exhaust memory");
+    xmlStopParser(parser.context);
+  };
+  // After an earlier error the handler above is not called. No entity resolves then either.
+  sax.getEntity = sax.getParameterEntity = nullptr;
+  sax.entityDecl = nullptr;
+  sax.externalSubset = nullptr;
+  sax.serror = [](void* context, auto* error) {
+    const bool harmless = error->level == XML_ERR_WARNING || error->code == XML_WAR_NS_URI ||
+                          error->domain == XML_FROM_VALID || error->domain == XML_FROM_DTD;
+    if (!harmless) Parser::of(context).fail(one_line(error->message));
+  };
+}
+
+}  // namespace
+
+void Free::operator()(xmlDoc* document) const { xmlFreeDoc(document); }
+
+void Free::operator()(xmlChar* text) const {
+  xmlFreeFunc release = nullptr;
+  xmlMemGet(&release, nullptr, nullptr, nullptr);
+  release(text);
+}
+
+Result<void> prepare() {
+  Result<void> loaded = load_libraries("xml");
+  if (loaded) xmlInitParser();
+  return loaded;
+}
+
+Result<Document> parse(const Value& body, size_t nodes_max) {
+  std::string buffer;
+  const Result<std::string_view> text = to_utf8(body, buffer);
+  if (!text) return text.error();
+  if (text->size() > kBytesMax) return Error(ErrorKind::data, "the XML has more than 512 MiB");
+  // The library takes a zero after the root element for the end of the input.
+  if (const size_t zero = text->find('\0'); zero != std::string_view::npos)
+    return error_in_line(*text, zero, "XML cannot contain a zero byte", "");
+  const std::unique_ptr<xmlParserCtxt, void (*)(xmlParserCtxt*)> context(xmlNewParserCtxt(),
+                                                                         xmlFreeParserCtxt);
+  if (!context) return Error(ErrorKind::transient, "no memory for an XML parser");
+  Parser parser{.context = context.get(), .rest = *text, .nodes_max = nodes_max};
+  context->_private = &parser;
+  set_handlers(*context->sax);
+  const size_t start = text->find_first_not_of(" \t\r\n");
+  if (start == std::string_view::npos || (*text)[start] != '<')
+    return error_in_line(*text, start, "the text is not XML: it does not begin with '<'", "");
+  // HUGE allows texts above 10 MB. NODICT keeps short texts out of the count of names.
+  constexpr int kOptions = XML_PARSE_NONET | XML_PARSE_NOCDATA | XML_PARSE_IGNORE_ENC |
+                           XML_PARSE_BIG_LINES | XML_PARSE_HUGE | XML_PARSE_NODICT;
+  Document document(
+      xmlCtxtReadIO(context.get(), read_block, nullptr, &parser, nullptr, nullptr, kOptions));
+  if (!document) parser.fail("the document is not well-formed");
+  if (parser.error) return *parser.error;
+  return document;
+}
+
+std::string one_line(const char* message) {
+  std::string out(std::string_view(message ? message : "").substr(0, 400));
+  out.resize(std::min(out.size(), find_invalid_utf8(out)));
+  std::ranges::replace(out, '\n', ' ');
+  out.erase(out.find_last_not_of(" .") + 1);
+  return out;
+}
+
+}  // namespace drom::xml

@@ -1,0 +1,164 @@
+#include "eip/send/dynamic_send.hpp"
+
+#include <algorithm>
+
+#include "eip/send/java_options.hpp"
+#include "observe/counters.hpp"
+#include "observe/timed_producer.hpp"
+#include "spi/step_support.hpp"
+#include "spi/trail.hpp"
+
+namespace drom {
+namespace {
+
+class DynamicSend final : public AsyncProcessor {
+ public:
+  struct Options {
+    UriTemplate uri;
+    std::vector<std::string> allowed;  // empty: the scheme is written in the template
+    bool ignore_invalid = false;
+    SendOptions send;
+  };
+  DynamicSend(Options options, std::shared_ptr<ProducerCache> producers, Durations& took)
+      : options_(std::move(options)), producers_(std::move(producers)), took_(took) {}
+
+  async<> run(Batch& batch, Scope& scope) override {
+    for (Exchange& exchange : batch) co_await send_one(exchange, scope);
+  }
+
+ private:
+  async<> send_one(Exchange& exchange, Scope& scope) {
+    Result<std::string> uri = options_.uri.fill(exchange, scope.eval());
+    if (uri.ok() && !options_.allowed.empty()) uri = checked(std::move(*uri));
+    if (!uri) {
+      exchange.fail(std::move(uri.error()));
+      co_return;
+    }
+    Result<ProducerLease> producer = co_await producers_->get(*uri);
+    if (!producer) {
+      if (!options_.ignore_invalid) exchange.fail(std::move(producer.error()));
+      co_return;
+    }
+    note_target(exchange, *uri);
+    const ProducerLease timed = std::make_shared<TimedProducer>(std::move(*producer), took_);
+    co_await send(exchange, *timed, options_.send, scope, timed);
+  }
+
+  Result<std::string> checked(std::string uri) const {
+    const std::string_view scheme = scheme_of(uri);
+    for (const std::string& allowed : options_.allowed)
+      if (iequals(allowed, scheme)) return uri;
+    return Error(
+        ErrorKind::rejected,
+        "the computed URI has the scheme '" + std::string(scheme) + "', which is not allowed",
+        "list it in allowedSchemes if messages may choose it");
+  }
+
+  Options options_;
+  std::shared_ptr<ProducerCache> producers_;
+  Durations& took_;  // keyed by the template: computed URIs are unbounded
+};
+
+// `file:?directoryName=${...}`: the guards of a path do not see an option.
+bool check_path(const UriTemplate& uri, const Location& where, BuildContext& context) {
+  const ComponentInfo* const component = context.registry().component(uri.scheme());
+  if (!component) return true;
+  for (const OptionSpec& option : component->spec().options) {
+    if (!option.path || !uri.fills_option(option.name)) continue;
+    context.diagnostics().error("E0505", where,
+                                "a message would write '" + option.name + "' as an option",
+                                "write it behind '" + std::string(uri.scheme()) + ":'");
+    return false;
+  }
+  return true;
+}
+
+}  // namespace
+
+bool check_schemes(const std::vector<std::string>& schemes, const Location& where,
+                   BuildContext& context) {
+  for (const std::string& scheme : schemes) {
+    const ComponentInfo* const component = context.registry().component(scheme);
+    if (!component || !component->path_is_code) continue;
+    context.diagnostics().error("E0509", where,
+                                "a message would write the text of '" + scheme + "'",
+                                "use `to` and give values as parameters, such as `:#${header.id}`");
+    return false;
+  }
+  return true;
+}
+
+bool check_template(const UriTemplate& uri, const Location& where, BuildContext& context) {
+  if (uri.fills_path() && !check_schemes({std::string(uri.scheme())}, where, context)) return false;
+  return check_path(uri, where, context);
+}
+
+size_t cache_size_of(const Config& config) {
+  const int64_t size = config.integer("cacheSize");
+  return size == 0 ? ProducerCache::kSize : static_cast<size_t>(std::max<int64_t>(size, 0));
+}
+
+void add_dynamic_send_options(ConfigSpec& spec) {
+  OptionSpec uri = required_option("uri", OptionType::text, "The endpoint, with ${...} filled in.");
+  uri.example = "seda:${header.queue}";
+  spec.options.push_back(std::move(uri));
+  OptionSpec schemes =
+      option("allowedSchemes", OptionType::list,
+             "Schemes that a computed URI may have; required when the URI begins with ${...}.");
+  schemes.example = "seda,direct";
+  spec.options.push_back(std::move(schemes));
+  spec.options.push_back(option("ignoreInvalidEndpoint", OptionType::boolean,
+                                "Goes on without sending when the computed URI is no endpoint.",
+                                "false"));
+  spec.options.push_back(
+      option("cacheSize", OptionType::integer,
+             "How many endpoints are kept open; the ones not used for longest are closed. 0 means "
+             "1000, -1 keeps none.",
+             "1000"));
+  add_component_tuning(spec);
+  spec.scalar = "uri";
+  spec.parameters = true;
+}
+
+bool has_computed_uri(const StepSpec& spec, const Config& config) {
+  const auto computed = [](const std::string& text) {
+    return text.find("${") != std::string::npos;
+  };
+  return computed(config.text("uri")) ||
+         std::ranges::any_of(spec.parameters, computed, &OptionText::text);
+}
+
+std::optional<UriTemplate> guarded_uri(const StepSpec& spec, const Config& config,
+                                       const std::vector<std::string>& allowed,
+                                       BuildContext& context) {
+  const Location where = config.where("uri");
+  std::optional<UriTemplate> uri =
+      UriTemplate::compile(config.text("uri"), spec.parameters, where, context);
+  if (!uri) return uri;
+  if (uri->scheme().empty() && allowed.empty()) {
+    context.diagnostics().error(
+        "E0504", where, "a message would choose the kind of endpoint",
+        "write the scheme (`direct:${...}`) or list what is allowed in allowedSchemes");
+    return std::nullopt;
+  }
+  if (!check_schemes(allowed, where, context) || !check_template(*uri, where, context))
+    return std::nullopt;
+  return uri;
+}
+
+Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions send,
+                       BuildContext& context) {
+  std::optional<UriTemplate> uri =
+      guarded_uri(spec, config, config.list("allowedSchemes"), context);
+  if (!uri) return Step();
+  note_computed_send(config.text("uri"), spec.parameters, config.where("uri"), send, context);
+  DynamicSend::Options options{std::move(*uri), config.list("allowedSchemes"),
+                               config.flag("ignoreInvalidEndpoint"), std::move(send)};
+  auto producers =
+      std::make_shared<ProducerCache>(context, UriAuthor::message, cache_size_of(config));
+  context.on_stop(spec.name, [producers] { return producers->close(); });
+  Durations& took = Counters::of(context).sends(options.uri.text());
+  return Step(std::make_unique<DynamicSend>(std::move(options), std::move(producers), took));
+}
+
+}  // namespace drom

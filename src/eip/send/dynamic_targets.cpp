@@ -1,0 +1,157 @@
+#include "eip/send/dynamic_targets.hpp"
+
+#include <algorithm>
+
+#include "eip/inbox_checks.hpp"
+#include "eip/send/dynamic_send.hpp"
+#include "eip/send/written_targets.hpp"
+#include "observe/counters.hpp"
+#include "observe/timed_producer.hpp"
+#include "spi/in_process.hpp"
+#include "spi/step_support.hpp"
+
+namespace drom {
+
+void DynamicTargets::add_options(ConfigSpec& spec) {
+  spec.options.push_back(
+      {.name = "allowedSchemes",
+       .type = OptionType::list,
+       .doc = "Schemes of which message data may name any endpoint, with any options. Without it, "
+              "data can name only endpoints inside the process, without options.",
+       .example = "https"});
+  spec.options.push_back({.name = "cacheSize",
+                          .type = OptionType::integer,
+                          .doc = "How many endpoints are kept open. 0 means 1000, -1 keeps none.",
+                          .fallback = "1000"});
+}
+
+DynamicTargets::DynamicTargets(const StepSpec& spec, const Config& config, Options options,
+                               BuildContext& context)
+    : options_(std::move(options)),
+      registry_(context.registry()),
+      allowed_(config.list("allowedSchemes")),
+      written_(context, UriAuthor::program, cache_size_of(config)),
+      computed_(context, UriAuthor::message, cache_size_of(config)),
+      took_(Counters::of(context).sends(spec.name)) {
+  if (options_.delimiter == "false") options_.delimiter.clear();
+}
+
+std::shared_ptr<DynamicTargets> DynamicTargets::make(const StepSpec& spec, const Config& config,
+                                                     Options options, BuildContext& context) {
+  auto out = std::make_shared<DynamicTargets>(spec, config, std::move(options), context);
+  if (!out->read_sources(spec, config, context)) return nullptr;
+  for (const Source& source : out->sources_)
+    InboxChecks::of(context).add_dynamic_send(source.fixed.substr(0, source.fixed.find('?')),
+                                              context);
+  context.on_stop(spec.name, [out] { return out->written_.close(); });
+  context.on_stop(spec.name, [out] { return out->computed_.close(); });
+  return out;
+}
+
+bool DynamicTargets::read_sources(const StepSpec& spec, const Config& config,
+                                  BuildContext& context) {
+  if (!check_schemes(allowed_, config.where("allowedSchemes"), context)) return false;
+  if (const auto written = WrittenTargets::of(spec, config, context)) {
+    for (const std::string_view uri : cut_uris(written->text, options_.delimiter))
+      sources_.push_back({.fixed = std::string(uri)});
+    return true;
+  }
+  const std::string text = simple_text(spec, context).value_or("");
+  const std::vector<std::string_view> pieces = cut_uris(text, options_.delimiter);
+  const auto needs_trust = [&](std::string_view uri) {
+    return begins_like_uri(uri) && !uri.starts_with("resource:") && !is_harmless(uri);
+  };
+  if (std::ranges::any_of(pieces, needs_trust))
+    return std::ranges::all_of(pieces, [&](std::string_view piece) {
+      return add_source(piece, config.where("expression"), context);
+    });
+  sources_.push_back({.computed = config.expression("expression")});
+  return sources_.back().computed != nullptr;
+}
+
+bool DynamicTargets::add_source(std::string_view text, const Location& where,
+                                BuildContext& context) {
+  Source& source = sources_.emplace_back();
+  if (!begins_like_uri(text)) {
+    source.computed = compile_template(text, where, context);
+    return source.computed != nullptr;
+  }
+  source.pattern = UriTemplate::compile(text, {}, where, context);
+  return source.pattern && check_template(*source.pattern, where, context);
+}
+
+bool DynamicTargets::is_harmless(std::string_view uri) const {
+  const ComponentInfo* const component = registry_.component(scheme_of(uri));
+  return component && InProcess::holds(registry_, *component) &&
+         uri.find('?') == std::string_view::npos;
+}
+
+Result<void> DynamicTargets::add_uri(std::string_view uri, const Exchange& exchange,
+                                     std::vector<Target>& out) const {
+  if (out.size() >= kTargetsMax)
+    return Error(ErrorKind::rejected,
+                 "the message names more than " + std::to_string(kTargetsMax) + " endpoints",
+                 "split the list first");
+  const std::string scheme(scheme_of(uri));
+  const bool written = WrittenTargets::has(exchange, uri, options_.delimiter);
+  if (written || is_harmless(uri) || std::ranges::find(allowed_, scheme) != allowed_.end()) {
+    out.push_back({std::string(uri), written ? UriAuthor::program : UriAuthor::message});
+    return {};
+  }
+  const InProcess* const local = registry_.find<InProcess>(scheme);
+  if (local && local->options == InProcess::Options::dropped) {
+    out.push_back({std::string(uri.substr(0, uri.find('?'))), UriAuthor::message});
+    return {};
+  }
+  if (registry_.component(scheme))
+    return Error(ErrorKind::rejected,
+                 "message data names an endpoint or options of '" + scheme + "'",
+                 "write the URI in the route, or list the scheme in allowedSchemes");
+  if (options_.ignore_invalid) return {};
+  Error error(ErrorKind::config,
+              begins_like_uri(uri) ? "there is no connector '" + scheme.substr(0, 40) + "'"
+                                   : "a computed endpoint has no scheme",
+              "an endpoint is written as SCHEME:NAME");
+  error.type = "org.apache.camel.NoSuchEndpointException";
+  return error;
+}
+
+Result<void> DynamicTargets::add_value(const Value& value, const Exchange& exchange,
+                                       std::vector<Target>& out) const {
+  const List* const list = value.as_list();
+  for (size_t i = 0; i < (list ? list->size() : 1); ++i) {
+    const std::string text = list ? (*list)[i].to_text() : value.to_text();
+    for (const std::string_view uri : cut_uris(text, list ? "" : options_.delimiter))
+      if (Result<void> added = add_uri(uri, exchange, out); !added) return added;
+  }
+  return {};
+}
+
+Result<std::vector<DynamicTargets::Target>> DynamicTargets::evaluate(const Exchange& exchange,
+                                                                     const EvalScope& scope) const {
+  std::vector<Target> out;
+  for (const Source& source : sources_) {
+    if (source.computed) {
+      Result<Value> value = source.computed->evaluate(exchange, scope);
+      Result<void> added = value ? add_value(*value, exchange, out) : value.error();
+      if (!added) return std::move(added.error());
+    } else if (source.pattern) {
+      Result<std::string> uri = source.pattern->fill(exchange, scope);
+      if (!uri) return std::move(uri.error());
+      out.push_back({std::move(*uri), UriAuthor::message});
+    } else {
+      out.push_back({source.fixed, UriAuthor::program});
+    }
+  }
+  return out;
+}
+
+async<Result<ProducerLease>> DynamicTargets::producer(const Target& target) {
+  ProducerCache& cache = target.author == UriAuthor::program ? written_ : computed_;
+  Result<ProducerLease> found = co_await cache.get(target.uri);
+  if (found) co_return ProducerLease(std::make_shared<TimedProducer>(std::move(*found), took_));
+  if (options_.ignore_invalid && found.error().kind == ErrorKind::config) co_return ProducerLease();
+  co_return found;
+}
+
+}  // namespace drom

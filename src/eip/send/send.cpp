@@ -1,0 +1,222 @@
+#include "eip/send/send.hpp"
+
+#include "drom/rt/body_stream.hpp"
+#include "drom/rt/unit_of_work.hpp"
+#include "eip/inbox_checks.hpp"
+#include "expr/variables.hpp"
+#include "model/attachment.hpp"
+#include "model/header_nature.hpp"
+#include "spi/call_id.hpp"
+#include "spi/caller.hpp"
+#include "spi/final_unit.hpp"
+#include "spi/in_process.hpp"
+#include "spi/intercepted_producer.hpp"
+#include "spi/kept_form.hpp"
+#include "spi/send_targets.hpp"
+#include "spi/step_support.hpp"
+#include "spi/wrapper.hpp"
+
+namespace drom {
+namespace {
+
+// A send that waits for the commit. Owns its copy of the message; the producer, unless it is
+// leased, and everything that the scope refers to live as long as the route runs.
+class DeferredSend final : public DeferredAction {
+ public:
+  DeferredSend(Exchange exchange, Producer& producer, const Scope& scope, std::string target,
+               ProducerLease lease)
+      : producer_(producer), lease_(std::move(lease)), scope_(scope), target_(std::move(target)) {
+    exchange.unit = nullptr;
+    exchange.pattern = ExchangePattern::in_only;  // the route no longer waits for a reply
+    scope_.errors = nullptr;
+    batch_.push_back(std::move(exchange));
+  }
+  async<Result<void>> run() override {
+    co_await producer_.run(batch_, scope_);
+    Exchange& exchange = batch_.front();
+    if (!exchange.failed()) co_return Result<void>();
+    Error error = std::move(*exchange.error);
+    error.what = "a send after the commit failed: " + error.what;
+    if (error.hint.empty())
+      error.hint = "the commit stands; to send at least once, write to an outbox instead";
+    co_return error;
+  }
+  std::optional<KeptSend> take() override {
+    if (target_.empty()) return std::nullopt;
+    if (const auto* const form = interface_of<KeptForm>(producer_))
+      form->prepare_to_keep(batch_.front().message);
+    capture_call_ids(batch_.front(), scope_, interface_of<Receiver>(producer_), target_);
+    return KeptSend{std::move(target_), std::move(batch_.front())};
+  }
+
+ private:
+  Batch batch_;
+  Producer& producer_;
+  ProducerLease lease_;
+  Scope scope_;
+  std::string target_;
+};
+
+// Takes the place of the target behind its interceptors.
+class Deferral final : public AsyncProcessor {
+ public:
+  Deferral(Producer& producer, const SendOptions& options, ProducerLease lease)
+      : producer_(producer), lease_(std::move(lease)) {
+    options_.pattern = options.pattern;
+    options_.target = options.target;
+  }
+  async<> run(Batch& batch, Scope& scope) override {
+    return send(batch.front(), producer_, options_, scope, lease_);
+  }
+
+ private:
+  Producer& producer_;
+  ProducerLease lease_;
+  SendOptions options_;
+};
+
+bool deferred(const Exchange& exchange, const Producer& producer, const SendOptions& options) {
+  return exchange.unit && may_wait(producer, options);
+}
+
+bool delivers(const SendOptions& options) {
+  return options.delivering &&
+         (options.delivering->carries_body || options.delivering->ends_message);
+}
+
+Result<void> can_wait(const Exchange& exchange, Producer& producer, const SendOptions& options) {
+  const std::shared_ptr<FinalUnit> rule = attached<FinalUnit>(exchange);
+  if (!rule || rule->unit != exchange.unit) return {};
+  return rule->admits(producer, options.target);
+}
+
+}  // namespace
+
+void keep_in_variables(const std::string& name, Exchange& exchange, const EvalScope& scope) {
+  const std::string prefix = "header:" + name + ".";
+  Object kept;
+  for (auto& [known, value] : exchange.variables)
+    if (!known.starts_with(prefix)) kept.append(known, std::move(value));
+  for (const Headers::Entry& header : exchange.message.headers)
+    kept.set(prefix + std::string(header.first), header.second);
+  exchange.variables = std::move(kept);
+  Result<void> set = set_variable(exchange, scope, name, std::move(exchange.message.body));
+  if (!set) exchange.fail(std::move(set.error()));
+}
+
+bool may_wait(const Producer& producer, const SendOptions& options) {
+  if (options.pattern == ExchangePattern::in_out) return false;
+  return producer.defers_in_transaction() ||
+         (options.pattern == ExchangePattern::in_only && producer.defers_when_in_only());
+}
+
+void note_written_send(Producer& producer, const Location& where, SendOptions& options,
+                       BuildContext& context) {
+  if (!options.variable_receive.empty()) return;  // a look-up
+  const auto* const aware = interface_of<DeliveryAware>(producer);
+  const bool captured =
+      context.in_unit() && may_wait(producer, options) && SendTargets::of(context).keeps_sends();
+  options.delivering =
+      Deliveries::of(context).add_send({.where = where,
+                                        .asks = aware != nullptr,
+                                        .leaves_body = aware && aware->leaves_body() && !captured,
+                                        .no_reply = may_wait(producer, options)});
+}
+
+void note_computed_send(const std::string& uri, const std::vector<OptionText>& parameters,
+                        const Location& where, SendOptions& options, BuildContext& context) {
+  const Registry& registry = context.registry();
+  const ComponentInfo* const component = registry.component(uri.substr(0, uri.find(':')));
+  if (!component || InProcess::holds(registry, *component))
+    InboxChecks::of(context).add_dynamic_send("", context);
+  if (!options.variable_receive.empty()) return;
+  std::string query = uri.substr(std::min(uri.find('?'), uri.size()));
+  for (const OptionText& parameter : parameters)
+    query += "&" + parameter.name + "=" + parameter.text;
+  std::vector<std::string> names;
+  for (size_t at = 0; at < query.size(); at = query.find('&', at + 1))
+    names.push_back(query.substr(at + 1, query.find_first_of("=&", at + 1) - at - 1));
+  const auto* const rule = component ? registry.find<LeavesBody>(component->scheme) : nullptr;
+  options.delivering =
+      Deliveries::of(context).add_send({.where = where,
+                                        .leaves_body = rule && rule->with_options(names),
+                                        .computed_query = query.find("${") != std::string::npos});
+}
+
+bool needs_nothing(const Batch& batch, const Producer& producer, const SendOptions& options) {
+  if (!options.plain() || delivers(options)) return false;
+  for (const Exchange& exchange : batch)
+    if (deferred(exchange, producer, options)) return false;
+  return true;
+}
+
+async<> send(Exchange& exchange, Producer& producer, const SendOptions& options, Scope& scope,
+             ProducerLease lease) {
+  // A deferred send can be stored in a table, so it needs its body.
+  if (exchange.message.stream && deferred(exchange, producer, options)) {
+    Result<void> read = co_await read_in(exchange.message);
+    if (!read) co_return exchange.fail(std::move(read.error()));
+  }
+  if (delivers(options) && !has_caller(exchange))
+    mark_delivery(exchange, scope, *options.delivering);
+  const ExchangePattern pattern = exchange.pattern;
+  std::optional<Message> kept;
+  if (!options.variable_receive.empty() || !options.variable_send.empty()) kept = exchange.message;
+  if (!options.variable_send.empty()) {
+    exchange.message.body = get_variable(exchange, scope.eval(), options.variable_send);
+  }
+  if (options.pattern) set_pattern(exchange, *options.pattern);
+
+  const bool later = deferred(exchange, producer, options);
+  if (auto* const intercepted = later ? interface_of<InterceptedProducer>(producer) : nullptr) {
+    Deferral deferral(intercepted->target(), options, std::move(lease));
+    co_await intercepted->run_around(deferral, exchange, scope);
+  } else if (Result<void> safe = later ? can_wait(exchange, producer, options) : Result<void>();
+             !safe) {
+    exchange.fail(std::move(safe.error()));
+  } else if (later) {
+    exchange.unit->defer(std::make_unique<DeferredSend>(exchange.copy(), producer, scope,
+                                                        options.target, std::move(lease)));
+    // A deferred request is still a request.
+    if (producer.defers_when_in_only()) keep_from_callers(exchange.message.headers);
+  } else {
+    co_await run_one(producer, exchange, scope);
+  }
+
+  exchange.pattern = pattern;
+  if (!options.variable_receive.empty()) {
+    if (!later && exchange.running() && exchange.message.stream) {
+      Result<void> read = co_await read_in(exchange.message);
+      if (!read) exchange.fail(std::move(read.error()));
+    }
+    if (!later && !exchange.failed())
+      keep_in_variables(options.variable_receive, exchange, scope.eval());
+    exchange.message = std::move(*kept);
+  } else if (kept && (later || exchange.failed())) {
+    exchange.message = std::move(*kept);
+  }
+}
+
+void add_send_options(ConfigSpec& spec) {
+  spec.options.push_back(enum_option("pattern", {"InOnly", "InOut"},
+                                     "Exchange pattern for this send only. Inside a transaction, "
+                                     "InOut asks for a reply and is sent at once; InOnly wants "
+                                     "none and waits for the commit, also for http."));
+  spec.options.push_back(
+      option("variableSend", OptionType::text, "Sends this variable instead of the body."));
+  spec.options.push_back(option("variableReceive", OptionType::text,
+                                "Puts the body of the reply into this variable, its headers into "
+                                "`header:VARIABLE.NAME`, and keeps the message."));
+}
+
+SendOptions read_send_options(const Config& config) {
+  SendOptions out;
+  if (config.has("pattern"))
+    out.pattern = iequals(config.text("pattern"), "InOut") ? ExchangePattern::in_out
+                                                           : ExchangePattern::in_only;
+  out.variable_send = config.text("variableSend");
+  out.variable_receive = config.text("variableReceive");
+  return out;
+}
+
+}  // namespace drom

@@ -1,0 +1,185 @@
+#include "eip/send/uri_template.hpp"
+
+#include <algorithm>
+
+#include "config/option_value.hpp"
+#include "config/uri_text.hpp"
+#include "spi/step_support.hpp"
+
+namespace drom {
+namespace {
+
+// These characters in a host name would redirect the request. A port must be in the template, or be
+// a separate value after the ':'.
+constexpr const char* kNotInHosts = "/?#%@\\:";
+
+void append_escaped(std::string& out, std::string_view value, std::string_view separators) {
+  static constexpr char kHex[] = "0123456789ABCDEF";
+  for (const char c : value) {
+    if (separators.find(c) == std::string_view::npos) {
+      out += c;
+      continue;
+    }
+    const auto byte = static_cast<unsigned char>(c);
+    out += '%';
+    out += kHex[byte >> 4];
+    out += kHex[byte & 15];
+  }
+}
+
+// How many segments of the path are "..".
+size_t upward_segments(std::string_view uri) {
+  uri = uri.substr(0, uri.find('?'));
+  uri.remove_prefix(scheme_of(uri).size());
+  size_t count = 0;
+  while (!uri.empty()) {
+    const size_t end = std::min(uri.find_first_of("/\\:"), uri.size());
+    if (uri.substr(0, end) == "..") ++count;
+    uri.remove_prefix(std::min(end + 1, uri.size()));
+  }
+  return count;
+}
+
+// The option that is written after `scheme:`.
+std::string path_option(std::string_view scheme, BuildContext& context) {
+  const ComponentInfo* const component = context.registry().component(scheme);
+  if (!component) return {};
+  for (const OptionSpec& option : component->spec().options)
+    if (option.path) return option.name;
+  return {};
+}
+
+// The URI and its parameters as one text. `uri: seda` with the parameter `name` is seda:NAME, so
+// that a value in it is guarded as one in a path.
+std::string whole_uri(std::string_view uri, const std::vector<OptionText>& parameters,
+                      BuildContext& context) {
+  std::string out(uri);
+  const std::string scheme(uri.substr(0, uri.find(':')));
+  const bool pathless = uri.size() <= scheme.size() + 1;
+  const std::string path = pathless ? path_option(scheme, context) : std::string();
+  std::string options;
+  for (const OptionText& parameter : parameters) {
+    const auto value = resolve_placeholders(parameter.text, context.properties(), parameter.where,
+                                            context.diagnostics());
+    if (!value) continue;
+    if (!path.empty() && same_option(parameter.name, path)) {
+      const bool chosen = value->starts_with("${");  // by the message, which needs allowedSchemes
+      out = path != "httpUri" ? scheme + ":" + *value : chosen ? *value : whole_url(scheme, *value);
+    } else {
+      options += '&' + parameter.name + '=' + escape_option_value(*value);
+    }
+  }
+  if (!options.empty() && out.find('?') == std::string::npos) options[0] = '?';
+  return out + options;
+}
+
+}  // namespace
+
+std::string_view UriTemplate::separators(Place place) {
+  switch (place) {
+    // A whole URI with its options: allowedSchemes is its guard.
+    case Place::start: return "";
+    case Place::path: return "?";
+    case Place::host: return "";
+    // The path is sent as written, so the server decodes the original value. Slashes are allowed;
+    // only ".." segments are not.
+    case Place::url_path: return "?#%";
+    // The URI parser decodes query values, so they arrive unchanged. Escaping brackets keeps
+    // RAW(...) and ${...} from being interpreted.
+    case Place::query: return "%&#+(){}";
+  }
+  return "";
+}
+
+bool UriTemplate::fills_option(std::string_view name) const {
+  return std::ranges::any_of(filled_, [&](const auto& one) { return same_option(one, name); });
+}
+
+// The name of the option whose value begins behind `before`.
+std::string_view UriTemplate::option_of(std::string_view before) {
+  before.remove_prefix(before.find_last_of("?&") + 1);
+  return before.substr(0, before.find('='));
+}
+
+// `before` is the template up to the value.
+UriTemplate::Place UriTemplate::place_of(std::string_view before) {
+  if (before.empty()) return Place::start;
+  if (before.find('?') != std::string_view::npos) return Place::query;
+  const auto is_url = [](std::string_view uri) {
+    return iequals(scheme_of(uri), "http") || iequals(scheme_of(uri), "https");
+  };
+  std::string_view rest = before;
+  if (!is_url(rest)) rest.remove_prefix(scheme_of(rest).size() + 1);  // webhook:https://...
+  if (!is_url(rest)) return Place::path;
+  rest.remove_prefix(scheme_of(rest).size() + 1);
+  while (rest.starts_with('/')) rest.remove_prefix(1);
+  return rest.find('/') == std::string_view::npos ? Place::host : Place::url_path;
+}
+
+std::string_view scheme_of(std::string_view uri) {
+  const size_t colon = uri.find(':');
+  return colon == std::string_view::npos ? std::string_view() : uri.substr(0, colon);
+}
+
+std::optional<UriTemplate> UriTemplate::compile(std::string_view uri,
+                                                const std::vector<OptionText>& parameters,
+                                                const Location& where, BuildContext& context) {
+  const std::string text = whole_uri(uri, parameters, context);
+  UriTemplate out;
+  std::string before;  // with "x" for each value
+  for (size_t at = 0; at < text.size();) {
+    size_t begin = text.find("${", at);
+    if (begin == std::string::npos) begin = text.size();
+    if (begin > at) {
+      Piece literal{text.substr(at, begin - at), nullptr, Place::path};
+      if (before.find('?') == std::string::npos)
+        out.text_ += literal.literal.substr(0, literal.literal.find('?'));
+      before += literal.literal;
+      out.pieces_.push_back(std::move(literal));
+    }
+    if (begin == text.size()) break;
+    const size_t end = expression_end(text, begin);
+    if (end == std::string::npos) {
+      context.diagnostics().error("E0501", where, "'${' is never closed", "add the missing '}'");
+      return std::nullopt;
+    }
+    Piece piece;
+    piece.expression =
+        compile_template(std::string_view(text).substr(begin, end - begin), where, context);
+    if (!piece.expression) return std::nullopt;
+    piece.place = place_of(before);
+    if (before.find('?') == std::string::npos) out.text_ += text.substr(begin, end - begin);
+    out.fills_path_ = out.fills_path_ || piece.place != Place::query;
+    if (piece.place == Place::query) out.filled_.emplace_back(option_of(before));
+    before += 'x';
+    out.pieces_.push_back(std::move(piece));
+    at = end;
+  }
+  if (!out.pieces_.empty() && !out.pieces_.front().expression)
+    out.scheme_ = scheme_of(out.pieces_.front().literal);
+  out.dots_ = upward_segments(before);
+  return out;
+}
+
+Result<std::string> UriTemplate::fill(const Exchange& exchange, const EvalScope& scope) const {
+  std::string out;
+  for (const Piece& piece : pieces_) {
+    if (!piece.expression) {
+      out += piece.literal;
+      continue;
+    }
+    Result<Value> value = piece.expression->evaluate(exchange, scope);
+    if (!value) return std::move(value.error());
+    const std::string text = value->to_text();
+    if (piece.place == Place::host && text.find_first_of(kNotInHosts) != std::string::npos)
+      return Error(ErrorKind::rejected, "a value in the host of a URL would end it",
+                   "write the ':' or '/' after the host in the route, before the value");
+    append_escaped(out, text, separators(piece.place));
+  }
+  if (upward_segments(out) > dots_)
+    return Error(ErrorKind::rejected, "a value in the URI of toD leads upward by '..'",
+                 "let the message fill in a name, not a path");
+  return out;
+}
+
+}  // namespace drom

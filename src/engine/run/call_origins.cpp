@@ -1,0 +1,52 @@
+#include "engine/run/call_origins.hpp"
+
+#include <algorithm>
+
+#include "generated/header_names.hpp"
+#include "spi/call_id.hpp"
+
+namespace drom {
+
+std::unique_ptr<CallOrigins> CallOrigins::of_route(const std::string& id, const std::string& uri,
+                                                   BuildContext& context) {
+  const CallSites::Reach reach = CallSites::of(context).of_route(id);
+  if (reach.targets.empty()) return nullptr;
+  auto out = std::make_unique<CallOrigins>();
+  out->message_ids_ = reach.message_ids || reach.computed;
+  out->third_party_ = reach.third_party || reach.computed;
+  // Two routes that read one message make different calls.
+  out->reader_ = id + '\n' + uri;
+  out->names_.push_back({std::string(kEventId)});
+  if (const MessageIdHeaders* const headers = MessageIdHeaders::of(uri, context.registry()))
+    out->names_.insert(out->names_.begin(), headers->names);
+  return out;
+}
+
+void CallOrigins::begin(Exchange& exchange, const EvalEnv& env) const {
+  if (call_place(exchange)) return;
+  const bool named = !message_ids_ || exchange.message.headers.find(kStoredEventId);
+  begin_calls(exchange, env, named ? std::string() : source_id(exchange.message));
+  if (third_party_) watch_headers(exchange);
+}
+
+// The body counts too, because senders reuse ids, and so does a topic that was created again.
+std::string CallOrigins::source_id(const Message& message) const {
+  for (const std::vector<std::string>& names : names_) {
+    std::string text;
+    const auto add = [&](const std::string& name) {
+      const auto header = std::ranges::find_if(message.headers, [&](const Headers::Entry& entry) {
+        return entry.origin == HeaderOrigin::route && iequals(entry.first, name);
+      });
+      if (header == message.headers.end() || header->second.to_text().empty()) return false;
+      text += '\n' + header->second.to_text();
+      return true;
+    };
+    if (!std::ranges::all_of(names, add)) continue;
+    const Value& body = message.body;
+    if (body.is_text() || body.is_bytes()) return call_digest(reader_ + text, body.raw());
+    return call_digest(reader_ + text, body.to_text());
+  }
+  return {};
+}
+
+}  // namespace drom

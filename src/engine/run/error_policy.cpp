@@ -1,0 +1,346 @@
+#include "engine/run/error_policy.hpp"
+
+#include <algorithm>
+#include <cmath>
+
+#include "base/not_found.hpp"
+#include "base/to_number.hpp"
+#include "drom/rt/body_stream.hpp"
+#include "spi/call_id.hpp"
+#include "spi/caller.hpp"
+#include "spi/deliveries.hpp"
+#include "spi/exception_match.hpp"
+#include "spi/handling.hpp"
+#include "spi/recall.hpp"
+#include "spi/required_call.hpp"
+#include "spi/trail.hpp"
+
+namespace drom {
+namespace {
+
+LogLevel parse_level(std::string_view text) {
+  for (const auto& [name, level] :
+       {std::pair{"TRACE", LogLevel::trace}, std::pair{"DEBUG", LogLevel::debug},
+        std::pair{"INFO", LogLevel::info}, std::pair{"WARN", LogLevel::warn},
+        std::pair{"ERROR", LogLevel::error}})
+    if (iequals(text, name)) return level;
+  return LogLevel::off;
+}
+
+// "5:1000;10:5000"
+bool parse_pattern(std::string_view text, std::vector<std::pair<int64_t, milliseconds>>& out) {
+  while (!text.empty()) {
+    const std::string_view group = text.substr(0, text.find(';'));
+    text.remove_prefix(std::min(text.size(), group.size() + 1));
+    const size_t colon = group.find(':');
+    if (colon == std::string_view::npos) return false;
+    int64_t from = 0;
+    const Result<milliseconds> wait = parse_duration(group.substr(colon + 1));
+    if (!to_number(group.substr(0, colon), from) || !wait) return false;
+    if (!out.empty() && from <= out.back().first) return false;
+    out.emplace_back(from, *wait);
+  }
+  return true;
+}
+
+bool holds(const ExpressionPtr& predicate, const Exchange& exchange, const Scope& scope) {
+  if (!predicate) return false;
+  const Result<bool> result = predicate->matches(exchange, scope.eval());
+  return result.ok() && *result;
+}
+
+void restore_original(Exchange& exchange, bool message, bool body) {
+  if (!exchange.original) return;
+  if (message) exchange.message = *exchange.original;
+  if (!body) return;
+  exchange.message.body = exchange.original->body;
+  exchange.message.answer = exchange.original->answer;
+  exchange.message.stream = nullptr;
+}
+
+// Camel's property for the routes whose error handlers an exchange is in. It is kept on messages
+// that the handlers send to `seda:`.
+constexpr std::string_view kHandlers = "CamelFatalFallbackErrorHandler";
+
+void set_handlers(Exchange& exchange, const Value& routes) {
+  if (routes.is_null()) {
+    exchange.properties.erase(kHandlers);
+  } else {
+    exchange.properties.set(kHandlers, routes);
+  }
+}
+
+// The message only waits for the dead letter endpoint, so its source must not give it up. Other
+// messages need not wait.
+void blame_dead_letter_endpoint(Error& kept, const Error& failure) {
+  if (failure.kind == ErrorKind::cancelled) kept.kind = ErrorKind::cancelled;
+  const bool outage = failure.retryable() || failure.kind == ErrorKind::denied;
+  if (!outage || failure.thrown || failure.blame == Blame::message) return;
+  if (!kept.retryable()) kept.kind = ErrorKind::transient;
+  kept.blame = Blame::nobody;
+  kept.thrown = false;
+  kept.retry_after = std::max(kept.retry_after, failure.retry_after);
+}
+
+std::string attempts_text(int64_t attempts) {
+  return attempts == 0 ? std::string() : " after " + std::to_string(attempts) + " redeliveries";
+}
+
+}  // namespace
+
+void forget_redelivery(Exchange& exchange) {
+  for (const char* name :
+       {"CamelRedelivered", "CamelRedeliveryCounter", "CamelRedeliveryMaxCounter"})
+    exchange.message.headers.erase(name);
+}
+
+milliseconds redelivery_delay(const RedeliveryPolicy& policy, int64_t attempt, Rng& rng) {
+  if (!policy.pattern.empty()) {
+    milliseconds out{0};
+    for (const auto& [from, wait] : policy.pattern)
+      if (attempt >= from) out = wait;
+    return out;
+  }
+  double ms = static_cast<double>(policy.delay.count());
+  const double limit = static_cast<double>(policy.delay_max.count());
+  if (policy.exponential) ms *= std::pow(policy.multiplier, static_cast<double>(attempt - 1));
+  ms = std::min(ms, limit);
+  if (policy.collision_avoidance) {
+    const double spread = static_cast<double>(rng.between(-1'000'000, 1'000'000)) / 1e6;
+    ms = std::min(ms * (1 + spread * policy.collision_factor), limit);
+  }
+  return milliseconds(static_cast<int64_t>(std::max(ms, 0.0)));
+}
+
+RedeliveryPolicy redelivery_policy(const Config& config, RedeliveryPolicy base,
+                                   Diagnostics& diagnostics) {
+  const std::string p = "redeliveryPolicy.";
+  const auto has = [&](const char* name) { return config.has(p + name); };
+  if (has("maximumRedeliveries"))
+    base.maximum_redeliveries = config.integer(p + "maximumRedeliveries");
+  if (has("redeliveryDelay")) base.delay = config.duration(p + "redeliveryDelay");
+  if (has("maximumRedeliveryDelay")) base.delay_max = config.duration(p + "maximumRedeliveryDelay");
+  if (has("useExponentialBackOff")) base.exponential = config.flag(p + "useExponentialBackOff");
+  if (has("backOffMultiplier")) base.multiplier = config.number(p + "backOffMultiplier");
+  if (has("useCollisionAvoidance"))
+    base.collision_avoidance = config.flag(p + "useCollisionAvoidance");
+  if (has("collisionAvoidanceFactor"))
+    base.collision_factor = config.number(p + "collisionAvoidanceFactor");
+  if (has("allowRedeliveryWhileStopping"))
+    base.while_stopping = config.flag(p + "allowRedeliveryWhileStopping");
+  if (has("retriesExhaustedLogLevel"))
+    base.exhausted_level = parse_level(config.text(p + "retriesExhaustedLogLevel"));
+  if (has("retryAttemptedLogLevel"))
+    base.retry_level = parse_level(config.text(p + "retryAttemptedLogLevel"));
+  if (has("logExhausted") && !config.flag(p + "logExhausted")) base.exhausted_level = LogLevel::off;
+  if (has("logRetryAttempted") && !config.flag(p + "logRetryAttempted"))
+    base.retry_level = LogLevel::off;
+  if (has("delayPattern")) {
+    base.pattern.clear();
+    if (!parse_pattern(config.text(p + "delayPattern"), base.pattern))
+      diagnostics.error("E0413", config.where(p + "delayPattern"),
+                        "'" + config.text(p + "delayPattern") + "' is no delay pattern",
+                        "write attempt:milliseconds pairs in rising order, such as 5:1000;10:5000");
+  }
+  return base;
+}
+
+bool RoutePolicy::redelivers() const {
+  if (redelivery.maximum_redeliveries != 0) return true;
+  for (const Clause& clause : clauses)
+    if (clause.redelivery.maximum_redeliveries != 0 || clause.retry_while) return true;
+  return false;
+}
+
+bool RoutePolicy::wants_original() const {
+  if (dead_letter && (dead_letter->use_original_message || dead_letter->use_original_body))
+    return true;
+  for (const Clause& clause : clauses)
+    if (clause.use_original_message || clause.use_original_body) return true;
+  return false;
+}
+
+const RoutePolicy::Clause* RoutePolicy::match(const Exchange& exchange, const Scope& scope) const {
+  const Clause* best = nullptr;
+  int best_distance = INT_MAX;
+  for (const Clause& clause : clauses) {
+    std::optional<int> distance;
+    for (const std::string& name : clause.exceptions) {
+      const std::optional<int> d = exception_distance(name, *exchange.error);
+      if (d && (!distance || *d < *distance)) distance = d;
+    }
+    if (!distance || *distance >= best_distance) continue;
+    if (clause.on_when && !holds(clause.on_when, exchange, scope)) continue;
+    best = &clause;
+    best_distance = *distance;
+  }
+  return best;
+}
+
+bool RoutePolicy::deals_with(const Exchange& exchange, const Scope& scope) const {
+  if (exchange.error->kind == ErrorKind::cancelled) return false;
+  const Clause* const clause = match(exchange, scope);
+  if (!clause) return dead_letter.has_value();
+  if (holds(clause->continued, exchange, scope)) return false;
+  return holds(clause->handled, exchange, scope) || (dead_letter && !clause->steps);
+}
+
+async<> RoutePolicy::handle(Exchange& exchange, const Exchange* before, Step& step, Scope& scope) {
+  Scope inner = scope;
+  inner.errors = nullptr;
+  int64_t attempts = 0;
+  while (true) {
+    if (exchange.error->kind == ErrorKind::cancelled) {
+      exchange.error_exhausted = true;
+      co_return;
+    }
+    // Match the clause again after each attempt, because the error can change.
+    const Clause* const clause = match(exchange, inner);
+    const RedeliveryPolicy& policy = clause ? clause->redelivery : redelivery;
+    const bool again = clause && clause->retry_while ? holds(clause->retry_while, exchange, inner)
+                                                     : policy.maximum_redeliveries < 0 ||
+                                                           attempts < policy.maximum_redeliveries;
+    // A partly read stream can be resent only if it can be rewound.
+    const bool possible = before && (!before->message.stream || before->message.stream->rewind());
+    if (!again || !possible) {
+      co_await give_up(exchange, clause, attempts, inner);
+      co_return;
+    }
+    ++attempts;
+    milliseconds wait = redelivery_delay(policy, attempts, inner.rng);
+    if (exchange.error->retry_after) wait = std::max(wait, *exchange.error->retry_after);
+    if (inner.log.enabled(policy.retry_level) && policy.retry_level != LogLevel::off)
+      inner.log.write(policy.retry_level, inner.route,
+                      "redelivery " + std::to_string(attempts) + " of step " + step.id + " in " +
+                          to_string(wait) + ": " + exchange.error->message());
+    const bool slept = co_await stop_.sleep(inner.clock, wait, policy.while_stopping);
+    if (!slept) {
+      exchange.fail(Error(ErrorKind::cancelled,
+                          "stopped while waiting for a redelivery: " + exchange.error->what));
+      exchange.error_exhausted = true;
+      co_return;
+    }
+    if (Recall::reason_for(exchange)) {  // nobody waits for this branch any more
+      exchange.error_exhausted = true;
+      co_return;
+    }
+    ++counters_.redelivered;
+    exchange = before->copy();
+    exchange.message.headers.set("CamelRedelivered", true);
+    exchange.message.headers.set("CamelRedeliveryCounter", attempts);
+    exchange.message.headers.set("CamelRedeliveryMaxCounter", policy.maximum_redeliveries);
+    co_await run_one(step, exchange, inner);
+    if (!exchange.failed()) {
+      forget_redelivery(exchange);
+      co_return;
+    }
+  }
+}
+
+// An error handler whose steps lead back to its own route (say through `direct:alert`) would loop.
+// On re-entry the error is left unhandled.
+async<> RoutePolicy::give_up(Exchange& exchange, const Clause* clause, int64_t attempts,
+                             Scope& scope) {
+  const Value* const outer = exchange.properties.find(kHandlers);
+  const Value before = outer ? *outer : Value();
+  List routes = outer && outer->as_list() ? *outer->as_list() : List();
+  if (std::ranges::find(routes, Value(scope.route)) != routes.end()) {
+    scope.log.error(scope.route,
+                    "failed at " + exchange.error->where + attempts_text(attempts) +
+                        ", called by its own error handler: " + exchange.error->message());
+    exchange.error_exhausted = true;
+    co_return;
+  }
+  routes.emplace_back(scope.route);
+  set_handlers(exchange, Value(std::move(routes)));
+  co_await exhausted(exchange, clause, attempts, scope);
+  set_handlers(exchange, before);
+}
+
+async<> RoutePolicy::exhausted(Exchange& exchange, const Clause* clause, int64_t attempts,
+                               Scope& scope) {
+  const bool handled = clause && holds(clause->handled, exchange, scope);
+  const bool continued = clause && holds(clause->continued, exchange, scope);
+  const RedeliveryPolicy& policy = clause ? clause->redelivery : redelivery;
+  // A clause with steps takes precedence over the dead letter channel, as in Camel.
+  const bool buried = dead_letter && !continued && (!clause || !clause->steps);
+  // "Not found" is a valid reply to the caller, not a fault of the route.
+  const bool answered =
+      is_not_found(*exchange.error) && exchange.pattern == ExchangePattern::in_out;
+  const bool quiet = handled || continued || buried || exchange.kept || answered;
+  const LogLevel level = quiet ? LogLevel::debug : policy.exhausted_level;
+  if (level != LogLevel::off && scope.log.enabled(level))
+    scope.log.write(level, scope.route,
+                    "gave up at " + exchange.error->where + attempts_text(attempts) + " [" +
+                        std::string(to_string(exchange.error->kind)) +
+                        "]: " + exchange.error->message() + " (exchange " +
+                        std::string(scope.env.instance()) + "-" + std::to_string(exchange.serial) +
+                        ")");
+  if (!clause && !buried) {
+    exchange.error_exhausted = true;
+    co_return;
+  }
+  const Error original = *exchange.error;
+  const auto note = [&](Handling::By by) {
+    const bool restored =
+        (clause && (clause->use_original_message || clause->use_original_body)) ||
+        (buried && (dead_letter->use_original_message || dead_letter->use_original_body));
+    attach(exchange, std::make_shared<Handling>(
+                         Handling{by, this, original, restored ? exchange.original : nullptr}));
+  };
+  exchange.catch_error();
+  note_failure(exchange, scope.route);
+  if ((handled || buried) && !continued) RequiredCall::note_handled(exchange);
+  if (clause) {
+    restore_original(exchange, clause->use_original_message, clause->use_original_body);
+    if (clause->steps) {
+      Batch batch;
+      batch.push_back(std::move(exchange));
+      co_await clause->steps->run(batch, scope);
+      exchange = std::move(batch.front());
+    }
+    // An error inside the handler is the new error of the exchange (Camel: fatal fallback handler).
+    if (exchange.failed()) {
+      exchange.error_exhausted = true;
+      co_return;
+    }
+    if (handled && !buried) {
+      note(Handling::By::clause);
+      exchange.stop_handled();
+      co_return;
+    }
+    if (continued) co_return;  // unless its steps have stopped it
+    if (!buried) {
+      const bool stopped = exchange.flow == Flow::stopped;
+      exchange.fail(original);
+      exchange.error_exhausted = true;
+      exchange.handled = stopped;
+      co_return;
+    }
+  }
+  co_await send_dead_letter(exchange, scope);
+  note(exchange.failed() ? Handling::By::failed_dead_letter : Handling::By::dead_letter);
+  if (!exchange.failed()) {
+    exchange.stop_handled();
+    co_return;
+  }
+  // Camel swallows this; we keep the message with its source instead.
+  ++counters_.dead_letter_failed;
+  Error kept = original;
+  kept.what +=
+      "; and the dead letter endpoint " + dead_letter->uri + " failed: " + exchange.error->what;
+  if (!has_caller(exchange)) blame_dead_letter_endpoint(kept, *exchange.error);
+  scope.log.error(scope.route, kept.what);
+  exchange.fail(std::move(kept));
+  exchange.error_exhausted = true;
+}
+
+async<> RoutePolicy::send_dead_letter(Exchange& exchange, Scope& scope) {
+  restore_original(exchange, dead_letter->use_original_message, dead_letter->use_original_body);
+  exchange.sent_to = &dead_letter->sent_to;
+  const CallFrame frame(exchange, scope, "dead letter");
+  mark_delivery(exchange, scope);
+  co_await run_one(*dead_letter->producer, exchange, scope);
+}
+
+}  // namespace drom

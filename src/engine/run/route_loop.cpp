@@ -1,0 +1,403 @@
+#include "engine/run/route_loop.hpp"
+
+#include <algorithm>
+#include <set>
+
+namespace drom {
+namespace {
+
+constexpr size_t kWorkersMax = 256;
+constexpr size_t kPollsKept = 4096;
+constexpr size_t kPollsInWindow = 4;
+// Larger batches gain nothing: a batch should stay in the CPU cache between steps.
+constexpr size_t kTogetherMax = 256;
+constexpr size_t kOneKeyPart = 4;
+constexpr milliseconds kBackoffMin{100};
+constexpr milliseconds kBackoffMax{2000};  // short, to resume soon after the source recovers
+
+Outcome outcome_of(const Exchange& exchange) {
+  if (!exchange.failed()) return Outcome::done;
+  return exchange.error->kind == ErrorKind::cancelled ? Outcome::released : Outcome::failed;
+}
+
+// A queue in memory would start an exchange that the shutdown has interrupted again and again.
+void fail_interrupted(std::vector<Receipt>& receipts, std::string_view route, Log& log) {
+  for (Receipt& receipt : receipts) {
+    const Exchange& exchange = receipt.exchange;
+    if (receipt.outcome != Outcome::released || !exchange.error_exhausted || !exchange.failed())
+      continue;
+    receipt.outcome = Outcome::failed;
+    if (exchange.pattern == ExchangePattern::in_only)
+      log.error(route, "a message in memory is lost: " + exchange.error->what);
+  }
+}
+
+Receipt receipt_of(Exchange&& exchange) {
+  const Outcome outcome = outcome_of(exchange);
+  return Receipt{std::move(exchange), outcome};
+}
+
+}  // namespace
+
+RouteLoop::RouteLoop(LoopServices services, RouteRunner& runner, std::unique_ptr<Consumer> consumer,
+                     std::string uri, std::unique_ptr<HeldMessages> held)
+    : s_(std::move(services)),
+      runner_(runner),
+      consumer_(std::move(consumer)),
+      uri_(std::move(uri)),
+      traits_(consumer_->traits()),
+      changed_(s_.clock.make_alarm()),
+      held_(std::move(held)) {}
+
+bool RouteLoop::delivered(const Exchange& exchange) const {
+  return std::ranges::any_of(polls_, [&](const Serials& poll) {
+    return poll.first <= exchange.serial && exchange.serial <= poll.last;
+  });
+}
+
+void RouteLoop::stop() {
+  stopping_ = true;
+  consumer_->stop();
+  changed_->ring();
+}
+
+async<> RouteLoop::run() {
+  const size_t window = std::max(traits_.in_flight_max, traits_.window);
+  const bool pipelined = window > 1 && runner_.pipelines() && !runner_.batchwise();
+  if (pipelined) {
+    traits_.in_flight_max = window;
+    // Keep part of the window free for messages that arrive while the first ones wait.
+    traits_.poll_max = std::clamp<size_t>(window / kPollsInWindow, 1, kTogetherMax);
+  }
+  window_ = KeyedWindow<Exchange>({.in_flight_max = traits_.in_flight_max,
+                                   .poll_max = traits_.poll_max,
+                                   .together_max = kTogetherMax,
+                                   .keyed = traits_.keyed,
+                                   .pipelined = pipelined});
+  if (held_) {
+    ++workers_running_;
+    s_.tasks.spawn(runner_.id(), settle_held());
+  }
+  while (!stopping_) {
+    const bool opened = co_await open_consumer();
+    if (!opened) continue;
+    if (stopping_) consumer_->stop();  // open() has reset a stop() that arrived meanwhile
+    co_await poll_until_stopped();
+    while (in_flight() > 0) co_await changed_->wait(milliseconds::max());
+    if (held_) co_await return_held();
+    co_await consumer_->close();
+    if (!stopping_) co_await backoff();
+  }
+  closing_ = true;
+  if (held_) held_->wake();
+  for (const auto& worker : workers_) worker->alarm->ring();
+  while (workers_running_ > 0) co_await changed_->wait(milliseconds::max());
+  done_ = true;
+}
+
+async<bool> RouteLoop::open_consumer() {
+  Result<void> opened = co_await consumer_->open();
+  RouteCounters& counters = runner_.counters();
+  if (opened) {
+    failures_ = 0;
+    if (!stopping_) counters.state = RouteState::started;
+    note_success();
+    source_known();
+    co_return true;
+  }
+  if (stopping_) co_return false;
+  if (opened.error().kind == ErrorKind::config) {
+    counters.trouble = opened.error().message();
+    s_.fatal(opened.error());
+    stopping_ = true;
+    co_return false;
+  }
+  note_failure("cannot open " + uri_ + ", trying again: ", opened.error());
+  source_known();
+  co_await consumer_->close();
+  co_await backoff();
+  co_return false;
+}
+
+void RouteLoop::source_known() {
+  const std::function<void()> tell = std::exchange(s_.source_known, nullptr);
+  if (tell) tell();
+}
+
+async<> RouteLoop::backoff() {
+  const int doublings = std::min(failures_++, 16);
+  const milliseconds full = std::min(kBackoffMax, kBackoffMin * (int64_t{1} << doublings));
+  const milliseconds wait(s_.rng.between(full.count() / 2, full.count()));
+  co_await s_.stop.sleep(s_.clock, wait, false);
+}
+
+bool RouteLoop::sends_in_transactions() const {
+  return s_.transactions && s_.transactions->routes.contains(runner_.id());
+}
+
+// A polled batch shares a transaction only if the final send is the sole side effect and the source
+// redelivers after a failure. One bad exchange must not lose the others.
+bool RouteLoop::shares_transactions() const {
+  return sends_in_transactions() && runner_.batchwise() && runner_.pipelines() && !traits_.internal;
+}
+
+void RouteLoop::prepare(Batch& batch) {
+  const WallTime now = s_.clock.wall();
+  for (Exchange& exchange : batch) {
+    exchange.serial = ++s_.serial;
+    if (traits_.keyed) exchange.fix_order();
+    if (exchange.created == WallTime()) exchange.created = now;
+  }
+  polls_.push_back({batch.front().serial, batch.back().serial});
+  if (polls_.size() > kPollsKept) polls_.pop_front();
+  if (held_) held_->admit(batch);
+  window_.polled(batch.size());
+  runner_.counters().received += batch.size();
+}
+
+async<> RouteLoop::poll_until_stopped() {
+  while (true) {
+    const bool together = runner_.batchwise();
+    ExchangeTransactions* const transactions = s_.transactions ? s_.transactions->keeper : nullptr;
+    if (!window_.can_poll() || (held_ && held_->full() && !stopping_)) {
+      co_await changed_->wait(milliseconds::max());
+      continue;
+    }
+    const bool in_turn = traits_.in_flight_max == 1;
+    size_t want = in_turn || together ? traits_.poll_max : window_.wanted();
+    // Commits are expensive, so share one among as many exchanges as possible. Sources fill only
+    // part of a poll from a single key.
+    if (shares_transactions()) {
+      const size_t most = std::max(traits_.window, traits_.together_max) * kOneKeyPart;
+      want = std::min(std::max(traits_.poll_max, most), share_.max());
+    }
+    const SteadyTime asked = s_.clock.steady();
+    Result<Batch> polled = co_await consumer_->poll(want);
+    if (!polled) {
+      if (stopping_) co_return;
+      note_failure("polling " + uri_ + " failed: ", polled.error());
+      if (polled.error().kind == ErrorKind::not_connected) co_return;
+      // A poll that blocked before it failed can succeed at once, so poll again without a pause.
+      const bool waited = s_.clock.steady() - asked >= kBackoffMin;
+      if (!waited) co_await backoff();
+      continue;
+    }
+    failures_ = 0;
+    if (polled->empty() && stopping_) co_return;
+    note_success();
+    if (polled->empty()) continue;
+    Batch batch = std::move(*polled);
+    prepare(batch);
+    const bool in_only = batch.front().pattern == ExchangePattern::in_only;
+    const bool shared = in_only && shares_transactions();
+    if (transactions) transactions->begin(batch, shared);
+    if (shared || (together && !sends_in_transactions())) {
+      co_await run_together(std::move(batch));
+    } else if (in_turn) {
+      co_await run_in_turn(std::move(batch));
+    } else {
+      for (size_t groups = window_.enqueue(std::move(batch)); groups > 0; --groups) wake_worker();
+    }
+  }
+}
+
+void RouteLoop::note_success() {
+  std::string& trouble = runner_.counters().trouble;
+  if (!trouble.empty()) s_.log.info(runner_.id(), uri_ + " works again");
+  trouble.clear();
+}
+
+// Logs each distinct failure once, not at every attempt.
+void RouteLoop::note_failure(const std::string& what, const Error& error) {
+  std::string& trouble = runner_.counters().trouble;
+  std::string message = error.message();
+  if (trouble != message) s_.log.warn(runner_.id(), what + message);
+  trouble = std::move(message);
+}
+
+async<> RouteLoop::run_together(Batch batch) {
+  co_await runner_.run_batch(batch);
+  std::vector<Receipt> receipts;
+  receipts.reserve(batch.size());
+  // After an exchange that is not done, later ones of its key must be redelivered behind it.
+  std::set<std::string> undone;
+  for (Exchange& exchange : batch) {
+    Receipt receipt = receipt_of(std::move(exchange));
+    const std::string& key = receipt.exchange.ordered_by();
+    if (traits_.keyed && !key.empty()) {
+      if (undone.contains(key)) receipt.outcome = Outcome::released;
+      if (receipt.outcome != Outcome::done) undone.insert(key);
+    }
+    receipts.push_back(std::move(receipt));
+  }
+  const size_t count = receipts.size();
+  const bool done = co_await settle(std::move(receipts));
+  share_.ended(count, done);
+}
+
+async<> RouteLoop::run_in_turn(Batch batch) {
+  // As in run_together(): no exchange overtakes an undone one of its key.
+  std::set<std::string> undone;
+  for (Exchange& exchange : batch) {
+    std::vector<Receipt> receipts;
+    const std::string key = traits_.keyed ? exchange.ordered_by() : std::string();
+    if (gives_back(exchange) || undone.contains(key)) {
+      receipts.push_back(Receipt{std::move(exchange), Outcome::released});
+    } else {
+      Batch one;
+      one.push_back(std::move(exchange));
+      co_await runner_.run_batch(one);
+      receipts.push_back(receipt_of(std::move(one.front())));
+    }
+    if (!key.empty() && receipts.front().outcome != Outcome::done) undone.insert(key);
+    co_await settle(std::move(receipts));
+  }
+}
+
+void RouteLoop::wake_worker() {
+  for (const auto& worker : workers_) {
+    if (!worker->idle) continue;
+    worker->idle = false;
+    worker->alarm->ring();
+    return;
+  }
+  if (workers_.size() >= std::min(traits_.in_flight_max, kWorkersMax)) return;
+  workers_.push_back(std::make_unique<Worker>());
+  Worker* worker = workers_.back().get();
+  worker->alarm = s_.clock.make_alarm();
+  ++workers_running_;
+  s_.tasks.spawn(runner_.id(), work(worker));
+}
+
+async<> RouteLoop::work(Worker* worker) {
+  // Deregisters the worker, also on cancellation.
+  struct Leave {
+    RouteLoop& loop;
+    ~Leave() {
+      --loop.workers_running_;
+      loop.changed_->ring();
+    }
+  };
+  const Leave leave{*this};
+  while (true) {
+    if (!window_.has_next() && to_recover_.empty()) {
+      if (closing_) co_return;
+      worker->idle = true;
+      co_await worker->alarm->wait(milliseconds::max());
+      worker->idle = false;
+      continue;
+    }
+    co_await run_next();
+    co_await settle_pending();
+  }
+}
+
+async<> RouteLoop::run_next() {
+  if (!to_recover_.empty()) co_return co_await run_next_recovery();
+  Batch batch = window_.next();
+  if (window_.pipelined()) changed_->ring();  // more may be polled
+  take_out(batch, [this](Exchange& exchange) {
+    const bool back = gives_back(exchange);
+    if (back) finish(std::move(exchange), Outcome::released);
+    return back;
+  });
+  if (batch.empty()) co_return;
+  std::vector<RouteRunner::FailedSend> failed;
+  if (window_.pipelined()) {
+    co_await runner_.run_to_send(batch, failed);
+  } else {
+    co_await runner_.run_batch(batch);
+  }
+  if (finished_.empty()) finished_.reserve(batch.size());
+  for (Exchange& exchange : batch) finish(std::move(exchange), outcome_of(exchange));
+  for (RouteRunner::FailedSend& one : failed) {
+    to_recover_.push_back(std::move(one));
+    wake_worker();
+  }
+  if (window_.pipelined() && window_.has_next())
+    wake_worker();  // we may be busy with acknowledging
+}
+
+async<> RouteLoop::run_next_recovery() {
+  RouteRunner::FailedSend failed = std::move(to_recover_.front());
+  to_recover_.pop_front();
+  co_await runner_.recover(failed);
+  finish(std::move(failed.exchange), outcome_of(failed.exchange));
+}
+
+// True if an exchange that has not begun returns to its source: always if the source no longer
+// wants it, and during a stop unless a caller awaits the reply or the source is internal.
+bool RouteLoop::gives_back(const Exchange& exchange) const {
+  if (!consumer_->wants(exchange)) return true;
+  if (const auto hold = held_ ? attached<AckHold>(exchange) : nullptr; hold && hold->error())
+    return true;
+  return stopping_ && !traits_.internal && exchange.pattern == ExchangePattern::in_only;
+}
+
+void RouteLoop::finish(Exchange&& exchange, Outcome outcome) {
+  const Exchange& ended = finished_.emplace_back(std::move(exchange), outcome).exchange;
+  if (outcome == Outcome::done) return window_.done(ended);
+  for (Exchange& later : window_.undone(ended))
+    finished_.emplace_back(std::move(later), Outcome::released);
+}
+
+async<> RouteLoop::settle_pending() {
+  if (settling_) co_return;
+  settling_ = true;
+  while (!finished_.empty()) {
+    std::vector<Receipt> receipts = std::move(finished_);
+    finished_.clear();
+    co_await settle(std::move(receipts));
+  }
+  settling_ = false;
+}
+
+// Groups end at any time, also while the loop waits in a poll.
+async<> RouteLoop::settle_held() {
+  while (true) {
+    co_await held_->wait();
+    if (closing_) break;
+    held_->review(in_flight() == 0 && !stopping_);
+    if (!held_->has_ready()) continue;
+    settling_held_ = true;
+    co_await settle(std::vector<Receipt>());
+    settling_held_ = false;
+    changed_->ring();
+  }
+  --workers_running_;
+  changed_->ring();
+}
+
+// A closed source delivers its unsettled messages again, so their copies must leave the groups.
+async<> RouteLoop::return_held() {
+  co_await held_->withdraw(stopping_);
+  while (held_->size() > 0 || settling_held_) co_await changed_->wait(milliseconds::max());
+}
+
+async<bool> RouteLoop::settle(std::vector<Receipt> receipts) {
+  if (s_.transactions && s_.transactions->keeper) co_await s_.transactions->keeper->end(receipts);
+  const size_t count = receipts.size();
+  const bool done = std::ranges::all_of(
+      receipts, [](const Receipt& receipt) { return receipt.outcome == Outcome::done; });
+  if (traits_.internal && s_.stop.stopping()) fail_interrupted(receipts, runner_.id(), s_.log);
+  if (held_) co_await held_->swap(receipts);
+  RouteCounters& counters = runner_.counters();
+  for (const Receipt& receipt : receipts) {
+    switch (receipt.outcome) {
+      case Outcome::done: ++counters.completed; break;
+      case Outcome::failed: ++counters.failed; break;
+      case Outcome::released: ++counters.released; break;
+    }
+  }
+  Result<void> settled;
+  if (!receipts.empty()) settled = co_await consumer_->settle(std::move(receipts));
+  if (!settled)
+    s_.log.warn(runner_.id(),
+                "acknowledging to " + uri_ +
+                    " failed, the source will deliver again: " + settled.error().message());
+  window_.settled(count);
+  changed_->ring();
+  co_return done;
+}
+
+}  // namespace drom

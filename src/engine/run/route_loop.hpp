@@ -1,0 +1,106 @@
+// Drives one pull source: opens, polls, runs, settles, and reconnects. Exchanges run sequentially,
+// or in a pool of long-lived workers if the source allows more in flight. Keyed sources never run
+// two exchanges of one key at once. A route whose only send is its last step, to a producer that
+// pipelines, gets a window: one worker takes a whole poll, and failed exchanges are redelivered
+// singly while the others continue. Owned by the engine; event loop thread only.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "drom/spi/endpoint.hpp"
+#include "engine/run/held_messages.hpp"
+#include "engine/run/route_runner.hpp"
+#include "engine/run/share_limit.hpp"
+#include "machines/keyed_window.hpp"
+#include "rt/task_group.hpp"
+#include "spi/exchange_transactions.hpp"
+
+namespace drom {
+
+struct LoopServices {
+  Clock& clock;
+  Log& log;
+  Rng& rng;
+  TaskGroup& tasks;
+  StopSource& stop;
+  uint64_t& serial;                         // the engine's counter of exchanges
+  std::function<void(const Error&)> fatal;  // the source can never work: the engine must end
+  const TransactionTable* transactions = nullptr;
+  // Called once: the source has been opened, or a first failure to open it has been logged.
+  std::function<void()> source_known{};
+};
+
+class RouteLoop {
+ public:
+  RouteLoop(LoopServices services, RouteRunner& runner, std::unique_ptr<Consumer> consumer,
+            std::string uri, std::unique_ptr<HeldMessages> held = nullptr);
+
+  // Until stop() and everything in flight is settled; then the consumer is closed.
+  async<> run();
+  void stop();
+  bool done() const { return done_; }
+  bool internal() const { return consumer_->traits().internal; }
+  size_t in_flight() const { return window_.in_flight(); }
+  const std::string& route_id() const { return runner_.id(); }
+  // Whether the exchange, or the one that it is a copy of, came from a recent poll.
+  bool delivered(const Exchange& exchange) const;
+
+ private:
+  struct Serials {
+    uint64_t first, last;
+  };
+  struct Worker {
+    std::unique_ptr<Alarm> alarm;
+    bool idle = false;
+  };
+
+  async<> poll_until_stopped();
+  void note_success();
+  void note_failure(const std::string& what, const Error& error);
+  async<bool> open_consumer();
+  void source_known();
+  async<> backoff();
+  async<> run_in_turn(Batch batch);
+  async<> run_together(Batch batch);
+  bool sends_in_transactions() const;
+  bool shares_transactions() const;
+  async<> work(Worker* worker);
+  async<> run_next();
+  async<> run_next_recovery();
+  bool gives_back(const Exchange& exchange) const;
+  void finish(Exchange&& exchange, Outcome outcome);
+  async<bool> settle(std::vector<Receipt> receipts);  // true: all were done
+  async<> settle_pending();
+  async<> settle_held();
+  async<> return_held();
+  void wake_worker();
+  void prepare(Batch& batch);
+
+  LoopServices s_;
+  RouteRunner& runner_;
+  std::unique_ptr<Consumer> consumer_;
+  std::string uri_;
+  ConsumerTraits traits_;
+  bool stopping_ = false;
+  bool done_ = false;
+  int failures_ = 0;  // opens and polls in a row that failed
+  KeyedWindow<Exchange> window_;
+  ShareLimit share_;
+  std::unique_ptr<Alarm> changed_;  // something was settled
+  std::deque<Serials> polls_;
+  std::unique_ptr<HeldMessages> held_;  // null unless messages wait in groups
+  bool settling_held_ = false;
+
+  // Worker pool.
+  std::deque<RouteRunner::FailedSend> to_recover_;
+  std::vector<std::unique_ptr<Worker>> workers_;
+  std::vector<Receipt> finished_;
+  bool settling_ = false;
+  size_t workers_running_ = 0;
+  bool closing_ = false;
+};
+
+}  // namespace drom

@@ -1,0 +1,148 @@
+#include "engine/run/route_runner.hpp"
+
+#include <algorithm>
+
+#include "drom/rt/body_stream.hpp"
+#include "engine/around/on_completion.hpp"
+#include "rt/completions.hpp"
+#include "spi/call_id.hpp"
+#include "spi/unreadable.hpp"
+
+namespace drom {
+namespace {
+
+async<> handle_unreadable(ErrorPolicy& policy, Exchange& exchange, Scope& scope) {
+  Step none;  // without a copy from before, no step is repeated
+  co_await policy.handle(exchange, nullptr, none, scope);
+}
+
+}  // namespace
+
+void RouteRunner::set_body(std::unique_ptr<Pipeline> pipeline,
+                           std::unique_ptr<RoutePolicy> policy) {
+  pipeline_ = std::move(pipeline);
+  policy_ = std::move(policy);
+}
+
+bool RouteRunner::wants_original() const {
+  return (policy_ && policy_->wants_original()) ||
+         std::ranges::any_of(completions_, &OnCompletion::wants_original);
+}
+
+async<> RouteRunner::leave(Batch& batch, Scope& scope) {
+  for (Exchange& exchange : batch)
+    for (OnCompletion* const completion : completions_) co_await completion->leave(exchange, scope);
+}
+
+Scope RouteRunner::scope() {
+  return Scope{context_.clock(), context_.log(), context_.rng(), context_.env(), id_, {},
+               policy_.get()};
+}
+
+void RouteRunner::begin(Batch& batch) {
+  if (origins_)
+    for (Exchange& exchange : batch) {
+      // Several routes can get one message from a queue in memory.
+      if (exchange.from_route != &id_) enter_frame(exchange, scope(), id_);
+      origins_->begin(exchange, context_.env());
+    }
+  for (Exchange& exchange : batch) exchange.from_route = &id_;
+  // Clear redelivery headers that a step of the sending route has left.
+  for (Exchange& exchange : batch)
+    if (!exchange.message.headers.empty()) forget_redelivery(exchange);
+  if (keeps_original_)
+    for (Exchange& exchange : batch)
+      exchange.original = std::make_shared<const Message>(exchange.message);
+}
+
+void RouteRunner::report(const Exchange& exchange) const {
+  if (!exchange.failed() || exchange.error_exhausted) return;
+  const std::string where = exchange.error->where.empty() ? "its source" : exchange.error->where;
+  context_.log().warn(id_, "failed at " + where + " [" +
+                               std::string(to_string(exchange.error->kind)) +
+                               "]: " + exchange.error->message());
+}
+
+async<> RouteRunner::run_batch(Batch& batch) {
+  const SteadyTime began = now();
+  Scope inner = scope();
+  if (keeps_original_ && has_streams(batch)) co_await read_in(batch);
+  begin(batch);
+  for (Exchange& exchange : batch)
+    if (exchange.failed() && policy_ && attached<Unreadable>(exchange))
+      co_await handle_unreadable(*policy_, exchange, inner);
+  co_await pipeline_->run(batch, inner);
+  if (!completions_.empty()) co_await leave(batch, inner);
+  co_await Completions::run(batch);
+  counters_.took.add(now() - began, batch.size());
+  for (const Exchange& exchange : batch) report(exchange);
+}
+
+async<> RouteRunner::run_to_send(Batch& batch, std::vector<FailedSend>& failed) {
+  const SteadyTime began = now();
+  Scope inner = scope();
+  if (keeps_original_ && has_streams(batch)) co_await read_in(batch);
+  // An exchange that arrives failed is no failed send: a redelivery would send it without its body.
+  if (std::ranges::any_of(batch, &Exchange::failed)) co_return co_await run_batch(batch);
+  begin(batch);
+  Batch before;
+  co_await pipeline_->run_to_send(batch, before, inner);
+  const auto is_left = [](const Exchange& one) { return one.failed() && !one.error_exhausted; };
+  if (!policy_ || std::ranges::none_of(batch, is_left)) {
+    co_await Completions::run(batch);
+    counters_.took.add(now() - began, batch.size());
+    for (const Exchange& exchange : batch) report(exchange);
+    co_return;
+  }
+  Batch ended;
+  ended.reserve(batch.size());
+  for (size_t i = 0; i < batch.size(); ++i) {
+    if (!is_left(batch[i])) {
+      ended.push_back(std::move(batch[i]));
+      continue;
+    }
+    FailedSend& one = failed.emplace_back();
+    one.began = began;
+    one.exchange = std::move(batch[i]);
+    if (!before.empty()) one.before = std::move(before[i]);
+  }
+  batch = std::move(ended);
+  co_await Completions::run(batch);
+  counters_.took.add(now() - began, batch.size());
+}
+
+async<> RouteRunner::recover(FailedSend& failed) {
+  Scope inner = scope();
+  const Exchange* const before = failed.before ? &*failed.before : nullptr;
+  co_await policy_->handle(failed.exchange, before, pipeline_->steps().back(), inner);
+  co_await Completions::run(failed.exchange);
+  counters_.took.add(now() - failed.began, 1);
+  report(failed.exchange);
+}
+
+async<> RouteRunner::run(Exchange& exchange) {
+  const SteadyTime began = now();
+  ++counters_.received;
+  if (!exchange.from_route) exchange.from_route = &id_;
+  if (origins_) origins_->begin(exchange, context_.env());
+  Scope inner = scope();
+  // Inside a unit of work an error must reach the transacted step: redelivery and handlers act
+  // after the rollback, never inside the transaction.
+  if (exchange.unit) inner.errors = nullptr;
+  Batch batch;
+  batch.push_back(std::move(exchange));
+  if (keeps_original_ && !batch.front().original) {
+    if (has_streams(batch)) co_await read_in(batch);
+    batch.front().original = std::make_shared<const Message>(batch.front().message);
+  }
+  co_await pipeline_->run(batch, inner);
+  if (!completions_.empty()) co_await leave(batch, inner);
+  exchange = std::move(batch.front());
+  // Ends the calling route too, as happens outside a transaction.
+  if (exchange.unit && exchange.failed() && policy_ && policy_->deals_with(exchange, inner))
+    exchange.handled = true;
+  counters_.took.add(now() - began, 1);
+  ++(exchange.failed() ? counters_.failed : counters_.completed);
+}
+
+}  // namespace drom

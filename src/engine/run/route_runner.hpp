@@ -1,0 +1,74 @@
+// The compiled body of one route: its pipeline, its error policy and its counters. Used by the
+// route loop (pull sources) and by inline callers (direct). Event loop thread only.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "drom/spi/build_context.hpp"
+#include "drom/spi/endpoint.hpp"
+#include "engine/run/call_origins.hpp"
+#include "engine/run/error_policy.hpp"
+
+namespace drom {
+
+class OnCompletion;
+
+class RouteRunner final : public RouteEntry {
+ public:
+  RouteRunner(std::string id, BuildContext& context, RouteCounters& counters)
+      : id_(std::move(id)), context_(context), counters_(counters) {}
+
+  std::string_view route_id() const override { return id_; }
+  const std::string& id() const { return id_; }
+  RouteCounters& counters() { return counters_; }
+  // True if a polled batch can run as a whole: no step has side effects, or those that do request
+  // batches (transacted with `batch`).
+  bool batchwise() const { return completions_.empty() && pipeline_->takes_batches(); }
+
+  // True if further exchanges can begin while earlier ones wait at the last step.
+  bool pipelines() const { return completions_.empty() && pipeline_->pipelines(); }
+
+  // Runs the batch to its end, error handling included.
+  async<> run_batch(Batch& batch);
+  // An exchange that failed at the last step of a pipelining route.
+  struct FailedSend {
+    SteadyTime began{};
+    Exchange exchange;
+    std::optional<Exchange> before;  // its copy for a redelivery
+  };
+  // Runs the batch to its end. Exchanges that fail at the last step and have an error handler are
+  // moved to `failed`, for recover().
+  async<> run_to_send(Batch& batch, std::vector<FailedSend>& failed);
+  async<> recover(FailedSend& failed);
+  // An inline call: counted as received and completed here, since no loop does it.
+  async<> run(Exchange& exchange) override;
+
+  // Called once by the builder. `policy` is null for noErrorHandler.
+  void set_body(std::unique_ptr<Pipeline> pipeline, std::unique_ptr<RoutePolicy> policy);
+  void set_completions(std::vector<OnCompletion*> all) { completions_ = std::move(all); }
+  bool wants_original() const;
+  // An error handler of this or of a called route wants the message as the first route got it.
+  void keep_original() { keeps_original_ = true; }
+  void set_origins(std::unique_ptr<CallOrigins> origins) { origins_ = std::move(origins); }
+
+ private:
+  Scope scope();
+  SteadyTime now() const { return context_.clock().steady(); }
+  void begin(Batch& batch);
+  async<> leave(Batch& batch, Scope& scope);
+  void report(const Exchange& exchange) const;
+
+  std::string id_;
+  BuildContext& context_;
+  RouteCounters& counters_;
+  std::unique_ptr<Pipeline> pipeline_;
+  std::unique_ptr<RoutePolicy> policy_;
+  std::vector<OnCompletion*> completions_;
+  std::unique_ptr<CallOrigins> origins_;  // null: the route sends no ids
+  bool keeps_original_ = false;
+};
+
+}  // namespace drom

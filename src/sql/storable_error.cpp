@@ -1,0 +1,22 @@
+#include "sql/storable_error.hpp"
+
+#include <algorithm>
+
+#include "base/utf8.hpp"
+
+namespace drom::sql {
+
+std::string storable_error(std::string text) {
+  constexpr size_t kMax = 2000;
+  text.resize(std::min(text.size(), 2 * kMax));
+  std::erase(text, '\0');
+  for (size_t at = find_invalid_utf8(text); at != std::string::npos; at = find_invalid_utf8(text))
+    text[at] = '?';
+  if (text.size() <= kMax) return text;
+  size_t end = kMax;
+  while (end > 0 && is_utf8_tail(text[end])) --end;
+  text.resize(end);
+  return text;
+}
+
+}  // namespace drom::sql
