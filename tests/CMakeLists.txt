@@ -1,5 +1,5 @@
-# Tests that need more than one layer: the system tests, the fuzz targets, the repository checks and
-# the installed package. Unit tests sit beside their sources (cmake/DromLayer.cmake).
+# Tests that span subjects: the system tests, the fuzz targets, the repository checks and the installed
+# package. The tests of one subject lie with it in src/ (CONTRIBUTING.md).
 
 if(DROM_FUZZ)
   add_subdirectory(fuzz)
@@ -54,7 +54,8 @@ drom_python_test(run_tests_selftest tools/run_tests_test.py)
 drom_python_test(with_servers_selftest tests/support/with_servers_test.py)
 
 # Route tests as users write them, by the command that users have.
-add_test(NAME routes COMMAND drom_exe test ${CMAKE_CURRENT_SOURCE_DIR}/routes)
+file(GLOB_RECURSE text_tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*_test.yaml)
+add_test(NAME routes COMMAND drom_exe test ${CMAKE_CURRENT_SOURCE_DIR}/routes ${text_tests})
 set_tests_properties(routes PROPERTIES LABELS system)
 add_test(NAME print_jobs COMMAND drom_exe test ${PROJECT_SOURCE_DIR}/examples/print_jobs)
 set_tests_properties(print_jobs PROPERTIES LABELS system)
@@ -74,8 +75,14 @@ add_custom_command(OUTPUT pattern_examples.cpp DEPENDS docs/pattern_examples.py 
   COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/docs/pattern_examples.py pattern_examples.cpp)
 drom_gtest(patterns_test NAME unit.patterns LABEL unit SOURCES ${CMAKE_CURRENT_BINARY_DIR}/pattern_examples.cpp)
 
-# Operators, the machines that watch, and what operators rely on.
-drom_system_tests(${CMAKE_CURRENT_SOURCE_DIR}/system)
+# The tests that start the program. A plugin adds its own, if it is built.
+file(GLOB_RECURSE folders CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/src/*_test.py)
+list(FILTER folders EXCLUDE REGEX "^src/(connectors|formats|languages)/")
+list(TRANSFORM folders REPLACE "/[^/]+$" "")
+list(REMOVE_DUPLICATES folders)
+foreach(folder tests/system ${folders})
+  drom_system_tests(${PROJECT_SOURCE_DIR}/${folder})
+endforeach()
 
 if(TARGET drom-core AND TARGET drom-rabbitmq)
   drom_python_test(shared_connectors tests/install/shared_connectors_test.py $<TARGET_FILE:drom-core> $<TARGET_FILE:drom_exe>)

@@ -159,6 +159,23 @@ def check_text(path: str, text: str):
             yield number, "machine-path", f"{path_of_machine.group()} exists on one machine only"
 
 
+def check_test_place(path: str, files):
+    folder, _, file = path.rpartition("/")
+    name, is_test_file, ending = file.rpartition("_test.")
+    if not is_test_file or ending not in ("cpp", "py", "yaml"):
+        return
+    if path.startswith("src/") and ending == "cpp":
+        if "/test/" in path:
+            yield 1, "test-place", "the build does not find it here: a C++ test lies beside its source"
+    elif path.startswith("src/") and not folder.endswith("/test"):
+        yield 1, "test-place", "a test that needs the program lies in the test/ folder of its subject"
+    elif folder in ("tests/system", "tests/routes"):
+        subjects = (f"src/{name}/", f"src/connectors/{name}/", f"src/formats/{name}/", f"src/languages/{name}/",
+                    f"src/eip/steps/{name}.cpp")
+        if name not in ("formats", "languages", "connectors") and any(other.startswith(subjects) for other in files):
+            yield 1, "test-place", f"tests/ has only what spans subjects: move it to the test/ folder of {name}"
+
+
 def check_cycles(files):
     """Each include cycle once, at its first file."""
     graph = {path: [t for _, name in (m.groups() for m in INCLUDE.finditer(text) if m.group(1) == '"')
@@ -190,7 +207,7 @@ def lint(files):
     for path, text in sorted(files.items()):
         if path.startswith(("tests/fuzz/corpus/", "tests/golden/")) or path == "LICENSE":
             continue
-        found = []
+        found = list(check_test_place(path, files))
         if not path.startswith("tools/lint"):  # the rules themselves name what they forbid
             found += check_text(path, text)
         if path.endswith((".hpp", ".cpp")):

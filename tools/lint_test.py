@@ -98,6 +98,11 @@ BAD = [
      "  g([](int n) { return h([n]() -> async<> { co_await f(n); }); });\n"),
     ("await-twice", "src/eip/a.cpp",
      "auto l = []() -> async<> { g(co_await a(), co_await b()); };\n"),
+    ("test-place", "src/eip/a_test.py", "pass\n"),
+    ("test-place", "src/eip/a_test.yaml", "tests: []\n"),
+    ("test-place", "src/eip/test/a_test.cpp", "int f();\n"),
+    ("test-place", "tests/system/http_test.py", "pass\n"),
+    ("test-place", "tests/routes/engine_test.yaml", "tests: []\n"),
     ("pragma-once", "src/eip/a.hpp", "// No guard.\nint f();\n"),
     ("final-newline", "src/eip/a.cpp", "int f();"),
     ("long-file", "src/eip/a.cpp", "int f();\n" * 501),
@@ -110,6 +115,8 @@ BAD = [
 ]
 
 GOOD = [
+    ("src/eip/test/a_test.py", "pass\n"),
+    ("tests/routes/http_and_engine_test.yaml", "tests: []\n"),
     ("src/eip/a.cpp", '  spec.example = "http://host";  // "http:"\n'),
     ("src/net/http/wire/a.cpp", 'f("http://");\n'),
     ("src/rest/a.cpp", 'f("CamelHttpPath");\n'),

@@ -13,7 +13,7 @@ import unittest
 from service import Service, data_folder, free_port
 
 PROGRAM = ""
-EXAMPLE = os.path.join(os.path.dirname(__file__), "..", "..", "examples", "webhooks", "webhooks.yaml")
+EXAMPLE = os.path.join(os.path.dirname(__file__), "../../../../examples/webhooks/webhooks.yaml")
 SECRET = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw"
 JSON = {"Content-Type": "application/json"}
 

@@ -357,7 +357,7 @@ class Files(unittest.TestCase):
         return subprocess.run([PROGRAM, verb, path], cwd=path.parent, capture_output=True, text=True, check=False)
 
     def test_the_tests_of_groups_in_memory_pass_with_a_repository(self):
-        text = (pathlib.Path(__file__).parents[1] / "routes/aggregate_test.yaml").read_text()
+        text = (pathlib.Path(__file__).parents[2] / "eip/steps/test/aggregate_test.yaml").read_text()
         numbers = itertools.count()
         text = re.sub(r" *aggregationRepository: memory\n", "", text)
         text = re.sub(r"(\n +|, )aggregationStrategy", lambda m: f"{m[1]}aggregationRepository: r{next(numbers)}{m[0]}", text)
