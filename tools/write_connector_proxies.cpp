@@ -4,7 +4,6 @@
 #include <iomanip>
 
 #include "drom/spi/registry.hpp"
-#include "spi/bean_constructor.hpp"
 
 namespace drom {
 
@@ -12,17 +11,25 @@ std::map<std::string, void (*)(Registry&)> separate_connectors();  // written by
 
 namespace {
 
+void write_texts(std::ostream& out, const std::vector<std::string>& texts) {
+  for (const std::string& text : texts) out << std::quoted(text) << ", ";
+}
+
+// The entry has every field of `info`: the planner reads them without loading the connector.
 void write_component(std::ostream& out, const ComponentInfo& info) {
   const auto scheme = std::quoted(info.scheme);
   out << "    into.add(ComponentInfo{" << scheme << ", [] { return file.endpoint_spec(" << scheme
       << "); },\n      [](const Config& c, BuildContext& b) { return file.make_endpoint(" << scheme
       << ", c, b); },\n      {";
-  for (const std::string& alias : info.aliases) out << std::quoted(alias) << ", ";
+  write_texts(out, info.aliases);
   out << "}, " << info.path_is_code << ", {";
   for (const SteeringHeader& header : info.steering)
     out << "{" << std::quoted(header.prefix) << ", " << std::quoted(header.instead) << ", "
         << header.with_bridge << "}, ";
-  out << "}, " << info.calls_route << ", " << info.stands_in << "});\n";
+  out << "}, " << info.calls_route << ", " << info.stands_in << ", InProcess{"
+      << static_cast<int>(info.in_process) << "}, {";
+  write_texts(out, info.message_id_headers);
+  out << "}});\n";
 }
 
 void write_bean(std::ostream& out, const BeanInfo& info) {
@@ -30,20 +37,15 @@ void write_bean(std::ostream& out, const BeanInfo& info) {
   out << "    into.add(BeanInfo{" << type << ", [] { return file.bean_spec(" << type << "); },\n"
       << "      [](const std::string& n, const Config& c, BuildContext& b) { return file.make_bean("
       << type << ", n, c, b); },\n      {";
-  for (const std::string& alias : info.aliases) out << std::quoted(alias) << ", ";
+  write_texts(out, info.aliases);
+  out << "}, {";
+  write_texts(out, info.constructor);
   out << "}});\n";
-}
-
-void write_constructor(std::ostream& out, const std::string& type, const BeanConstructor& info) {
-  out << "    into.bind(" << std::quoted(type)
-      << ", std::make_shared<BeanConstructor>(BeanConstructor{{";
-  for (const std::string& option : info.options) out << std::quoted(option) << ", ";
-  out << "}}));\n";
 }
 
 bool write(std::ostream& out) {
   out << std::boolalpha << "#include \"app/shared_connector.hpp\"\n"
-      << "#include \"spi/bean_constructor.hpp\"\nnamespace drom {\n"
+      << "namespace drom {\n"
       << "void register_inner_plugins(Registry&);\n"
       << "void register_plugins(Registry& into) {\n  register_inner_plugins(into);\n";
   for (const auto& [name, fill] : separate_connectors()) {
@@ -56,8 +58,6 @@ bool write(std::ostream& out) {
     for (const std::string& scheme : own.component_names())
       write_component(out, *own.component(scheme));
     for (const std::string& type : own.bean_types()) write_bean(out, *own.bean_type(type));
-    for (const std::string& type : own.names<BeanConstructor>())
-      write_constructor(out, type, *own.find<BeanConstructor>(type));
     out << "  }\n";
   }
   return (out << "}\n}\n").flush().good();

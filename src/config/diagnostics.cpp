@@ -104,8 +104,14 @@ void Diagnostics::add(Diagnostic problem) {
   items_.push_back(std::move(problem));
 }
 
-void Diagnostics::error(std::string code, Location where, std::string what, std::string hint) {
-  add({Severity::error, std::move(code), std::move(where), std::move(what), std::move(hint)});
+void Diagnostics::error(std::string code, Location where, std::string what, std::string hint,
+                        LoadCause cause) {
+  add({Severity::error, std::move(code), std::move(where), std::move(what), std::move(hint), false,
+       cause});
+}
+
+void Diagnostics::error(std::string code, Location where, const Error& problem) {
+  error(std::move(code), std::move(where), problem.what, problem.hint, problem.cause);
 }
 
 void Diagnostics::warning(std::string code, Location where, std::string what, std::string hint) {

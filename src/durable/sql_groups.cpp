@@ -1,7 +1,6 @@
 #include "durable/sql_groups.hpp"
 
 #include "durable/sql_queue.hpp"
-#include "spi/bean_constructor.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/template_bean.hpp"
 
@@ -306,22 +305,19 @@ ConfigSpec manager_spec() {
 }  // namespace
 
 void register_sql_groups(Registry& registry) {
-  const auto add = [&](BeanInfo info, std::vector<std::string> arguments) {
-    registry.bind(info.type,
-                  std::make_shared<BeanConstructor>(BeanConstructor{std::move(arguments)}));
-    registry.add(std::move(info));
-  };
   BeanInfo repository{"drom.sqlAggregationRepository", repository_spec, make_repository, {}};
   for (const std::string kind : {"Jdbc", "Postgres", "ClusteredJdbc", "ClusteredPostgres"})
     repository.aliases.push_back("org.apache.camel.processor.aggregate.jdbc." + kind +
                                  "AggregationRepository");
-  add(std::move(repository), {"transactionManager", "repositoryName", "dataSource"});
-  add({"drom.transactionManager",
-       manager_spec,
-       [](const std::string&, const Config&, BuildContext&) { return Result<void>(); },
-       {"org.springframework.jdbc.datasource.DataSourceTransactionManager",
-        "org.springframework.jdbc.support.JdbcTransactionManager"}},
-      {"dataSource"});
+  repository.constructor = {"transactionManager", "repositoryName", "dataSource"};
+  registry.add(std::move(repository));
+  registry.add(
+      BeanInfo{"drom.transactionManager",
+               manager_spec,
+               [](const std::string&, const Config&, BuildContext&) { return Result<void>(); },
+               {"org.springframework.jdbc.datasource.DataSourceTransactionManager",
+                "org.springframework.jdbc.support.JdbcTransactionManager"},
+               {"dataSource"}});
 }
 
 }  // namespace drom::durable

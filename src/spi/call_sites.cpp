@@ -35,11 +35,6 @@ uint64_t header_key(std::string_view name) {
   return call_hash(0, lower);
 }
 
-const MessageIdHeaders* MessageIdHeaders::of(std::string_view uri, const Registry& registry) {
-  const ComponentInfo* const component = registry.component(uri.substr(0, uri.find(':')));
-  return component ? registry.find<MessageIdHeaders>(component->scheme) : nullptr;
-}
-
 CallSites::Uncertain::~Uncertain() {
   for (size_t i = begin_; i < sites_.next(); ++i)
     if (sites_.sends_[i].uncertain_end == 0) sites_.sends_[i].uncertain_end = sites_.next();

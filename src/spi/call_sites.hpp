@@ -15,17 +15,6 @@ uint64_t call_hash(uint64_t seed, std::string_view text);
 // 32 hex digits.
 std::string call_digest(std::string_view head, std::string_view tail = {});
 
-// The headers that name a message of a source, with the same values in each delivery.
-struct MessageIdHeaders {
-  std::vector<std::string> names;
-  // Null if the source `uri` has none.
-  static const MessageIdHeaders* of(std::string_view uri, const Registry& registry);
-  static void mark(Registry& registry, std::string scheme, std::vector<std::string> names) {
-    registry.bind(std::move(scheme),
-                  std::make_shared<MessageIdHeaders>(MessageIdHeaders{std::move(names)}));
-  }
-};
-
 class CallSites {
  public:
   // Hashes of endpoints (even) and of services (odd).

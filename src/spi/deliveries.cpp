@@ -45,8 +45,9 @@ bool Deliveries::only_rewrite(std::span<const StepSpec> steps, const Registry& r
 }
 
 void Deliveries::begin_route(const RouteSpec& spec, Endpoint* source, const Registry& registry) {
-  const bool stored = source && (interface_of<StoredSource>(*source) ||
-                                 MessageIdHeaders::of(source->uri(), registry));
+  const ComponentInfo* const component = source ? registry.component_of(source->uri()) : nullptr;
+  const bool stored = (component && !component->message_id_headers.empty()) ||
+                      (source && interface_of<StoredSource>(*source));
   routes_.push_back({source ? source->source() : "", stored, only_rewrite(spec.steps, registry)});
 }
 

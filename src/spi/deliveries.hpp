@@ -20,7 +20,7 @@ struct Delivering {
 void mark_delivery(Exchange& exchange, const Scope& scope, Delivering what = {true, true});
 Delivering delivery_of(const Exchange& exchange, const Scope& scope);
 
-// A second base of an Endpoint that reads a table. Sources with MessageIdHeaders count too.
+// A second base of an Endpoint that reads a table. Sources with message_id_headers count too.
 class StoredSource {
  public:
   virtual ~StoredSource() = default;

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "spi/in_process.hpp"
 #include "spi/wrapper.hpp"
 
 namespace drom {
@@ -21,8 +20,8 @@ void RouteOrigins::add(BuildContext& context, Endpoint& source, bool has_own_id)
     return;
   }
   route.name = source.uri();
-  const std::string scheme = route.name.substr(0, route.name.find(':'));
-  if (!route.sends->channel.empty() || context.registry().find<InProcess>(scheme))
+  const ComponentInfo* const component = context.registry().component_of(route.name);
+  if (!route.sends->channel.empty() || (component && component->in_process != InProcess::no))
     route.channel = source.source();
 }
 

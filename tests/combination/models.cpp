@@ -6,7 +6,6 @@
 #include "drom/spi/build_context.hpp"
 #include "machines/verdict.hpp"
 #include "spi/call_id.hpp"
-#include "spi/call_sites.hpp"
 #include "spi/remote_call.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -264,8 +263,9 @@ Result<std::unique_ptr<Endpoint>> make_model(const Config& config, BuildContext&
 
 void register_models(Registry& registry, Link& link) {
   registry.bind("link", std::shared_ptr<Link>(std::shared_ptr<void>(), &link));
-  MessageIdHeaders::mark(registry, "model", {kIdHeader});
-  registry.add(ComponentInfo{"model", model_spec, make_model});
+  ComponentInfo info{"model", model_spec, make_model};
+  info.message_id_headers = {kIdHeader};
+  registry.add(std::move(info));
   registry.bind_processor("nothing", [](Exchange&) {});
 }
 

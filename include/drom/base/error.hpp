@@ -38,6 +38,14 @@ enum class Blame : uint8_t {
   nobody,   // the destination is full or missing; does not count, other messages continue
 };
 
+// Why a part of a route file cannot be loaded. `--stub '*'` and `drom validate --summary` read it.
+enum class LoadCause : uint8_t {
+  mistake,      // the file needs a correction
+  absent,       // something outside the route files is missing; a stand-in can replace it
+  unsupported,  // a feature that this program does not have
+  replaceable,  // unsupported, and a stand-in can replace it
+};
+
 struct Error {
   ErrorKind kind = ErrorKind::bug;
   std::string what;   // what happened, one sentence, no secrets
@@ -48,6 +56,7 @@ struct Error {
   bool thrown = false;  // raised by a route step; does not indicate who is at fault
   Blame blame = Blame::unclear;
   uint16_t status = 0;  // of the reply that caused the error: ${exception.statusCode}; 0: none
+  LoadCause cause = LoadCause::mistake;  // only read at load time
 
   Error() = default;
   Error(ErrorKind k, std::string text, std::string fix = {})

@@ -9,6 +9,8 @@
 #include <string_view>
 #include <vector>
 
+#include "drom/base/error.hpp"
+
 namespace drom {
 
 struct Location {
@@ -27,11 +29,16 @@ struct Diagnostic {
   std::string what;     // "unknown option 'topc' for kafka"
   std::string hint;     // "did you mean 'topic'?"; may be empty
   bool secret = false;  // the source line holds a secret and is not shown
+  LoadCause cause = LoadCause::mistake;
+  std::string excused = {};  // in the warning about a stand-in: `what` of the error it replaces
 };
 
 class Diagnostics {
  public:
-  void error(std::string code, Location where, std::string what, std::string hint = {});
+  void error(std::string code, Location where, std::string what, std::string hint = {},
+             LoadCause cause = LoadCause::mistake);
+  // Takes the text, the hint and the cause of `problem`.
+  void error(std::string code, Location where, const Error& problem);
   void warning(std::string code, Location where, std::string what, std::string hint = {});
   // Secrets in `what` and `hint` are masked.
   void add(Diagnostic problem);

@@ -63,6 +63,7 @@ struct ExpressionError {
   std::string hint;
   size_t offset = 0;
   std::string option = {};  // set if the error is in this option, not in the text
+  LoadCause cause = LoadCause::mistake;
 };
 
 // Language options as written: {"resultType", "int"}.

@@ -32,6 +32,14 @@ struct SteeringHeader {
   bool with_bridge = false;  // only a warning: an endpoint with bridgeEndpoint obeys the header
 };
 
+// Whether the sends of a component stay inside the process. Message data may name such an endpoint,
+// but not its options.
+enum class InProcess : uint8_t {
+  no,
+  yes,
+  drops_options,  // options from message data are dropped, not refused: none affects routing
+};
+
 struct ComponentInfo {
   std::string scheme;
   ConfigSpec (*spec)() = nullptr;
@@ -43,6 +51,11 @@ struct ComponentInfo {
   std::vector<SteeringHeader> steering = {};
   bool calls_route = false;  // a send runs the route that starts at the same URI, in the same unit
   bool stands_in = false;    // replaces the components that --stub names
+  InProcess in_process = InProcess::no;
+  // The headers that identify a message of a source, with the same values in each delivery.
+  std::vector<std::string> message_id_headers = {};
+
+  bool stays_in_process() const { return calls_route || stands_in || in_process != InProcess::no; }
 };
 
 struct StepTraits {
@@ -82,6 +95,8 @@ struct BeanInfo {
   Result<void> (*make)(const std::string& name, const Config& config,
                        BuildContext& context) = nullptr;
   std::vector<std::string> aliases;  // equivalent Java class names
+  // The options that the arguments of the Java constructor stand for, in order.
+  std::vector<std::string> constructor = {};
 };
 
 class Registry {
@@ -94,6 +109,9 @@ class Registry {
   void add_language(LanguageInfo info);
   void add_expander(ExpanderInfo info);
   const ComponentInfo* component(std::string_view scheme) const;
+  const ComponentInfo* component_of(std::string_view uri) const {
+    return component(uri.substr(0, uri.find(':')));
+  }
   const StepInfo* step(std::string_view name) const;
   const BeanInfo* bean_type(std::string_view type) const;
   const FormatInfo* format(std::string_view name) const;

@@ -1,6 +1,4 @@
 #include "connectors/amqp/options.hpp"
-#include "spi/bean_constructor.hpp"
-#include "spi/call_sites.hpp"
 #include "spi/route_origins.hpp"
 #include "spi/steering.hpp"
 #include "spi/step_support.hpp"
@@ -89,8 +87,6 @@ std::unique_ptr<Endpoint> make_endpoint(EndpointOptions options, BuildContext& c
 }  // namespace jms
 
 void register_amqp_connector(Registry& registry) {
-  MessageIdHeaders::mark(registry, "amqp", {"JMSMessageID"});
-  MessageIdHeaders::mark(registry, "ibmmq", {"JMSMessageID"});
   registry.add(jms::ibmmq_component());
   registry.add(BeanInfo{"drom.amqp",
                         jms::factory_spec,
@@ -99,8 +95,8 @@ void register_amqp_connector(Registry& registry) {
                          "org.apache.activemq.artemis.jms.client.ActiveMQConnectionFactory",
                          "org.apache.activemq.artemis.jms.client.ActiveMQJMSConnectionFactory",
                          "org.apache.activemq.ActiveMQConnectionFactory",
-                         "org.apache.activemq.spring.ActiveMQConnectionFactory"}});
-  registry.bind("drom.amqp", std::make_shared<BeanConstructor>(BeanConstructor{{"brokerUrl"}}));
+                         "org.apache.activemq.spring.ActiveMQConnectionFactory"},
+                        {"brokerUrl"}});
   registry.add(BeanInfo{"org.messaginghub.pooled.jms.JmsPoolConnectionFactory",
                         jms::pool_spec,
                         jms::make_pool,
@@ -110,7 +106,8 @@ void register_amqp_connector(Registry& registry) {
   registry.add(ComponentInfo{.scheme = "amqp",
                              .spec = jms::endpoint_spec,
                              .make = jms::make_amqp,
-                             .aliases = {"jms", "activemq", "activemq6", "sjms", "sjms2"}});
+                             .aliases = {"jms", "activemq", "activemq6", "sjms", "sjms2"},
+                             .message_id_headers = {"JMSMessageID"}});
 }
 
 }  // namespace drom

@@ -132,6 +132,11 @@ Result<std::unique_ptr<Endpoint>> make_ibmmq(const Config& config, BuildContext&
 
 }  // namespace
 
-ComponentInfo ibmmq_component() { return {"ibmmq", ibmmq_spec, make_ibmmq}; }
+ComponentInfo ibmmq_component() {
+  return {.scheme = "ibmmq",
+          .spec = ibmmq_spec,
+          .make = make_ibmmq,
+          .message_id_headers = {"JMSMessageID"}};
+}
 
 }  // namespace drom::jms

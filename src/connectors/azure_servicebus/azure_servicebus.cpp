@@ -1,7 +1,6 @@
 // The component azure-servicebus: its options and its endpoint.
 #include "connectors/azure_servicebus/options.hpp"
 #include "net/stream/tls.hpp"
-#include "spi/call_sites.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/route_origins.hpp"
 #include "spi/steering.hpp"
@@ -267,10 +266,9 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
 }  // namespace servicebus
 
 void register_azure_servicebus_connector(Registry& registry) {
-  MessageIdHeaders::mark(registry, servicebus::kScheme,
-                         {"amqp.servicebus.messageId", "amqp.servicebus.sequenceNumber"});
-  registry.add(
-      ComponentInfo{servicebus::kScheme, servicebus::endpoint_spec, servicebus::make_endpoint});
+  ComponentInfo info{servicebus::kScheme, servicebus::endpoint_spec, servicebus::make_endpoint};
+  info.message_id_headers = {"amqp.servicebus.messageId", "amqp.servicebus.sequenceNumber"};
+  registry.add(std::move(info));
 }
 
 }  // namespace drom

@@ -4,7 +4,6 @@
 #include "connectors/file/lanes.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
-#include "spi/call_sites.hpp"
 #include "spi/on_demand.hpp"
 #include "spi/streaming.hpp"
 
@@ -80,12 +79,12 @@ Result<std::unique_ptr<Endpoint>> make_file(const Config& config, BuildContext& 
 }  // namespace
 
 void register_file_connector(Registry& registry) {
-  MessageIdHeaders::mark(registry, "file", {"CamelFileNameConsumed", "CamelFileLastModified"});
   registry.add(file::claim_store_bean());
   ComponentInfo info;
   info.scheme = "file";
   info.spec = file::file_spec;
   info.make = make_file;
+  info.message_id_headers = {"CamelFileNameConsumed", "CamelFileLastModified"};
   registry.add(std::move(info));
 }
 

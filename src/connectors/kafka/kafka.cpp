@@ -4,7 +4,6 @@
 #include "connectors/kafka/kafka_serde.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
-#include "spi/call_sites.hpp"
 #include "spi/route_origins.hpp"
 #include "spi/step_support.hpp"
 #include "spi/unit_routes.hpp"
@@ -159,12 +158,11 @@ Result<void> make_header_deserializer(const std::string& name, const Config&,
 }  // namespace kafka
 
 void register_kafka_connector(Registry& registry) {
-  MessageIdHeaders::mark(registry, "kafka",
-                         {"kafka.topic", "kafka.partition", "kafka.offset", "kafka.timestamp"});
   constexpr const char* kTopic = "choose the topic at the step: `toD: kafka:${header.topic}`";
   constexpr const char* kPartition = "write partitionKey at the endpoint";
   constexpr const char* kTime = "leave it out: a record has the time at which it is sent";
   ComponentInfo info{"kafka", kafka::endpoint_spec, kafka::make_kafka};
+  info.message_id_headers = {"kafka.topic", "kafka.partition", "kafka.offset", "kafka.timestamp"};
   info.steering = {
       {"kafka.OVERRIDE_TOPIC", kTopic},    {"CamelKafkaOverrideTopic", kTopic},
       {"kafka.PARTITION_KEY", kPartition}, {"CamelKafkaPartitionKey", kPartition},

@@ -5,7 +5,6 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "spi/endpoint_support.hpp"
-#include "spi/in_process.hpp"
 
 namespace drom {
 namespace {
@@ -212,11 +211,11 @@ Result<std::unique_ptr<Endpoint>> make_log(const Config& config, BuildContext& c
 }  // namespace
 
 void register_log_connector(Registry& registry) {
-  InProcess::mark(registry, "log");
   ComponentInfo info;
   info.scheme = "log";
   info.spec = log_spec;
   info.make = make_log;
+  info.in_process = InProcess::yes;
   registry.add(std::move(info));
 }
 

@@ -1,6 +1,5 @@
 #include "connectors/mock/mock.hpp"
 #include "drom/spi/build_context.hpp"
-#include "spi/in_process.hpp"
 
 namespace drom {
 namespace {
@@ -101,11 +100,11 @@ Result<std::unique_ptr<Endpoint>> make_mock(const Config& config, BuildContext& 
 
 void register_mock_connector(Registry& registry) {
   registry.bind<Mocks>("mocks", std::make_shared<Mocks>());
-  InProcess::mark(registry, "mock", InProcess::Options::dropped);
   ComponentInfo info;
   info.scheme = "mock";
   info.spec = mock_spec;
   info.make = make_mock;
+  info.in_process = InProcess::drops_options;
   registry.add(std::move(info));
 }
 

@@ -2,7 +2,6 @@
 
 #include "connectors/rabbitmq/ends.hpp"
 #include "drom/spi/build_context.hpp"
-#include "spi/call_sites.hpp"
 #include "spi/route_origins.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -50,12 +49,12 @@ Result<std::unique_ptr<Endpoint>> make_rabbitmq(const Config& config, BuildConte
 }  // namespace
 
 void register_rabbitmq_connector(Registry& registry) {
-  MessageIdHeaders::mark(registry, "rabbitmq", {"rabbitmq.messageId"});
   registry.add(rabbitmq::broker_bean());
   ComponentInfo info;
   info.scheme = "rabbitmq";
   info.spec = rabbitmq::endpoint_spec;
   info.make = make_rabbitmq;
+  info.message_id_headers = {"rabbitmq.messageId"};
   info.aliases = {"spring-rabbitmq"};
   constexpr const char* kInstead =
       "write routingKey, messageId, priority and so on at the endpoint; choose the exchange at the "

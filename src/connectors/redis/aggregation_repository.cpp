@@ -8,7 +8,6 @@
 #include "connectors/redis/group_scripts.hpp"
 #include "durable/group_store.hpp"
 #include "rt/virtual_time.hpp"
-#include "spi/bean_constructor.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/template_bean.hpp"
 
@@ -307,13 +306,12 @@ Result<void> make_repository(const std::string& bean, const Config& config, Buil
 }  // namespace
 
 void register_aggregation_repository(Registry& registry) {
-  registry.add(BeanInfo{
-      kType,
-      repository_spec,
-      make_repository,
-      {"org.apache.camel.component.redis.processor.aggregate.RedisAggregationRepository"}});
-  registry.bind(kType, std::make_shared<BeanConstructor>(
-                           BeanConstructor{{"mapName", "endpoint", "optimistic"}}));
+  registry.add(
+      BeanInfo{kType,
+               repository_spec,
+               make_repository,
+               {"org.apache.camel.component.redis.processor.aggregate.RedisAggregationRepository"},
+               {"mapName", "endpoint", "optimistic"}});
 }
 
 }  // namespace drom::redis

@@ -5,7 +5,6 @@
 #include "connectors/redis/client.hpp"
 #include "connectors/redis/endpoint.hpp"
 #include "drom/rt/unit_of_work.hpp"
-#include "spi/bean_constructor.hpp"
 #include "spi/step_support.hpp"
 #include "spi/stored_keys.hpp"
 #include "spi/template_bean.hpp"
@@ -245,9 +244,8 @@ void register_idempotent_repository(Registry& registry) {
   for (const char* const kind : {"SpringRedis", "SpringRedisString", "Redis", "RedisString"})
     info.aliases.push_back(std::string("org.apache.camel.component.redis.processor.idempotent.") +
                            kind + "IdempotentRepository");
+  info.constructor = {"redisTemplate", "repositoryName"};
   registry.add(std::move(info));
-  registry.bind(kType, std::make_shared<BeanConstructor>(
-                           BeanConstructor{{"redisTemplate", "repositoryName"}}));
 }
 
 }  // namespace drom::redis

@@ -2,7 +2,6 @@
 
 #include "connectors/redis/endpoint.hpp"
 #include "connectors/redis/message.hpp"
-#include "spi/call_sites.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/route_origins.hpp"
 #include "spi/with_call_ids.hpp"
@@ -196,9 +195,9 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
 namespace drom {
 
 void register_redis_connector(Registry& registry) {
-  MessageIdHeaders::mark(registry, "redis", {"redis.id"});
-  registry.add(
-      ComponentInfo{"redis", redis::endpoint_spec, redis::make_endpoint, {"spring-redis"}});
+  ComponentInfo info{"redis", redis::endpoint_spec, redis::make_endpoint, {"spring-redis"}};
+  info.message_id_headers = {"redis.id"};
+  registry.add(std::move(info));
   redis::register_server_beans(registry);
   redis::register_aggregation_repository(registry);
   redis::register_idempotent_repository(registry);

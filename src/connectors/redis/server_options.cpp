@@ -6,7 +6,6 @@
 #include "base/to_number.hpp"
 #include "connectors/redis/protocol.hpp"
 #include "net/stream/tls.hpp"
-#include "spi/bean_constructor.hpp"
 #include "spi/endpoint_support.hpp"
 
 namespace drom::redis {
@@ -317,8 +316,7 @@ Result<Access> read_access(const Config& config, BuildContext& context) {
 void register_server_beans(Registry& registry) {
   const auto add = [&](BeanInfo info, std::vector<std::string> arguments) {
     for (std::string& alias : info.aliases) alias.insert(0, kSpring);
-    registry.bind(info.type,
-                  std::make_shared<BeanConstructor>(BeanConstructor{std::move(arguments)}));
+    info.constructor = std::move(arguments);
     registry.add(std::move(info));
   };
   add({"drom.redis",

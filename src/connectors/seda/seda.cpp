@@ -5,7 +5,6 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "spi/endpoint_support.hpp"
-#include "spi/in_process.hpp"
 #include "spi/on_demand.hpp"
 
 namespace drom {
@@ -217,11 +216,11 @@ Result<std::unique_ptr<Endpoint>> make_vm(const Config& config, BuildContext& co
 }  // namespace
 
 void register_seda_connector(Registry& registry) {
-  InProcess::mark(registry, "seda");
   ComponentInfo info;
   info.scheme = "seda";
   info.spec = seda_spec;
   info.make = make_seda;
+  info.in_process = InProcess::yes;
   registry.add(std::move(info));
   registry.add(ComponentInfo{.scheme = "vm", .spec = vm_spec, .make = make_vm});
 }

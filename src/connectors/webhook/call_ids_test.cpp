@@ -193,7 +193,9 @@ TEST_F(CallIds, AGroupInMemoryIsNamedAfterItsMembers) {
 }
 
 TEST_F(CallIds, AMessageOfABrokerIsNamedByItsIdAndBody) {
-  MessageIdHeaders::mark(engine.registry(), "direct", {"offset"});
+  ComponentInfo direct = *engine.registry().component("direct");
+  direct.message_id_headers = {"offset"};
+  engine.registry().add(std::move(direct));
   route("direct:a", to(hook()));
   route("direct:b", to(hook()));
   start();

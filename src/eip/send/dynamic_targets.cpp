@@ -7,7 +7,6 @@
 #include "eip/send/written_targets.hpp"
 #include "observe/counters.hpp"
 #include "observe/timed_producer.hpp"
-#include "spi/in_process.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -82,8 +81,7 @@ bool DynamicTargets::add_source(std::string_view text, const Location& where,
 
 bool DynamicTargets::is_harmless(std::string_view uri) const {
   const ComponentInfo* const component = registry_.component(scheme_of(uri));
-  return component && InProcess::holds(registry_, *component) &&
-         uri.find('?') == std::string_view::npos;
+  return component && component->stays_in_process() && uri.find('?') == std::string_view::npos;
 }
 
 Result<void> DynamicTargets::add_uri(std::string_view uri, const Exchange& exchange,
@@ -98,12 +96,13 @@ Result<void> DynamicTargets::add_uri(std::string_view uri, const Exchange& excha
     out.push_back({std::string(uri), written ? UriAuthor::program : UriAuthor::message});
     return {};
   }
-  const InProcess* const local = registry_.find<InProcess>(scheme);
-  if (local && local->options == InProcess::Options::dropped) {
+  const ComponentInfo* const component = registry_.component(scheme);
+  if (component && component->scheme == scheme &&
+      component->in_process == InProcess::drops_options) {
     out.push_back({std::string(uri.substr(0, uri.find('?'))), UriAuthor::message});
     return {};
   }
-  if (registry_.component(scheme))
+  if (component)
     return Error(ErrorKind::rejected,
                  "message data names an endpoint or options of '" + scheme + "'",
                  "write the URI in the route, or list the scheme in allowedSchemes");

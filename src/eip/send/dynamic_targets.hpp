@@ -2,7 +2,7 @@
 // A URI is accepted if one of these holds:
 // - The step's expression spells it out. Values in `SCHEME:...${...}` are escaped as in toD.
 // - A step has put it into this exchange as a constant.
-// - It stays inside the process (spi/in_process.hpp) and has no options.
+// - It stays inside the process (ComponentInfo::in_process) and has no options.
 // - Its scheme is listed in `allowedSchemes`.
 #pragma once
 

@@ -9,7 +9,6 @@
 #include "spi/call_id.hpp"
 #include "spi/caller.hpp"
 #include "spi/final_unit.hpp"
-#include "spi/in_process.hpp"
 #include "spi/intercepted_producer.hpp"
 #include "spi/kept_form.hpp"
 #include "spi/send_targets.hpp"
@@ -126,8 +125,8 @@ void note_written_send(Producer& producer, const Location& where, SendOptions& o
 void note_computed_send(const std::string& uri, const std::vector<OptionText>& parameters,
                         const Location& where, SendOptions& options, BuildContext& context) {
   const Registry& registry = context.registry();
-  const ComponentInfo* const component = registry.component(uri.substr(0, uri.find(':')));
-  if (!component || InProcess::holds(registry, *component))
+  const ComponentInfo* const component = registry.component_of(uri);
+  if (!component || component->stays_in_process())
     InboxChecks::of(context).add_dynamic_send("", context);
   if (!options.variable_receive.empty()) return;
   std::string query = uri.substr(std::min(uri.find('?'), uri.size()));

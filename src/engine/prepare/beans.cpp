@@ -9,7 +9,6 @@
 #include "engine/prepare/java_classes.hpp"
 #include "engine/prepare/walk.hpp"
 #include "engine/stand_ins.hpp"
-#include "spi/bean_constructor.hpp"
 #include "spi/named_format.hpp"
 
 namespace drom {
@@ -137,14 +136,13 @@ class BeanMaker {
   void make(BeanSpec bean, const BeanInfo& info) {
     Diagnostics& problems = context_.diagnostics();
     const size_t before = problems.items().size();
-    const auto* const constructor = registry_.find<BeanConstructor>(info.type);
     for (OptionText& argument : bean.constructors) {
       const auto position = static_cast<size_t>(parse_integer(argument.name).value_or(-1));
-      if (!constructor || position >= constructor->options.size())
+      if (position >= info.constructor.size())
         return problems.error("E0409", argument.where,
                               info.type + " takes no constructor argument " + argument.name,
                               "write it under `properties`; see `drom doc " + info.type + "`");
-      argument.name = constructor->options[position];
+      argument.name = info.constructor[position];
       bean.properties.push_back(argument);
     }
     const ConfigSpec spec = info.spec();

@@ -17,8 +17,9 @@ std::unique_ptr<CallOrigins> CallOrigins::of_route(const std::string& id, const 
   // Two routes that read one message make different calls.
   out->reader_ = id + '\n' + uri;
   out->names_.push_back({std::string(kEventId)});
-  if (const MessageIdHeaders* const headers = MessageIdHeaders::of(uri, context.registry()))
-    out->names_.insert(out->names_.begin(), headers->names);
+  const ComponentInfo* const component = context.registry().component_of(uri);
+  if (component && !component->message_id_headers.empty())
+    out->names_.insert(out->names_.begin(), component->message_id_headers);
   return out;
 }
 

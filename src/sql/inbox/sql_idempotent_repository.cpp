@@ -5,7 +5,6 @@
 
 #include "drom/rt/unit_of_work.hpp"
 #include "drom/spi/build_context.hpp"
-#include "spi/bean_constructor.hpp"
 #include "spi/stored_keys.hpp"
 #include "sql/data_source.hpp"
 #include "sql/dialect/syntax.hpp"
@@ -310,8 +309,7 @@ void register_sql_idempotent(Registry& registry) {
       "org.apache.camel.processor.idempotent.jdbc.JdbcMessageIdRepository",
       "org.apache.camel.processor.idempotent.jdbc.JdbcCachedMessageIdRepository",
       "org.apache.camel.processor.idempotent.jdbc.JdbcOrphanLockAwareIdempotentRepository"};
-  registry.bind(info.type, std::make_shared<BeanConstructor>(
-                               BeanConstructor{{"dataSource", "processorName"}}));
+  info.constructor = {"dataSource", "processorName"};
   registry.add(std::move(info));
 }
 
