@@ -63,6 +63,18 @@ struct StepTraits {
   bool takes_rest = false;    // written without `steps`, it takes all steps that follow
   bool takes_format = false;  // its clauses are the data formats
   bool opens_unit = false;    // its children run in a unit of work
+
+  bool only_sends = false;      // it sends the message to its option `uri` and does nothing else
+  bool computes_uri = false;    // ${...} in its `uri` and parameters is evaluated for each message
+  bool lists_targets = false;   // its expression names the endpoints that it sends to
+  bool calls_template = false;  // the route template `name` replaces it before the build
+  bool transparent = false;     // interceptors see only its children
+
+  std::string_view delimiter_option = {};  // the option that separates listed targets
+  // True if, as written, it reads a streamed body piece by piece.
+  bool (*streams)(const StepSpec& spec) = nullptr;
+  // True if, as written directly in a route, it takes the steps that follow in addition to its own.
+  bool (*takes_rest_of_route)(const StepSpec& spec) = nullptr;
 };
 
 struct StepInfo {
