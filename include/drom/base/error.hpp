@@ -38,7 +38,8 @@ enum class Blame : uint8_t {
   nobody,   // the destination is full or missing; does not count, other messages continue
 };
 
-// Why a part of a route file cannot be loaded. `--stub '*'` and `drom validate --summary` read it.
+// Why a part of a route file cannot be loaded. `--stub '*'` and the summary of `drom validate`
+// read it.
 enum class LoadCause : uint8_t {
   mistake,      // the file needs a correction
   absent,       // something outside the route files is missing; a stand-in can replace it
@@ -59,8 +60,8 @@ struct Error {
   LoadCause cause = LoadCause::mistake;  // only read at load time
 
   Error() = default;
-  Error(ErrorKind k, std::string text, std::string fix = {})
-      : kind(k), what(std::move(text)), hint(std::move(fix)) {}
+  Error(ErrorKind k, std::string text, std::string fix = {}, LoadCause why = LoadCause::mistake)
+      : kind(k), what(std::move(text)), hint(std::move(fix)), cause(why) {}
 
   bool retryable() const {
     return kind == ErrorKind::transient || kind == ErrorKind::timeout ||
