@@ -26,6 +26,10 @@ BucketOwner::Options paced(BucketOwner::Options options, const sql::Database& da
   return options;
 }
 
+milliseconds until_renewal(const BucketLease& lease, const Clock& clock) {
+  return std::chrono::ceil<milliseconds>(lease.due() - clock.steady());
+}
+
 }  // namespace
 
 // FNV-1a. Its high bits are folded in, because the low ones select the bucket.
@@ -75,7 +79,11 @@ BucketOwner::BucketOwner(sql::Database& database, const Shard& shard, Options op
       table_(database, options_.resource, id_),
       lease_(options_.lease),
       news_(shard.clock.make_alarm()),
-      renewal_(shard.clock.make_alarm()),
+      renewal_(shard.clock, shard.log,
+               {.round = [this] { return renewal_round(); },
+                .retry = std::min(kRetry, options_.lease / 6),
+                .category = options_.resource,
+                .failure = "due work waits: "}),
       tasks_(shard.io, shard.clock, shard.log) {}
 
 async<Result<void>> BucketOwner::open() {
@@ -88,22 +96,17 @@ async<Result<void>> BucketOwner::open() {
   Result<void> renewed = co_await renew();
   if (!renewed) co_return renewed;
   open_ = true;
-  stopping_ = false;
-  tasks_.spawn(resource(), keep_renewing());
+  tasks_.spawn(resource(), leave_after(renewal_.run(until_renewal(lease_, shard_.clock))));
   tasks_.spawn(resource(), listen());
   co_return renewed;
 }
 
 async<> BucketOwner::close() {
-  stop();
+  wake();
   if (!std::exchange(open_, false)) co_return;
-  renewal_->ring();
+  renewal_.stop();
   announce(database_, resource());
-  const bool ended = co_await tasks_.wait(kCloseLimit);
-  if (!ended) {
-    tasks_.cancel();
-    co_await tasks_.wait(kCloseLimit);
-  }
+  co_await tasks_.stop(kCloseLimit, kCloseLimit);
   lease_.clear();
   if (lock_) lock_->release();
 }
@@ -141,17 +144,14 @@ async<Result<void>> BucketOwner::renew() {
   co_return Result<void>();
 }
 
-async<> BucketOwner::keep_renewing() {
-  while (open_) {
-    const auto left = std::chrono::ceil<milliseconds>(lease_.due() - shard_.clock.steady());
-    if (left.count() > 0) {
-      co_await renewal_->wait(left);
-      continue;
-    }
-    const Result<void> renewed = co_await renew();
-    report(lease_error_, renewed ? nullptr : &renewed.error());
-    if (!renewed) lease_.retry_at(shard_.clock.steady() + std::min(kRetry, options_.lease / 6));
-  }
+async<Result<milliseconds>> BucketOwner::renewal_round() {
+  const Result<void> renewed = co_await renew();
+  if (!renewed) co_return renewed.error();
+  co_return until_renewal(lease_, shard_.clock);
+}
+
+async<> BucketOwner::leave_after(async<> renewals) {
+  co_await std::move(renewals);
   // After a failure the leases expire by themselves.
   [[maybe_unused]] const Result<void> left = co_await table_.leave();
 }
@@ -162,27 +162,6 @@ async<> BucketOwner::listen() {
     co_await database_.wait(channel, options_.poll);
     wake();
   }
-}
-
-async<> BucketOwner::run(Round round) {
-  while (!stopping_) {
-    Result<milliseconds> pause = milliseconds::max();
-    if (!serving().empty()) pause = co_await round();
-    report(round_error_, pause ? nullptr : &pause.error());
-    const milliseconds limit = pause ? *pause : kRetry;
-    if (limit.count() > 0 && !stopping_) co_await wait(limit);
-  }
-}
-
-void BucketOwner::stop() {
-  stopping_ = true;
-  wake();
-}
-
-void BucketOwner::report(std::string& slot, const Error* error) {
-  if (error && trouble().empty())
-    shard_.log.warn(resource(), "due work waits: " + error->message());
-  slot = error ? error->message() : "";
 }
 
 std::vector<int64_t> BucketOwner::serving() const {
@@ -197,8 +176,7 @@ bool BucketOwner::holds(int bucket) const {
 
 void BucketOwner::unpin(int bucket) {
   if (--load_.at(static_cast<size_t>(bucket)) > 0 || !lease_.draining(bucket)) return;
-  lease_.drained(shard_.clock.steady());
-  renewal_->ring();
+  renewal_.wake();
 }
 
 }  // namespace drom::durable

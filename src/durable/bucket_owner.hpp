@@ -5,6 +5,7 @@
 #pragma once
 
 #include "drom/spi/build_context.hpp"
+#include "rt/periodic_task.hpp"
 #include "rt/task_group.hpp"
 #include "sql/leases.hpp"
 #include "sql/relay_lock.hpp"
@@ -33,8 +34,6 @@ class BucketOwner {
     milliseconds lease{10'000};
     milliseconds poll{500};  // finds work whose announcement was lost
   };
-  // One look for due work in serving(). Returns the time until the next look; max() if unknown.
-  using Round = std::function<async<Result<milliseconds>>()>;
 
   // Does no I/O. `database` outlives this object.
   BucketOwner(sql::Database& database, const Shard& shard, Options options);
@@ -55,21 +54,18 @@ class BucketOwner {
   // One waiter at a time; a reason that comes between two waits ends the next one.
   async<bool> wait(milliseconds limit) { return news_->wait(limit); }
   void wake() { news_->ring(); }
-  // Repeats `round` and wait() until stop(). A failed round is logged and repeated.
-  async<> run(Round round);
-  void stop();
 
   const std::string& id() const { return id_; }  // unique among processes and their restarts
   const std::string& resource() const { return options_.resource; }
-  // Why the latest renewal or round failed; "" if both worked.
-  const std::string& trouble() const { return lease_error_.empty() ? round_error_ : lease_error_; }
+  // Why the latest renewal failed; "" if it worked.
+  const std::string& trouble() const { return renewal_.last_error(); }
 
  private:
   async<Result<void>> lock_file();
   async<Result<void>> renew();
-  async<> keep_renewing();
+  async<Result<milliseconds>> renewal_round();
+  async<> leave_after(async<> renewals);
   async<> listen();
-  void report(std::string& slot, const Error* error);
 
   sql::Database& database_;
   Shard shard_;
@@ -79,10 +75,10 @@ class BucketOwner {
   BucketLease lease_;
   std::array<int, kLeaseBuckets> load_{};
   std::unique_ptr<sql::RelayLock> lock_;
-  std::unique_ptr<Alarm> news_, renewal_;
+  std::unique_ptr<Alarm> news_;
+  PeriodicTask renewal_;
   TaskGroup tasks_;
-  std::string lease_error_, round_error_;
-  bool open_ = false, stopping_ = false;
+  bool open_ = false;
 };
 
 }  // namespace drom::durable

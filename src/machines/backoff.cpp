@@ -6,6 +6,7 @@
 namespace drom {
 
 milliseconds Backoff::delay(int attempt, uint64_t dice) const {
+  if (initial.count() == 0) return initial;  // zero times infinity is not a number
   const double limit = static_cast<double>(maximum.count());
   const double factor = std::max(1.0, multiplier);
   // pow() overflows to infinity, which min() brings back to the limit.

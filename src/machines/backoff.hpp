@@ -16,7 +16,11 @@ struct Backoff {
   milliseconds maximum{60'000};
   double jitter = 0.2;  // the wait lies in [(1 - jitter) * full, full]
 
-  // The wait before try number `attempt` + 1, for attempt >= 1. `dice` is any random number.
+  // The wait before try number `attempt` + 1, for attempt >= 1, without jitter.
+  milliseconds full(int attempt) const { return delay(attempt, 0); }
+  // full() of the attempt after the one whose wait was `last`.
+  milliseconds after(milliseconds last) const { return Backoff{last, multiplier, maximum}.full(2); }
+  // The same wait as full(), with jitter. `dice` is any random number.
   milliseconds delay(int attempt, uint64_t dice) const;
   // Caps a delay that the peer requested (Retry-After) at `maximum`. Otherwise one wrong header
   // could delay a message for years.

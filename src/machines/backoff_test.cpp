@@ -18,5 +18,18 @@ TEST(Backoff, NeverOverflowsAndNeverExceedsTheMaximum) {  // C47
   }
 }
 
+TEST(Backoff, AWaitOfZeroStaysZeroAfterAnyNumberOfAttempts) {
+  const Backoff none{milliseconds(0), 2, milliseconds(60'000), 0};
+  for (const int attempt : {1, 2, 1100, INT32_MAX}) EXPECT_EQ(none.delay(attempt, 0).count(), 0);
+}
+
+TEST(Backoff, StepByStepGivesTheSameWaitsAsByAttempt) {
+  const Backoff backoff{milliseconds(5), 2, milliseconds(1000)};
+  milliseconds wait = backoff.initial;
+  for (int attempt = 1; attempt < 20; ++attempt, wait = backoff.after(wait))
+    EXPECT_EQ(wait, backoff.full(attempt));
+  EXPECT_EQ(wait, backoff.maximum);
+}
+
 }  // namespace
 }  // namespace drom

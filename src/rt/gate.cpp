@@ -13,27 +13,32 @@ void Gate::leave() {
   wake_first();
 }
 
+Gate::Place::~Place() {
+  gate_.limiter_.leave(at_);
+  gate_.wake_first();
+}
+
 async<bool> Gate::enter(milliseconds timeout) {
-  struct InLine {  // leaves also when the coroutine is cancelled
-    Gate& gate;
-    Limiter<Alarm*>::Place place;
-    ~InLine() {
-      gate.limiter_.leave(place);
-      gate.wake_first();
-    }
-  };
   const std::unique_ptr<Alarm> alarm = clock_.make_alarm();
-  const InLine line{*this, limiter_.line_up(alarm.get())};
+  const Place place(*this, *alarm);
   const SteadyTime began = clock_.steady();
-  while (!limiter_.take(line.place, clock_.steady())) {
+  while (!limiter_.take(place.at_, clock_.steady())) {
     milliseconds wait = timeout;
     if (wait != milliseconds::max())
       wait -= std::chrono::floor<milliseconds>(clock_.steady() - began);
     if (wait.count() <= 0) co_return false;
-    if (*limiter_.first() == alarm.get()) wait = std::min(wait, time_left());
+    if (place.first()) wait = std::min(wait, time_left());
     co_await alarm->wait(wait);
   }
   co_return true;
+}
+
+async<Gate::Permit> Gate::acquire(milliseconds timeout) {
+  std::shared_ptr<Gate> self = shared_from_this();
+  bool entered = try_enter();
+  if (!entered) entered = co_await enter(timeout);
+  if (!entered) self.reset();
+  co_return Permit(std::move(self));
 }
 
 void Gate::set_limit(size_t limit) {

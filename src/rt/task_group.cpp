@@ -43,9 +43,11 @@ void TaskGroup::spawn(std::string name, async<> work) {
 bool TaskGroup::empty() const { return state_->signals.empty(); }
 
 async<bool> TaskGroup::wait(milliseconds timeout) {
-  const SteadyTime deadline = state_->clock.steady() + timeout;
+  const SteadyTime began = state_->clock.steady();
   while (!empty()) {
-    const auto left = std::chrono::ceil<milliseconds>(deadline - state_->clock.steady());
+    milliseconds left = timeout;
+    if (left != milliseconds::max())
+      left -= std::chrono::floor<milliseconds>(state_->clock.steady() - began);
     if (left.count() <= 0) co_return false;
     co_await state_->alarm->wait(left);
   }
@@ -57,6 +59,13 @@ void TaskGroup::cancel() {
   std::vector<asio::cancellation_signal*> all;
   for (asio::cancellation_signal& signal : state_->signals) all.push_back(&signal);
   for (asio::cancellation_signal* signal : all) signal->emit(asio::cancellation_type::terminal);
+}
+
+async<> TaskGroup::stop(milliseconds limit, milliseconds unwind) {
+  const bool ended = co_await wait(limit);
+  if (ended) co_return;
+  cancel();
+  co_await wait(unwind);
 }
 
 }  // namespace drom

@@ -22,10 +22,13 @@ class TaskGroup {
   ~TaskGroup();
   void spawn(std::string name, async<> work);
   bool empty() const;
-  // True when all tasks have ended in time.
+  // True when all tasks have ended in time. `timeout` can be max().
   async<bool> wait(milliseconds timeout);
   // Makes every waiting operation of the tasks fail, so that their frames unwind.
   void cancel();
+  // Waits up to `limit`, cancels the tasks that are left, and waits up to `unwind` for them. A call
+  // on a worker thread cannot be cancelled, so an owner that is destroyed afterwards passes max().
+  async<> stop(milliseconds limit, milliseconds unwind);
 
  private:
   struct State;

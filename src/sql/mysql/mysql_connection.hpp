@@ -12,16 +12,16 @@
 #include "drom/base/time.hpp"
 #include "drom/sql/database.hpp"
 #include "sql/mysql/mysql_text.hpp"
+#include "sql/server_options.hpp"
 #include "sql/session_zone.hpp"
 #include "sql/statement_cache.hpp"
 
 namespace drom::sql {
 
-struct MysqlOptions {
+struct MysqlOptions : ServerOptions {
   // `automatic`: verified TLS; on localhost, only encrypted if the server supports it.
   enum class Tls : uint8_t { automatic, disable, prefer, require, verify_full };
 
-  std::string name;  // the bean's
   std::string host = "localhost";
   unsigned port = 3306;
   std::string socket;  // a path; wins over host and port
@@ -29,13 +29,7 @@ struct MysqlOptions {
   std::string user;
   std::string password;
   Tls tls = Tls::automatic;
-  std::string ca_file;  // empty: the system's
-  size_t pool_size = 10;
-  milliseconds acquire_timeout{10000};
-  milliseconds connect_timeout{10000};
-  milliseconds statement_timeout{60000};
-  size_t statements_max = 256;
-  std::string init;       // a script run at open; may be empty
+  std::string ca_file;    // empty: the system's
   std::string time_zone;  // for Command::server_zone; empty: as the server sets it
 
   bool on_this_machine() const;

@@ -16,6 +16,7 @@
 #include "rt/fd_watcher.hpp"
 #include "sql/cancellation.hpp"
 #include "sql/postgres/pg_values.hpp"
+#include "sql/server_options.hpp"
 #include "sql/session_zone.hpp"
 #include "sql/statement_cache.hpp"
 
@@ -27,17 +28,10 @@ namespace drom::sql {
 
 struct PgCore;
 
-struct PostgresOptions {
-  std::string name;                                           // the bean's
+struct PostgresOptions : ServerOptions {
   std::string url;                                            // URI or conninfo; may be empty
   std::vector<std::pair<std::string, std::string>> keywords;  // libpq's, win over the url
   std::string password;  // as given in either, to mask it in texts
-  size_t pool_size = 10;
-  milliseconds acquire_timeout{10000};
-  milliseconds connect_timeout{10000};
-  milliseconds statement_timeout{60000};
-  size_t statements_max = 256;
-  std::string init;      // a script run at open; may be empty
   std::string instance;  // identifies this instance's notifications
 };
 
