@@ -71,7 +71,6 @@ class BucketLease {
   // Applies the answer and returns the lost buckets. A bucket with a new token counts as lost,
   // because its rows in flight carry the old one.
   std::vector<int> granted(const LeaseAnswer& answer, SteadyTime now);
-  void retry_at(SteadyTime at) { due_ = at; }
   // Called after all buckets were released.
   void clear();
 
