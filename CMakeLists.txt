@@ -28,6 +28,7 @@ set(DROM_SANITIZE "" CACHE STRING "Comma separated sanitizers: address,undefined
 
 include(cmake/DromCompiler.cmake)
 include(cmake/DromDependencies.cmake)
+include(cmake/DromUnity.cmake)
 include(cmake/DromLayer.cmake)
 include(cmake/DromPlugin.cmake)
 include(cmake/DromProgram.cmake)
@@ -41,6 +42,14 @@ if(NOT DROM_MYSQL)
   list(APPEND without_drivers ^mysql/)
 endif()
 
+drom_sources_are_hot(
+  src/base/value.cpp src/model/exchange.cpp src/model/headers.cpp src/spi/pipeline.cpp
+  src/machines/breaker.cpp src/resilience/policy.cpp
+  src/expr/basic_nodes.cpp src/expr/languages.cpp src/expr/references.cpp
+  src/eip/aggregation.cpp src/eip/fan_out.cpp src/eip/steps/aggregate/group_content.cpp src/eip/holding_step.cpp
+  src/eip/gathering.cpp src/eip/steps/split/split_pieces.cpp
+  src/eip/steps/aggregate.cpp src/eip/steps/set_value.cpp src/eip/steps/split.cpp)
+
 # The layers, lowest first. A layer includes only layers before it (tools/lint_layers.py).
 drom_layer(base PCH std)
 drom_layer(model PCH std)
@@ -51,7 +60,6 @@ drom_layer(rt)
 drom_layer(spi)
 drom_layer(observe)
 drom_layer(resilience COLD "(options|policies|board)\\.cpp$")
-drom_sources_are_hot(src/resilience/policy.cpp src/machines/breaker.cpp)
 if(DROM_XML)
   drom_layer(codec/xml PCH std)
   drom_uses(drom_xml xml DROM_XML)
@@ -75,12 +83,6 @@ drom_layer(engine COLD "^(planner|catalog|prepare|stand_ins|vaults)")
 drom_layer(dsl COLD .)
 drom_layer(rest COLD "^(openapi|model|contract|routes)")
 drom_layer(admin COLD .)
-drom_sources_are_hot(
-  src/base/value.cpp src/model/exchange.cpp src/model/headers.cpp src/spi/pipeline.cpp
-  src/expr/basic_nodes.cpp src/expr/languages.cpp src/expr/references.cpp
-  src/eip/aggregation.cpp src/eip/fan_out.cpp src/eip/steps/aggregate/group_content.cpp src/eip/holding_step.cpp
-  src/eip/gathering.cpp src/eip/steps/split/split_pieces.cpp
-  src/eip/steps/aggregate.cpp src/eip/steps/set_value.cpp src/eip/steps/split.cpp)
 drom_layer(app COLD . WITHOUT ^main ^cli/)
 drom_plugins()
 drom_program()

@@ -17,6 +17,7 @@ PUBLIC_THIRD_PARTY = {"boost/asio/awaitable.hpp"}
 GENERATED = ("generated/", "drom/endpoints")  # headers that the build writes
 LINES_MAX = 500
 LONG_FILES = {  # why it is better in one piece
+    "tools/alone_passed.txt": "a generated record, a file a line",
     "tools/tidy_passed.txt": "a generated record, a file a line",
     "src/engine/catalog/catalog_names.cpp": "the one table of Camel's names, a name a line",
     "src/outbox/relay/claim_db_test.cpp": "the relay's cases, each on all databases by one fixture",

@@ -15,6 +15,8 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from compile_commands import Commands
+
 ROOT = Path(__file__).resolve().parent.parent
 PYTHON_TOOLS = ROOT / "build/linters/bin"  # installed by ./dev
 LAST_UNCHECKED = "d7cdb36ad867d28abf13ca082f495156900dd3b3"
@@ -47,11 +49,18 @@ def scope_plugin(build: Path) -> list[str]:
 
 def tidy(build: Path, files: list[str]) -> bool:
     """A header is checked with the sources that include it, or alone if none of `files` does."""
-    compiled = {entry["file"] for entry in json.loads((build / "compile_commands.json").read_text())}
-    texts = {file: Path(file).read_text() for file in files if file.endswith(".hpp") or str(ROOT / file) in compiled}
+    commands = Commands(ROOT, build)
+    if commands.missing(files):
+        return False
+    database = build / "alone/compile_commands.json"
+    database.parent.mkdir(exist_ok=True)
+    database.write_text(json.dumps([
+        {"directory": str(build), "file": str(ROOT / file), "arguments": [*commands.of(file) or [], "-xc++", str(ROOT / file)]}
+        for file in files]))
+    texts = {file: Path(file).read_text() for file in files}
     includes = {file: [header for header in texts if f'"{header.partition("/")[2]}"' in text] for file, text in texts.items()}
     included = {header for headers in includes.values() for header in headers}
-    command = ["clang-tidy-19", "-p", str(build), "--quiet", "--line-filter=" + json.dumps([{"name": file} for file in files])]
+    command = ["clang-tidy-19", "-p", str(database.parent), "--quiet", "--line-filter=" + json.dumps([{"name": file} for file in files])]
     command += scope_plugin(build)
     passed = RECORD.read_text().splitlines(keepends=True)
 

@@ -5,18 +5,13 @@
 #include <cmath>
 #include <cstring>
 
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 #include "drom/base/json.hpp"
 
 namespace drom {
 namespace {
-
-std::string_view trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
 
 std::optional<int64_t> int_from_text(std::string_view text) {
   text = trim(text);

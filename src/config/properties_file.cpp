@@ -7,8 +7,8 @@
 namespace drom {
 namespace {
 
-constexpr size_t kBytesMax = size_t{1} << 20;
-constexpr std::string_view kBlanks = " \t\f";
+constexpr size_t kFileBytesMax = size_t{1} << 20;
+constexpr std::string_view kPropertyBlanks = " \t\f";
 
 // One logical line: continuation lines joined, escapes still in place.
 struct LogicalLine {
@@ -32,7 +32,7 @@ class Lines {
     bool continued = false;
     while (!rest_.empty()) {
       std::string_view line = take();
-      const size_t start = line.find_first_not_of(kBlanks);
+      const size_t start = line.find_first_not_of(kPropertyBlanks);
       line.remove_prefix(start == std::string_view::npos ? line.size() : start);
       if (!continued && (line.empty() || line.front() == '#' || line.front() == '!')) continue;
       if (!continued) out.number = number_;
@@ -106,7 +106,7 @@ size_t name_end(std::string_view line) {
     if (line[i] == '\\') {
       ++i;
     } else if (line[i] == '=' || line[i] == ':' ||
-               kBlanks.find(line[i]) != std::string_view::npos) {
+               kPropertyBlanks.find(line[i]) != std::string_view::npos) {
       return i;
     }
   }
@@ -115,7 +115,7 @@ size_t name_end(std::string_view line) {
 
 std::string_view value_of(std::string_view line, size_t end_of_name) {
   const auto skip = [&](size_t at) {
-    return std::min(line.find_first_not_of(kBlanks, at), line.size());
+    return std::min(line.find_first_not_of(kPropertyBlanks, at), line.size());
   };
   size_t at = skip(end_of_name);
   if (at < line.size() && (line[at] == '=' || line[at] == ':')) at = skip(at + 1);
@@ -130,7 +130,7 @@ std::vector<PropertyEntry> parse_properties(std::string_view text, const std::st
   Location where;
   where.file = std::make_shared<const std::string>(file);
   text = without_byte_order_mark(text);
-  if (text.size() > kBytesMax) {
+  if (text.size() > kFileBytesMax) {
     diagnostics.error("E0211", where, "the file has more than 1 MiB",
                       "it should hold properties only");
     return out;

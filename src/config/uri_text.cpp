@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
+
 namespace drom {
 namespace {
-
-constexpr size_t npos = std::string_view::npos;
 
 bool is_name(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
@@ -49,8 +49,8 @@ size_t option_start(std::string_view text, size_t at) {
 
 bool is_url(std::string_view text) {
   // lint: allow(plugin-name) the grammar of web addresses
-  return text.starts_with("http:") || text.starts_with("https:") || text.find(":http://") != npos ||
-         text.find(":https://") != npos;
+  return text.starts_with("http:") || text.starts_with("https:") ||
+         text.find(":http://") != kNone || text.find(":https://") != kNone;
 }
 
 // The beginning of the options: in a URL the first `?`, elsewhere the first before an option. After
@@ -72,7 +72,7 @@ size_t value_end(std::string_view text, size_t at) {
   const std::string_view rest = text.substr(at);
   if (rest.starts_with("RAW(") || rest.starts_with("RAW{")) {
     const char close = rest[3] == '(' ? ')' : '}';
-    for (size_t end = text.find(close, at); end != npos; end = text.find(close, end + 1))
+    for (size_t end = text.find(close, at); end != kNone; end = text.find(close, end + 1))
       if (end + 1 == text.size() || text[end + 1] == '&') return end + 1;
   }
   while (at < text.size() && text[at] != '&') {
@@ -84,21 +84,15 @@ size_t value_end(std::string_view text, size_t at) {
   return at;
 }
 
-int hex(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  const char lower = static_cast<char>(c | 0x20);
-  return lower >= 'a' && lower <= 'f' ? lower - 'a' + 10 : -1;
-}
-
 // True if already URL text: group%2Fproject, orders?status=new. %41 does not count, because
 // encoders never escape an A.
 bool is_url_text(std::string_view value) {
-  for (size_t at = value.find('?'); at != npos; at = value.find('?', at + 1))
+  for (size_t at = value.find('?'); at != kNone; at = value.find('?', at + 1))
     if (option_start(value, at + 1) > 0) return true;
   for (size_t i = 0; i < value.size(); ++i) {
     if (is_name(value[i]) || value[i] == '/' || value[i] == '~') continue;
-    const int high = i + 2 < value.size() ? hex(value[i + 1]) : -1;
-    const int low = i + 2 < value.size() ? hex(value[i + 2]) : -1;
+    const int high = i + 2 < value.size() ? hex_digit(value[i + 1]) : -1;
+    const int low = i + 2 < value.size() ? hex_digit(value[i + 2]) : -1;
     if (value[i] != '%' || high < 0 || low < 0 || is_name(static_cast<char>(high * 16 + low)))
       return false;
     i += 2;
@@ -141,7 +135,7 @@ class UriResolver {
     const bool set = fill(head.substr(0, start), As::written);
     const std::string whole = out_ + std::string(head.substr(start));
     // lint: allow(plugin-name) the grammar of web addresses
-    const bool url = whole.find("http://") != npos || whole.find("https://") != npos;
+    const bool url = whole.find("http://") != kNone || whole.find("https://") != kNone;
     return fill(head.substr(start), url ? As::url_path : As::written) &&
            (set || start < head.size());
   }
@@ -201,7 +195,7 @@ class UriResolver {
       out_ += escape_option_value(value);
     } else if (as == As::url_path && !is_url_text(value)) {
       for (const char c : value)
-        std::string_view("%#?").find(c) == npos ? void(out_ += c) : append_percent(out_, c);
+        std::string_view("%#?").find(c) == kNone ? void(out_ += c) : append_percent(out_, c);
     } else {
       out_ += value;
     }
@@ -230,17 +224,17 @@ std::string one_line(std::string_view text) {
   size_t at = text.find('?');
   // `? AND name=` is SQL, unless a new line begins there.
   const auto begins_options = [&] {
-    if (next(at) == npos) return false;
+    if (next(at) == kNone) return false;
     if (is_url(text)) return true;
     if (option_start(text, next(at)) == 0) return false;
     const std::string_view between = text.substr(at + 1, next(at) - at - 1);
     // lint: allow(plugin-name) SQL text is not escaped as a URI is
-    return between.empty() || between.find('\n') != npos || !text.starts_with("sql:");
+    return between.empty() || between.find('\n') != kNone || !text.starts_with("sql:");
   };
-  while (at != npos && !begins_options()) at = text.find('?', at + 1);
-  if (at == npos) return std::string(text);
+  while (at != kNone && !begins_options()) at = text.find('?', at + 1);
+  if (at == kNone) return std::string(text);
   std::string out(without_end(text.substr(0, at)));
-  while (at < text.size() && next(at) != npos) {
+  while (at < text.size() && next(at) != kNone) {
     out += text[at];
     const size_t begin = next(at);
     at = value_end(text, begin + option_start(text, begin));
@@ -253,11 +247,11 @@ std::string one_line(std::string_view text) {
 
 std::optional<std::string> resolve_uri(std::string_view text, const PropertySource& source,
                                        const Location& where, Diagnostics& diagnostics) {
-  if (text.find_first_of(kBlanks) != npos) {
+  if (text.find_first_of(kBlanks) != kNone) {
     const std::string line = one_line(text);
     if (line != text) return resolve_uri(line, source, where, diagnostics);
   }
-  if (text.find("{{") == npos) return resolve_placeholders(text, source, where, diagnostics);
+  if (text.find("{{") == kNone) return resolve_placeholders(text, source, where, diagnostics);
   return UriResolver(text, source, where, diagnostics).run();
 }
 
@@ -271,7 +265,7 @@ std::string escape_option_value(std::string_view value) {
       continue;
     }
     const char c = value[at++];
-    std::string_view("%&#+").find(c) == npos ? void(out += c) : append_percent(out, c);
+    std::string_view("%&#+").find(c) == kNone ? void(out += c) : append_percent(out, c);
   }
   return out;
 }
@@ -288,7 +282,7 @@ size_t expression_end(std::string_view text, size_t begin) {
     if (text[i] == '{') ++depth;
     if (text[i] == '}' && --depth == 0) return i + 1;
   }
-  return npos;
+  return kNone;
 }
 
 }  // namespace drom

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "config/false_space.hpp"
 #include "config/yaml_tree.hpp"
@@ -11,29 +12,27 @@ namespace {
 
 using namespace std::string_view_literals;
 
-constexpr auto npos = std::string_view::npos;
-
 size_t find_control(std::string_view text) {
   const auto bad = [](char c) {
     const auto byte = static_cast<unsigned char>(c);
     return (byte < 0x20 && c != '\t' && c != '\n' && c != '\r') || byte == 0x7F;
   };
   const auto found = std::find_if(text.begin(), text.end(), bad);
-  return found == text.end() ? npos : static_cast<size_t>(found - text.begin());
+  return found == text.end() ? kNone : static_cast<size_t>(found - text.begin());
 }
 
 // The last tab in the indentation of a line, up to and including the line of `byte`.
 size_t tab_in_indentation(std::string_view text, size_t byte) {
-  size_t found = npos;
+  size_t found = kNone;
   size_t begin = 0;
   while (begin <= byte && begin < text.size()) {
     const size_t first = text.find_first_not_of(" \t", begin);
     const size_t tab = text.find('\t', begin);
-    if (first != npos && tab < first && text[first] != '\n' && text[first] != '\r' &&
+    if (first != kNone && tab < first && text[first] != '\n' && text[first] != '\r' &&
         text[first] != '#')
       found = tab;
     const size_t end = text.find('\n', begin);
-    if (end == npos) break;
+    if (end == kNone) break;
     begin = end + 1;
   }
   return found;
@@ -98,9 +97,9 @@ bool check_yaml_text(std::string_view text, YamlProblem& problem) {
     return wrong("E0102", control, "a control character",
                  "remove it; in double quotes it can be written as \\x1B");
   }
-  if (invalid != npos)
+  if (invalid != kNone)
     return wrong("E0102", invalid, "bytes that are no UTF-8", "save the file as UTF-8");
-  if (text.find('\r') != npos && text.find('\n') == npos)
+  if (text.find('\r') != kNone && text.find('\n') == kNone)
     return wrong("E0102", 0, "the lines end with carriage returns alone, as on old Macs",
                  "save the file with line ends LF or CRLF");
   return true;
@@ -108,7 +107,7 @@ bool check_yaml_text(std::string_view text, YamlProblem& problem) {
 
 YamlProblem explain_yaml_error(std::string_view text, size_t byte, const std::string& message) {
   const size_t tab = tab_in_indentation(text, std::min(byte, text.size()));
-  if (tab != npos) return {"E0103", tab, "a tab in the indentation", "indent with spaces"};
+  if (tab != kNone) return {"E0103", tab, "a tab in the indentation", "indent with spaces"};
   if (const auto found = false_space_in_indentation(text, std::min(byte, text.size())))
     return {"E0103", found->at, std::string(found->name) + " in the indentation",
             std::string(kFalseSpaceHint)};

@@ -28,7 +28,7 @@ void unknown_language(const std::string& name, const Location& where, YamlContex
   context.error(report.code, where, std::move(report.what), std::move(report.hint));
 }
 
-std::vector<std::string> names_of(const ConfigSpec& spec) {
+std::vector<std::string> option_names(const ConfigSpec& spec) {
   std::vector<std::string> out;
   for (const OptionSpec& option : spec.options) out.push_back(option.name);
   out.insert(out.end(), {spec.scalar.empty() ? "expression" : spec.scalar, "trim", "id"});
@@ -96,7 +96,7 @@ std::optional<ExpressionSpec> read_map(const std::string& language, const YamlNo
     } else {
       context.error("E0201", entry.name_where,
                     "unknown option '" + entry.name + "' for " + language,
-                    did_you_mean(entry.name, names_of(spec)));
+                    did_you_mean(entry.name, option_names(spec)));
     }
   }
   if (!complete) {

@@ -16,7 +16,7 @@ constexpr milliseconds kRestMax{3000};
 constexpr int64_t kStuckMin = 1000;
 // A row that runs, or has been due, for less than this is not taken to be stuck.
 constexpr milliseconds kStuckAfter{1000};
-constexpr milliseconds kCloseLimit{2000};
+constexpr milliseconds kQueueCloseLimit{2000};
 
 // Older releases share the table, so these two facts have no columns of their own:
 // - last_error of a taken row holds its count of crashes, after this text.
@@ -193,10 +193,10 @@ async<> QueueReader::close() {
   stuck_.reset();
   closing_->ring();
   co_await owner_.close();
-  const bool ended = co_await report_.wait(kCloseLimit);
+  const bool ended = co_await report_.wait(kQueueCloseLimit);
   if (ended) co_return;
   report_.cancel();
-  co_await report_.wait(kCloseLimit);
+  co_await report_.wait(kQueueCloseLimit);
 }
 
 int64_t QueueReader::bucket_mask() const {

@@ -141,7 +141,7 @@ MergeRule built_in(std::string_view name) {
   return {};
 }
 
-ConfigSpec bean_spec(const BuiltIn& strategy) {
+ConfigSpec strategy_bean_spec(const BuiltIn& strategy) {
   ConfigSpec spec;
   spec.name = strategy.bean_type;
   spec.title = "Aggregation strategy " + std::string(strategy.name);
@@ -164,7 +164,7 @@ void register_beans_from(Registry& registry) {
     context.registry().bind(name, std::make_shared<MergeRule>(std::move(rule)));
     return Result<void>();
   };
-  BeanInfo info{kOne.bean_type, [] { return bean_spec(kOne); }, bind, {}};
+  BeanInfo info{kOne.bean_type, [] { return strategy_bean_spec(kOne); }, bind, {}};
   if (kOne.name != "JsonMerge")
     info.aliases = {
         std::string("org.apache.camel.processor.aggregate.").append(kOne.name).append(kSuffix)};

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
+
 namespace drom {
 namespace {
 
@@ -31,13 +33,6 @@ size_t query_start(std::string_view text, bool url) {
   return std::string_view::npos;
 }
 
-int hex(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
 // As Java's URLDecoder, but a stray '%' stays, and so does the '+' of an expression
 // (${date:now+24h:yyyy}).
 std::string decode(std::string_view text) {
@@ -48,9 +43,9 @@ std::string decode(std::string_view text) {
     if (text[i] == '}' && depth > 0) --depth;
     if (text[i] == '+' && depth == 0) {
       out += ' ';
-    } else if (text[i] == '%' && i + 2 < text.size() && hex(text[i + 1]) >= 0 &&
-               hex(text[i + 2]) >= 0) {
-      out += static_cast<char>(hex(text[i + 1]) * 16 + hex(text[i + 2]));
+    } else if (text[i] == '%' && i + 2 < text.size() && hex_digit(text[i + 1]) >= 0 &&
+               hex_digit(text[i + 2]) >= 0) {
+      out += static_cast<char>(hex_digit(text[i + 1]) * 16 + hex_digit(text[i + 2]));
       i += 2;
     } else {
       out += text[i];

@@ -16,7 +16,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr size_t kBytesMax = size_t{1} << 20;
+constexpr size_t kSecretBytesMax = size_t{1} << 20;
 
 // Removes and returns what follows the last `sign`.
 std::string cut(std::string& text, char sign) {
@@ -50,7 +50,7 @@ Result<std::string> run(const std::string& command, const std::string& name,
     return Error(ErrorKind::config, "the command takes no version", "write {version} in it");
   const auto timeout = parse_duration(settings.property("drom.vault.timeout").value_or("30s"));
   if (!timeout) return Error(ErrorKind::config, "drom.vault.timeout is no duration", "write 30s");
-  return command_output(std::move(words), *timeout, kBytesMax);
+  return command_output(std::move(words), *timeout, kSecretBytesMax);
 }
 
 Result<std::string> read_file(const std::string& folder, std::string name) {
@@ -61,7 +61,7 @@ Result<std::string> read_file(const std::string& folder, std::string name) {
     return Error(kProviderAbsent, "there is no folder " + folder, "mount or create it");
   if (!fs::exists(path, error) && !error)
     return Error(kValueAbsent, "there is no file " + path.string(), "create it, or give a default");
-  if (fs::file_size(path, error) <= kBytesMax)
+  if (fs::file_size(path, error) <= kSecretBytesMax)
     if (std::optional<std::string> text = file::read_text(path.string())) return std::move(*text);
   return Error(ErrorKind::config, path.string() + " is no readable file of at most 1 MiB",
                "check its permissions; a Kubernetes entry is written NAME/KEY");

@@ -14,11 +14,6 @@ Result<bool> Node::test(Frame& frame) const {
 
 namespace {
 
-bool any_reads_body(const Nodes& nodes) {
-  return std::any_of(nodes.begin(), nodes.end(),
-                     [](const NodePtr& node) { return node->reads_body(); });
-}
-
 class Literal final : public Node {
  public:
   explicit Literal(Value value) : value_(std::move(value)) {}

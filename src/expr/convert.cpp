@@ -8,12 +8,12 @@
 namespace drom::expr {
 namespace {
 
-struct Named {
+struct NamedType {
   std::string_view name;
   TypeName type;
 };
 
-constexpr Named kNames[] = {
+constexpr NamedType kNames[] = {
     {"String", TypeName::text},        {"Integer", TypeName::integer},
     {"int", TypeName::integer},        {"Long", TypeName::integer},
     {"long", TypeName::integer},       {"Short", TypeName::integer},
@@ -68,14 +68,14 @@ Result<Value> to_time(const Value& value) {
 std::optional<TypeName> type_named(std::string_view name) {
   for (const std::string_view package : {"java.lang.", "java.util.", "java.math."})
     if (name.starts_with(package)) name.remove_prefix(package.size());
-  for (const Named& known : kNames)
+  for (const NamedType& known : kNames)
     if (known.name == name) return known.type;
   return std::nullopt;
 }
 
 std::vector<std::string_view> type_names() {
   std::vector<std::string_view> out;
-  for (const Named& known : kNames) out.push_back(known.name);
+  for (const NamedType& known : kNames) out.push_back(known.name);
   return out;
 }
 

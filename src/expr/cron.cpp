@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 
 namespace drom::expr {
@@ -23,14 +24,13 @@ constexpr Field kWeekday{"day of the week", 0, 7, kDayNames};
 constexpr Field kWeek{"number after #", 1, 5}, kYear{"year", 1970, 2199};
 constexpr size_t kLastWeek = 5;
 constexpr size_t kTextMax = 1000;
-constexpr auto kNone = std::string_view::npos;
 
 constexpr std::pair<std::string_view, std::string_view> kShortForms[] = {
     {"@YEARLY", "0 0 1 1 *"}, {"@ANNUALLY", "0 0 1 1 *"}, {"@MONTHLY", "0 0 1 * *"},
     {"@WEEKLY", "0 0 * * 0"}, {"@DAILY", "0 0 * * *"},    {"@MIDNIGHT", "0 0 * * *"},
     {"@HOURLY", "0 * * * *"}};
 
-std::vector<std::string_view> split(std::string_view text, std::string_view separators) {
+std::vector<std::string_view> split_fields(std::string_view text, std::string_view separators) {
   std::vector<std::string_view> out;
   for (size_t end = 0; end != kNone; text.remove_prefix(end + 1)) {
     end = text.find_first_of(separators);
@@ -50,7 +50,7 @@ class CronParser {
     for (const auto& [name, meaning] : kShortForms)
       if (text == name) text = meaning;
     // '+' is the blank of a URI, and people keep it in properties and parameters.
-    std::vector<std::string_view> f = split(text, " \t\r\n+");
+    std::vector<std::string_view> f = split_fields(text, " \t\r\n+");
     std::erase(f, "");
     const size_t count = f.size();
     if (count < 5 || count > 7) return "it has " + std::to_string(count) + " fields, not 5 to 7";
@@ -63,9 +63,9 @@ class CronParser {
     out.seconds_ = list(f[0], kSecond);
     out.minutes_ = list(f[1], kMinute);
     out.hours_ = list(f[2], kHour);
-    for (const std::string_view item : split(f[3], ",")) day_of_month(item, out);
+    for (const std::string_view item : split_fields(f[3], ",")) day_of_month(item, out);
     out.months_ = list(f[4], kMonth);
-    for (const std::string_view item : split(f[5], ","))
+    for (const std::string_view item : split_fields(f[5], ","))
       day_of_week(item, quartz ? kQuartzWeekday : kWeekday, out);
     out.years_ = list(count == 7 ? f[6] : "*", kYear);
     return problem_;
@@ -108,7 +108,7 @@ class CronParser {
 
   Cron::Set list(std::string_view text, const Field& field) {
     Cron::Set out;
-    for (const std::string_view item : split(text, ",")) out |= range(item, field);
+    for (const std::string_view item : split_fields(text, ",")) out |= range(item, field);
     return out;
   }
 

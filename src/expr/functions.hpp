@@ -57,4 +57,8 @@ std::vector<std::string_view> function_names();
 
 NodePtr make_call(const Function& function, Nodes arguments);
 
+inline Operand or_null(std::string_view text) {
+  return Operand(text.empty() ? Value() : Value(text));
+}
+
 }  // namespace drom::expr

@@ -118,7 +118,7 @@ Result<Operand> assert_that(const Call& c) {
                 std::string("org.apache.camel.language.simple.SimpleAssertionException"));
 }
 
-constexpr Function kFunctions[] = {
+constexpr Function kChangeFunctions[] = {
     {"setHeader", 2, 3, false, set_named<true>, Words::text},
     {"setVariable", 2, 3, false, set_named<false>, Words::text},
     {"listAdd", 1, 2, false, list_add, Words::text},
@@ -131,6 +131,6 @@ constexpr Function kFunctions[] = {
 
 }  // namespace
 
-std::span<const Function> change_functions() { return kFunctions; }
+std::span<const Function> change_functions() { return kChangeFunctions; }
 
 }  // namespace drom::expr

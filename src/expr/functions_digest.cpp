@@ -128,7 +128,7 @@ Result<Operand> base64_decode(const Call& c) {
   return Operand(Bytes::received(Bytes(std::move(*bytes))));
 }
 
-constexpr Function kFunctions[] = {
+constexpr Function kDigestFunctions[] = {
     {"hash", 1, 3, false, hash, Words::text, check_constants<1>},
     {"hmac", 2, 4, false, hmac, Words::text, check_constants<2>},
     {"secureEquals", 2, 2, false, secure_equals, Words::text, check_constants<2>},
@@ -138,6 +138,6 @@ constexpr Function kFunctions[] = {
 
 }  // namespace
 
-std::span<const Function> digest_functions() { return kFunctions; }
+std::span<const Function> digest_functions() { return kDigestFunctions; }
 
 }  // namespace drom::expr

@@ -15,9 +15,6 @@ Result<Operand> exchange_id(const Call& c) {
   return Operand(Value(std::move(out)));
 }
 
-Result<Operand> or_null(std::string_view text) {
-  return Operand(text.empty() ? Value() : Value(text));
-}
 Result<Operand> route_id(const Call& c) { return or_null(c.frame().scope.route); }
 Result<Operand> step_id(const Call& c) { return or_null(c.frame().scope.step); }
 
@@ -133,7 +130,7 @@ Result<Operand> negation(const Call& c) {
   return Operand(Value(!*answer));
 }
 
-constexpr Function kFunctions[] = {
+constexpr Function kExchangeFunctions[] = {
     {"exchangeId", 0, 0, true, exchange_id},
     {"id", 0, 0, true, exchange_id},
     {"routeId", 0, 0, true, route_id},
@@ -165,6 +162,6 @@ constexpr Function kFunctions[] = {
 
 }  // namespace
 
-std::span<const Function> exchange_functions() { return kFunctions; }
+std::span<const Function> exchange_functions() { return kExchangeFunctions; }
 
 }  // namespace drom::expr

@@ -251,7 +251,7 @@ Result<Operand> kind_of_type(const Call& c) {
   return Operand(Value(v.is_object() ? "object" : "string"));
 }
 
-constexpr Function kFunctions[] = {
+constexpr Function kListFunctions[] = {
     {"collate", 1, 2, false, collate},
     {"skip", 1, 2, false, skip},
     {"join", 0, 3, false, join},
@@ -271,6 +271,6 @@ constexpr Function kFunctions[] = {
 
 }  // namespace
 
-std::span<const Function> list_functions() { return kFunctions; }
+std::span<const Function> list_functions() { return kListFunctions; }
 
 }  // namespace drom::expr

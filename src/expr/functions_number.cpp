@@ -126,7 +126,7 @@ Result<Operand> range(const Call& c) {
   return Operand(Value(std::move(out)));
 }
 
-constexpr Function kFunctions[] = {
+constexpr Function kNumberFunctions[] = {
     {"random", 1, 2, false, random},         {"range", 1, 2, false, range},
     {"sum", 0, kAnyNumber, false, sum},      {"average", 0, kAnyNumber, false, average},
     {"min", 0, kAnyNumber, false, smallest}, {"max", 0, kAnyNumber, false, largest},
@@ -136,6 +136,6 @@ constexpr Function kFunctions[] = {
 
 }  // namespace
 
-std::span<const Function> number_functions() { return kFunctions; }
+std::span<const Function> number_functions() { return kNumberFunctions; }
 
 }  // namespace drom::expr

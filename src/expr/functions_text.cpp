@@ -161,8 +161,6 @@ Result<std::string> source_text(const Call& c, size_t markers) {
   return c.size() > markers ? c.text(0) : c.text_or_body(c.size());
 }
 
-Operand or_null(std::string_view text) { return Operand(text.empty() ? Value() : Value(text)); }
-
 Result<Operand> substring_before(const Call& c) {
   const Result<std::string> text = source_text(c, 1);
   if (!text) return text.error();
@@ -259,7 +257,7 @@ Result<Operand> is_alpha(const Call& c) { return consists_of(c, Letters::alpha);
 Result<Operand> is_numeric_function(const Call& c) { return consists_of(c, Letters::digits); }
 Result<Operand> is_alpha_numeric(const Call& c) { return consists_of(c, Letters::both); }
 
-constexpr Function kFunctions[] = {
+constexpr Function kTextFunctions[] = {
     {"trim", 0, 1, false, trim},
     {"uppercase", 0, 1, false, uppercase},
     {"lowercase", 0, 1, false, lowercase},
@@ -291,6 +289,6 @@ constexpr Function kFunctions[] = {
 
 }  // namespace
 
-std::span<const Function> text_functions() { return kFunctions; }
+std::span<const Function> text_functions() { return kTextFunctions; }
 
 }  // namespace drom::expr

@@ -10,10 +10,6 @@
 namespace drom::expr {
 namespace {
 
-bool any_reads_body(const Nodes& nodes) {
-  return std::ranges::any_of(nodes, [](const NodePtr& node) { return node->reads_body(); });
-}
-
 class ListNode final : public Node {
  public:
   explicit ListNode(Nodes items) : items_(std::move(items)) {}

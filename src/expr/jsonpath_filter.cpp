@@ -28,7 +28,7 @@ bool is_member(const Value& value, const List& list) {
   return std::ranges::any_of(list, [&](const Value& item) { return equal(value, item); });
 }
 
-bool contains(const Value& whole, const Value& part) {
+bool has_part(const Value& whole, const Value& part) {
   if (const List* list = whole.as_list()) return is_member(part, *list);
   return whole.is_text() && part.is_text() &&
          whole.as_text()->find(*part.as_text()) != std::string::npos;
@@ -63,7 +63,7 @@ bool compare_values_by(Compare op, const Value& left, const Value& right) {
     case Compare::greater: return order && *order > 0;
     case Compare::greater_or_equal: return order && *order >= 0;
     case Compare::in: return right.as_list() && is_member(left, *right.as_list());
-    case Compare::contains: return contains(left, right);
+    case Compare::contains: return has_part(left, right);
     case Compare::size: return size_of(left) && size_of(left) == right.to_int();
     case Compare::empty: return size_of(left) && (*size_of(left) == 0) == right.to_bool();
     default:

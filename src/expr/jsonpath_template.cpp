@@ -2,12 +2,11 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "expr/parser.hpp"
 
 namespace drom::expr {
 namespace {
-
-constexpr size_t kNone = std::string_view::npos;
 
 std::shared_ptr<const JsonPath> parse(const std::string& text, JsonPathError& problem) {
   std::optional<JsonPath> path = JsonPath::parse(text, problem);

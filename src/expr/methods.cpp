@@ -19,7 +19,7 @@ Error no_method(const Value& self, std::string_view name) {
                     std::string(name) + "()");
 }
 
-Result<Value> length(const Value& self, Arguments) {
+Result<Value> length_method(const Value& self, Arguments) {
   if (const List* list = self.as_list()) return Value(static_cast<int64_t>(list->size()));
   if (const Object* object = self.as_object()) return Value(static_cast<int64_t>(object->size()));
   if (self.is_bytes() && !self.is_readable())
@@ -29,7 +29,7 @@ Result<Value> length(const Value& self, Arguments) {
 
 Result<Value> upper(const Value& self, Arguments) { return Value(to_upper(self.to_text())); }
 Result<Value> lower(const Value& self, Arguments) { return Value(to_lower(self.to_text())); }
-Result<Value> trim(const Value& self, Arguments) {
+Result<Value> trim_method(const Value& self, Arguments) {
   return Value(std::string(trimmed(self.to_text())));
 }
 Result<Value> to_string_method(const Value& self, Arguments) { return Value(self.to_text()); }
@@ -38,7 +38,7 @@ Result<Value> to_integer(const Value& self, Arguments) { return convert(self, Ty
 Result<Value> to_real(const Value& self, Arguments) { return convert(self, TypeName::real); }
 
 // A substring must lie inside the text, as in Java.
-Result<Value> substring(const Value& self, Arguments arguments) {
+Result<Value> substring_method(const Value& self, Arguments arguments) {
   const std::string text = self.to_text();
   const auto size = static_cast<int64_t>(count_characters(text));
   const auto from = arguments[0].to_int();
@@ -50,7 +50,7 @@ Result<Value> substring(const Value& self, Arguments arguments) {
   return Value(text.substr(begin, end - begin));
 }
 
-Result<Value> replace(const Value& self, Arguments arguments) {
+Result<Value> replace_method(const Value& self, Arguments arguments) {
   return replace_all(self.to_text(), arguments[0].to_text(), arguments[1].to_text());
 }
 
@@ -76,7 +76,7 @@ Result<Value> matches(const Value& self, Arguments arguments) {
   return Value(*answer);
 }
 
-Result<Value> split(const Value& self, Arguments arguments) {
+Result<Value> split_method(const Value& self, Arguments arguments) {
   const Result<Regex> regex = Regex::compile(arguments[0].to_text());
   if (!regex) return regex.error();
   const auto limit = arguments.size() > 1 ? arguments[1].to_int() : std::optional(int64_t{0});
@@ -86,7 +86,7 @@ Result<Value> split(const Value& self, Arguments arguments) {
   return Value(List(parts->begin(), parts->end()));
 }
 
-Result<Value> contains(const Value& self, Arguments arguments) {
+Result<Value> contains_method(const Value& self, Arguments arguments) {
   return Value(contains_value(self, arguments[0]));
 }
 Result<Value> starts_with(const Value& self, Arguments arguments) {
@@ -143,7 +143,7 @@ Result<Value> char_at(const Value& self, Arguments arguments) {
   return Value(text.substr(begin, character_offset(std::string_view(text).substr(begin), 1)));
 }
 
-Result<Value> is_empty(const Value& self, Arguments) {
+Result<Value> is_empty_method(const Value& self, Arguments) {
   if (const List* list = self.as_list()) return Value(list->empty());
   if (const Object* object = self.as_object()) return Value(object->empty());
   return Value(self.to_text().empty());
@@ -168,7 +168,7 @@ Result<Value> compare_to(const Value& self, Arguments arguments) {
   const int order = self.to_text().compare(arguments[0].to_text());
   return Value(int64_t{order < 0 ? -1 : order > 0 ? 1 : 0});
 }
-Result<Value> concat(const Value& self, Arguments arguments) {
+Result<Value> concat_method(const Value& self, Arguments arguments) {
   return Value(self.to_text() + arguments[0].to_text());
 }
 Result<Value> repeat(const Value& self, Arguments arguments) {
@@ -255,37 +255,37 @@ Result<Value> name_of(const Value& self, Arguments) { return get(self, List{"nam
 Result<Value> simple_name_of(const Value& self, Arguments) { return get(self, List{"simpleName"}); }
 
 constexpr Method kMethods[] = {
-    {"length", 0, 0, length},
-    {"size", 0, 0, length},
+    {"length", 0, 0, length_method},
+    {"size", 0, 0, length_method},
     {"toUpperCase", 0, 0, upper},
     {"toLowerCase", 0, 0, lower},
-    {"trim", 0, 0, trim},
-    {"strip", 0, 0, trim},
+    {"trim", 0, 0, trim_method},
+    {"strip", 0, 0, trim_method},
     {"toString", 0, 0, to_string_method},
     {"getBytes", 0, 1, to_bytes},
     {"toBytes", 0, 0, to_bytes},
     {"intValue", 0, 0, to_integer},
     {"longValue", 0, 0, to_integer},
     {"doubleValue", 0, 0, to_real},
-    {"substring", 1, 2, substring},
-    {"replace", 2, 2, replace},
+    {"substring", 1, 2, substring_method},
+    {"replace", 2, 2, replace_method},
     {"replaceAll", 2, 2, replace_all_regex},
     {"replaceFirst", 2, 2, replace_first_regex},
     {"matches", 1, 1, matches},
-    {"split", 1, 2, split},
-    {"contains", 1, 1, contains},
+    {"split", 1, 2, split_method},
+    {"contains", 1, 1, contains_method},
     {"startsWith", 1, 1, starts_with},
     {"endsWith", 1, 1, ends_with},
     {"indexOf", 1, 2, index_of},
     {"lastIndexOf", 1, 2, last_index_of},
     {"subList", 2, 2, sub_list},
     {"charAt", 1, 1, char_at},
-    {"isEmpty", 0, 0, is_empty},
+    {"isEmpty", 0, 0, is_empty_method},
     {"isBlank", 0, 0, is_blank},
     {"equals", 1, 1, equals},
     {"equalsIgnoreCase", 1, 1, equals_ignore_case},
     {"compareTo", 1, 1, compare_to},
-    {"concat", 1, 1, concat},
+    {"concat", 1, 1, concat_method},
     {"repeat", 1, 1, repeat},
     {"get", 1, 1, get},
     {"getOrDefault", 2, 2, get},
@@ -295,7 +295,7 @@ constexpr Method kMethods[] = {
     {"keySet", 0, 0, keys},
     {"values", 0, 0, values},
     {"lines", 0, 0, lines, true},
-    {"count", 0, 0, length, true},
+    {"count", 0, 0, length_method, true},
     {"stream", 0, 0, as_list, true},
     {"toList", 0, 0, as_list, true},
     {"class", 0, 0, java_class, true},

@@ -1,12 +1,11 @@
 #include "expr/parser.hpp"
 
+#include "base/text.hpp"
 #include "expr/basic_nodes.hpp"
 #include "expr/compare.hpp"
 
 namespace drom::expr {
 namespace {
-
-constexpr size_t kNone = std::string_view::npos;
 
 // \n, \t, \r and \} are Camel's escapes; any other backslash stands for itself.
 size_t unescape(std::string_view text, size_t at, std::string& out) {

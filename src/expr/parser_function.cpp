@@ -1,5 +1,6 @@
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "expr/basic_nodes.hpp"
 #include "expr/date_function.hpp"
 #include "expr/functions.hpp"
@@ -11,8 +12,6 @@
 
 namespace drom::expr {
 namespace {
-
-constexpr size_t kNone = std::string_view::npos;
 
 // Camel functions that depend on Java or on features that Dromedary lacks.
 constexpr std::pair<std::string_view, const char*> kUnsupported[] = {

@@ -1,6 +1,7 @@
 // Local values and functions: `$init{ $limit := 5; $clean ~:= ${trim()}; }init$` before a text.
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "expr/basic_nodes.hpp"
 #include "expr/parser.hpp"
 #include "expr/references.hpp"
@@ -8,7 +9,6 @@
 namespace drom::expr {
 namespace {
 
-constexpr size_t kNone = std::string_view::npos;
 constexpr std::string_view kOpen = "$init{";
 constexpr std::string_view kClose = "}init$";
 constexpr size_t kFunctionsMax = 16;  // they can call each other, which needs stack

@@ -1,3 +1,4 @@
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "expr/basic_nodes.hpp"
 #include "expr/methods.hpp"
@@ -8,8 +9,6 @@
 
 namespace drom::expr {
 namespace {
-
-constexpr size_t kNone = std::string_view::npos;
 
 // The offset after the bracket that matches text[0]; npos when it is missing.
 size_t bracket_end(std::string_view text) {

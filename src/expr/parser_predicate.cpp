@@ -1,11 +1,10 @@
+#include "base/text.hpp"
 #include "expr/basic_nodes.hpp"
 #include "expr/operators.hpp"
 #include "expr/parser.hpp"
 
 namespace drom::expr {
 namespace {
-
-constexpr size_t kNone = std::string_view::npos;
 
 const std::vector<std::string_view> kLogicWords = {"&&", "||", "and", "or"};
 

@@ -3,11 +3,12 @@
 #include <utility>
 #include <vector>
 
+#include "base/text.hpp"
+
 namespace drom::expr {
 namespace {
 
 constexpr size_t kDepthMax = 64;
-constexpr size_t kNone = std::string_view::npos;
 
 // The tag, comment or text at the start of `text`; empty if it does not end.
 std::string_view first_token(std::string_view text) {
@@ -26,7 +27,7 @@ std::string_view first_token(std::string_view text) {
   return {};
 }
 
-std::string_view name_at(std::string_view tag, size_t at) {
+std::string_view tag_name_at(std::string_view tag, size_t at) {
   return tag.substr(at, tag.find_first_of(" \t\r\n/>", at) - at);
 }
 
@@ -44,17 +45,17 @@ std::optional<std::string> pretty_xml(std::string_view text) {
     if (token.empty() || open.size() > kDepthMax) return std::nullopt;
     text.remove_prefix(token.size());
     if (token.starts_with("</")) {
-      if (open.empty() || open.back() != name_at(token, 2)) return std::nullopt;
+      if (open.empty() || open.back() != tag_name_at(token, 2)) return std::nullopt;
       open.pop_back();
       line().append(token);
     } else if (token[0] != '<' || token[1] == '!' || token[1] == '?') {
       if (token.find_first_not_of(" \t\r\n") != kNone) line().append(token);
     } else if (token.ends_with("/>")) {
       line().append(token.substr(0, token.find_last_not_of(" />") + 1)).append(">");
-      line().append("</").append(name_at(token, 1)).append(">");
+      line().append("</").append(tag_name_at(token, 1)).append(">");
     } else {
       line().append(token);
-      open.push_back(name_at(token, 1));
+      open.push_back(tag_name_at(token, 1));
     }
   }
   return open.empty() ? std::optional(std::move(out)) : std::nullopt;

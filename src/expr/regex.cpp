@@ -32,7 +32,7 @@ PCRE2_SPTR units(std::string_view text) {
   return reinterpret_cast<PCRE2_SPTR>(text.empty() ? "" : text.data());
 }
 
-Error too_large(std::string_view what, size_t limit) {
+Error part_too_large(std::string_view what, size_t limit) {
   return Error(ErrorKind::data, std::string(what) + " of a regular expression is larger than " +
                                     std::to_string(limit) + " bytes");
 }
@@ -113,7 +113,7 @@ class Search {
 
 // The text as valid UTF-8; `buffer` holds it when bytes had to be replaced.
 Result<std::string_view> characters(std::string_view text, std::string& buffer) {
-  if (text.size() > kRegexTextMax) return too_large("the text", kRegexTextMax);
+  if (text.size() > kRegexTextMax) return part_too_large("the text", kRegexTextMax);
   size_t bad = find_invalid_utf8(text);
   if (bad == std::string_view::npos) return text;
   while (bad != std::string_view::npos) {
@@ -166,7 +166,7 @@ Result<std::string> filled(std::string_view with, const Search& match, pcre2_cod
 }  // namespace
 
 Result<Regex> Regex::compile(std::string_view pattern) {
-  if (pattern.size() > kRegexPatternMax) return too_large("the pattern", kRegexPatternMax);
+  if (pattern.size() > kRegexPatternMax) return part_too_large("the pattern", kRegexPatternMax);
   Result<std::string> translated = to_pcre_syntax(pattern);
   if (!translated) return std::move(translated.error());
   pcre2_compile_context* const context = pcre2_compile_context_create(nullptr);
@@ -214,7 +214,7 @@ Result<std::string> Regex::replace(std::string_view text, std::string_view with,
     out.append(*clean, rest, search.begin() - rest);
     out += *replaced;
     rest = search.end();
-    if (out.size() > kRegexTextMax) return too_large("the result", kRegexTextMax);
+    if (out.size() > kRegexTextMax) return part_too_large("the result", kRegexTextMax);
     if (only_first) break;
     found = search.next();
   }

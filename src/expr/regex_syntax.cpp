@@ -10,26 +10,26 @@
 namespace drom::expr {
 namespace {
 
-struct Named {
+struct NamedClass {
   std::string_view java;
   std::string_view pcre;
 };
 // Without (?U) these are ASCII, as PCRE2's POSIX classes are.
-constexpr Named kPosix[] = {{"Lower", "lower"}, {"Upper", "upper"}, {"ASCII", "ascii"},
-                            {"Alpha", "alpha"}, {"Digit", "digit"}, {"Alnum", "alnum"},
-                            {"Punct", "punct"}, {"Graph", "graph"}, {"Print", "print"},
-                            {"Blank", "blank"}, {"Cntrl", "cntrl"}, {"XDigit", "xdigit"},
-                            {"Space", "space"}};
-constexpr Named kProperties[] = {{"javaLowerCase", "Ll"},
-                                 {"javaUpperCase", "Lu"},
-                                 {"javaLetter", "L"},
-                                 {"javaDigit", "Nd"},
-                                 {"javaWhitespace", "White_Space"},
-                                 {"IsLetter", "L"},
-                                 {"IsDigit", "Nd"},
-                                 {"IsPunctuation", "P"},
-                                 {"IsControl", "Cc"},
-                                 {"LC", "L&"}};
+constexpr NamedClass kPosix[] = {{"Lower", "lower"}, {"Upper", "upper"}, {"ASCII", "ascii"},
+                                 {"Alpha", "alpha"}, {"Digit", "digit"}, {"Alnum", "alnum"},
+                                 {"Punct", "punct"}, {"Graph", "graph"}, {"Print", "print"},
+                                 {"Blank", "blank"}, {"Cntrl", "cntrl"}, {"XDigit", "xdigit"},
+                                 {"Space", "space"}};
+constexpr NamedClass kProperties[] = {{"javaLowerCase", "Ll"},
+                                      {"javaUpperCase", "Lu"},
+                                      {"javaLetter", "L"},
+                                      {"javaDigit", "Nd"},
+                                      {"javaWhitespace", "White_Space"},
+                                      {"IsLetter", "L"},
+                                      {"IsDigit", "Nd"},
+                                      {"IsPunctuation", "P"},
+                                      {"IsControl", "Cc"},
+                                      {"LC", "L&"}};
 
 struct Flags {
   bool ignore_case = false;
@@ -180,14 +180,14 @@ class Translator {
       negated = !negated;
       name.remove_prefix(1);
     }
-    for (const Named& known : kPosix) {
+    for (const NamedClass& known : kPosix) {
       if (known.java != name) continue;
       const std::string posix =
           std::string("[:") + (negated ? "^" : "") + std::string(known.pcre) + ":]";
       return in_set ? posix : "[" + posix + "]";
     }
     const std::string start = negated ? "\\P{" : "\\p{";
-    for (const Named& known : kProperties)
+    for (const NamedClass& known : kProperties)
       if (known.java == name) return start + std::string(known.pcre) + "}";
     if (name == "InBasicLatin" || name == "InBASIC_LATIN")
       return in_set ? (negated ? "[:^ascii:]" : "[:ascii:]")

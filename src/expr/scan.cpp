@@ -2,10 +2,10 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
+
 namespace drom::expr {
 namespace {
-
-constexpr size_t kNone = std::string_view::npos;
 
 bool is_quote(char c) { return c == '\'' || c == '"'; }
 

@@ -9,7 +9,7 @@
 #include "machines/resequencer.hpp"
 #include "support/dice.hpp"
 
-namespace drom {
+namespace drom::aggregator_sim {
 namespace {
 
 enum class Bug : uint8_t { none, size_off, old_time, alarm_lost, forgets, output_lost, no_limit };
@@ -205,4 +205,4 @@ TEST(ResequencerSim, KeepsItsInvariantsAndFindsEachPlantedBug) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::aggregator_sim

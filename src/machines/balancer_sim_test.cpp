@@ -10,7 +10,7 @@
 #include "machines/balancer.hpp"
 #include "support/dice.hpp"
 
-namespace drom {
+namespace drom::balancer_sim {
 namespace {
 
 using Order = Balancer::Order;
@@ -135,4 +135,4 @@ TEST(BalancerSimulation, FindsEachPlantedBug) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::balancer_sim

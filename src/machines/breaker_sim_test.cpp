@@ -5,7 +5,7 @@
 #include "machines/breaker.hpp"
 #include "support/dice.hpp"
 
-namespace drom {
+namespace drom::breaker_sim {
 namespace {
 
 using State = Breaker::State;
@@ -187,4 +187,4 @@ TEST(BreakerSim, FindsEachPlantedBug) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::breaker_sim

@@ -9,7 +9,7 @@
 #include "machines/keyed_window.hpp"
 #include "support/dice.hpp"
 
-namespace drom {
+namespace drom::keyed_window_sim {
 namespace {
 
 struct Item {
@@ -200,4 +200,4 @@ TEST(KeyedWindow, PassesAPipelinedPollOfDistinctKeysOnInItsOwnMemory) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::keyed_window_sim

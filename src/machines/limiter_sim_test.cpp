@@ -7,7 +7,7 @@
 #include "machines/limiter.hpp"
 #include "support/dice.hpp"
 
-namespace drom {
+namespace drom::limiter_sim {
 namespace {
 
 enum class Bug : uint8_t {
@@ -145,4 +145,4 @@ TEST(LimiterSim, FindsEachPlantedBug) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::limiter_sim

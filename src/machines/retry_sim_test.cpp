@@ -5,7 +5,7 @@
 #include "machines/retry.hpp"
 #include "support/dice.hpp"
 
-namespace drom {
+namespace drom::retry_sim {
 namespace {
 
 enum class Bug : uint8_t {
@@ -72,4 +72,4 @@ TEST(RetrySim, KeepsToItsCapAtAttemptTenThousand) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::retry_sim

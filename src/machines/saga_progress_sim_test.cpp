@@ -7,7 +7,7 @@
 #include "machines/saga_progress.hpp"
 #include "support/dice.hpp"
 
-namespace drom {
+namespace drom::saga_progress_sim {
 namespace {
 
 using enum SagaOutcome;
@@ -89,4 +89,4 @@ TEST(SagaProgressSim, FindsEachPlantedBug) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::saga_progress_sim

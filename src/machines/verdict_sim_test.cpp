@@ -9,7 +9,7 @@
 #include "machines/verdict.hpp"
 #include "support/dice.hpp"
 
-namespace drom {
+namespace drom::verdict_sim {
 namespace {
 
 enum class Bug : uint8_t { none, all_count, successes_unreported, no_pause, no_delay, end };
@@ -100,4 +100,4 @@ TEST(VerdictSim, FindsEachPlantedBug) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::verdict_sim

@@ -26,8 +26,8 @@ struct Pair {
   }
 };
 
-async<> wait_into(FdWatcher& watcher, Interest interest, milliseconds timeout,
-                  std::optional<Event>& out) {
+async<> watch_into(FdWatcher& watcher, Interest interest, milliseconds timeout,
+                   std::optional<Event>& out) {
   out = co_await watcher.wait(interest, timeout);
 }
 
@@ -35,7 +35,7 @@ class FdWatcherTest : public ::testing::Test {
  protected:
   void start(Interest interest, milliseconds timeout = std::chrono::seconds(30)) {
     event.reset();
-    asio::co_spawn(io, wait_into(watcher, interest, timeout, event), asio::detached);
+    asio::co_spawn(io, watch_into(watcher, interest, timeout, event), asio::detached);
     io.restart();
     io.poll();
   }

@@ -1,5 +1,6 @@
 #include "sql/leases.hpp"
 
+#include "sql/column.hpp"
 #include "sql/driver.hpp"
 
 namespace drom::sql {
@@ -77,8 +78,6 @@ constexpr const char* kMysqlSeed =
     "INSERT IGNORE INTO drom_lease (resource, bucket, owner, token, expires_at) SELECT $1, j.b, "
     "'', 0, '2000-01-01' FROM JSON_TABLE({all}, '$[*]' COLUMNS (b int PATH '$')) AS j WHERE "
     "(SELECT count(*) FROM drom_lease AS x WHERE x.resource = $1 AND x.bucket >= 0) < {count}";
-
-int64_t integer(const Value& value) { return value.to_int().value_or(0); }
 
 }  // namespace
 

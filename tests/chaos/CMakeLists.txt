@@ -2,6 +2,7 @@
 # (docs/guide/evidence.md). It holds the engine itself (`drom-chaos engine run FILE...`), with a hook
 # behind its failpoints that `drom` does not have.
 add_library(drom_chaos_parts STATIC child.cpp history.cpp fault_proxy.cpp http_io.cpp)
+drom_unity(drom_chaos_parts)
 target_link_libraries(drom_chaos_parts PUBLIC drom)
 target_include_directories(drom_chaos_parts PUBLIC ${PROJECT_SOURCE_DIR}/tests)
 target_precompile_headers(drom_chaos_parts REUSE_FROM drom_pch_asio)
@@ -17,6 +18,7 @@ if(DROM_POSTGRES AND TARGET drom_cli)
   if(DROM_MYSQL)
     target_sources(drom_chaos PRIVATE mariadb_server.cpp store_mariadb.cpp)
   endif()
+  drom_unity(drom_chaos)
   drom_plugin_tests(drom_chaos chaos.cpp brokers)
   drom_register(drom_chaos drom::chaos brokers Brokers ${brokers})
   set_target_properties(drom_chaos PROPERTIES OUTPUT_NAME drom-chaos)

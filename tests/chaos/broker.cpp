@@ -11,7 +11,7 @@
 namespace drom::chaos {
 namespace {
 
-constexpr milliseconds kPatience{120'000};
+constexpr milliseconds kBrokerTimeout{120'000};
 
 }  // namespace
 
@@ -23,7 +23,7 @@ Broker::Broker(const char* pid_variable) {
 }
 
 bool Broker::comes() {
-  const int64_t limit = now_ns() + std::chrono::nanoseconds(kPatience).count();
+  const int64_t limit = now_ns() + std::chrono::nanoseconds(kBrokerTimeout).count();
   while (!answers()) {
     if (now_ns() > limit) return false;
     sleep_for(milliseconds(100));

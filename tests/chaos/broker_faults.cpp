@@ -7,7 +7,7 @@
 namespace drom::chaos {
 namespace {
 
-constexpr const char* kNetwork = "broker network: ";
+constexpr const char* kBrokerNetwork = "broker network: ";
 constexpr const char* kPaused = "broker paused";
 constexpr const char* kKilled = "broker killed";
 constexpr milliseconds kBeyondTimeout{1000};
@@ -22,7 +22,7 @@ void BrokerFaults::look_after() {
   if (heal_ns_ != 0 && now >= heal_ns_) {
     heal_ns_ = 0;
     proxy_.heal();
-    log_.end(kNetwork);
+    log_.end(kBrokerNetwork);
   }
   if (resume_ns_ != 0 && now >= resume_ns_) {
     resume_ns_ = 0;
@@ -38,7 +38,7 @@ void BrokerFaults::look_after() {
 void BrokerFaults::disturb_network(ProxyMode mode, milliseconds time) {
   ProxyFault fault;
   fault.mode = mode;
-  log_.begin(std::string(kNetwork) + to_string(mode));
+  log_.begin(std::string(kBrokerNetwork) + to_string(mode));
   proxy_.set(fault);
   heal_ns_ = in(time);
 }
@@ -56,7 +56,7 @@ void BrokerFaults::disturb(uint64_t& dice) {
     disturb_network(kProxyFaults[choice], milliseconds(50 + roll(dice, 700)));
   } else if (choice < std::size(kProxyFaults) + 2) {
     proxy_.cut_reply_after(roll(dice, 400));
-    log_.add(std::string(kNetwork) + "reply cut");
+    log_.add(std::string(kBrokerNetwork) + "reply cut");
   } else {
     pause(milliseconds(100 + roll(dice, 1500)));
   }

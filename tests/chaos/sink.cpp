@@ -11,7 +11,7 @@ namespace {
 constexpr milliseconds kIdle{30'000};
 constexpr milliseconds kSilence{700};  // longer than the relays wait for an answer
 
-std::string text(const Object& object, std::string_view name) {
+std::string member_text(const Object& object, std::string_view name) {
   const Value* value = object.find(name);
   return value ? value->to_text() : std::string();
 }
@@ -87,7 +87,7 @@ bool Sink::take(Session& session, const Socket::Message& request) {
   const std::string destination = request.first.substr(0, request.first.rfind(' '));
   const bool hook = destination == kHook;
   // For good, in the words that either sender takes for that.
-  if (object && text(*object, "poison") == "true")
+  if (object && member_text(*object, "poison") == "true")
     return answer(hook ? "413 Content Too Large" : "422 Unprocessable Content");
   const auto second = static_cast<uint64_t>(now_ns() / 1'000'000'000);
   if (destination == kShaky && trouble_ > 0 && second % 3 != 0)

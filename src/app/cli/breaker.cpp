@@ -66,7 +66,7 @@ int report(const Error& error) {
   return error.kind == ErrorKind::config ? kUsage : kFailed;
 }
 
-int list(const BreakerCommand& command) {
+int list_breakers(const BreakerCommand& command) {
   const Result<std::string> body = ask(command.url, "/breakers", "");
   if (!body) return report(body.error());
   const Result<Value> breakers = parse_json(*body);
@@ -123,7 +123,7 @@ void add_breaker(CLI::App& app, int& exit_code) {
   }
   show->add_flag("--json", command->json, "Prints JSON");
   close->add_flag("--hold", command->hold, "Stays closed whatever fails, until the next `close`");
-  show->callback([command, &exit_code] { exit_code = list(*command); });
+  show->callback([command, &exit_code] { exit_code = list_breakers(*command); });
   open->callback([command, &exit_code] { exit_code = set_state(*command, "held open"); });
   close->callback([command, &exit_code] {
     exit_code = set_state(*command, command->hold ? "held closed" : "closed");

@@ -13,6 +13,12 @@ class App;
 
 namespace drom::cli {
 
+#ifdef __OPTIMIZE__
+inline constexpr bool kOptimized = true;
+#else
+inline constexpr bool kOptimized = false;
+#endif
+
 // sysexits.h, so that scripts can tell a wrong call from a wrong file.
 inline constexpr int kOk = 0;
 inline constexpr int kFailed = 1;

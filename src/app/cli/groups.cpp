@@ -23,12 +23,12 @@ struct Call {
   std::string noun() const { return selection.timers ? "timer" : "group"; }
 };
 
-int wrong_call(const std::string& what, const std::string& hint) {
+int wrong_usage(const std::string& what, const std::string& hint) {
   complain(Error(ErrorKind::config, what, hint));
   return kUsage;
 }
 
-int init(const Call& call) {
+int init_tables(const Call& call) {
   if (call.apply) {
     int code = kOk;
     const auto session = DatabaseSession::open(call.url, true, code);
@@ -115,9 +115,9 @@ template <Repair action>
 int repair(DatabaseSession& session, const Call& call) {
   const durable::Selection& which = call.selection;
   if (!call.all && which.id.empty() && which.key.empty() && which.state.empty())
-    return wrong_call("nothing is selected", "give an id, --key, --state or --all");
+    return wrong_usage("nothing is selected", "give an id, --key, --state or --all");
   if (action == Repair::discard && !call.yes && ::isatty(STDIN_FILENO) != 0)
-    return wrong_call("this deletes messages for good", "add --yes when that is meant");
+    return wrong_usage("this deletes messages for good", "add --yes when that is meant");
   std::vector<milliseconds> ages;
   if (action == Repair::retry) ages = ages_of_failed(session, which);
   const Result<int64_t> count = session.run(durable::repair(session.database(), which, action));
@@ -134,9 +134,9 @@ int repair(DatabaseSession& session, const Call& call) {
   return kOk;
 }
 
-using Work = int (*)(DatabaseSession&, const Call&);
+using GroupWork = int (*)(DatabaseSession&, const Call&);
 
-int with_session(Call call, Work work) {
+int with_session(Call call, GroupWork work) {
   std::string& name = call.selection.name;
   if (call.selection.timers && !name.empty() && !name.starts_with("seda:")) name = "seda:" + name;
   int code = kOk;
@@ -165,9 +165,9 @@ void add_verbs(CLI::App& parent, bool timers, int& exit_code) {
   first->add_option("--dialect", call->dialect, "Which SQL to print without --url")
       ->check(CLI::IsMember({"sqlite", "postgres", "mysql"}))
       ->capture_default_str();
-  first->callback([call, &exit_code] { exit_code = init(*call); });
+  first->callback([call, &exit_code] { exit_code = init_tables(*call); });
 
-  const auto add = [&](const char* name, const char* doc, const char* arguments, Work work) {
+  const auto add = [&](const char* name, const char* doc, const char* arguments, GroupWork work) {
     CLI::App* const one = verb(name, doc, arguments);
     // An unset shell variable must not widen the selection.
     const auto filled = [](const std::string& text) {

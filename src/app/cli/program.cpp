@@ -9,7 +9,9 @@
 namespace drom::cli {
 namespace {
 
-constexpr const char* kVersion = "drom " DROM_VERSION " (" DROM_COMMIT ")";
+constexpr const char* kVersion = kOptimized ? "drom " DROM_VERSION " (" DROM_COMMIT ")"
+                                            : "drom " DROM_VERSION " (" DROM_COMMIT
+                                              ", not optimised)";
 
 int usage_exit(const CLI::App& app, const CLI::ParseError& error) {
   if (error.get_exit_code() == 0) return app.exit(error);  // --help

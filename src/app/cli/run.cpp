@@ -82,6 +82,10 @@ int run(const RunOptions& options) {
                stderr);
     return kUsage;
   }
+  if (!kOptimized)
+    app->engine().log().info(
+        "drom",
+        "this program is not optimised and several times slower; `./dev build` makes the fast one");
   if (!options.dev) return app->serve();
 
   // --dev: a valid saved file replaces the routes; an invalid one is only reported.

@@ -19,9 +19,9 @@ struct Arguments {
   double watch_s = 0;
   int times = 0;
 };
-using Work = std::function<Result<void>(DatabaseSession&, saga::Store&, const Arguments&)>;
+using SagaWork = std::function<Result<void>(DatabaseSession&, saga::Store&, const Arguments&)>;
 
-void print(const sql::Rows& table, bool json) {
+void print_sagas(const sql::Rows& table, bool json) {
   std::vector<std::vector<std::string>> lines{table.columns};
   for (size_t i = 0; i < table.rows.size(); ++i) {
     if (json) std::puts(to_json(table.object(i)).c_str());
@@ -32,11 +32,11 @@ void print(const sql::Rows& table, bool json) {
   if (!json) print_table(lines);
 }
 
-Result<void> status(DatabaseSession& session, saga::Store& store, const Arguments& given) {
+Result<void> count_sagas(DatabaseSession& session, saga::Store& store, const Arguments& given) {
   for (int shown = 1;; ++shown) {
     const Result<sql::Rows> counts = session.run(saga::count(store));
     if (!counts && !(given.watch && counts.error().retryable())) return counts.error();
-    if (counts) print(*counts, given.json);
+    if (counts) print_sagas(*counts, given.json);
     if (!counts) complain(counts.error());
     if (!given.watch || shown == given.times) return {};
     if (!given.json) std::puts("");
@@ -46,14 +46,14 @@ Result<void> status(DatabaseSession& session, saga::Store& store, const Argument
   }
 }
 
-Result<void> list(DatabaseSession& session, saga::Store& store, const Arguments& given) {
+Result<void> list_sagas(DatabaseSession& session, saga::Store& store, const Arguments& given) {
   const Result<sql::Rows> sagas = session.run(saga::list(store, given.filter));
   if (!sagas) return sagas.error();
-  print(*sagas, given.json);
+  print_sagas(*sagas, given.json);
   return {};
 }
 
-Result<void> show(DatabaseSession& session, saga::Store& store, const Arguments& given) {
+Result<void> show_saga(DatabaseSession& session, saga::Store& store, const Arguments& given) {
   const Result<Value> one = session.run(saga::show(store, given.id));
   if (!one) return one.error();
   std::puts(to_json_pretty(*one).c_str());
@@ -68,7 +68,7 @@ void warn_if_old(DatabaseSession& session, saga::Store& store, const std::string
     session.warn_of_replay({std::chrono::floor<milliseconds>(session.now() - *at)});
 }
 
-Work repair(const std::string& verb) {
+SagaWork repair_sagas(const std::string& verb) {
   return
       [verb](DatabaseSession& session, saga::Store& store, const Arguments& given) -> Result<void> {
         const std::string note = "by " + environment_variable("USER").value_or("an unknown user") +
@@ -83,7 +83,7 @@ Work repair(const std::string& verb) {
 
 // The sagas are listed first, so one that is parked again meanwhile is not retried twice.
 Result<void> retry(DatabaseSession& session, saga::Store& store, const Arguments& given) {
-  if (!given.all) return repair("retry")(session, store, given);
+  if (!given.all) return repair_sagas("retry")(session, store, given);
   std::vector<std::string> ids;
   Arguments one = given;
   one.filter.limit = INT32_MAX;
@@ -96,12 +96,12 @@ Result<void> retry(DatabaseSession& session, saga::Store& store, const Arguments
   if (ids.empty()) std::puts("no saga is parked");
   for (const std::string& id : ids) {
     one.id = id;
-    if (Result<void> done = repair("retry")(session, store, one); !done) return done;
+    if (Result<void> done = repair_sagas("retry")(session, store, one); !done) return done;
   }
   return {};
 }
 
-int with_store(const Arguments& given, const Work& work) {
+int with_store(const Arguments& given, const SagaWork& work) {
   int exit_code = kOk;
   const auto session = DatabaseSession::open(given.url, given.apply, exit_code);
   if (!session) return exit_code;
@@ -113,7 +113,7 @@ int with_store(const Arguments& given, const Work& work) {
   return done ? kOk : complain(done.error());
 }
 
-int init(const Arguments& given) {
+int init_sagas(const Arguments& given) {
   if (given.apply) return with_store(given, nullptr);
   const sql::Dialect dialect = dialect_of(given.url.empty() ? given.dialect + "://" : given.url);
   std::fputs(durable::ddl(sql::Syntax::of(dialect), saga::tables()).c_str(), stdout);
@@ -128,17 +128,19 @@ void add_saga(CLI::App& app, int& exit_code) {
   parent->footer(
       "Examples:\n  drom saga status --url shop.db --watch\n  drom saga show order/42 --url shop.db");
   const auto given = std::make_shared<Arguments>();
-  const auto add = [&](const std::string& name, const char* doc, const char* example, Work work) {
+  const auto add = [&](const std::string& name, const char* doc, const char* example,
+                       SagaWork work) {
     CLI::App* const verb = parent->add_subcommand(name, doc);
     verb->add_option("--url", given->url,
                      "The database: an SQLite file, postgresql://... or mysql://...")
         ->required(work != nullptr);
     verb->footer("Examples:\n  drom saga " + name + " " + example + " --url shop.db");
-    verb->callback(
-        [given, work, &exit_code] { exit_code = work ? with_store(*given, work) : init(*given); });
+    verb->callback([given, work, &exit_code] {
+      exit_code = work ? with_store(*given, work) : init_sagas(*given);
+    });
     return verb;
   };
-  const auto add_for_one = [&](const char* name, const char* doc, Work work) {
+  const auto add_for_one = [&](const char* name, const char* doc, SagaWork work) {
     CLI::App* const verb = add(name, doc, "order/42", std::move(work));
     verb->add_option("saga", given->id, "Its id, or NAME/CORRELATION")->required();
     return verb;
@@ -149,7 +151,7 @@ void add_saga(CLI::App& app, int& exit_code) {
       ->check(CLI::IsMember({"sqlite", "postgres", "mysql"}));
   verb->add_flag("--apply", given->apply, "Create them in the database of --url")->needs("--url");
 
-  verb = add("status", "Counts sagas by name, definition and status", "--watch 5", status);
+  verb = add("status", "Counts sagas by name, definition and status", "--watch 5", count_sagas);
   verb->add_flag("--json", given->json, "One JSON object per line");
   verb->add_option("--watch", given->watch_s, "Repeat every so many seconds")
       ->expected(0, 1)
@@ -161,7 +163,7 @@ void add_saga(CLI::App& app, int& exit_code) {
       ->check(CLI::Range(1, 1000000));
 
   verb = add("list", "Lists sagas, oldest first; without --status the open ones",
-             "--status compensation_failed", list);
+             "--status compensation_failed", list_sagas);
   verb->add_flag("--json", given->json, "One JSON object per line");
   verb->add_option("--name", given->filter.name, "Sagas of this name");
   verb->add_option("--status", given->filter.status, "Sagas with this status")
@@ -171,7 +173,7 @@ void add_saga(CLI::App& app, int& exit_code) {
       ->check(CLI::Range(1, 100000))
       ->capture_default_str();
 
-  add_for_one("show", "Shows a saga with its steps, signals and history, as JSON", show);
+  add_for_one("show", "Shows a saga with its steps, signals and history, as JSON", show_saga);
   verb = add("retry", "Takes up the steps of a parked saga again", "order/42", retry);
   CLI::Option* const one = verb->add_option("saga", given->id, "Its id, or NAME/CORRELATION");
   CLI::Option* const all = verb->add_flag("--all", given->all, "All parked sagas")->excludes(one);
@@ -182,7 +184,7 @@ void add_saga(CLI::App& app, int& exit_code) {
   });
   for (const auto& [name, doc] : {std::pair("compensate", "Turns an undecided saga back"),
                                   std::pair("abandon", "Ends a saga without further calls")})
-    add_for_one(name, doc, repair(name))
+    add_for_one(name, doc, repair_sagas(name))
         ->add_option("--reason", given->reason, "Kept in its history");
 }
 

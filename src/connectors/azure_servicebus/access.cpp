@@ -2,23 +2,18 @@
 #include <openssl/hmac.h>
 
 #include "base/base64.hpp"
+#include "config/option_value.hpp"
 #include "connectors/azure_servicebus/options.hpp"
 #include "net/http/wire/url.hpp"
 
 namespace drom::servicebus {
 namespace {
 
-Error wrong(const std::string& what,
-            std::string hint =
-                "copy it from the portal's shared access policy: "
-                "Endpoint=sb://NAME.servicebus.windows.net/ with the key and its name") {
+Error wrong_access(const std::string& what,
+                   std::string hint =
+                       "copy it from the portal's shared access policy: "
+                       "Endpoint=sb://NAME.servicebus.windows.net/ with the key and its name") {
   return {ErrorKind::config, "the connection string " + what, std::move(hint)};
-}
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kBlank = " \t\r\n";
-  text.remove_prefix(std::min(text.size(), text.find_first_not_of(kBlank)));
-  return text.substr(0, text.find_last_not_of(kBlank) + 1);
 }
 
 std::string escaped(std::string_view text) {
@@ -38,7 +33,7 @@ Result<http::Target> target_of(std::string_view endpoint, bool emulator) {
   if (const size_t at = endpoint.find("://"); at != std::string_view::npos)
     endpoint.remove_prefix(at + 3);
   Result<http::Url> url = http::parse_url("https://" + std::string(endpoint));
-  if (!url || url->path.size() > 1) return wrong("has no Endpoint of the form sb://HOST/");
+  if (!url || url->path.size() > 1) return wrong_access("has no Endpoint of the form sb://HOST/");
   // No port, or the namespace's HTTPS port, as resource templates write it.
   if (url->target.port == 443) url->target.port = emulator ? 5672 : 5671;
   url->target.tls = !emulator;
@@ -64,23 +59,25 @@ Result<Access> parse_connection_string(std::string_view text) {
     const auto* const known = std::ranges::find_if(
         parts, [&](const auto& one) { return iequals(one.first, trimmed(part.substr(0, sign))); });
     if (known == std::end(parts) || sign == std::string_view::npos)
-      return wrong("has an unknown name in its part " + std::to_string(number));
+      return wrong_access("has an unknown name in its part " + std::to_string(number));
     *known->second = trimmed(part.substr(sign + 1));
     if (known->second == &out.key &&
         (part.substr(sign).starts_with("= ") || out.key.find(' ') != std::string::npos))
-      return wrong("has a space in its key",
-                   "a URI reads + as a space: put the connection string into RAW(...), or under "
-                   "`parameters`");
+      return wrong_access(
+          "has a space in its key",
+          "a URI reads + as a space: put the connection string into RAW(...), or under "
+          "`parameters`");
   }
   if (!iequals(transport, "Amqp"))
-    return wrong("has an unsupported TransportType", "remove it, and open port 5671");
+    return wrong_access("has an unsupported TransportType", "remove it, and open port 5671");
   const std::optional<bool> plain = Value(emulator).to_bool();
-  if (!plain) return wrong("has a wrong UseDevelopmentEmulator", "write true or false");
+  if (!plain) return wrong_access("has a wrong UseDevelopmentEmulator", "write true or false");
   Result<http::Target> target = target_of(endpoint, *plain);
   if (!target) return target.error();
   out.target = std::move(*target);
   if (out.key.empty() == out.signature.empty() || (!out.key.empty() && out.key_name.empty()))
-    return wrong("needs either SharedAccessKeyName and SharedAccessKey, or SharedAccessSignature");
+    return wrong_access(
+        "needs either SharedAccessKeyName and SharedAccessKey, or SharedAccessSignature");
   return out;
 }
 

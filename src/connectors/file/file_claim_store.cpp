@@ -10,7 +10,7 @@
 namespace drom::file {
 namespace {
 
-constexpr size_t kBlockBytes = size_t{256} << 10;
+constexpr size_t kClaimBlockBytes = size_t{256} << 10;
 constexpr size_t kMemoryMax = size_t{1} << 30;
 
 // The functions up to the class block and run on the lane.
@@ -108,7 +108,8 @@ class FileClaimStore final : public ClaimStore {
     Result<void> written = co_await append(fd, claim.label);
     if (written) written = co_await append(fd, claim.content.body.raw());
     while (written && claim.content.stream) {
-      const Result<std::string> block = co_await next_block(*claim.content.stream, kBlockBytes);
+      const Result<std::string> block =
+          co_await next_block(*claim.content.stream, kClaimBlockBytes);
       if (!block) co_return block.error();
       if (block->empty()) break;
       written = co_await append(fd, *block);

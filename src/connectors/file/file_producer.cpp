@@ -9,7 +9,7 @@
 namespace drom::file {
 namespace {
 
-constexpr size_t kBlockBytes = 256 * 1024;  // stream bytes per worker thread call
+constexpr size_t kWriteBlockBytes = 256 * 1024;  // stream bytes per worker thread call
 
 constexpr const char* kName = "CamelFileName";
 constexpr const char* kOverruling = "CamelOverruleFileName";  // for one write
@@ -148,7 +148,7 @@ class FileProducer final : public Producer {
     if (file->wanted() && !stream->rewind())
       co_return Error(ErrorKind::data, "the body is a stream that has been read already");
     while (file->wanted()) {
-      Result<std::string> block = co_await next_block(*stream, kBlockBytes);
+      Result<std::string> block = co_await next_block(*stream, kWriteBlockBytes);
       if (!block) co_return std::move(block.error());
       if (block->empty()) break;
       auto work = [file, bytes = std::move(*block)] { return file->write(bytes); };

@@ -9,8 +9,7 @@ namespace drom::kafka {
 namespace {
 
 constexpr milliseconds kRevokeLimit{3000};  // for in-flight records and the commit
-constexpr int kBlockingMs = 5000;
-constexpr milliseconds kLookAgain{500};  // retry interval of the seekTo time lookup
+constexpr milliseconds kLookAgain{500};     // retry interval of the seekTo time lookup
 // A partition pauses while its first unfinished record is this far behind.
 constexpr size_t kSpanMax = 100'000;
 constexpr size_t kUnreadMany = 1000;

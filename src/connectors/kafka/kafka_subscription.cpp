@@ -14,7 +14,6 @@ constexpr milliseconds kUnwind{10'000};
 constexpr milliseconds kJoinLimit{8'000};  // how long close() waits for a join
 constexpr milliseconds kLook{1000};
 constexpr int kRefusalsMax = 20;  // consecutive refused commits before an error is reported
-constexpr int kBlockingMs = 5000;
 
 void destroy_event(void* event) { rd_kafka_event_destroy(static_cast<rd_kafka_event_t*>(event)); }
 

@@ -152,4 +152,6 @@ class Subscription {
   TaskGroup tasks_;                   // last: its coroutines use the members above
 };
 
+inline constexpr int kBlockingMs = 5000;
+
 }  // namespace drom::kafka

@@ -90,4 +90,6 @@ class Connection {
   Error error_;
 };
 
+inline constexpr int kFramesMax = 512;
+
 }  // namespace drom::rabbitmq

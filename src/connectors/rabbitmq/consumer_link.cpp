@@ -4,15 +4,10 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 
+#include "connectors/rabbitmq/connection.hpp"
 #include "connectors/rabbitmq/message.hpp"
 
 namespace drom::rabbitmq {
-namespace {
-
-// Frames read before acknowledgements get their turn.
-constexpr int kFramesMax = 512;
-
-}  // namespace
 
 ConsumerLink::ConsumerLink(BuildContext& context, EndpointOptions options,
                            std::function<void()> arrived)

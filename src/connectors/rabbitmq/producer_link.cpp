@@ -8,6 +8,7 @@
 #include <charconv>
 #include <unordered_set>
 
+#include "connectors/rabbitmq/connection.hpp"
 #include "connectors/rabbitmq/unroutable.hpp"
 
 namespace drom::rabbitmq {
@@ -15,7 +16,6 @@ namespace {
 
 // Limits per iteration, so that publishing and reading alternate.
 constexpr int kPublishMax = 64;
-constexpr int kFramesMax = 512;
 constexpr std::chrono::minutes kKnownFor{1};  // cache time for facts learnt from the broker
 constexpr std::string_view kReplies = "amq.rabbitmq.reply-to";
 

@@ -12,7 +12,7 @@
 namespace drom::redis {
 namespace {
 
-constexpr milliseconds kLookAgain{50};
+constexpr milliseconds kClaimRetry{50};
 constexpr int kScansMax = 20;  // of about 1000 keys each
 
 // ARGV[1] is the token of this process. The value is a token, or "done" and a token. A lease of 0
@@ -54,7 +54,7 @@ class Repository final : public IdempotentRepository,
       if (shard_.clock.steady() >= limit)
         co_return Error(ErrorKind::transient, "another process is still handling the same message",
                         "deliver it again later");
-      co_await shard_.clock.sleep(kLookAgain);
+      co_await shard_.clock.sleep(kClaimRetry);
     }
     co_return false;
   }
@@ -196,11 +196,11 @@ class Repository final : public IdempotentRepository,
   bool renewing_ = false;
 };
 
-constexpr const char* kType = "drom.redisIdempotentRepository";
+constexpr const char* kInboxType = "drom.redisIdempotentRepository";
 
-ConfigSpec repository_spec() {
+ConfigSpec inbox_spec() {
   ConfigSpec spec;
-  spec.name = kType;
+  spec.name = kInboxType;
   spec.title = "Redis idempotent repository";
   spec.doc =
       "Remembers handled message ids in Redis, for all processes. A crash between an effect and its "
@@ -224,7 +224,7 @@ ConfigSpec repository_spec() {
   return spec;
 }
 
-Result<void> make_repository(const std::string& name, const Config& config, BuildContext& context) {
+Result<void> make_inbox(const std::string& name, const Config& config, BuildContext& context) {
   const Result<Access> access = read_access(config, context);
   if (!access) return access.error();
   if (!config.given("processorName"))
@@ -240,7 +240,7 @@ Result<void> make_repository(const std::string& name, const Config& config, Buil
 }  // namespace
 
 void register_idempotent_repository(Registry& registry) {
-  BeanInfo info{kType, repository_spec, make_repository, {}};
+  BeanInfo info{kInboxType, inbox_spec, make_inbox, {}};
   for (const char* const kind : {"SpringRedis", "SpringRedisString", "Redis", "RedisString"})
     info.aliases.push_back(std::string("org.apache.camel.component.redis.processor.idempotent.") +
                            kind + "IdempotentRepository");

@@ -77,7 +77,7 @@ ConfigSpec endpoint_spec() {
   return spec;
 }
 
-Error wrong(std::string what, std::string hint) {
+Error wrong_endpoint(std::string what, std::string hint) {
   return Error(ErrorKind::config, std::move(what), std::move(hint));
 }
 
@@ -117,24 +117,28 @@ class RedisEndpoint final : public Endpoint, public NamedSource {
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     const std::string name(command_.name);
     if (command_.effect != Effect::source)
-      return wrong(
+      return wrong_endpoint(
           "the command " + name + " cannot start a route",
           "set command to SUBSCRIBE, PSUBSCRIBE, XREADGROUP (a stream) or BLMOVE (a list)");
     if (const Result<void> usable = check_options(); !usable) return usable.error();
     SourceOptions options = source_options();
     if (name.ends_with("SUBSCRIBE")) {
-      if (options.channels.empty()) return wrong(name + " needs channels", "write channels=a,b");
+      if (options.channels.empty())
+        return wrong_endpoint(name + " needs channels", "write channels=a,b");
       return make_subscriber(std::move(options), context_);
     }
     if (options.key.empty() || options.key.find("${") != std::string::npos ||
         options.key.find(',') != std::string::npos)
-      return wrong(name + " needs one constant key", "write key=orders, and a route for each key");
+      return wrong_endpoint(name + " needs one constant key",
+                            "write key=orders, and a route for each key");
     if (name == "XREADGROUP" && options.group.empty())
-      return wrong("XREADGROUP needs a group", "write group=NAME; each group gets every entry");
+      return wrong_endpoint("XREADGROUP needs a group",
+                            "write group=NAME; each group gets every entry");
     if (options.dead_letter_key == options.key)
-      return wrong("deadLetterKey is the key of the source", "write " + options.key + ".dead");
+      return wrong_endpoint("deadLetterKey is the key of the source",
+                            "write " + options.key + ".dead");
     if (config_.given("maxDeliveries") && options.dead_letter_key.empty())
-      return wrong("maxDeliveries needs a place for the messages", "set deadLetterKey");
+      return wrong_endpoint("maxDeliveries needs a place for the messages", "set deadLetterKey");
     return make_queue_consumer(std::move(options), context_);
   }
 
@@ -144,9 +148,11 @@ class RedisEndpoint final : public Endpoint, public NamedSource {
     const std::string name(command_.name);
     for (const std::string given : {"group", "trim", "autoOffsetReset", "keyField"})
       if (config_.given(given) && name != "XREADGROUP")
-        return wrong(name + " does not use the option " + given, "it belongs to XREADGROUP");
+        return wrong_endpoint(name + " does not use the option " + given,
+                              "it belongs to XREADGROUP");
     if (config_.given("deadLetterKey") && name != "XREADGROUP" && name != "BLMOVE")
-      return wrong(name + " does not use deadLetterKey", "give the route a dead letter channel");
+      return wrong_endpoint(name + " does not use deadLetterKey",
+                            "give the route a dead letter channel");
     return Arguments(config_).check(command_);
   }
 

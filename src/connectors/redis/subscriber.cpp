@@ -10,7 +10,7 @@
 namespace drom::redis {
 namespace {
 
-constexpr size_t kPollMax = 64;
+constexpr size_t kPublishedMax = 64;
 constexpr size_t kBufferBytesMax = size_t{16} << 20U;
 
 class Subscriber final : public Consumer {
@@ -20,8 +20,9 @@ class Subscriber final : public Consumer {
   ~Subscriber() override { stop(); }
 
   ConsumerTraits traits() const override {
-    return {
-        .in_flight_max = options_.concurrent, .poll_max = kPollMax, .window = options_.prefetch};
+    return {.in_flight_max = options_.concurrent,
+            .poll_max = kPublishedMax,
+            .window = options_.prefetch};
   }
 
   async<Result<void>> open() override {

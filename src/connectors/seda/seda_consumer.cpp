@@ -5,9 +5,6 @@
 namespace drom::seda {
 namespace {
 
-// Exchanges handed over in one poll; they run in order, so this only saves wake-ups.
-constexpr size_t kPollMax = 64;
-
 class SedaConsumer final : public Consumer {
  public:
   SedaConsumer(Queue& queue, Options options, Clock& clock)

@@ -1,6 +1,7 @@
 #include "connectors/seda/seda_durable.hpp"
 
 #include "base/moment.hpp"
+#include "connectors/seda/seda_endpoint.hpp"
 #include "durable/delivery.hpp"
 #include "durable/dispatcher.hpp"
 #include "durable/sql_queue.hpp"
@@ -18,7 +19,6 @@ namespace {
 
 using durable::Settlement;
 
-constexpr size_t kPollMax = 64;
 constexpr size_t kWindow = 256;
 constexpr milliseconds kWaitMax = std::chrono::hours(24);
 constexpr milliseconds kDelayMax = kWaitMax * 365 * 10'000;

@@ -32,4 +32,6 @@ struct Options {
 std::unique_ptr<Consumer> make_consumer(Queue& queue, const Options& options, Clock& clock);
 std::unique_ptr<Producer> make_producer(Queue& queue, const Options& options);
 
+inline constexpr size_t kPollMax = 64;
+
 }  // namespace drom::seda

@@ -2,18 +2,12 @@
 #include <algorithm>
 #include <cctype>
 
+#include "config/option_value.hpp"
 #include "connectors/sql/sql_text.hpp"
 #include "connectors/sql/sqlite_operands.hpp"
 
 namespace drom::sqlc {
 namespace {
-
-std::string_view trimmed(std::string_view text) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  const size_t begin = text.find_first_not_of(kBlanks);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(kBlanks) + 1 - begin);
-}
 
 List split(std::string_view text, char separator) {
   List out;

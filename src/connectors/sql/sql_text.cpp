@@ -1,14 +1,11 @@
 #include "connectors/sql/sql_text.hpp"
 
 #include "config/simple_text.hpp"
+#include "connectors/sql/sql_spelling.hpp"
 #include "drom/model/headers.hpp"
 
 namespace drom::sqlc {
 namespace {
-
-bool is_word(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-}
 
 class Parser {
  public:

@@ -6,15 +6,12 @@
 #include <optional>
 #include <utility>
 
+#include "connectors/sql/sql_spelling.hpp"
 #include "drom/model/headers.hpp"
 
 namespace drom::sqlc {
 namespace {
 
-bool is_blank(char c) { return c == ' ' || c == '\t' || c == '\n' || c == '\r'; }
-bool is_word(char c) {
-  return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_';
-}
 bool is_name(char c) { return is_word(c) || (c != '\0' && std::strchr(".\"`[]", c)); }
 bool is_comparison(char c) { return c != '\0' && std::strchr("<>=!", c); }
 bool is_arithmetic(char c) { return c != '\0' && std::strchr("+-*/%|&", c); }

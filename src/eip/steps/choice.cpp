@@ -200,7 +200,7 @@ bool add_branch(std::vector<Branch>& branches, ExpressionPtr when, const StepSpe
   return true;
 }
 
-Step finish(std::vector<Branch> branches, std::string status_property, bool plain) {
+Step choice_of(std::vector<Branch> branches, std::string status_property, bool plain) {
   Branches all(std::move(branches), std::move(status_property));
   if (plain) return Step(std::make_unique<PlainChoice>(std::move(all)));
   return Step(std::make_unique<WaitingChoice>(std::move(all)));
@@ -262,7 +262,7 @@ Step make_choice(const StepSpec& spec, const Config& options, BuildContext& cont
   alternatives.begin_branch();
   if (otherwise) complete = add_branch(branches, nullptr, *otherwise, context, plain) && complete;
   if (!complete || branches.empty()) return Step();
-  return finish(std::move(branches), {}, plain);
+  return choice_of(std::move(branches), {}, plain);
 }
 
 Step make_filter(const StepSpec& spec, const Config& config, BuildContext& context) {
@@ -270,7 +270,7 @@ Step make_filter(const StepSpec& spec, const Config& config, BuildContext& conte
   std::vector<Branch> branches;
   bool plain = true;
   if (!add_branch(branches, predicate, spec, context, plain) || !predicate) return Step();
-  return finish(std::move(branches), config.text("statusPropertyName"), plain);
+  return choice_of(std::move(branches), config.text("statusPropertyName"), plain);
 }
 
 }  // namespace

@@ -10,7 +10,7 @@ Error not_expanded() {
                "call a route that sends to the kamelet with `to`");
 }
 
-ConfigSpec step_spec() {
+ConfigSpec kamelet_step_spec() {
   ConfigSpec spec;
   spec.name = "kamelet";
   spec.title = "Kamelet";
@@ -29,7 +29,7 @@ ConfigSpec step_spec() {
   return spec;
 }
 
-Step make_step(const StepSpec& spec, const Config&, BuildContext& context) {
+Step make_kamelet_step(const StepSpec& spec, const Config&, BuildContext& context) {
   context.diagnostics().error("E0421", spec.where, not_expanded().what, not_expanded().hint);
   return Step();
 }
@@ -61,7 +61,7 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config&, BuildContext&) {
 }  // namespace
 
 void register_kamelet_step(Registry& registry) {
-  registry.add(StepInfo{"kamelet", step_spec, make_step, {.takes_rest = true}});
+  registry.add(StepInfo{"kamelet", kamelet_step_spec, make_kamelet_step, {.takes_rest = true}});
   registry.add(ComponentInfo{"kamelet", endpoint_spec, make_endpoint});
 }
 

@@ -8,14 +8,14 @@
 namespace drom {
 namespace {
 
-struct Branches {
+struct NamedBranches {
   std::vector<std::unique_ptr<Pipeline>> steps;
   std::vector<std::string> names;
 };
 
 class Copies final : public PartSource {
  public:
-  Copies(const Exchange& original, const Branches& branches, const EvalEnv& env)
+  Copies(const Exchange& original, const NamedBranches& branches, const EvalEnv& env)
       : original_(original), branches_(branches), env_(env) {}
   std::optional<size_t> size() const override { return branches_.steps.size(); }
   std::vector<std::string> names() const override { return branches_.names; }
@@ -27,14 +27,14 @@ class Copies final : public PartSource {
 
  private:
   const Exchange& original_;
-  const Branches& branches_;
+  const NamedBranches& branches_;
   const EvalEnv& env_;
   size_t next_ = 0;
 };
 
 class Multicast final : public AsyncProcessor {
  public:
-  Multicast(Branches branches, FanOut fan_out)
+  Multicast(NamedBranches branches, FanOut fan_out)
       : branches_(std::move(branches)), fan_out_(std::move(fan_out)) {}
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
@@ -44,7 +44,7 @@ class Multicast final : public AsyncProcessor {
   }
 
  private:
-  Branches branches_;
+  NamedBranches branches_;
   FanOut fan_out_;
 };
 
@@ -68,7 +68,7 @@ ConfigSpec multicast_spec() {
 Step make_multicast(const StepSpec& spec, const Config& config, BuildContext& context) {
   std::optional<FanOut> fan_out = FanOut::make(config, FanOut::Parts::branches, context);
   const bool by_name = fan_out && fan_out->rules.by_name;
-  Branches branches;
+  NamedBranches branches;
   bool complete = fan_out.has_value();
   for (const StepSpec& child : spec.steps) {
     if (by_name && is_disabled(child, context)) continue;

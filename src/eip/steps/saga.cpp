@@ -18,7 +18,7 @@
 namespace drom {
 namespace {
 
-enum class Propagation : uint8_t {
+enum class SagaPropagation : uint8_t {
   required,
   requires_new,
   mandatory,
@@ -32,7 +32,7 @@ constexpr std::array kPropagations = {"REQUIRED", "REQUIRES_NEW",  "MANDATORY",
 struct Parts {
   SagaStep step;
   SagaService* service = nullptr;
-  Propagation propagation = Propagation::required;
+  SagaPropagation propagation = SagaPropagation::required;
   bool manual = false;
   saga::OptionExpressions options;
   ExpressionPtr join_id;  // null: ids in messages are ignored
@@ -41,10 +41,11 @@ struct Parts {
   std::vector<std::unique_ptr<AsyncProcessor>> computed;  // `step` points to these
 
   bool begins() const {
-    return propagation == Propagation::required || propagation == Propagation::requires_new;
+    return propagation == SagaPropagation::required || propagation == SagaPropagation::requires_new;
   }
   bool suspends() const {
-    return propagation == Propagation::requires_new || propagation == Propagation::not_supported;
+    return propagation == SagaPropagation::requires_new ||
+           propagation == SagaPropagation::not_supported;
   }
 };
 
@@ -115,10 +116,10 @@ class SagaBlock final : public AsyncProcessor {
       const std::string text = id->to_text();
       if (!text.empty()) saga = co_await find_allowed(text);
     }
-    if (saga && *saga && p_.propagation == Propagation::never)
+    if (saga && *saga && p_.propagation == SagaPropagation::never)
       co_return wrong_context("Route cannot handle exchanges that are joining a saga",
                               "its propagation is NEVER");
-    if (saga && !*saga && p_.propagation == Propagation::mandatory)
+    if (saga && !*saga && p_.propagation == SagaPropagation::mandatory)
       co_return wrong_context(
           "Exchange is not part of a saga",
           "call this route inside a saga; an id in a message counts only with joinId");
@@ -216,12 +217,12 @@ void check_combination(const Parts& parts, const Config& config, Diagnostics& pr
                    "'" + name + "' has no effect with propagation " + config.text("propagation"),
                    "remove it, or use propagation REQUIRED");
   };
-  const bool outside =
-      parts.propagation == Propagation::not_supported || parts.propagation == Propagation::never;
+  const bool outside = parts.propagation == SagaPropagation::not_supported ||
+                       parts.propagation == SagaPropagation::never;
   for (const char* name : {"compensation", "completion", "timeout"})
     if (outside && config.has(name)) refuse(name);
   if (outside && !parts.options.empty()) refuse("option");
-  if (parts.manual && (outside || parts.propagation == Propagation::supports))
+  if (parts.manual && (outside || parts.propagation == SagaPropagation::supports))
     refuse("completionMode");
   if (parts.join_id && (outside || parts.suspends())) refuse("joinId");
   if (config.has("correlation"))
@@ -268,7 +269,7 @@ Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context
   parts.step.compensation = target_of(spec, config, "compensation", parts, context);
   parts.step.completion = target_of(spec, config, "completion", parts, context);
   if (config.has("timeout")) parts.step.timeout = config.duration("timeout");
-  parts.propagation = static_cast<Propagation>(
+  parts.propagation = static_cast<SagaPropagation>(
       std::ranges::find(kPropagations, config.text("propagation")) - kPropagations.begin());
   parts.manual = config.text("completionMode") == "MANUAL";
   parts.join_id = config.expression("joinId");

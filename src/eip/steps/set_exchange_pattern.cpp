@@ -17,7 +17,7 @@ class SetPattern final : public Processor {
   ExchangePattern pattern_;
 };
 
-ConfigSpec pattern_spec() {
+ConfigSpec exchange_pattern_spec() {
   ConfigSpec spec;
   spec.name = "setExchangePattern";
   spec.title = "Set Exchange Pattern";
@@ -41,7 +41,7 @@ Step make_pattern(const StepSpec&, const Config& config, BuildContext&) {
 }  // namespace
 
 void register_set_exchange_pattern_step(Registry& registry) {
-  registry.add(StepInfo{"setExchangePattern", pattern_spec, make_pattern, {.pure = true}});
+  registry.add(StepInfo{"setExchangePattern", exchange_pattern_spec, make_pattern, {.pure = true}});
 }
 
 }  // namespace drom

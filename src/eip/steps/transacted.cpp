@@ -216,7 +216,7 @@ struct PropagationName {
   Propagation propagation;
 };
 // Spring's names, and the short ones.
-constexpr PropagationName kNames[] = {
+constexpr PropagationName kPropagationNames[] = {
     {"PROPAGATION_REQUIRED", Propagation::required},
     {"PROPAGATION_REQUIRES_NEW", Propagation::requires_new},
     {"PROPAGATION_NOT_SUPPORTED", Propagation::suppress},
@@ -285,7 +285,7 @@ ConfigSpec transacted_spec() {
 }
 
 BuildContext::Unit unit_of(std::string_view ref) {
-  for (const PropagationName& entry : kNames) {
+  for (const PropagationName& entry : kPropagationNames) {
     if (!iequals(entry.name, ref)) continue;
     if (entry.propagation == Propagation::suppress) return BuildContext::Unit::none;
     if (entry.propagation == Propagation::requires_new) return BuildContext::Unit::own;
@@ -297,7 +297,7 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
   const std::string_view ref = bean_name(config.text("ref"));
   std::unique_ptr<Pipeline> children = context.parts().pipeline(spec.steps, unit_of(ref));
   std::vector<std::string> known;
-  for (const PropagationName& entry : kNames) {
+  for (const PropagationName& entry : kPropagationNames) {
     if (!iequals(entry.name, ref)) {
       known.emplace_back(entry.name);
       continue;

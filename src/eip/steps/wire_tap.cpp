@@ -16,7 +16,7 @@ namespace {
 
 // Limits of one step. The first two are those of Camel's default thread pool.
 constexpr size_t kWorkersMax = 10;
-constexpr size_t kQueuedMax = 1000;
+constexpr size_t kTapsQueuedMax = 1000;
 constexpr size_t kQueuedBytesMax = size_t{64} << 20;
 
 // Parsed documents count only against kQueuedMax.
@@ -91,7 +91,7 @@ class WireTap final : public AsyncProcessor {
 
   async<> submit(Tap& tap) {
     // Waiting for room instead would deadlock when a tap leads back to this step.
-    if (queue_.size() >= kQueuedMax || queued_bytes_ >= kQueuedBytesMax)
+    if (queue_.size() >= kTapsQueuedMax || queued_bytes_ >= kQueuedBytesMax)
       co_return co_await deliver(tap);
     Clock& clock = tap.scope.clock;
     queued_bytes_ += body_bytes(tap.exchange);

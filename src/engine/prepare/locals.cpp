@@ -11,7 +11,7 @@ namespace drom {
 namespace {
 
 constexpr size_t kWordMax = 64;
-constexpr size_t kNestingMax = 20;
+constexpr size_t kLocalNestingMax = 20;
 
 // A word needs no escaping. It is written in place, so that messages and ids show it.
 bool is_word(std::string_view text) {
@@ -91,7 +91,7 @@ void Locals::fill(std::string& text, const Location& where, bool evaluated) {
     out += rest.substr(0, size);
     at += size;
     if (!closes) continue;
-    if (open.size() <= kNestingMax) fill_last(out, open.back(), where, evaluated);
+    if (open.size() <= kLocalNestingMax) fill_last(out, open.back(), where, evaluated);
     open.pop_back();
   }
   if (!out.empty()) text = std::move(out);

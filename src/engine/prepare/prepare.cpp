@@ -15,7 +15,7 @@ namespace drom {
 namespace {
 
 // False also after an error.
-bool holds(const OptionText& precondition, BuildContext& context) {
+bool precondition_holds(const OptionText& precondition, BuildContext& context) {
   ConfigSpec spec;
   spec.name = "route";
   spec.options = {{.name = "precondition", .type = OptionType::predicate}};
@@ -34,13 +34,13 @@ bool holds(const OptionText& precondition, BuildContext& context) {
 void apply_preconditions(ContextSpec& spec, BuildContext& context) {
   std::erase_if(spec.routes, [&](const RouteSpec& route) {
     return std::ranges::any_of(route.options, [&](const OptionText& option) {
-      return option.name == "precondition" && !holds(option, context);
+      return option.name == "precondition" && !precondition_holds(option, context);
     });
   });
   for (RouteConfigurationSpec& configuration : spec.configurations) {
     std::vector<OptionText>& options = configuration.error_handler.options;
     if (options.empty() || options.back().name != "precondition") continue;
-    const bool keep = holds(options.back(), context);
+    const bool keep = precondition_holds(options.back(), context);
     options.pop_back();
     // The id stays, because routes name it.
     if (!keep) configuration = {configuration.id, configuration.where, {}, {}};

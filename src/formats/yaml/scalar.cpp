@@ -2,14 +2,13 @@
 #include <charconv>
 #include <limits>
 
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "codec/exact_number.hpp"
 #include "formats/yaml/document.hpp"
 
 namespace drom::yaml {
 namespace {
-
-constexpr size_t kNone = std::string::npos;
 
 bool is_one_of(std::string_view text, std::initializer_list<std::string_view> words) {
   return std::ranges::find(words, text) != words.end();

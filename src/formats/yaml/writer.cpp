@@ -3,6 +3,7 @@
 #include <cmath>
 
 #include "base/base64.hpp"
+#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "codec/walk.hpp"
 #include "formats/yaml/document.hpp"
@@ -12,7 +13,6 @@ namespace {
 
 using codec::Walk;
 
-constexpr size_t kNone = std::string::npos;
 constexpr size_t kWidth = 80;
 
 bool has(std::string_view text, std::string_view part) { return text.find(part) != kNone; }

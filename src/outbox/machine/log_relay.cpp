@@ -3,11 +3,11 @@
 #include <algorithm>
 
 #include "drom/base/assert.hpp"
+#include "outbox/machine/outbox_relay.hpp"
 
 namespace drom {
 namespace {
 
-constexpr Backoff kDatabaseRetry{milliseconds(100), 2, milliseconds(2000), 0};
 constexpr milliseconds kClaimRetry{1000};
 
 void append(std::vector<Hold>& to, std::vector<Hold> more) {

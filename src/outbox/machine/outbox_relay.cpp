@@ -7,7 +7,6 @@
 namespace drom {
 namespace {
 
-constexpr Backoff kDatabaseRetry{milliseconds(100), 2, milliseconds(2000), 0};
 constexpr milliseconds kPurgeEvery{60'000};
 constexpr milliseconds kPurgeAgain{100};
 constexpr milliseconds kLongPause{1000};

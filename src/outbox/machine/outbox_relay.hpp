@@ -236,4 +236,6 @@ class OutboxRelay {
   bool released_ = false;
 };
 
+inline constexpr Backoff kDatabaseRetry{milliseconds(100), 2, milliseconds(2000), 0};
+
 }  // namespace drom

@@ -7,6 +7,7 @@
 #include "outbox/table/sql.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "outbox/table/view.hpp"
+#include "sql/column.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -20,11 +21,9 @@ constexpr int64_t kChunk = 5000;
 constexpr milliseconds kPause{20};
 constexpr int kQueryShown = 200;
 
-int64_t integer(const Value& value) { return value.to_int().value_or(0); }
-
 std::optional<milliseconds> age(const Value& value) {
   if (value.is_null()) return std::nullopt;
-  return milliseconds(std::max<int64_t>(0, integer(value)));
+  return milliseconds(std::max<int64_t>(0, sql::integer(value)));
 }
 
 // The first row of its key that row `v` waits for: one in backoff, or parked.
@@ -124,20 +123,20 @@ std::vector<sql::Command> backlog_commands(const Syntax& syntax, const TableShap
 Backlog backlog_of(std::span<const sql::Rows> results) {
   Backlog out;
   for (const List& row : results[0].rows) {
-    out.lags.push_back(
-        {static_cast<int>(integer(row[0])), integer(row[1]), integer(row[2]), age(row[3])});
+    out.lags.push_back({static_cast<int>(sql::integer(row[0])), sql::integer(row[1]),
+                        sql::integer(row[2]), age(row[3])});
     const Backlog::Lag& lag = out.lags.back();
     out.due += lag.due;
     if (lag.oldest) out.oldest = std::max(out.oldest.value_or(milliseconds(0)), *lag.oldest);
   }
   for (size_t i : {1, 2}) {
     const List& row = results[i].rows.at(0);
-    out.unsent += integer(row[0]);
+    out.unsent += sql::integer(row[0]);
     out.oldest_unsent = std::max(out.oldest_unsent, age(row[1]));
   }
   if (results.size() > 3 && !results[3].rows.empty()) {
     const List& row = results[3].rows[0];
-    out.holder = Backlog::Holder{integer(row[0]), age(row[1]).value_or(milliseconds(0)),
+    out.holder = Backlog::Holder{sql::integer(row[0]), age(row[1]).value_or(milliseconds(0)),
                                  row[2].to_text(), row[3].to_text()};
   }
   return out;
@@ -256,7 +255,7 @@ async<Result<Chunk>> next_chunk(sql::Database& database, TableShape shape, Selec
   if (!rows) co_return std::move(rows.error());
   Chunk out;
   for (const List& row : rows->rows) {
-    const int64_t id = integer(row[0]);
+    const int64_t id = sql::integer(row[0]);
     out.last = id;
     std::string state = row[1].to_text();
     if (has(allowed, state)) {
@@ -334,11 +333,11 @@ async<Result<Status>> status(sql::Database& database, TableShape shape) {
   out.backlog = backlog_of(std::span<const sql::Rows>(*results).first(own));
   for (const List& row : (*results)[own].rows) {
     const std::string state = row[0].to_text();
-    out.counts[state] = integer(row[1]);
+    out.counts[state] = sql::integer(row[1]);
     if (state == "due") out.oldest_due = age(row[2]);
   }
   for (const List& row : (*results)[own + 1].rows)
-    out.relays.push_back({row[0].to_text(), integer(row[1])});
+    out.relays.push_back({row[0].to_text(), sql::integer(row[1])});
   if (shape.foreign()) co_return out;
   if (syntax.postgres()) {
     Result<std::optional<LogStatus>> log =
@@ -381,7 +380,7 @@ async<Result<GivenUp>> given_up(sql::Database& database, TableShape shape) {
   List none;
   Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(none));
   if (!rows) co_return std::move(rows.error());
-  const GivenUp out{integer(rows->rows.at(0)[0]), integer(rows->rows.at(0)[1])};
+  const GivenUp out{sql::integer(rows->rows.at(0)[0]), sql::integer(rows->rows.at(0)[1])};
   co_return out;
 }
 
@@ -475,7 +474,7 @@ async<Result<int64_t>> purge(sql::Database& database, Clock& clock, TableShape s
     Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(where.params));
     if (!rows) co_return std::move(rows.error());
     std::vector<int64_t> ids;
-    for (const List& row : rows->rows) ids.push_back(integer(row[0]));
+    for (const List& row : rows->rows) ids.push_back(sql::integer(row[0]));
     if (ids.empty()) co_return total;
     const bool last = static_cast<int64_t>(ids.size()) < kChunk;
     Result<int64_t> done = co_await apply(database, statements, std::move(ids));

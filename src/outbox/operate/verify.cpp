@@ -8,6 +8,7 @@
 #include "outbox/table/sql.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "outbox/table/view.hpp"
+#include "sql/column.hpp"
 #include "sql/dialect/catalog.hpp"
 
 namespace drom::outbox {
@@ -15,8 +16,6 @@ namespace {
 
 using sql::Dialect;
 using Level = Finding::Level;
-
-int64_t integer(const Value& value) { return value.to_int().value_or(0); }
 
 std::string count_of(int64_t n, const std::string& noun) {
   return std::to_string(n) + " " + noun + (n == 1 ? "" : "s");
@@ -124,16 +123,16 @@ class Verifier {
                      std::move(params));
     if (!rows) co_return std::move(rows.error());
     for (const List& row : rows->rows) {
-      const int64_t expired = integer(row[2]);
-      live_ += integer(row[1]) - expired;
+      const int64_t expired = sql::integer(row[2]);
+      live_ += sql::integer(row[1]) - expired;
       if (expired == 0) {
         add(Level::ok, "relays",
-            "relay " + row[0].to_text() + " holds " + count_of(integer(row[1]), "bucket"));
+            "relay " + row[0].to_text() + " holds " + count_of(sql::integer(row[1]), "bucket"));
         continue;
       }
       add(Level::warning, "relays",
           "relay " + row[0].to_text() + " holds " + count_of(expired, "bucket") +
-              " by a lease that ran out " + shown(milliseconds(integer(row[3]))) + " ago",
+              " by a lease that ran out " + shown(milliseconds(sql::integer(row[3]))) + " ago",
           "it has died or hangs; a running relay takes over by itself, else start one");
     }
     if (rows->rows.empty()) add(Level::ok, "relays", "no relay holds a lease");
@@ -151,7 +150,7 @@ class Verifier {
               unsent_sql(syntax_, shape_, "t") + ")",
           std::move(params));
       if (!orphans) co_return std::move(orphans.error());
-      if (const int64_t n = integer(orphans->rows.at(0)[0]); n > 0)
+      if (const int64_t n = sql::integer(orphans->rows.at(0)[0]); n > 0)
         add(Level::warning, "states",
             "drom_trouble holds " + count_of(n, "row") + " of events that are gone or sent",
             "DELETE FROM drom_trouble WHERE resource = '" + shape_.table +
@@ -165,7 +164,7 @@ class Verifier {
               "NULL",
           std::move(none));
       if (!odd) co_return std::move(odd.error());
-      if (const int64_t n = integer(odd->rows.at(0)[0]); n > 0)
+      if (const int64_t n = sql::integer(odd->rows.at(0)[0]); n > 0)
         add(Level::error, "states",
             (n == 1 ? "1 row says" : count_of(n, "row") + " say") + " both sent and not sent",
             "compare status and sent_at; no relay of ours writes them so");

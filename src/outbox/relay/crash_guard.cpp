@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "sql/column.hpp"
 #include "sql/driver.hpp"
 
 namespace drom::outbox {
@@ -16,13 +17,11 @@ constexpr milliseconds kNoteLife = std::chrono::hours(24);
 constexpr milliseconds kTurnPoll{20};
 constexpr int64_t kRowMask = 0x7fffffff;  // the column `bucket` holds the row
 
-int64_t integer(const Value& value) { return value.to_int().value_or(0); }
-
 // A tableless event has no row id.
 int64_t row_of(const Exchange& exchange) {
   const Headers& headers = exchange.message.headers;
   const Value* const id = headers.find("outbox.id");
-  if (id && integer(*id) != 0) return integer(*id) & kRowMask;
+  if (id && sql::integer(*id) != 0) return sql::integer(*id) & kRowMask;
   uint32_t hash = 0;
   for (const char c : headers.text("outbox.eventId"))
     hash = hash * 31 + static_cast<unsigned char>(c);
@@ -57,7 +56,7 @@ async<Result<std::set<int>>> unreleased_buckets(sql::Database& database, std::st
   Result<sql::Rows> rows = co_await sql::run_lease(database, std::move(command));
   if (!rows) co_return std::move(rows.error());
   std::set<int> out;
-  for (const List& row : rows->rows) out.insert(static_cast<int>(integer(row[0])));
+  for (const List& row : rows->rows) out.insert(static_cast<int>(sql::integer(row[0])));
   co_return out;
 }
 
@@ -80,13 +79,13 @@ async<> CrashGuard::arm() {
   suspects_.clear();
   std::vector<int64_t> expired;
   for (const List& note : notes->rows) {
-    const int64_t row = integer(note[0]);
-    if (integer(note[2]) != 0) {
+    const int64_t row = sql::integer(note[0]);
+    if (sql::integer(note[2]) != 0) {
       expired.push_back(row);
       continue;
     }
-    crashes_[row] = integer(note[1]);
-    if (judge_crashes(integer(note[1])) != AfterCrashes::run) suspects_.insert(row);
+    crashes_[row] = sql::integer(note[1]);
+    if (judge_crashes(sql::integer(note[1])) != AfterCrashes::run) suspects_.insert(row);
   }
   rows_left_ = kRowsMax;
   alone_left_ = suspects_.size() + kOthersAloneMax;

@@ -8,7 +8,7 @@ namespace {
 using sql::Dialect;
 
 constexpr milliseconds kLookEvery{1000};
-constexpr milliseconds kPatience{3000};
+constexpr milliseconds kLockWaitMax{3000};
 
 // Finds sessions that wait for `table` by statement text, since a row lock does not name the table.
 // Returns the blocker's pid, transaction age in ms, state and last statement.
@@ -80,7 +80,7 @@ async<> LockWatch::run() {
   while (!stopped_) {
     co_await look_->wait(kLookEvery);
     const std::optional<SteadyTime> since = since_;
-    if (stopped_ || !since || !holder_.empty() || clock_.steady() - *since < kPatience) continue;
+    if (stopped_ || !since || !holder_.empty() || clock_.steady() - *since < kLockWaitMax) continue;
     std::string holder = co_await lock_holder(database_, table_);
     if (holder.empty() || since_ != since) continue;
     holder_ = std::move(holder);

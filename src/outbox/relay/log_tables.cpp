@@ -6,6 +6,7 @@
 #include "outbox/table/log_status.hpp"
 #include "outbox/table/sql.hpp"
 #include "rt/failpoint.hpp"
+#include "sql/column.hpp"
 #include "sql/driver.hpp"
 #include "sql/replication.hpp"
 
@@ -19,29 +20,27 @@ constexpr int64_t kHeldKeysMax = 20'000;
 constexpr int64_t kMarksMax = 1000;
 constexpr milliseconds kMaintainEvery{1000};
 
-int64_t integer(const Value& value) { return value.to_int().value_or(0); }
-
 // The guard divides by the number of leases it has found.
 bool is_fenced(const Error& error) { return error.type == "22012"; }
 
 Value or_null(const std::string& text) { return text.empty() ? Value() : Value(text); }
 
-bool gives_up(const LogTrip& trip) {
+bool log_gives_up(const LogTrip& trip) {
   return std::ranges::any_of(trip.holds,
                              [](const Hold& hold) { return hold.to != FailedMark::To::retry; });
 }
 
 // The name of the failpoint that fails this request before it runs, or null.
-const char* failing_before(const LogTrip& trip) {
+const char* log_failing_before(const LogTrip& trip) {
   if (trip.read > 0 && failpoint("poll.before_fetch")) return "poll.before_fetch";
-  if (gives_up(trip) && failpoint("dlq.before")) return "dlq.before";
+  if (log_gives_up(trip) && failpoint("dlq.before")) return "dlq.before";
   if (trip.serial != 0 && failpoint("mark.before_commit")) return "mark.before_commit";
   return nullptr;
 }
 
-const char* failing_after(const LogTrip& trip) {
+const char* log_failing_after(const LogTrip& trip) {
   if (trip.serial != 0 && failpoint("mark.after_commit")) return "mark.after_commit";
-  if (gives_up(trip) && failpoint("dlq.after")) return "dlq.after";
+  if (log_gives_up(trip) && failpoint("dlq.after")) return "dlq.after";
   if (trip.read > 0 && failpoint("poll.after_fetch")) return "poll.after_fetch";
   return nullptr;
 }
@@ -50,9 +49,9 @@ LogTables::Mark mark_in(const List& row) {
   LogTables::Mark mark;
   mark.s1 = row[1].to_text();
   mark.s2 = row[2].to_text();
-  mark.last_id = integer(row[3]);
+  mark.last_id = sql::integer(row[3]);
   mark.place.lsn = sql::parse_lsn(row[5].to_text()).value_or(0);
-  mark.place.nth = static_cast<uint64_t>(integer(row[6]));
+  mark.place.nth = static_cast<uint64_t>(sql::integer(row[6]));
   return mark;
 }
 
@@ -120,13 +119,13 @@ async<logs::TripAnswer> LogTables::trip(LogTrip trip, Error* failure) {
     commands.push_back({statements_.planner, {}});
     commands.push_back(read(trip.read));
   }
-  const char* const before = failing_before(trip);
+  const char* const before = log_failing_before(trip);
   Result<std::vector<sql::Rows>> results = Result<std::vector<sql::Rows>>(Error());
   if (before)
     results = failpoint_error(before);
   else
     results = co_await database_.execute_all(std::move(commands));
-  const char* const after = results ? failing_after(trip) : nullptr;
+  const char* const after = results ? log_failing_after(trip) : nullptr;
   if (after) results = failpoint_error(after);
   if (!results) {
     answer.fenced = is_fenced(results.error());
@@ -180,9 +179,9 @@ async<> LogTables::begin_round() {
   if (!rows) co_return;
   const List& row = rows->rows.at(0);
   Round round;
-  round.current = static_cast<int>(integer(row[0]));
-  round.full = integer(row[static_cast<size_t>(round.current) + 1]) >= options_.rotate_bytes;
-  for (size_t i = 0; i < kLogSlots; ++i) round.empty[i] = integer(row[i + 1]) == 0;
+  round.current = static_cast<int>(sql::integer(row[0]));
+  round.full = sql::integer(row[static_cast<size_t>(round.current) + 1]) >= options_.rotate_bytes;
+  for (size_t i = 0; i < kLogSlots; ++i) round.empty[i] = sql::integer(row[i + 1]) == 0;
   round_ = round;
 }
 
@@ -226,7 +225,7 @@ async<Result<bool>> LogTables::take_lease(bool load) {
     fresh_ = true;
   }
   held_ = true;
-  token_ = integer(taken.rows[0][0]);
+  token_ = sql::integer(taken.rows[0][0]);
   identity_ = std::move(identity);
   co_return true;
 }
@@ -244,7 +243,7 @@ async<Result<void>> LogTables::load(logs::LeaseAnswer& answer) {
   const sql::Rows& last = (*results)[1];
   if (!last.rows.empty()) {
     const List& row = last.rows[0];
-    answer.serial = static_cast<uint64_t>(integer(row[0]));
+    answer.serial = static_cast<uint64_t>(sql::integer(row[0]));
     mark = mark_in(row);
     system = row[4].to_text();
   }
@@ -369,7 +368,7 @@ bool LogTables::take_rows(sql::Rows rows, size_t max, logs::Rows& out) {
   if (paging_) return take_page(std::move(rows.rows), max, out);
   const List& head = rows.rows.at(0);
   std::string now_visible = head[kColEventId].to_text();
-  const int64_t count = integer(head[kColAttempts]);
+  const int64_t count = sql::integer(head[kColAttempts]);
   if (count == 0) {
     s1_ = std::move(now_visible);
     return false;
@@ -399,7 +398,7 @@ bool LogTables::take_page(std::vector<List> rows, size_t max, logs::Rows& out) {
 
 LogRow LogTables::row(List columns) const {
   LogRow out;
-  out.id = integer(columns[kColId]);
+  out.id = sql::integer(columns[kColId]);
   out.position = {number_, static_cast<uint64_t>(out.id)};
   if (options_.keyed) out.key = columns[kColKey].to_text();
   if (const std::optional<int64_t> ms = columns[kColExpiresIn].to_int())
@@ -429,7 +428,7 @@ async<Result<std::unique_ptr<sql::Transaction>>> LogTables::begin_guarded(std::s
 // trimming runs separately from checkpoints and gives up at once.
 async<> LogTables::trim_marks() {
   Result<sql::Rows> count = co_await database_.execute(statements_.marks_count, List());
-  if (!count || integer(count->rows.at(0).at(0)) < kMarksMax) co_return;
+  if (!count || sql::integer(count->rows.at(0).at(0)) < kMarksMax) co_return;
   Result<std::unique_ptr<sql::Transaction>> begun = co_await begin_guarded(statements_.marks_lock);
   if (!begun) co_return;
   sql::Transaction& transaction = **begun;

@@ -128,7 +128,7 @@ TEST_P(RelayStoreTimes, RowsWithInvalidTimesCanBeArchived) {
   EXPECT_EQ(number("SELECT count(*) FROM outbox_x_archive"), 1);
 }
 
-std::vector<StoreKind> kinds() {
+std::vector<StoreKind> sql_kinds() {
   std::vector<StoreKind> out{StoreKind::sqlite};
 #ifdef DROM_POSTGRES
   out.push_back(StoreKind::postgres);
@@ -139,7 +139,7 @@ std::vector<StoreKind> kinds() {
   return out;
 }
 
-INSTANTIATE_TEST_SUITE_P(Stores, RelayStoreTimes, ::testing::ValuesIn(kinds()), kind_name);
+INSTANTIATE_TEST_SUITE_P(Stores, RelayStoreTimes, ::testing::ValuesIn(sql_kinds()), kind_name);
 
 }  // namespace
 }  // namespace drom::outbox

@@ -12,14 +12,13 @@
 #include "outbox/table/message.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "rt/failpoint.hpp"
+#include "sql/column.hpp"
 #include "sql/leases.hpp"
 #include "sql/relay_lock.hpp"
 #include "sql/storable_error.hpp"
 
 namespace drom::outbox {
 namespace {
-
-int64_t integer(const Value& value) { return value.to_int().value_or(0); }
 
 bool gives_up(const DataTrip& trip) {
   return std::ranges::any_of(
@@ -335,9 +334,9 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
   answer.rows.reserve(rows.size());
   for (List& row : rows) {
     RelayRow out;
-    out.id = integer(row[kColId]);
-    out.bucket = static_cast<int>(integer(row[kColBucket]));
-    out.attempts = static_cast<int>(integer(row[kColAttempts]));
+    out.id = sql::integer(row[kColId]);
+    out.bucket = static_cast<int>(sql::integer(row[kColBucket]));
+    out.attempts = static_cast<int>(sql::integer(row[kColAttempts]));
     out.key = row[kColKey].to_text();
     if (const std::optional<int64_t> ms = row[kColExpiresIn].to_int())
       out.expires_in = milliseconds(*ms);

@@ -7,12 +7,12 @@
 namespace drom::outbox {
 namespace {
 
-constexpr size_t kNameMax = 63;
+constexpr size_t kSlotNameMax = 63;
 
 // Reduces any text to a valid slot name.
 std::string slot_text(std::string_view text) {
   std::string out;
-  for (const char c : text.substr(0, kNameMax)) {
+  for (const char c : text.substr(0, kSlotNameMax)) {
     const bool upper = c >= 'A' && c <= 'Z';
     const bool good = (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9');
     out += upper ? static_cast<char>(c - 'A' + 'a') : good ? c : '_';
@@ -20,7 +20,7 @@ std::string slot_text(std::string_view text) {
   return out;
 }
 
-bool flag(const Value& value) { return value.to_bool().value_or(false); }
+bool is_set(const Value& value) { return value.to_bool().value_or(false); }
 
 constexpr const char* kServer =
     "SELECT current_setting('wal_level'), current_database(), pg_is_in_recovery(), "
@@ -45,10 +45,10 @@ Result<void> check_cdc_server(const List& row) {
   if (row[5].to_int().value_or(0) < 140'000)
     return Error(ErrorKind::config, "mode=cdc needs PostgreSQL 14 or later",
                  "use mode=log, which works from 13 on");
-  if (flag(row[2]))
+  if (is_set(row[2]))
     return Error(ErrorKind::config, "mode=cdc needs the primary, and this server is a standby",
                  "connect to the primary (target_session_attrs=read-write)");
-  if (!flag(row[3]))
+  if (!is_set(row[3]))
     return Error(
         ErrorKind::config,
         "mode=cdc needs the right to replicate, which user " + row[4].to_text() + " does not have",
@@ -61,7 +61,8 @@ std::string publication_name(std::string_view table) {
 }
 
 Result<std::string> checked_slot(std::string_view name) {
-  if (!name.empty() && name.size() <= kNameMax && slot_text(name) == name) return std::string(name);
+  if (!name.empty() && name.size() <= kSlotNameMax && slot_text(name) == name)
+    return std::string(name);
   return Error(ErrorKind::config,
                "'" + std::string(name) + "' cannot name a replication slot or publication",
                "use lower-case letters, digits and underscores, at most 63");
@@ -91,7 +92,7 @@ async<Result<void>> prepare_cdc(sql::Database& database, std::string table, std:
     if (!found) co_return std::move(found.error());
     if (!found->rows.empty()) {
       const List& row = found->rows[0];
-      if (flag(row[0]) && flag(row[1]) && flag(row[2])) co_return Result<void>();
+      if (is_set(row[0]) && is_set(row[1]) && is_set(row[2])) co_return Result<void>();
       co_return Error(
           ErrorKind::config,
           "publication " + publication + " does not tell what is inserted into " + log_table(table),
@@ -123,8 +124,8 @@ async<Result<std::optional<SlotState>>> slot_state(sql::Database& database, std:
   if (rows->rows.empty()) co_return Out(std::nullopt);
   const List& row = rows->rows[0];
   SlotState out;
-  out.lost = flag(row[0]);
-  out.foreign = flag(row[1]);
+  out.lost = is_set(row[0]);
+  out.foreign = is_set(row[1]);
   out.confirmed = sql::parse_lsn(row[2].to_text()).value_or(0);
   out.active_pid = row[3].to_int().value_or(0);
   out.lag = row[4].to_int().value_or(0);

@@ -49,7 +49,7 @@ std::string payload_sql(const Syntax& syntax, const Column& column) {
   return name + "::text";
 }
 
-std::string read_statement(const Syntax& syntax, const TableShape& shape, Reading reading) {
+std::string foreign_read(const Syntax& syntax, const TableShape& shape, Reading reading) {
   const sql::OneMoment& now = syntax.one_moment;
   const std::string text =
       R"({with}SELECT {id}, {bucket}, {event_id}, {key}, {type}, {payload}, NULL, {headers},
@@ -124,7 +124,7 @@ void add_archive(const Syntax& syntax, const TableShape& shape, Statements& out)
   out.mark_sent = "DELETE FROM " + shape.sql_table + " WHERE " + condition;
 }
 
-std::string mark_failed_statement(const Syntax& syntax, const TableShape& shape) {
+std::string foreign_mark_failed(const Syntax& syntax, const TableShape& shape) {
   return syntax.fill(
       R"(INSERT INTO drom_trouble AS x (resource, row_id, key, status, attempts, next_attempt_at, last_error)
 SELECT {resource}, m.id, {key}, m.status, m.attempts,
@@ -170,9 +170,9 @@ Statements make_statements(Dialect dialect, const TableShape& shape, SentPolicy 
   Statements out = make_statements(dialect, shape.table, sent, shape.ordering);
   if (shape.foreign()) {
     out.insert.clear();
-    out.read_all = read_statement(syntax, shape, Reading::all);
-    out.read_some = read_statement(syntax, shape, Reading::some);
-    out.read_untried = read_statement(syntax, shape, Reading::untried);
+    out.read_all = foreign_read(syntax, shape, Reading::all);
+    out.read_some = foreign_read(syntax, shape, Reading::some);
+    out.read_untried = foreign_read(syntax, shape, Reading::untried);
     if (sent == SentPolicy::mark) out.mark_sent = mark_statement(syntax, shape);
     if (sent == SentPolicy::remove)
       out.mark_sent = "DELETE FROM " + shape.sql_table + " WHERE " + mark_condition(syntax, shape);
@@ -184,7 +184,7 @@ Statements make_statements(Dialect dialect, const TableShape& shape, SentPolicy 
          {"table", shape.sql_table},
          {"id", column_sql(syntax, shape.sequence, "t")},
          {"unsent", unsent_sql(syntax, shape, "t")}});
-    out.mark_failed = mark_failed_statement(syntax, shape);
+    out.mark_failed = foreign_mark_failed(syntax, shape);
   }
   if (sent == SentPolicy::archive) add_archive(syntax, shape, out);
   return out;

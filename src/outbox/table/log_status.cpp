@@ -3,11 +3,10 @@
 #include <algorithm>
 
 #include "outbox/table/log_sql.hpp"
+#include "sql/column.hpp"
 
 namespace drom::outbox {
 namespace {
-
-int64_t integer(const Value& value) { return value.to_int().value_or(0); }
 
 async<Result<bool>> exists(sql::Database& database, std::string table) {
   List params;
@@ -69,7 +68,7 @@ async<Result<std::optional<LogStatus>>> log_status(sql::Database& database, std:
   Result<std::vector<sql::Rows>> found = co_await database.execute_all(std::move(commands));
   if (!found) co_return std::move(found.error());
   LogStatus out;
-  for (size_t i = 1; i <= kLogSlots; ++i) out.bytes += integer((*found)[1].rows.at(0).at(i));
+  for (size_t i = 1; i <= kLogSlots; ++i) out.bytes += sql::integer((*found)[1].rows.at(0).at(i));
   if (!(*found)[2].rows.empty()) out.relay = (*found)[2].rows[0][0].to_text();
   List mark{int64_t{0}, kNothing, Value(), int64_t{0}};
   if (!(*found)[0].rows.empty()) mark = (*found)[0].rows[0];
@@ -78,8 +77,8 @@ async<Result<std::optional<LogStatus>>> log_status(sql::Database& database, std:
   Result<sql::Rows> pending = co_await database.execute(statements.pending, std::move(params));
   if (!pending) co_return std::move(pending.error());
   const List& row = pending->rows.at(0);
-  out.due = integer(row[0]);
-  if (!row[1].is_null()) out.oldest = milliseconds(std::max<int64_t>(0, integer(row[1])));
+  out.due = sql::integer(row[0]);
+  if (!row[1].is_null()) out.oldest = milliseconds(std::max<int64_t>(0, sql::integer(row[1])));
   co_return Out(std::move(out));
 }
 

@@ -62,7 +62,7 @@ std::string timestamp_after(std::string_view parameter) {
 
 // Without a hint, MariaDB treats the many non-blocking rows as rows of one key, and scans the whole
 // table for each due row.
-std::string read_statement(const TableShape& shape, Reading reading) {
+std::string mysql_read(const TableShape& shape, Reading reading) {
   const bool total = shape.ordering == Ordering::total;
   return fill(
       R"(SELECT t.id, t.bucket, t.event_id, t.key, t.type, t.payload, t.payload_bytes,
@@ -177,7 +177,7 @@ std::string next_attempt() {
          kMysql.never() + " END";
 }
 
-std::string mark_failed_statement(const TableShape& shape) {
+std::string mysql_mark_failed(const TableShape& shape) {
   const std::string rows = marks_with_leases(shape, kFailedMarks, "m.token");
   if (!shape.foreign())
     return "UPDATE " + rows +
@@ -242,12 +242,12 @@ Statements make_mysql_statements(const TableShape& shape, SentPolicy sent) {
                  "expires_at) VALUES (coalesce($1, " +
                  kMysql.uuid() + "), $2, $3, $4, $5, $6, " + timestamp_after("$7") + ", " +
                  timestamp_after("$8") + ")";
-    out.read_all = read_statement(shape, Reading::all);
-    out.read_some = read_statement(shape, Reading::some);
-    out.read_untried = read_statement(shape, Reading::untried);
+    out.read_all = mysql_read(shape, Reading::all);
+    out.read_some = mysql_read(shape, Reading::some);
+    out.read_untried = mysql_read(shape, Reading::untried);
   }
   add_mark_sent(shape, sent, out);
-  out.mark_failed = mark_failed_statement(shape);
+  out.mark_failed = mysql_mark_failed(shape);
   return out;
 }
 

@@ -14,14 +14,6 @@ OptionSpec flag(std::string name, std::string doc, std::string fallback = {}) {
   return option(std::move(name), OptionType::boolean, std::move(doc), std::move(fallback));
 }
 
-OptionSpec one_of(std::string name, std::string doc, std::string fallback,
-                  std::vector<std::string> values) {
-  OptionSpec out = text(std::move(name), std::move(doc), std::move(fallback));
-  out.type = OptionType::enumeration;
-  out.values = std::move(values);
-  return out;
-}
-
 OptionSpec required(OptionSpec spec) {
   spec.required = true;
   return spec;
@@ -63,10 +55,10 @@ std::vector<OptionSpec> shared_options(std::vector<OptionSpec> own) {
           text("consumes", "Media types of request bodies; others are answered with 415."),
           text("produces",
                "Media types of answers; who accepts none of them is answered with 406."),
-          one_of(
-              "bindingMode",
+          enum_option(
+              "bindingMode", {"off", "json", "auto"},
               "json reads request bodies as JSON before the route sees them; auto also answers a JSON request with a text as a JSON string.",
-              "", {"off", "json", "auto"}),
+              ""),
           flag("enableCORS", "Lets browsers call from other origins."),
           flag("clientRequestValidation",
                "Answers 400 to requests that lack a required parameter or body, or whose "
@@ -86,8 +78,8 @@ ConfigSpec param_spec() {
       "param", "A parameter of the operation, for the OpenAPI document and for validation.",
       {
           required(example(text("name", "Its name; of a body any."), "id")),
-          one_of("type", "Where it stands.", "path",
-                 {"path", "query", "header", "body", "formData"}),
+          enum_option("type", {"path", "query", "header", "body", "formData"}, "Where it stands.",
+                      "path"),
           text("description", "What it is, for people."),
           flag("required", "Whether a request must have it.", "true"),
           text("defaultValue",
@@ -99,8 +91,8 @@ ConfigSpec param_spec() {
                   "integer"),
           example(text("dataFormat", "A closer form, such as int64 or date-time."), "date-time"),
           text("arrayType", "The type of the elements of an array.", "string"),
-          one_of("collectionFormat", "How an array is written in one text.", "csv",
-                 {"csv", "ssv", "tsv", "pipes", "multi"}),
+          enum_option("collectionFormat", {"csv", "ssv", "tsv", "pipes", "multi"},
+                      "How an array is written in one text.", "csv"),
       },
       {values_of("allowableValues"),
        pairs("examples", "An example.", "Its media type; empty or `example` for any.")});
@@ -112,8 +104,8 @@ ConfigSpec response_spec() {
       {required(text("name", "Its name.")), text("description", "What it says, for people."),
        text("dataType", "Its type.", "string"), text("dataFormat", "A closer form of the type."),
        text("arrayType", "The type of the elements of an array.", "string"),
-       one_of("collectionFormat", "How an array is written in one text.", "csv",
-              {"csv", "ssv", "tsv", "pipes", "multi"})},
+       enum_option("collectionFormat", {"csv", "ssv", "tsv", "pipes", "multi"},
+                   "How an array is written in one text.", "csv")},
       {values_of("allowableValues")});
   return clause("responseMessage", "An answer of the operation, for the OpenAPI document.",
                 {text("code", "The status, or `default`.", "200"),
@@ -145,9 +137,10 @@ ConfigSpec security_definitions_spec() {
               {key, description, text("format", "The form of the token, such as JWT.")}),
        clause("oauth2", "OAuth 2.",
               {key, description,
-               one_of("flow", "The flow.", "",
-                      {"implicit", "password", "application", "clientCredentials", "accessCode",
-                       "authorizationCode"}),
+               enum_option("flow",
+                           {"implicit", "password", "application", "clientCredentials",
+                            "accessCode", "authorizationCode"},
+                           "The flow.", ""),
                text("authorizationUrl", "Where a person logs in."),
                text("tokenUrl", "Where tokens come from."),
                text("refreshUrl", "Where tokens are renewed.")},
@@ -187,9 +180,9 @@ ConfigSpec contract_spec() {
       "route that starts from `direct:` and its operationId.",
       {required(example(text("specification", "The file, from the folder of the route file."),
                         "orders-api.json")),
-       one_of("missingOperation",
-              "What an operation without a route is: an error at load time, or not served.", "fail",
-              {"fail", "ignore"}),
+       enum_option("missingOperation", {"fail", "ignore"},
+                   "What an operation without a route is: an error at load time, or not served.",
+                   "fail"),
        text("apiContextPath", "Serves the document below this path.")});
   out.repeat = false;
   return out;
@@ -237,9 +230,9 @@ ConfigSpec rest_configuration_spec() {
       "What all `rest` services share. Stands once. Where the server listens is set by "
       "drom.http.host and drom.http.port.";
   out.options = {
-      one_of("component", "The component that serves.", "platform-http", {"platform-http"}),
-      one_of("scheme", "The scheme of the server in the OpenAPI document.", "http",
-             {"http", "https"}),
+      enum_option("component", {"platform-http"}, "The component that serves.", "platform-http"),
+      enum_option("scheme", {"http", "https"}, "The scheme of the server in the OpenAPI document.",
+                  "http"),
       text("host",
            "The name of the server in the OpenAPI document. Where it listens is drom.http.host."),
       option("port", OptionType::integer,
@@ -251,10 +244,10 @@ ConfigSpec rest_configuration_spec() {
               "/openapi"),
       text("apiContextRouteId", "The id of the route that serves the OpenAPI document.",
            "rest-openapi"),
-      one_of(
-          "bindingMode",
+      enum_option(
+          "bindingMode", {"off", "json", "auto"},
           "json reads request bodies as JSON before the route sees them; auto also answers a JSON request with a text as a JSON string.",
-          "off", {"off", "json", "auto"}),
+          "off"),
       flag("enableCORS", "Lets browsers call from other origins.", "false"),
       flag("clientRequestValidation",
            "Answers 400 to requests that lack a required parameter or body, or whose parameter is "

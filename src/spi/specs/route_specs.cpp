@@ -11,14 +11,6 @@ OptionSpec at_least(OptionSpec spec, int64_t minimum) {
   return spec;
 }
 
-OptionSpec one_of(std::string name, std::string doc, std::string fallback,
-                  std::vector<std::string> values) {
-  OptionSpec out =
-      option(std::move(name), OptionType::enumeration, std::move(doc), std::move(fallback));
-  out.values = std::move(values);
-  return out;
-}
-
 // Camel's RedeliveryPolicy; an option that onException leaves out comes from the error handler.
 std::vector<OptionSpec> redelivery_options(bool defaults) {
   const auto fallback = [&](std::string text) {
@@ -50,11 +42,11 @@ std::vector<OptionSpec> redelivery_options(bool defaults) {
              "from the 10th five seconds."),
       option(p + "allowRedeliveryWhileStopping", OptionType::boolean,
              "False gives up waiting redeliveries as soon as the engine stops.", fallback("true")),
-      one_of(p + "retriesExhaustedLogLevel",
-             "Log level of the line that says that a message was given up.", fallback("ERROR"),
-             levels),
-      one_of(p + "retryAttemptedLogLevel", "Log level of the line before each redelivery.",
-             fallback("DEBUG"), levels),
+      enum_option(p + "retriesExhaustedLogLevel", levels,
+                  "Log level of the line that says that a message was given up.",
+                  fallback("ERROR")),
+      enum_option(p + "retryAttemptedLogLevel", levels,
+                  "Log level of the line before each redelivery.", fallback("DEBUG")),
       option(p + "logRetryAttempted", OptionType::boolean, "Logs each redelivery.",
              fallback("true")),
       option(p + "logExhausted", OptionType::boolean, "Logs when a message is given up.",

@@ -7,18 +7,13 @@
 #include <cerrno>
 
 #include "rt/failpoint.hpp"
+#include "sql/driver_error.hpp"
 #include "sql/isolation.hpp"
 #include "sql/mysql/mysql_error.hpp"
 #include "sql/mysql/mysql_values.hpp"
 
 namespace drom::sql {
 namespace {
-
-Error refused(std::string what, std::string hint, std::string type) {
-  Error error(ErrorKind::rejected, std::move(what), std::move(hint));
-  error.type = std::move(type);
-  return error;
-}
 
 // Detects MariaDB's INSERT ... RETURNING and similar statements.
 bool changes_rows(std::string_view sql) {

@@ -1,15 +1,11 @@
 #include "sql/mysql/mysql_error.hpp"
 
+#include "sql/driver_error.hpp"
+
 namespace drom::sql {
 namespace {
 
-// Codes are literals because no header defines both MySQL's and MariaDB's.
-struct Meaning {
-  ErrorKind kind;
-  std::string_view hint;
-};
-
-Meaning meaning_of(unsigned code) {
+Meaning mysql_meaning(unsigned code) {
   switch (code) {
     case 1213:
     case 1614:  // deadlock, found inside an XA transaction
@@ -156,7 +152,7 @@ bool is_unpreparable(unsigned code) { return code == 1295; }
 
 Error mysql_error(unsigned code, std::string_view sqlstate, std::string_view message,
                   std::string_view server) {
-  const Meaning meaning = meaning_of(code);
+  const Meaning meaning = mysql_meaning(code);
   Error error(meaning.kind,
               std::string(server) + ": " +
                   (tells_value(code) ? without_value(message) : std::string(message)),

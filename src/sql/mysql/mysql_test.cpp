@@ -17,7 +17,8 @@ namespace {
 
 namespace asio = boost::asio;
 
-const char* const kMissing = "DROM_TEST_MARIADB (a mysql:// url) is not set: MariaDB is not tested";
+const char* const kNoMariadb =
+    "DROM_TEST_MARIADB (a mysql:// url) is not set: MariaDB is not tested";
 
 // A database of its own for one test, made and dropped by plain libmariadb.
 class MysqlSchema final : public TestDatabase {
@@ -64,8 +65,8 @@ class MysqlTest : public ::testing::Test {
  protected:
   void SetUp() override {
     const char* url = std::getenv("DROM_TEST_MARIADB");
-    if (!url && std::getenv("DROM_CI")) FAIL() << kMissing;
-    if (!url) GTEST_SKIP() << kMissing;
+    if (!url && std::getenv("DROM_CI")) FAIL() << kNoMariadb;
+    if (!url) GTEST_SKIP() << kNoMariadb;
     schema = std::make_unique<MysqlSchema>(url);
     database = open(schema->options());
   }
@@ -245,7 +246,7 @@ TEST_F(MysqlTest, CannotTellTheOutcomeWhenTheSessionIsKilledBeforeItsCommit) {
   EXPECT_EQ(one("SELECT count(*) FROM t"), Value(0));
 }
 
-async<> run_into(Database& database, std::string sql, std::optional<Result<Rows>>& out) {
+async<> execute_into(Database& database, std::string sql, std::optional<Result<Rows>>& out) {
   List none;
   Result<Rows> rows = co_await database.execute(std::move(sql), none);
   out.emplace(std::move(rows));
@@ -256,7 +257,7 @@ const char* const kSleeper =
 
 TEST_F(MysqlTest, ReportsASessionThatIsKilledInAStatement) {
   std::optional<Result<Rows>> out;
-  harness.spawn(run_into(*database, "SELECT sleep(500)", out));
+  harness.spawn(execute_into(*database, "SELECT sleep(500)", out));
   Value id;
   while (id.is_null()) id = one(kSleeper);
   schema->admin("KILL " + id.to_text());
@@ -464,7 +465,7 @@ Backend mysql_backend() {
   backend.fixed_scale = true;
   backend.deferred_constraints = false;
   backend.transactional_ddl = false;
-  backend.missing = kMissing;
+  backend.missing = kNoMariadb;
   backend.make = []() -> std::unique_ptr<TestDatabase> {
     const char* url = std::getenv("DROM_TEST_MARIADB");
     if (!url) return nullptr;

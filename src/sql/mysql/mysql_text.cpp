@@ -42,15 +42,15 @@ size_t skip(std::string_view sql, size_t at) {
   return at;
 }
 
-Error refused(std::string what, std::string hint) {
+Error syntax_error(std::string what, std::string hint) {
   Error error(ErrorKind::rejected, std::move(what), std::move(hint));
   error.type = "42000";
   return error;
 }
 
 Error impossible_number() {
-  return refused("the statement has a parameter with a number that cannot be",
-                 "write $1, $2, ... up to $65535");
+  return syntax_error("the statement has a parameter with a number that cannot be",
+                      "write $1, $2, ... up to $65535");
 }
 
 }  // namespace
@@ -66,7 +66,7 @@ Result<MysqlText> translate_parameters(std::string_view sql) {
       continue;
     }
     const char c = sql[at];
-    if (c == '?') return refused("the statement has a bare '?'", "write $1, $2, ...");
+    if (c == '?') return syntax_error("the statement has a bare '?'", "write $1, $2, ...");
     const bool parameter = c == '$' && at + 1 < sql.size() && is_digit(sql[at + 1]) &&
                            (at == 0 || !is_name(sql[at - 1]));
     if (!parameter) {
@@ -84,7 +84,7 @@ Result<MysqlText> translate_parameters(std::string_view sql) {
     at = static_cast<size_t>(end - sql.data());
   }
   if (out.parameters.size() > kValuesMax)
-    return refused(
+    return syntax_error(
         "the statement has " + std::to_string(out.parameters.size()) +
             " values, and MariaDB and MySQL take at most " + std::to_string(kValuesMax),
         "split the list over several statements, or pass it as one JSON text and read it "

@@ -1,3 +1,4 @@
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "sql/mysql/mysql_database.hpp"
 
@@ -7,13 +8,6 @@ namespace {
 Error wrong_url(std::string what) {
   return Error(ErrorKind::config, "the url is no MariaDB or MySQL url: " + std::move(what),
                "write mysql://user@host:3306/database");
-}
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
 }
 
 Result<std::string> decoded(std::string_view text) {

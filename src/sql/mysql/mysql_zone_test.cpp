@@ -10,7 +10,7 @@
 namespace drom::sql {
 namespace {
 
-WallTime at(std::string_view text) { return parse_iso8601(text).value(); }
+WallTime moment(std::string_view text) { return parse_iso8601(text).value(); }
 
 // Berlin: an hour ahead of UTC in winter, two in summer. Its tables are temporary.
 class MysqlZone : public ::testing::Test {
@@ -71,7 +71,7 @@ TEST_F(MysqlZone, AStatementOfARouteSeesTheClocksOfTheServer) {
 }
 
 TEST_F(MysqlZone, MomentsStayTheSameInEitherZone) {
-  const Value summer = at("2026-07-01T22:30:00.250Z");
+  const Value summer = moment("2026-07-01T22:30:00.250Z");
   route("INSERT INTO t VALUES (1, $1, $1, $1, $1)", {summer});
   ours("INSERT INTO t (id, ts) VALUES (2, $1)", {summer});
   EXPECT_EQ(route("SELECT date_format(dt, '%Y-%m-%d %H:%i'), d, ti FROM t WHERE id = 1").rows.at(0),

@@ -9,6 +9,7 @@
 #include <optional>
 
 #include "rt/failpoint.hpp"
+#include "sql/driver_error.hpp"
 #include "sql/postgres/pg_core.hpp"
 #include "sql/postgres/pg_error.hpp"
 
@@ -54,12 +55,6 @@ Rows to_rows(const PGresult* answer) {
   if (!tag.starts_with("SELECT") && !tag.starts_with("FETCH"))
     out.affected = std::strtoll(PQcmdTuples(const_cast<PGresult*>(answer)), nullptr, 10);
   return out;
-}
-
-Error refused(std::string what, std::string hint, std::string type) {
-  Error error(ErrorKind::rejected, std::move(what), std::move(hint));
-  error.type = std::move(type);
-  return error;
 }
 
 }  // namespace

@@ -1,14 +1,11 @@
 #include "sql/postgres/pg_error.hpp"
 
+#include "sql/driver_error.hpp"
+
 namespace drom::sql {
 namespace {
 
-struct Meaning {
-  ErrorKind kind;
-  std::string_view hint;
-};
-
-Meaning meaning_of(std::string_view state) {
+Meaning pg_meaning(std::string_view state) {
   const std::string_view type = state.substr(0, 2);
   if (ends_session(state)) return {ErrorKind::not_connected, "the server is stopping or starting"};
   if (state == "53300")
@@ -48,7 +45,7 @@ bool is_stale_plan(std::string_view state, std::string_view message) {
 }
 
 Error pg_error(std::string_view state, std::string_view message, std::string_view hint) {
-  const Meaning meaning = meaning_of(state);
+  const Meaning meaning = pg_meaning(state);
   Error error(meaning.kind, "PostgreSQL: " + std::string(message),
               std::string(meaning.hint.empty() ? hint : meaning.hint));
   error.type = std::string(state);

@@ -12,7 +12,7 @@
 namespace drom::sql {
 namespace {
 
-const char* const kMissing =
+const char* const kNoPooler =
     "DROM_TEST_POSTGRES_POOLER (a libpq conninfo) is not set: poolers are not tested";
 
 void admin(const std::string& sql) {
@@ -110,7 +110,7 @@ INSTANTIATE_TEST_SUITE_P(Postgres, PgPooler, ::testing::Values(postgres_pooler_b
 Backend postgres_pooler_backend() {
   Backend backend = postgres_backend();
   backend.name = "PostgresPooler";
-  backend.missing = kMissing;
+  backend.missing = kNoPooler;
   backend.make = []() -> std::unique_ptr<TestDatabase> {
     if (!std::getenv("DROM_TEST_POSTGRES_POOLER")) return nullptr;
     return std::make_unique<PooledDatabase>();

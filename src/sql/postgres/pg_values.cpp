@@ -6,6 +6,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "drom/base/json.hpp"
 
@@ -199,12 +200,6 @@ Result<void> as_text(std::string_view text, PgParam& out) {
   out.data = text.data();
   out.size = static_cast<int>(text.size());
   return {};
-}
-
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  return -1;
 }
 
 // Both forms of bytea_output: "\x00ff", and "\\\\" and "\\377" among plain characters.

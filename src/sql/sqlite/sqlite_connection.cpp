@@ -7,18 +7,13 @@
 #include <limits>
 
 #include "drom/base/json.hpp"
+#include "sql/driver_error.hpp"
 #include "sql/sqlite/sqlite_clock.hpp"
 #include "sql/sqlite/sqlite_error.hpp"
 #include "sql/sqlite/sqlite_time.hpp"
 
 namespace drom::sql {
 namespace {
-
-Error refused(std::string what, std::string hint, std::string type) {
-  Error error(ErrorKind::rejected, std::move(what), std::move(hint));
-  error.type = std::move(type);
-  return error;
-}
 
 // Leaves a cached statement as it was found, so that it holds neither locks nor big values.
 struct Reset {

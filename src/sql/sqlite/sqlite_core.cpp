@@ -8,7 +8,7 @@ namespace drom::sql {
 namespace {
 
 // The error for BEGIN, COMMIT or similar in an ordinary statement.
-Error transaction_control(const char* what) {
+Error own_transaction_control(const char* what) {
   Error error(ErrorKind::rejected, what,
               "leave BEGIN, COMMIT and ROLLBACK to the transacted block");
   error.type = "SQLITE_ERROR";
@@ -22,7 +22,7 @@ Result<void> run_text(SqliteConnection& connection, const char* sql,
   return {};
 }
 
-Result<std::vector<Rows>> attempt(SqliteConnection& connection, const SqliteTrip& trip) {
+Result<std::vector<Rows>> attempt_trip(SqliteConnection& connection, const SqliteTrip& trip) {
   if (trip.begin) {
     if (Result<void> begun = run_text(connection, "BEGIN IMMEDIATE", trip.cancellation); !begun)
       return begun.error();
@@ -38,7 +38,7 @@ Result<std::vector<Rows>> attempt(SqliteConnection& connection, const SqliteTrip
       return rows.error();
     }
     if (!connection.in_transaction())
-      return transaction_control("a statement has ended the transaction");
+      return own_transaction_control("a statement has ended the transaction");
     out.push_back(std::move(*rows));
   }
   if (trip.commit) {
@@ -81,7 +81,7 @@ async<Result<Pool::Permit>> take_turn(SqliteCore& core, Caller caller, Cancellat
 
 Result<std::vector<Rows>> run_trip(SqliteWorker& worker, const SqliteTrip& trip) {
   if (!worker.connection) return Error(ErrorKind::not_connected, "the data source is closed");
-  Result<std::vector<Rows>> out = attempt(*worker.connection, trip);
+  Result<std::vector<Rows>> out = attempt_trip(*worker.connection, trip);
   if (!out) worker.connection->roll_back();
   return out;
 }
@@ -92,7 +92,7 @@ Result<Rows> run_alone(SqliteWorker& worker, const Command& command,
   Result<Rows> out = worker.connection->execute(command, cancellation);
   if (!worker.connection->in_transaction()) return out;
   worker.connection->roll_back();
-  return transaction_control("a statement has opened a transaction");
+  return own_transaction_control("a statement has opened a transaction");
 }
 
 }  // namespace drom::sql

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "sql/driver_error.hpp"
 #include "sql/sqlite/sqlite_lock_holder.hpp"
 
 namespace drom::sql {
@@ -63,12 +64,7 @@ constexpr Name kNames[] = {
     {SQLITE_READONLY_DIRECTORY, "SQLITE_READONLY_DIRECTORY"},
 };
 
-struct Meaning {
-  ErrorKind kind;
-  std::string_view hint;
-};
-
-Meaning meaning_of(int primary) {
+Meaning sqlite_meaning(int primary) {
   switch (primary) {
     case SQLITE_BUSY:
     case SQLITE_LOCKED:
@@ -109,7 +105,7 @@ std::string sqlite_code_name(int extended_code) {
 }
 
 Error sqlite_error(int extended_code, std::string_view message) {
-  const Meaning meaning = meaning_of(extended_code & 0xff);
+  const Meaning meaning = sqlite_meaning(extended_code & 0xff);
   Error error(meaning.kind, "SQLite: " + std::string(message), std::string(meaning.hint));
   error.type = sqlite_code_name(extended_code);
   // The lock and the disk belong to the whole file.

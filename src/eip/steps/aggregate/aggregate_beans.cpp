@@ -48,8 +48,8 @@ std::string_view argument_of(std::string_view brackets) {
   return quoted && text.back() == text[0] ? text.substr(1, text.size() - 2) : text;
 }
 
-Step make_call(AggregateController& controller, std::string_view call, const Location& where,
-               BuildContext& context) {
+Step make_controller_call(AggregateController& controller, std::string_view call,
+                          const Location& where, BuildContext& context) {
   const std::vector<std::string> methods = {"forceCompletionOfGroup", "forceCompletionOfAllGroups",
                                             "forceDiscardingOfGroup", "forceDiscardingOfAllGroups"};
   const std::string_view name = call.substr(0, call.find('('));
@@ -84,7 +84,7 @@ Result<void> make_controller(const std::string& name, const Config&, BuildContex
   const auto controller = std::make_shared<AggregateController>();
   const auto methods = std::make_shared<BeanMethods>();
   methods->make = [controller](std::string_view call, const Location& where, BuildContext& place) {
-    return make_call(*controller, call, where, place);
+    return make_controller_call(*controller, call, where, place);
   };
   context.registry().bind(name, controller);
   context.registry().bind(name, methods);

@@ -12,7 +12,6 @@ using Request = Intake::Request;
 
 constexpr size_t kDueMax = 128;
 constexpr milliseconds kLookEvery{200};  // for the alarms that other processes set
-constexpr milliseconds kRetry{500};
 constexpr milliseconds kStopGrace{2000};
 
 Error cannot_join(const durable::AggregationRepository& repository) {

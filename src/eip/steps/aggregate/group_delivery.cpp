@@ -14,7 +14,6 @@ using durable::Settlement;
 using Fate = Settlement::Fate;
 
 constexpr size_t kTakeMax = 256;
-constexpr milliseconds kRetry{500};
 
 }  // namespace
 

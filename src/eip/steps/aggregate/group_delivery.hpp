@@ -61,4 +61,6 @@ class Courier {
 // Keeps the message of `error`, or "" for null, in `slot`, and logs a change.
 void note_trouble(std::string& slot, const Error* error, const Scope& scope);
 
+inline constexpr milliseconds kRetry{500};
+
 }  // namespace drom::aggregate

@@ -13,7 +13,7 @@ namespace {
 using drom::testing::Harness;
 using drom::testing::ScriptedServer;
 
-const char kOk[] = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
+const char kOkAnswer[] = "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok";
 
 class HttpPool : public ::testing::Test {
  protected:
@@ -47,16 +47,16 @@ class HttpPool : public ::testing::Test {
   WireRequest request;
 };
 
-async<> send_and_note(std::shared_ptr<HttpClient> client, ClientOptions options,
-                      const WireRequest& request, std::string name, std::string& notes) {
+async<> send_named(std::shared_ptr<HttpClient> client, ClientOptions options,
+                   const WireRequest& request, std::string name, std::string& notes) {
   Result<Response> response = co_await client->send(options, request);
   notes += name + (response ? "+ " : "- ");
 }
 
 TEST_F(HttpPool, ClosesAnIdleConnectionForAnotherHost) {
-  ScriptedServer& a = serve({kOk, kOk});
-  ScriptedServer& b = serve({kOk, kOk});
-  ScriptedServer& c = serve({kOk});
+  ScriptedServer& a = serve({kOkAnswer, kOkAnswer});
+  ScriptedServer& b = serve({kOkAnswer, kOkAnswer});
+  ScriptedServer& c = serve({kOkAnswer});
   for (ScriptedServer* server : {&a, &b, &c, &b, &a}) {
     aim(*server);
     EXPECT_EQ(send(), "ok");
@@ -68,14 +68,14 @@ TEST_F(HttpPool, ClosesAnIdleConnectionForAnotherHost) {
 
 TEST_F(HttpPool, ServesThoseWhoWaitInTurnAndWithinTheTotal) {
   ScriptedServer& silent = serve({});
-  ScriptedServer& quick = serve({kOk, kOk, kOk});
+  ScriptedServer& quick = serve({kOkAnswer, kOkAnswer, kOkAnswer});
   std::string notes;
   aim(silent);
   for (const char* name : {"s1", "s2"})
-    harness.spawn(send_and_note(client, options, request, name, notes));
+    harness.spawn(send_named(client, options, request, name, notes));
   aim(quick);
   for (const char* name : {"q1", "q2", "q3"})
-    harness.spawn(send_and_note(client, options, request, name, notes));
+    harness.spawn(send_named(client, options, request, name, notes));
   harness.settle();
   EXPECT_EQ(quick.connections.size(), 0u) << "two are open";
   harness.advance(std::chrono::seconds(4));
@@ -85,17 +85,17 @@ TEST_F(HttpPool, ServesThoseWhoWaitInTurnAndWithinTheTotal) {
 TEST_F(HttpPool, CallsThatHangDoNotStopAnotherCaller) {
   options.connections.spare = 1;
   ScriptedServer& silent = serve({});
-  ScriptedServer& quick = serve({kOk, kOk});
+  ScriptedServer& quick = serve({kOkAnswer, kOkAnswer});
   WireRequest other = request;
   other.caller = 1;
   std::string notes;
   aim(silent);
   for (const char* name : {"s1", "s2", "s3"})
-    harness.spawn(send_and_note(client, options, request, name, notes));
-  harness.spawn(send_and_note(client, options, other, "o1", notes));
+    harness.spawn(send_named(client, options, request, name, notes));
+  harness.spawn(send_named(client, options, other, "o1", notes));
   aim(quick);
   for (const char* name : {"q1", "q2"})
-    harness.spawn(send_and_note(client, options, request, name, notes));
+    harness.spawn(send_named(client, options, request, name, notes));
   harness.advance(std::chrono::seconds(1));
   EXPECT_EQ(notes, "q1+ q2+ ");
   EXPECT_EQ(silent.connections.size(), 3U) << "two within the limit, and one for the other caller";
@@ -108,7 +108,7 @@ TEST_F(HttpPool, EndsAWaitAfterItsTime) {
   aim(silent);
   options.lease_timeout = std::chrono::seconds(1);
   for (const char* name : {"s1", "s2", "s3"})
-    harness.spawn(send_and_note(client, options, request, name, notes));
+    harness.spawn(send_named(client, options, request, name, notes));
   harness.advance(milliseconds(1500));
   EXPECT_EQ(notes, "s3- ");
   harness.advance(std::chrono::seconds(5));

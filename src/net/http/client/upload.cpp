@@ -13,7 +13,7 @@ using ErrorCode = boost::system::error_code;
 
 namespace {
 
-constexpr size_t kPieceBytes = 64 * 1024;
+constexpr size_t kUploadPieceBytes = 64 * 1024;
 
 }  // namespace
 
@@ -77,7 +77,7 @@ async<ErrorCode> Upload::send() {
 async<Result<std::string>> Upload::next() {
   if (!cargo_.source) {
     // A copy: the body may be gone while its last bytes are still being written.
-    std::string piece(cargo_.body.substr(0, kPieceBytes));
+    std::string piece(cargo_.body.substr(0, kUploadPieceBytes));
     cargo_.body.remove_prefix(piece.size());
     co_return piece;
   }
@@ -90,7 +90,7 @@ async<Result<std::string>> Upload::next() {
 async<ErrorCode> Upload::write(std::string_view head, std::string_view piece) {
   ErrorCode ec;
   do {
-    const std::string_view part = piece.substr(0, kPieceBytes);
+    const std::string_view part = piece.substr(0, kUploadPieceBytes);
     piece.remove_prefix(part.size());
     ec = co_await wire_->write(head, part, cargo_.chunked);
     head = {};

@@ -19,7 +19,7 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using ErrorCode = boost::system::error_code;
 
-constexpr milliseconds kSweepPeriod(250);
+constexpr milliseconds kSessionSweepPeriod(250);
 constexpr milliseconds kAcceptPause(100);
 constexpr milliseconds kFlushPause(2);
 constexpr milliseconds kComplaintPeriod(10'000);  // between overload log lines
@@ -59,7 +59,7 @@ HttpServer::HttpServer(asio::io_context& io, Clock& clock, Log& log, ServerSetti
       settings_(std::move(settings)),
       tally_(tally),
       acceptor_(io),
-      sweep_(io, clock, kSweepPeriod),
+      sweep_(io, clock, kSessionSweepPeriod),
       room_(clock.make_alarm()) {}
 
 HttpServer::~HttpServer() = default;

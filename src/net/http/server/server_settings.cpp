@@ -4,7 +4,7 @@
 namespace drom::http {
 namespace {
 
-Error wrong(std::string_view key, std::string_view text, std::string hint) {
+Error wrong_setting(std::string_view key, std::string_view text, std::string hint) {
   return Error(ErrorKind::config,
                "the property " + std::string(key) + " cannot be '" + std::string(text) + "'",
                std::move(hint));
@@ -23,7 +23,7 @@ Result<void> read_number(const PropertySource& properties, std::string_view key,
   if (!text) return {};
   uint64_t number = 0;
   if (!to_number(*text, number) || number < low || number > high)
-    return wrong(
+    return wrong_setting(
         key, *text,
         "write a whole number from " + std::to_string(low) + " to " + std::to_string(high));
   out = number;
@@ -35,7 +35,7 @@ Result<void> read_wait(const PropertySource& properties, std::string_view key, m
   if (!text) return {};
   Result<milliseconds> wait = parse_duration(*text);
   if (!wait || *wait < milliseconds(1) || *wait > std::chrono::hours(24))
-    return wrong(key, *text, "write a duration from 1ms to 24h");
+    return wrong_setting(key, *text, "write a duration from 1ms to 24h");
   out = *wait;
   return {};
 }
@@ -44,7 +44,7 @@ Result<void> read_flag(const PropertySource& properties, std::string_view key,
                        std::optional<bool>& out) {
   const std::optional<std::string> text = setting(properties, key);
   if (!text) return {};
-  if (*text != "true" && *text != "false") return wrong(key, *text, "write true or false");
+  if (*text != "true" && *text != "false") return wrong_setting(key, *text, "write true or false");
   out = *text == "true";
   return {};
 }
@@ -71,7 +71,7 @@ Result<void> read_tls(const PropertySource& properties, ServerTlsFiles& out) {
   const std::string auth =
       setting(properties, "drom.http.clientAuth").value_or(given ? "need" : "none");
   if (auth != "none" && auth != "want" && auth != "need")
-    return wrong("drom.http.clientAuth", auth, "write none, want or need");
+    return wrong_setting("drom.http.clientAuth", auth, "write none, want or need");
   out.client_auth = auth == "need"   ? ClientAuth::need
                     : auth == "want" ? ClientAuth::want
                                      : ClientAuth::none;

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "net/http/wire/request_head.hpp"
 
 namespace drom::http {
@@ -13,16 +14,9 @@ constexpr size_t kTrailerBytesMax = 8192;
 
 using Check = std::optional<Refusal>;
 
-Refusal bad() { return Refusal{400, "the chunks of the body are malformed"}; }
+Refusal bad_chunks() { return Refusal{400, "the chunks of the body are malformed"}; }
 
-int hex_digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-  return -1;
-}
-
-bool is_control(char c) {
+bool is_control_in_line(char c) {
   return (static_cast<unsigned char>(c) < 0x20 && c != '\t') || c == '\x7f';
 }
 
@@ -51,14 +45,14 @@ Check ChunkReader::take(char c, uint64_t room) {
     case State::size: return take_size(c);
     case State::extension: return take_extension(c);
     case State::size_lf:
-      if (c != '\n') return bad();
+      if (c != '\n') return bad_chunks();
       return end_of_size(room);
     case State::data_cr:
-      if (c != '\r') return bad();
+      if (c != '\r') return bad_chunks();
       state_ = State::data_lf;
       return {};
     case State::data_lf:
-      if (c != '\n') return bad();
+      if (c != '\n') return bad_chunks();
       state_ = State::size;
       digits_ = 0;
       size_ = 0;
@@ -69,11 +63,11 @@ Check ChunkReader::take(char c, uint64_t room) {
 
 Check ChunkReader::take_size(char c) {
   if (const int digit = hex_digit(c); digit >= 0) {
-    if (++digits_ > kDigitsMax) return bad();
+    if (++digits_ > kDigitsMax) return bad_chunks();
     size_ = size_ * 16 + static_cast<uint64_t>(digit);
     return {};
   }
-  if (digits_ == 0 || (c != '\r' && c != ';')) return bad();
+  if (digits_ == 0 || (c != '\r' && c != ';')) return bad_chunks();
   state_ = c == '\r' ? State::size_lf : State::extension;
   return {};
 }
@@ -82,11 +76,11 @@ Check ChunkReader::take_size(char c) {
 // control characters.
 Check ChunkReader::take_extension(char c) {
   if (c == '\r') {
-    if (quoted_) return bad();
+    if (quoted_) return bad_chunks();
     state_ = State::size_lf;
     return {};
   }
-  if (is_control(c) || ++extension_bytes_ > kExtensionBytesMax) return bad();
+  if (is_control_in_line(c) || ++extension_bytes_ > kExtensionBytesMax) return bad_chunks();
   if (escaped_)
     escaped_ = false;
   else if (c == '"')
@@ -105,10 +99,10 @@ Check ChunkReader::end_of_size(uint64_t room) {
 
 Check ChunkReader::take_trailer(char c) {
   const bool after_cr = line_.ends_with('\r');
-  if (after_cr != (c == '\n')) return bad();
+  if (after_cr != (c == '\n')) return bad_chunks();
   if (++trailer_bytes_ > kTrailerBytesMax) return Refusal{431, "the trailers are too large"};
   if (c != '\n') {
-    if (is_control(c) && c != '\r') return bad();
+    if (is_control_in_line(c) && c != '\r') return bad_chunks();
     line_ += c;
     return {};
   }
@@ -118,7 +112,7 @@ Check ChunkReader::take_trailer(char c) {
     return {};
   }
   const std::optional<Field> field = read_field(line_);
-  if (!field || is_framing_field(field->name)) return bad();
+  if (!field || is_framing_field(field->name)) return bad_chunks();
   if (++trailers_ > kRequestFieldsMax) return Refusal{431, "too many trailers"};
   line_.clear();
   return {};

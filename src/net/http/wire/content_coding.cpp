@@ -10,20 +10,15 @@
 #include <array>
 #include <limits>
 
+#include "base/text.hpp"
 #include "drom/model/headers.hpp"
 
 namespace drom::http {
 namespace {
 
 constexpr size_t kCodingsMax = 3;
-constexpr size_t kPieceBytes = 32 * 1024;
+constexpr size_t kCodedPieceBytes = 32 * 1024;
 constexpr size_t kInputMax = std::numeric_limits<uInt>::max() / 2;
-
-std::string_view trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
 
 }  // namespace
 
@@ -45,7 +40,7 @@ class ContentDecoder::Layer {
   State state = State::more;
 
  protected:
-  std::array<char, kPieceBytes> room_;
+  std::array<char, kCodedPieceBytes> room_;
 
  private:
   uint64_t taken_ = 0;
@@ -207,7 +202,7 @@ Decoded ContentDecoder::run(size_t index, std::string_view input, std::string& o
     layer.state = layer.step(input, piece);
     if (layer.state == Layer::State::damaged) return Decoded::damaged;
     if (!layer.within(limits_, before - input.size(), piece.size())) return Decoded::too_large;
-    full = piece.size() == kPieceBytes && layer.state == Layer::State::more;
+    full = piece.size() == kCodedPieceBytes && layer.state == Layer::State::more;
     if (!piece.empty()) {
       const Decoded next = run(index + 1, piece, out);
       if (next != Decoded::ok) return next;

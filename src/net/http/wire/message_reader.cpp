@@ -56,7 +56,7 @@ bool has_bare_line_feed(std::string_view head) {
 }
 
 // "timeout=5, max=100".
-std::optional<std::chrono::seconds> idle_time(std::string_view value) {
+std::optional<std::chrono::seconds> keep_alive_timeout(std::string_view value) {
   const size_t at = value.find("timeout=");
   if (at == std::string_view::npos) return std::nullopt;
   int32_t seconds = 0;
@@ -109,7 +109,7 @@ struct Inbox {
       return;
     }
     framing(name, value, ec);
-    if (name == beast::field::keep_alive) idle = idle_time(value);
+    if (name == beast::field::keep_alive) idle = keep_alive_timeout(value);
     if (ec || is_transport_field(name)) return;
     if (name == beast::field::unknown && is_engine_header(spelled)) return;
     const Value* old = headers.find(spelled);

@@ -7,9 +7,9 @@ namespace drom::http {
 namespace {
 
 constexpr size_t kPartsMax = 256;
-constexpr size_t kHeadBytesMax = 4096;
+constexpr size_t kPartHeadBytesMax = 4096;
 
-Error bad(std::string_view what, std::string hint = {}) {
+Error bad_multipart(std::string_view what, std::string hint = {}) {
   return Error(ErrorKind::data, "the form " + std::string(what), std::move(hint));
 }
 
@@ -62,16 +62,16 @@ bool has_bare_line_ends(std::string_view body, const std::string& line) {
 Result<std::vector<BodyPart>> read_parts(std::string_view body, const std::string& boundary) {
   const std::string line = "\r\n--" + boundary;
   if (has_bare_line_ends(body, line))
-    return bad("has lines that end with LF alone", "its lines must end with CR LF");
+    return bad_multipart("has lines that end with LF alone", "its lines must end with CR LF");
   std::optional<Delimiter> before = find_delimiter(body, 0, line);
-  if (!before) return bad("does not hold the boundary that its Content-Type names");
-  if (before->last && before->begin > 0) return bad("has no parts");
+  if (!before) return bad_multipart("does not hold the boundary that its Content-Type names");
+  if (before->last && before->begin > 0) return bad_multipart("has no parts");
   std::vector<BodyPart> out;
   while (!before->last) {
-    if (out.size() == kPartsMax) return bad("has too many fields");
+    if (out.size() == kPartsMax) return bad_multipart("has too many fields");
     const size_t begin = before->end;
     const std::optional<Delimiter> after = find_delimiter(body, begin - 2, line);
-    if (!after) return bad("ends in the middle");
+    if (!after) return bad_multipart("ends in the middle");
     const std::string_view part = body.substr(begin, std::max(after->begin, begin) - begin);
     const bool headless = part.starts_with("\r\n");
     const size_t head = headless ? 0 : part.find("\r\n\r\n");
@@ -80,7 +80,8 @@ Result<std::vector<BodyPart>> read_parts(std::string_view body, const std::strin
     else
       out.push_back(
           {part.substr(0, headless ? 0 : head + 2), part.substr(head + (headless ? 2 : 4))});
-    if (out.back().head.size() > kHeadBytesMax) return bad("has a part with too long a head");
+    if (out.back().head.size() > kPartHeadBytesMax)
+      return bad_multipart("has a part with too long a head");
     before = after;
   }
   return out;

@@ -2,16 +2,11 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "drom/model/headers.hpp"
 
 namespace drom::http {
 namespace {
-
-std::string_view trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
-}
 
 std::string_view cut(std::string_view& list, char mark) {
   const size_t at = list.find(mark);

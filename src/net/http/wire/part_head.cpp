@@ -15,7 +15,7 @@ namespace {
 
 constexpr std::string_view kBlanks = " \t";
 
-Error bad(std::string_view what) {
+Error bad_part(std::string_view what) {
   return Error(ErrorKind::data, "the form has a part " + std::string(what));
 }
 
@@ -109,10 +109,10 @@ std::optional<Error> read_disposition(std::string_view value, std::string_view o
                                       PartHead& out) {
   const size_t end = std::min(value.find(';'), value.size());
   if (outer.empty() && !iequals(without_blanks(value.substr(0, end)), "form-data"))
-    return bad("that is no form-data");
+    return bad_part("that is no form-data");
   const std::optional<Parameters> parameters = read_parameters(value.substr(end));
-  if (!parameters) return bad("with a malformed Content-Disposition");
-  if (!out.name.empty()) return bad("with two names");
+  if (!parameters) return bad_part("with a malformed Content-Disposition");
+  if (!out.name.empty()) return bad_part("with two names");
   out.name = outer.empty() ? parameter(*parameters, "name").value_or("") : std::string(outer);
   if (const std::optional<std::string> file = parameter(*parameters, "filename"))
     out.file_name = last_segment(*file);
@@ -125,8 +125,8 @@ std::optional<Error> read_coding(std::string_view value, PartHead& out) {
   else if (iequals(value, "quoted-printable"))
     out.coding = PartCoding::quoted_printable;
   else if (!iequals(value, "binary") && !iequals(value, "8bit") && !iequals(value, "7bit"))
-    return bad("in the unknown Content-Transfer-Encoding '" + std::string(value.substr(0, 40)) +
-               "'");
+    return bad_part("in the unknown Content-Transfer-Encoding '" +
+                    std::string(value.substr(0, 40)) + "'");
   return std::nullopt;
 }
 
@@ -161,7 +161,7 @@ Result<PartHead> read_part_head(std::string_view lines, std::string_view outer) 
       lines.remove_prefix(std::min(end + 2, lines.size()));
     }
     const std::optional<Field> field = read_field(line);
-    if (!field || has_header_injection(line)) return bad("with a malformed head");
+    if (!field || has_header_injection(line)) return bad_part("with a malformed head");
     std::optional<Error> wrong;
     if (iequals(field->name, "Content-Disposition"))
       wrong = read_disposition(field->value, outer, out);
@@ -171,8 +171,9 @@ Result<PartHead> read_part_head(std::string_view lines, std::string_view outer) 
       wrong = read_coding(field->value, out);
     if (wrong) return std::move(*wrong);
   }
-  if (out.name.empty()) return bad("without a name");
-  if (find_invalid_utf8(out.content_type) != std::string::npos) return bad("with a malformed head");
+  if (out.name.empty()) return bad_part("without a name");
+  if (find_invalid_utf8(out.content_type) != std::string::npos)
+    return bad_part("with a malformed head");
   return out;
 }
 
@@ -184,7 +185,7 @@ Result<std::string> undo(PartCoding coding, std::string_view content) {
     if (c != '\r' && c != '\n' && c != ' ' && c != '\t') letters += c;
   if (letters.empty()) return letters;
   std::optional<std::string> bytes = decode_base64(letters);
-  if (!bytes) return bad("that is no base64");
+  if (!bytes) return bad_part("that is no base64");
   return std::move(*bytes);
 }
 

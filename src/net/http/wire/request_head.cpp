@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 
@@ -11,18 +12,12 @@ namespace {
 // A head is refused with the first reason found.
 using Check = std::optional<Refusal>;
 
-Refusal bad(std::string_view reason) { return Refusal{400, reason}; }
+Refusal bad_request(std::string_view reason) { return Refusal{400, reason}; }
 
 // Control characters except the tab, CR and LF; bytes from 0x80 on are text of some encoding.
 bool is_control(char c) {
   const auto byte = static_cast<unsigned char>(c);
   return (byte < 0x20 && c != '\t' && c != '\r' && c != '\n') || byte == 0x7f;
-}
-
-std::string_view trim(std::string_view text) {
-  while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
-  while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
-  return text;
 }
 
 bool is_digit(char c) { return c >= '0' && c <= '9'; }
@@ -75,7 +70,7 @@ Known known_field(std::string_view name) {
 Check read_version(std::string_view text, Request& request) {
   if (text.size() != 8 || !text.starts_with("HTTP/") || !is_digit(text[5]) || text[6] != '.' ||
       !is_digit(text[7]))
-    return bad("the request line is malformed");
+    return bad_request("the request line is malformed");
   if (text[5] != '1' || text[7] > '1') return Refusal{505, "the server speaks HTTP/1.1"};
   request.old = text[7] == '0';
   return {};
@@ -85,12 +80,13 @@ Check read_request_line(std::string_view line, Request& request) {
   const size_t blank = line.find(' ');
   const size_t last = line.rfind(' ');
   if (blank == std::string_view::npos || blank == last || !is_token(line.substr(0, blank)))
-    return bad("the request line is malformed");
+    return bad_request("the request line is malformed");
   request.method = parse_method(line.substr(0, blank));
   const std::string_view target = line.substr(blank + 1, last - blank - 1);
   if (target.empty() || target.find_first_of(" \t#") != std::string_view::npos)
-    return bad("the target is malformed");
-  if (find_invalid_utf8(target) != std::string_view::npos) return bad("the target is no UTF-8");
+    return bad_request("the target is malformed");
+  if (find_invalid_utf8(target) != std::string_view::npos)
+    return bad_request("the target is no UTF-8");
   request.target = target;
   return read_version(line.substr(last + 1), request);
 }
@@ -120,17 +116,18 @@ bool is_authority(std::string_view text) {
 // could have one of them checked and the other used for routing.
 Check read_absolute(Request& request, bool has_host) {
   const size_t scheme = request.target.find("://");
-  if (scheme == std::string::npos) return bad("the target is no path");
+  if (scheme == std::string::npos) return bad_request("the target is no path");
   const std::string_view target = request.target;
   const std::string_view name = target.substr(0, scheme);
-  if (!iequals(name, "http") && !iequals(name, "https")) return bad("the target is no path");
+  if (!iequals(name, "http") && !iequals(name, "https"))
+    return bad_request("the target is no path");
   const std::string_view rest = target.substr(scheme + 3);
   const size_t end = std::min(rest.find_first_of("/?"), rest.size());
   const std::string_view authority = rest.substr(0, end);
-  if (authority.empty() || !is_authority(authority)) return bad("the target is no path");
+  if (authority.empty() || !is_authority(authority)) return bad_request("the target is no path");
   if (!has_host) request.host = authority;
   if (!iequals(authority, request.host))
-    return bad("the target names another host than the Host header");
+    return bad_request("the target names another host than the Host header");
   std::string path(rest.substr(end));
   if (!path.starts_with('/')) path.insert(0, "/");
   request.target = std::move(path);
@@ -166,16 +163,16 @@ struct HeadReader {
 
   // A second length, or a length beside chunks, is how requests are smuggled (RFC 9112, 6.1).
   Check length(std::string_view value) {
-    if (has_length || framing.chunked) return bad("the length of the body is given twice");
+    if (has_length || framing.chunked) return bad_request("the length of the body is given twice");
     has_length = true;
-    if (!read_length(value, framing.length)) return bad("the Content-Length is no number");
+    if (!read_length(value, framing.length)) return bad_request("the Content-Length is no number");
     return {};
   }
 
   Check coding(std::string_view value) {
     if (framing.chunked || !iequals(value, "chunked"))
       return Refusal{501, "only the transfer encoding 'chunked' is understood"};
-    if (has_length) return bad("the length of the body is given twice");
+    if (has_length) return bad_request("the length of the body is given twice");
     framing.chunked = true;
     return {};
   }
@@ -201,13 +198,13 @@ struct HeadReader {
         strange_expectation = strange_expectation || !request.expects_continue;
         return {};
       case Known::host:
-        if (has_host) return bad("the Host header is given twice");
-        if (!is_authority(field.value)) return bad("the Host header is malformed");
+        if (has_host) return bad_request("the Host header is given twice");
+        if (!is_authority(field.value)) return bad_request("the Host header is malformed");
         has_host = true;
         request.host = field.value;
         break;
       case Known::content_type:
-        if (has_type) return bad("the Content-Type header is given twice");
+        if (has_type) return bad_request("the Content-Type header is given twice");
         has_type = true;
         break;
       case Known::cookie: keep(field, "; "); return {};
@@ -221,8 +218,8 @@ struct HeadReader {
 
   // Checks that need all fields.
   Check finish() {
-    if (!has_host && !request.old) return bad("the Host header is missing");
-    if (request.old && framing.chunked) return bad("HTTP/1.0 knows no chunks");
+    if (!has_host && !request.old) return bad_request("the Host header is missing");
+    if (request.old && framing.chunked) return bad_request("HTTP/1.0 knows no chunks");
     if (request.old) request.expects_continue = false;
     if (strange_expectation && !request.old)
       return Refusal{417, "only 100-continue can be expected"};
@@ -241,19 +238,19 @@ std::optional<size_t> HeadScanner::scan(std::string_view input, std::optional<Re
     const char c = input[at_];
     const bool after_cr = at_ > line_ && input[at_ - 1] == '\r';
     if (after_cr != (c == '\n')) {
-      refusal = bad("a line does not end with CR LF");
+      refusal = bad_request("a line does not end with CR LF");
       return std::nullopt;
     }
     if (is_control(c)) {
-      refusal = bad("a control character");
+      refusal = bad_request("a control character");
       return std::nullopt;
     }
     if (at_ == line_ && line_ > 0 && (c == ' ' || c == '\t')) {
-      refusal = bad("a header field continues on the next line");
+      refusal = bad_request("a header field continues on the next line");
       return std::nullopt;
     }
     if (at_ == 0 && !is_token(input.substr(0, 1))) {
-      refusal = bad("the request line is malformed");
+      refusal = bad_request("the request line is malformed");
       return std::nullopt;
     }
     if (c != '\n') continue;
@@ -296,7 +293,7 @@ Check read_request_head(std::string_view head, Request& request, Framing& framin
   for (head.remove_prefix(end + 2); !head.starts_with("\r\n"); head.remove_prefix(end + 2)) {
     end = head.find("\r\n");
     const std::optional<Field> field = read_field(head.substr(0, end));
-    if (!field) return bad("a header field is malformed");
+    if (!field) return bad_request("a header field is malformed");
     refused = reader.field(*field);
     if (refused) return refused;
   }

@@ -8,7 +8,7 @@
 namespace drom::http {
 namespace {
 
-constexpr size_t kReserveBytesMax = 64 * 1024;  // Content-Length is untrusted
+constexpr size_t kRequestReserveBytesMax = 64 * 1024;  // Content-Length is untrusted
 
 }  // namespace
 
@@ -53,7 +53,7 @@ struct RequestReader::Impl {
       return 0;
     }
     if (request.body.empty())
-      request.body.reserve(static_cast<size_t>(std::min<uint64_t>(left, kReserveBytesMax)));
+      request.body.reserve(static_cast<size_t>(std::min<uint64_t>(left, kRequestReserveBytesMax)));
     const size_t n = static_cast<size_t>(std::min<uint64_t>(left, input.size()));
     request.body.append(input, 0, n);
     left -= n;
