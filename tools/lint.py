@@ -11,6 +11,7 @@ from pathlib import Path
 import lint_coroutines
 from lint_layers import LAYERS, check_plugin_names, connector_names, forbidden, layer_of
 from lint_text import blank, line_of
+from lint_unity import check_private_names
 
 # Third-party headers that a public header may pull into a user's program.
 PUBLIC_THIRD_PARTY = {"boost/asio/awaitable.hpp"}
@@ -133,8 +134,9 @@ def check_banned(path: str, code: str):
             yield line_of(code, match.start()), rule, message
 
 
-def check_cpp(path: str, text: str, files):
+def check_cpp(path: str, text: str, files, owners):
     code = blank(text)
+    yield from check_private_names(path, code, owners)
     yield from check_includes(path, text, files)
     yield from check_banned(path, code)
     for rule, position, message in lint_coroutines.check(code):
@@ -204,6 +206,7 @@ def check_cycles(files):
 def lint(files):
     """All problems of a repository given as {path: text}."""
     problems = list(check_cycles(files))
+    owners = {}
     connectors = connector_names(files)
     for path, text in sorted(files.items()):
         if path.startswith(("tests/fuzz/corpus/", "tests/golden/")) or path == "LICENSE":
@@ -212,7 +215,7 @@ def lint(files):
         if not path.startswith("tools/lint"):  # the rules themselves name what they forbid
             found += check_text(path, text)
         if path.endswith((".hpp", ".cpp")):
-            found += check_cpp(path, text, files)
+            found += check_cpp(path, text, files, owners)
             if not is_test(path):
                 found += check_plugin_names(path, text, connectors)
         lines = text.split("\n")

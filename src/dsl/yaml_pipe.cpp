@@ -46,7 +46,7 @@ StepSpec read_endpoint(const YamlNode& node, const char* name, const char* optio
   return out;
 }
 
-void read_handler(const YamlNode& node, StepSpec& out, YamlContext& context) {
+void read_pipe_handler(const YamlNode& node, StepSpec& out, YamlContext& context) {
   check_names(node, {"none", "log", "sink"}, context);
   if (node.entries.size() != 1)
     return context.error("E0312", node.where, "the errorHandler of a Pipe has one entry",
@@ -87,7 +87,7 @@ void read_pipe(const YamlNode& resource, ContextSpec& out, YamlContext& context)
                          "add `spec.source` and `spec.sink`");
   route.from = read_endpoint(*spec.find("source"), "from", "uri", context);
   if (const YamlNode* const handler = spec.find("errorHandler"))
-    read_handler(*handler, route.error_handler, context);
+    read_pipe_handler(*handler, route.error_handler, context);
   out.routes.push_back(std::move(route));
 }
 

@@ -9,6 +9,8 @@
 namespace drom::durable {
 namespace {
 
+using Fate = Settlement::Fate;
+
 constexpr size_t kNameMax = 150;
 constexpr int64_t kTakeBytesMax = 16 * 1024 * 1024;
 constexpr milliseconds kSlowLook{20};
@@ -386,7 +388,6 @@ async<Result<void>> QueueReader::note_crashes(std::vector<CrashCount> counts) {
 }
 
 async<Result<void>> QueueReader::settle(std::vector<Settlement> settlements) {
-  using Fate = Settlement::Fate;
   Trip trip(syntax_.dialect);
   List seqs, groups;
   std::vector<std::pair<size_t, const Settlement*>> if_cancelled;  // by statement

@@ -16,7 +16,7 @@ struct TypeName {
   BodyType type;
 };
 // Simple names; packages of Java are cut off before the lookup.
-constexpr TypeName kNames[] = {
+constexpr TypeName kTypeNames[] = {
     {"Object", BodyType::any},
     {"String", BodyType::text},
     {"CharSequence", BodyType::text},
@@ -92,14 +92,14 @@ Result<Value> to_text(const Value& value) {
 
 std::optional<BodyType> body_type(std::string_view name) {
   const std::string_view simple = simple_name(name);
-  for (const TypeName& entry : kNames)
+  for (const TypeName& entry : kTypeNames)
     if (entry.name == simple) return entry.type;
   return std::nullopt;
 }
 
 std::string suggest_body_type(std::string_view name) {
   std::vector<std::string> known;
-  for (const TypeName& entry : kNames) known.emplace_back(entry.name);
+  for (const TypeName& entry : kTypeNames) known.emplace_back(entry.name);
   return did_you_mean(simple_name(name), known);
 }
 

@@ -35,7 +35,7 @@ Error cannot(const Value& value, std::string_view type) {
 }
 
 // Keeps the digits as written, so that no precision is lost.
-Result<Value> to_number(const Value& value) {
+Result<Value> as_number(const Value& value) {
   if (value.is_number()) return value;
   if (const auto whole = value.to_int()) return Value(*whole);
   if (!value.letters().empty() && value.to_double())
@@ -124,7 +124,7 @@ Result<Value> convert(const Value& value, TypeName type) {
       if (const auto real = value.to_double()) return Value(*real);
       return cannot(value, "a floating number");
     case TypeName::decimal:
-    case TypeName::number: return to_number(value);
+    case TypeName::number: return as_number(value);
     case TypeName::boolean:
       if (const auto boolean = to_truth(value)) return Value(*boolean);
       return cannot(value, "a boolean");

@@ -8,7 +8,7 @@
 namespace drom::expr {
 namespace {
 
-constexpr size_t kDepthMax = 64;
+constexpr size_t kXmlDepthMax = 64;
 
 // The tag, comment or text at the start of `text`; empty if it does not end.
 std::string_view first_token(std::string_view text) {
@@ -42,7 +42,7 @@ std::optional<std::string> pretty_xml(std::string_view text) {
   };
   while (!text.empty()) {
     const std::string_view token = first_token(text);
-    if (token.empty() || open.size() > kDepthMax) return std::nullopt;
+    if (token.empty() || open.size() > kXmlDepthMax) return std::nullopt;
     text.remove_prefix(token.size());
     if (token.starts_with("</")) {
       if (open.empty() || open.back() != tag_name_at(token, 2)) return std::nullopt;

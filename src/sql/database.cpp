@@ -29,7 +29,7 @@ async<Result<Transaction*>> join_for(const Exchange* exchange, UnitOfWork& unit,
   co_return transaction;
 }
 
-async<Result<Rows>> run_alone(Exchange& exchange, Database& database, Command command) {
+async<Result<Rows>> run_by_itself(Exchange& exchange, Database& database, Command command) {
   auto* const driver = dynamic_cast<Driver*>(&database);
   if (!driver) co_return co_await database.run(std::move(command));
   RecallWatch watch(exchange, std::span(&command, 1));
@@ -121,7 +121,7 @@ async<Result<Rows>> execute(Exchange& exchange, Database& database, std::string 
 }
 
 async<Result<Rows>> run(Exchange& exchange, Database& database, Command command) {
-  return (exchange.unit ? run_joined : run_alone)(exchange, database, std::move(command));
+  return (exchange.unit ? run_joined : run_by_itself)(exchange, database, std::move(command));
 }
 
 async<Result<std::vector<Rows>>> execute_all(Exchange& exchange, Database& database,

@@ -44,7 +44,7 @@ class CommandEnv final : public EvalEnv {
   mutable Rng rng_;
 };
 
-bool complain(const std::string& what) {
+bool refuse_input(const std::string& what) {
   std::fprintf(stderr, "error: %s\n", what.c_str());
   return false;
 }
@@ -55,7 +55,7 @@ bool read_pairs(const std::vector<std::string>& texts, const char* option,
   for (const std::string& text : texts) {
     const size_t equals = text.find('=');
     if (equals == std::string::npos || equals == 0)
-      return complain(std::string(option) + " " + text + ": expected NAME=JSON");
+      return refuse_input(std::string(option) + " " + text + ": expected NAME=JSON");
     const std::string value = text.substr(equals + 1);
     Result<Value> parsed = parse_json(value);
     set(text.substr(0, equals), parsed ? std::move(*parsed) : Value(value));
@@ -66,7 +66,8 @@ bool read_pairs(const std::vector<std::string>& texts, const char* option,
 bool read_options(const std::vector<std::string>& texts, ExpressionOptions& out) {
   for (const std::string& text : texts) {
     const size_t equals = text.find('=');
-    if (equals == std::string::npos) return complain("--option " + text + ": expected NAME=VALUE");
+    if (equals == std::string::npos)
+      return refuse_input("--option " + text + ": expected NAME=VALUE");
     out.emplace_back(text.substr(0, equals), text.substr(equals + 1));
   }
   return true;
@@ -87,7 +88,7 @@ bool make_exchange(const EvalOptions& options, Exchange& exchange) {
   if (options.has_body) exchange.message.body = Value(options.body);
   if (!options.body_json.empty()) {
     Result<Value> parsed = parse_json(options.body_json);
-    if (!parsed) return complain("--body-json: " + parsed.error().message());
+    if (!parsed) return refuse_input("--body-json: " + parsed.error().message());
     exchange.message.body = std::move(*parsed);
   }
   return read_pairs(options.headers, "--header",
@@ -116,7 +117,8 @@ int eval(const EvalOptions& options) {
   const Languages& languages = registry.languages();
   if (!languages.has(options.language)) {
     const std::string hint = languages.suggest(options.language);
-    complain("unknown language '" + options.language + (hint.empty() ? "'" : "' (" + hint + ")"));
+    refuse_input("unknown language '" + options.language +
+                 (hint.empty() ? "'" : "' (" + hint + ")"));
     return kUsage;
   }
   ExpressionSpec written;
@@ -127,7 +129,7 @@ int eval(const EvalOptions& options) {
   Diagnostics problems;
   const std::optional<std::string> text = read_resource(options.expression, Location(), problems);
   if (!text) {
-    complain(problems.items().front().what);
+    refuse_input(problems.items().front().what);
     return kConfig;
   }
   ExpressionError error;
@@ -148,12 +150,12 @@ int eval(const EvalOptions& options) {
       std::printf("%s\n", *result ? "true" : "false");
       return kOk;
     }
-    complain(result.error().message());
+    refuse_input(result.error().message());
     return kFailed;
   }
   const Result<Value> result = expression->evaluate(exchange, scope);
   if (!result) {
-    complain(result.error().message());
+    refuse_input(result.error().message());
     return kFailed;
   }
   // Bytes that are text are shown as text: the result is for people and for jq.

@@ -65,11 +65,11 @@ int print(const Result<sql::Rows>& rows, const Call& call) {
   return kOk;
 }
 
-int status(DatabaseSession& session, const Call& call) {
+int count_groups(DatabaseSession& session, const Call& call) {
   return print(session.run(durable::summarize(session.database(), call.selection)), call);
 }
 
-int list(DatabaseSession& session, const Call& call) {
+int list_groups(DatabaseSession& session, const Call& call) {
   const Result<sql::Rows> rows = session.run(durable::list(session.database(), call.selection));
   if (rows && std::ssize(rows->rows) == call.selection.limit)
     std::fputs("note: there can be more; raise --limit\n", stderr);
@@ -82,7 +82,7 @@ int none_matches(const Call& call) {
                         "`drom " + call.noun() + "s list` shows ids, keys and states"));
 }
 
-int show(DatabaseSession& session, const Call& call) {
+int show_groups(DatabaseSession& session, const Call& call) {
   const Result<sql::Rows> rows = session.run(durable::list(session.database(), call.selection));
   if (!rows) return complain(rows.error());
   for (size_t i = 0; i < rows->rows.size(); ++i) {
@@ -136,7 +136,7 @@ int repair(DatabaseSession& session, const Call& call) {
 
 using GroupWork = int (*)(DatabaseSession&, const Call&);
 
-int with_session(Call call, GroupWork work) {
+int with_tables(Call call, GroupWork work) {
   std::string& name = call.selection.name;
   if (call.selection.timers && !name.empty() && !name.starts_with("seda:")) name = "seda:" + name;
   int code = kOk;
@@ -181,19 +181,19 @@ void add_verbs(CLI::App& parent, bool timers, int& exit_code) {
     one->add_option("--state", which.state, "Only in this state")
         ->check(CLI::IsMember({"open", "closed", "waiting", "due", "running", "retrying", "dead"}));
     one->add_flag("--json", call->json, "One JSON object per line");
-    if (work == list || work == show) {
+    if (work == list_groups || work == show_groups) {
       one->add_option("--limit", which.limit, "At most this many")
           ->check(CLI::Range(1, 1000000))
           ->capture_default_str();
-    } else if (work != status) {
+    } else if (work != count_groups) {
       one->add_flag("--all", call->all, "Without an id, key or state");
     }
-    one->callback([call, work, &exit_code] { exit_code = with_session(*call, work); });
+    one->callback([call, work, &exit_code] { exit_code = with_tables(*call, work); });
     return one;
   };
-  add("status", "Counts them by name and state", "", status);
-  add("list", "Lists them, oldest first", " --state dead", list);
-  add("show", "Shows them with their messages, as JSON", " --key 42", show);
+  add("status", "Counts them by name and state", "", count_groups);
+  add("list", "Lists them, oldest first", " --state dead", list_groups);
+  add("show", "Shows them with their messages, as JSON", " --key 42", show_groups);
   if (!timers)
     add("complete", "Lets a running process complete open groups", " --key 42",
         repair<Repair::complete>);

@@ -82,7 +82,7 @@ SagaWork repair_sagas(const std::string& verb) {
 }
 
 // The sagas are listed first, so one that is parked again meanwhile is not retried twice.
-Result<void> retry(DatabaseSession& session, saga::Store& store, const Arguments& given) {
+Result<void> retry_sagas(DatabaseSession& session, saga::Store& store, const Arguments& given) {
   if (!given.all) return repair_sagas("retry")(session, store, given);
   std::vector<std::string> ids;
   Arguments one = given;
@@ -174,7 +174,7 @@ void add_saga(CLI::App& app, int& exit_code) {
       ->capture_default_str();
 
   add_for_one("show", "Shows a saga with its steps, signals and history, as JSON", show_saga);
-  verb = add("retry", "Takes up the steps of a parked saga again", "order/42", retry);
+  verb = add("retry", "Takes up the steps of a parked saga again", "order/42", retry_sagas);
   CLI::Option* const one = verb->add_option("saga", given->id, "Its id, or NAME/CORRELATION");
   CLI::Option* const all = verb->add_flag("--all", given->all, "All parked sagas")->excludes(one);
   verb->add_option("--name", given->filter.name, "With --all: those of this name")->needs(all);

@@ -85,13 +85,13 @@ class RabbitConsumer final : public Consumer, public HoldAware {
         case Outcome::done:
           failed_in_row_ = 0;
           backlog_.succeeded(now);
-          out.push_back(finish(id, Answer::ack, reply_to(held_.at(id).delivery, receipt)));
+          out.push_back(finish(id, Disposition::ack, reply_to(held_.at(id).delivery, receipt)));
           break;
         // A requeue would increase its delivery count. At a stop, closing the connection does it.
         case Outcome::released: backlog_.put_back(id, {}); break;
         case Outcome::failed:
           if (gives_up(id, receipt.exchange.error ? *receipt.exchange.error : Error(), now))
-            out.push_back(finish(id, Answer::reject));
+            out.push_back(finish(id, Disposition::reject));
           break;
       }
     }
@@ -158,7 +158,7 @@ class RabbitConsumer final : public Consumer, public HoldAware {
       const std::optional<uint64_t> id = backlog_.next(now);
       if (!id) break;
       if (held_.at(*id).returns)
-        requeued.push_back(finish(*id, Answer::requeue));
+        requeued.push_back(finish(*id, Disposition::requeue));
       else
         begin(*id, batch);
     }
@@ -182,8 +182,8 @@ class RabbitConsumer final : public Consumer, public HoldAware {
       fail_unreadable(exchange, set_aside_error(count));
   }
 
-  Settlement finish(uint64_t id, Answer answer, std::optional<Outgoing> reply = {}) {
-    if (answer == Answer::requeue) backlog_.returned(id);
+  Settlement finish(uint64_t id, Disposition answer, std::optional<Outgoing> reply = {}) {
+    if (answer == Disposition::requeue) backlog_.returned(id);
     backlog_.settled(id, {});
     held_.erase(id);
     return {id & kTagMask, answer, std::move(reply)};

@@ -125,7 +125,7 @@ void ConsumerLink::loop() {
 
 bool ConsumerLink::apply(const std::vector<Settlement>& settlements) {
   if (!connection_->works()) return false;
-  if (std::ranges::find(settlements, Answer::reject, &Settlement::answer) != settlements.end())
+  if (std::ranges::find(settlements, Disposition::reject, &Settlement::answer) != settlements.end())
     connection_->restore_dead_letters(options_.topology);
   if (!connection_->works()) return false;
   std::vector<uint64_t> acks;
@@ -133,11 +133,11 @@ bool ConsumerLink::apply(const std::vector<Settlement>& settlements) {
   const amqp_connection_state_t state = connection_->get();
   for (const Settlement& settlement : settlements) {
     if (settlement.reply) send_reply(*settlement.reply);
-    if (settlement.answer == Answer::ack) {
+    if (settlement.answer == Disposition::ack) {
       acks.push_back(settlement.tag);
     } else if (open_.settle(settlement.tag)) {
       status = amqp_basic_reject(state, kChannel, settlement.tag,
-                                 settlement.answer == Answer::requeue ? 1 : 0);
+                                 settlement.answer == Disposition::requeue ? 1 : 0);
     }
     if (status != AMQP_STATUS_OK) break;
   }

@@ -27,11 +27,11 @@ struct Delivery {
   std::string correlation_id;
 };
 
-enum class Answer : uint8_t { ack, requeue, reject };
+enum class Disposition : uint8_t { ack, requeue, reject };
 
 struct Settlement {
   uint64_t tag = 0;
-  Answer answer = Answer::requeue;
+  Disposition answer = Disposition::requeue;
   std::optional<Outgoing> reply;  // published first, to the queue named by its routing key
 };
 

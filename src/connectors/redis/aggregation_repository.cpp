@@ -12,6 +12,7 @@
 #include "spi/template_bean.hpp"
 
 namespace drom::redis {
+namespace groups {  // keeps the using-directives to itself
 namespace {
 
 using namespace durable;
@@ -304,12 +305,13 @@ Result<void> make_repository(const std::string& bean, const Config& config, Buil
 }
 
 }  // namespace
+}  // namespace groups
 
 void register_aggregation_repository(Registry& registry) {
   registry.add(
-      BeanInfo{kType,
-               repository_spec,
-               make_repository,
+      BeanInfo{groups::kType,
+               groups::repository_spec,
+               groups::make_repository,
                {"org.apache.camel.component.redis.processor.aggregate.RedisAggregationRepository"},
                {"mapName", "endpoint", "optimistic"}});
 }

@@ -5,7 +5,7 @@
 #include "spi/step_support.hpp"
 
 namespace drom::redis {
-namespace {
+namespace table {  // keeps the enumerators to itself
 
 using enum Shape;
 using enum Effect;
@@ -181,27 +181,27 @@ constexpr std::pair<const char*, const char*> kArguments[] = {
     {"messageKey", "To: the key by which readers of a stream keep order; by default the source's."},
 };
 
-}  // namespace
+}  // namespace table
 
 const CommandInfo* find_command(std::string_view name) {
-  for (const CommandInfo& command : kCommands)
+  for (const CommandInfo& command : table::kCommands)
     if (iequals(command.name, name)) return &command;
   return nullptr;
 }
 
 void add_command_options(ConfigSpec& spec) {
   std::vector<std::string> names;
-  for (const CommandInfo& command : kCommands) names.emplace_back(command.name);
+  for (const CommandInfo& command : table::kCommands) names.emplace_back(command.name);
   spec.options.push_back(enum_option(
       "command", std::move(names),
       "The command. Sources are SUBSCRIBE, PSUBSCRIBE, XREADGROUP (a stream) and BLMOVE (a list).",
       "SET"));
-  for (const auto& [name, doc] : kArguments)
+  for (const auto& [name, doc] : table::kArguments)
     spec.options.push_back(option(name, OptionType::expression, doc));
 }
 
 Arguments::Arguments(const Config& config) : body_field(config.text("bodyField")) {
-  for (const auto& [name, doc] : kArguments)
+  for (const auto& [name, doc] : table::kArguments)
     if (config.has(name)) options[name] = config.expression(name);
 }
 

@@ -6,7 +6,7 @@
 namespace drom {
 namespace {
 
-OptionSpec text(std::string name, std::string doc, std::string fallback = {}) {
+OptionSpec text_option(std::string name, std::string doc, std::string fallback = {}) {
   return option(std::move(name), OptionType::text, std::move(doc), std::move(fallback));
 }
 
@@ -36,13 +36,14 @@ ConfigSpec clause(std::string name, std::string doc, std::vector<OptionSpec> opt
 }
 
 ConfigSpec pairs(std::string name, std::string doc, std::string key_doc) {
-  return clause(std::move(name), std::move(doc),
-                {required(text("key", std::move(key_doc))), text("value", "The value.")});
+  return clause(
+      std::move(name), std::move(doc),
+      {required(text_option("key", std::move(key_doc))), text_option("value", "The value.")});
 }
 
 ConfigSpec values_of(std::string name) {
   ConfigSpec out = clause(std::move(name), "A value that is allowed; others are not.",
-                          {required(text("value", "The value."))});
+                          {required(text_option("value", "The value."))});
   out.scalar = "value";
   return out;
 }
@@ -51,10 +52,10 @@ ConfigSpec values_of(std::string name) {
 std::vector<OptionSpec> shared_options(std::vector<OptionSpec> own) {
   for (
       OptionSpec& spec : std::vector<OptionSpec>{
-          text("path", "The path; {names} become headers. Added to that of the service."),
-          text("consumes", "Media types of request bodies; others are answered with 415."),
-          text("produces",
-               "Media types of answers; who accepts none of them is answered with 406."),
+          text_option("path", "The path; {names} become headers. Added to that of the service."),
+          text_option("consumes", "Media types of request bodies; others are answered with 415."),
+          text_option("produces",
+                      "Media types of answers; who accepts none of them is answered with 406."),
           enum_option(
               "bindingMode", {"off", "json", "auto"},
               "json reads request bodies as JSON before the route sees them; auto also answers a JSON request with a text as a JSON string.",
@@ -64,7 +65,7 @@ std::vector<OptionSpec> shared_options(std::vector<OptionSpec> own) {
                "Answers 400 to requests that lack a required parameter or body, or whose "
                "parameter is none of the allowed values."),
           flag("enableNoContentResponse", "Answers 204 instead of an empty list or object."),
-          text(
+          text_option(
               "idempotencyKeys",
               "A bean of type drom.idempotencyKeys: a POST, PUT, PATCH or DELETE that repeats an Idempotency-Key gets the stored answer."),
           flag("apiDocs", "False leaves it out of the OpenAPI document."),
@@ -77,20 +78,21 @@ ConfigSpec param_spec() {
   return clause(
       "param", "A parameter of the operation, for the OpenAPI document and for validation.",
       {
-          required(example(text("name", "Its name; of a body any."), "id")),
+          required(example(text_option("name", "Its name; of a body any."), "id")),
           enum_option("type", {"path", "query", "header", "body", "formData"}, "Where it stands.",
                       "path"),
-          text("description", "What it is, for people."),
+          text_option("description", "What it is, for people."),
           flag("required", "Whether a request must have it.", "true"),
-          text("defaultValue",
-               "The value of a query, header or formData parameter that is missing."),
-          example(text("dataType",
-                       "string, integer, number, boolean, array, file, or the name of "
-                       "a type.",
-                       "string"),
+          text_option("defaultValue",
+                      "The value of a query, header or formData parameter that is missing."),
+          example(text_option("dataType",
+                              "string, integer, number, boolean, array, file, or the name of "
+                              "a type.",
+                              "string"),
                   "integer"),
-          example(text("dataFormat", "A closer form, such as int64 or date-time."), "date-time"),
-          text("arrayType", "The type of the elements of an array.", "string"),
+          example(text_option("dataFormat", "A closer form, such as int64 or date-time."),
+                  "date-time"),
+          text_option("arrayType", "The type of the elements of an array.", "string"),
           enum_option("collectionFormat", {"csv", "ssv", "tsv", "pipes", "multi"},
                       "How an array is written in one text.", "csv"),
       },
@@ -99,54 +101,57 @@ ConfigSpec param_spec() {
 }
 
 ConfigSpec response_spec() {
-  ConfigSpec header = clause(
-      "header", "A header of the answer.",
-      {required(text("name", "Its name.")), text("description", "What it says, for people."),
-       text("dataType", "Its type.", "string"), text("dataFormat", "A closer form of the type."),
-       text("arrayType", "The type of the elements of an array.", "string"),
-       enum_option("collectionFormat", {"csv", "ssv", "tsv", "pipes", "multi"},
-                   "How an array is written in one text.", "csv")},
-      {values_of("allowableValues")});
+  ConfigSpec header =
+      clause("header", "A header of the answer.",
+             {required(text_option("name", "Its name.")),
+              text_option("description", "What it says, for people."),
+              text_option("dataType", "Its type.", "string"),
+              text_option("dataFormat", "A closer form of the type."),
+              text_option("arrayType", "The type of the elements of an array.", "string"),
+              enum_option("collectionFormat", {"csv", "ssv", "tsv", "pipes", "multi"},
+                          "How an array is written in one text.", "csv")},
+             {values_of("allowableValues")});
   return clause("responseMessage", "An answer of the operation, for the OpenAPI document.",
-                {text("code", "The status, or `default`.", "200"),
-                 text("message", "What it means, for people.", "success"),
-                 text("responseModel", "The name of the type of its body.")},
+                {text_option("code", "The status, or `default`.", "200"),
+                 text_option("message", "What it means, for people.", "success"),
+                 text_option("responseModel", "The name of the type of its body.")},
                 {header, pairs("examples", "An example.", "Its media type, or any name.")});
 }
 
 ConfigSpec security_spec(std::string name) {
   return clause(std::move(name),
                 "A security scheme that callers need, for the OpenAPI document; checks nothing.",
-                {required(text("key", "The key of a scheme of securityDefinitions.")),
+                {required(text_option("key", "The key of a scheme of securityDefinitions.")),
                  option("scopes", OptionType::list, "The scopes that are needed.")});
 }
 
 ConfigSpec security_definitions_spec() {
-  const OptionSpec key = required(text("key", "The name of the scheme."));
-  const OptionSpec description = text("description", "What it is, for people.");
+  const OptionSpec key = required(text_option("key", "The name of the scheme."));
+  const OptionSpec description = text_option("description", "What it is, for people.");
   ConfigSpec out = clause(
       "securityDefinitions",
       "The security schemes of the service, for the OpenAPI document; they check nothing.", {},
-      {clause("apiKey", "A key in a header, the query or a cookie.",
-              {key, description, required(text("name", "The name of the header or parameter.")),
-               flag("inHeader", "It is a header.", "false"),
-               flag("inQuery", "It is a query parameter.", "false"),
-               flag("inCookie", "It is a cookie.", "false")}),
+      {clause(
+           "apiKey", "A key in a header, the query or a cookie.",
+           {key, description, required(text_option("name", "The name of the header or parameter.")),
+            flag("inHeader", "It is a header.", "false"),
+            flag("inQuery", "It is a query parameter.", "false"),
+            flag("inCookie", "It is a cookie.", "false")}),
        clause("basicAuth", "User and password.", {key, description}),
        clause("bearerToken", "A token in the Authorization header.",
-              {key, description, text("format", "The form of the token, such as JWT.")}),
+              {key, description, text_option("format", "The form of the token, such as JWT.")}),
        clause("oauth2", "OAuth 2.",
               {key, description,
                enum_option("flow",
                            {"implicit", "password", "application", "clientCredentials",
                             "accessCode", "authorizationCode"},
                            "The flow.", ""),
-               text("authorizationUrl", "Where a person logs in."),
-               text("tokenUrl", "Where tokens come from."),
-               text("refreshUrl", "Where tokens are renewed.")},
+               text_option("authorizationUrl", "Where a person logs in."),
+               text_option("tokenUrl", "Where tokens come from."),
+               text_option("refreshUrl", "Where tokens are renewed.")},
               {pairs("scopes", "A scope.", "Its name.")}),
        clause("openIdConnect", "OpenID Connect.",
-              {key, description, required(text("url", "Its discovery document."))}),
+              {key, description, required(text_option("url", "Its discovery document."))}),
        clause("mutualTLS", "Certificates of clients.", {key, description})});
   out.repeat = false;
   return out;
@@ -157,18 +162,18 @@ ConfigSpec verb_spec(const std::string& name) {
   to.name = "to";
   to.doc = "The endpoint that answers, mostly `direct:name`.";
   // lint: allow(plugin-name) an example
-  to.options = {required(example(text("uri", "The endpoint."), "direct:orders"))};
+  to.options = {required(example(text_option("uri", "The endpoint."), "direct:orders"))};
   to.scalar = "uri";
   to.parameters = true;
-  ConfigSpec out =
-      clause(name, "An operation: " + name + " of a path.",
-             shared_options({
-                 text("routeId", "The id of the route that serves the operation."),
-                 flag("deprecated", "Marks it so in the OpenAPI document.", "false"),
-                 text("type", "The name of the type of the request body; [] behind it: a list."),
-                 text("outType", "The name of the type of the answer; [] behind it: a list."),
-             }),
-             {to, param_spec(), response_spec(), security_spec("security")});
+  ConfigSpec out = clause(
+      name, "An operation: " + name + " of a path.",
+      shared_options({
+          text_option("routeId", "The id of the route that serves the operation."),
+          flag("deprecated", "Marks it so in the OpenAPI document.", "false"),
+          text_option("type", "The name of the type of the request body; [] behind it: a list."),
+          text_option("outType", "The name of the type of the answer; [] behind it: a list."),
+      }),
+      {to, param_spec(), response_spec(), security_spec("security")});
   out.steps = StepsRule::optional;
   return out;
 }
@@ -178,12 +183,13 @@ ConfigSpec contract_spec() {
       "openApi",
       "The contract first: serves the operations of an OpenAPI 3 document in JSON, each by the "
       "route that starts from `direct:` and its operationId.",
-      {required(example(text("specification", "The file, from the folder of the route file."),
-                        "orders-api.json")),
+      {required(
+           example(text_option("specification", "The file, from the folder of the route file."),
+                   "orders-api.json")),
        enum_option("missingOperation", {"fail", "ignore"},
                    "What an operation without a route is: an error at load time, or not served.",
                    "fail"),
-       text("apiContextPath", "Serves the document below this path.")});
+       text_option("apiContextPath", "Serves the document below this path.")});
   out.repeat = false;
   return out;
 }
@@ -204,7 +210,8 @@ ConfigSpec rest_spec() {
       "platform-http; the message that the endpoint leaves behind is the answer. "
       "`restConfiguration` says what all services share, and where their OpenAPI document is "
       "served.";
-  out.options = shared_options({text("tag", "The tag of its operations in the OpenAPI document.")});
+  out.options =
+      shared_options({text_option("tag", "The tag of its operations in the OpenAPI document.")});
   for (const std::string& verb : rest_verbs()) out.clauses.push_back(verb_spec(verb));
   out.clauses.push_back(contract_spec());
   out.clauses.push_back(security_definitions_spec());
@@ -233,17 +240,19 @@ ConfigSpec rest_configuration_spec() {
       enum_option("component", {"platform-http"}, "The component that serves.", "platform-http"),
       enum_option("scheme", {"http", "https"}, "The scheme of the server in the OpenAPI document.",
                   "http"),
-      text("host",
-           "The name of the server in the OpenAPI document. Where it listens is drom.http.host."),
+      text_option(
+          "host",
+          "The name of the server in the OpenAPI document. Where it listens is drom.http.host."),
       option("port", OptionType::integer,
              "The port of the server in the OpenAPI document. Where it listens is drom.http.port."),
-      example(text("contextPath", "Stands before the paths of all services."), "/api"),
-      example(text("apiContextPath",
-                   "Serves the OpenAPI document below this path (and contextPath): as JSON, as "
-                   "YAML at /openapi.yaml under it or when Accept asks for it."),
-              "/openapi"),
-      text("apiContextRouteId", "The id of the route that serves the OpenAPI document.",
-           "rest-openapi"),
+      example(text_option("contextPath", "Stands before the paths of all services."), "/api"),
+      example(
+          text_option("apiContextPath",
+                      "Serves the OpenAPI document below this path (and contextPath): as JSON, as "
+                      "YAML at /openapi.yaml under it or when Accept asks for it."),
+          "/openapi"),
+      text_option("apiContextRouteId", "The id of the route that serves the OpenAPI document.",
+                  "rest-openapi"),
       enum_option(
           "bindingMode", {"off", "json", "auto"},
           "json reads request bodies as JSON before the route sees them; auto also answers a JSON request with a text as a JSON string.",

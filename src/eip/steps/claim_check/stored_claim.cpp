@@ -47,7 +47,7 @@ Result<Value> body_of(const Value& content, const std::string& kind, std::string
                        kind.find(';') == std::string::npos ? std::string(type) : "text/" + kind);
 }
 
-Result<void> restore(Claim claim, Message& message) {
+Result<void> restore_claim(Claim claim, Message& message) {
   const std::string kind = claim.label.substr(0, claim.label.find(' '));
   const std::string_view type = trimmed(std::string_view(claim.label).substr(kind.size()));
   Result<Value> body = body_of(claim.content.body, kind, type);
@@ -142,7 +142,7 @@ class CheckOut final : public AsyncProcessor {
     if (!*claim)
       co_return unknown("the claim store has no payload for the ticket",
                         "GetAndRemove has taken it, or the sender uses another store");
-    Result<void> restored = restore(std::move(**claim), exchange.message);
+    Result<void> restored = restore_claim(std::move(**claim), exchange.message);
     note_received_headers(exchange);
     if (restored && after_ == AfterCheckOut::remove) {
       const auto removal = std::make_shared<Removal>(store_, ticket, scope.log);

@@ -10,7 +10,9 @@
 namespace drom::http {
 
 namespace asio = boost::asio;
+namespace {
 using ErrorCode = boost::system::error_code;
+}  // namespace
 
 async<ErrorCode> Wire::write(std::string_view head, std::string_view piece, bool chunked) {
   const BodyPiece framed(piece, chunked);

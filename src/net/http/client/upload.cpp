@@ -9,7 +9,9 @@
 namespace drom::http {
 
 namespace asio = boost::asio;
+namespace {
 using ErrorCode = boost::system::error_code;
+}  // namespace
 
 namespace {
 
