@@ -7,8 +7,8 @@ if(DROM_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
 endif()
 
 # drom_unity(TARGET): replaces the sources that TARGET has so far by groups. CMake's UNITY_BUILD leaves out files
-# with options of their own; here hot and cold files form groups with their like. NAME_impl.cpp, the code of a
-# library, stays alone.
+# with options of their own; here hot and cold files form groups with their like. Generated files and
+# NAME_impl.cpp, the code of a library, stay alone.
 function(drom_unity target)
   if(NOT DROM_UNITY)
     return()
@@ -17,10 +17,11 @@ function(drom_unity target)
   set(compiled)
   set(kinds)
   foreach(source ${sources})
-    cmake_path(ABSOLUTE_PATH source)
     get_property(options SOURCE ${source} PROPERTY COMPILE_OPTIONS)
     string(MD5 kind "${options}")
-    if(source MATCHES "_impl\\.cpp$")
+    cmake_path(ABSOLUTE_PATH source)
+    cmake_path(IS_PREFIX PROJECT_BINARY_DIR ${source} generated)
+    if(generated OR source MATCHES "_impl\\.cpp$")
       list(APPEND compiled ${source})
     else()
       list(APPEND kinds ${kind})

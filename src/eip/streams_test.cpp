@@ -2,10 +2,8 @@
 #include "support/eip_fixture.hpp"
 #include "support/pieces.hpp"
 
-namespace drom {
+namespace drom::testing {
 namespace {
-
-using namespace testing;  // NOLINT: the vocabulary of the tests
 
 class Streams : public EipTest {
  protected:
@@ -61,4 +59,4 @@ TEST_F(Streams, TakeABranchByTheHeaders) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::testing

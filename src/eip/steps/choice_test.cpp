@@ -1,9 +1,7 @@
 #include "support/eip_fixture.hpp"
 
-namespace drom {
+namespace drom::testing {
 namespace {
-
-using namespace testing;  // NOLINT: the vocabulary of the tests
 
 class Choice : public EipTest {
  protected:
@@ -136,4 +134,4 @@ TEST_F(LogStep, WritesNothingAtOff) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::testing

@@ -1,9 +1,7 @@
 #include "support/eip_fixture.hpp"
 
-namespace drom {
+namespace drom::testing {
 namespace {
-
-using namespace testing;  // NOLINT: the vocabulary of the tests
 
 class DoTry : public EipTest {
  protected:
@@ -174,4 +172,4 @@ TEST_F(FlowControl, FailsADelayThatIsNoDuration) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::testing

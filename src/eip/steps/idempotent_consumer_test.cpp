@@ -4,10 +4,8 @@
 #include "observe/counters.hpp"
 #include "support/eip_fixture.hpp"
 
-namespace drom {
+namespace drom::testing {
 namespace {
-
-using namespace testing;  // NOLINT: the vocabulary of the tests
 
 // Keeps keys and takes notes; one call can be made to fail.
 class NotingRepository final : public IdempotentRepository {
@@ -276,4 +274,4 @@ TEST_F(IdempotentConsumer, NamesTheNearestRepositoryForAnUnknownOne) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::testing

@@ -5,10 +5,8 @@
 #include "spi/step_support.hpp"
 #include "support/eip_fixture.hpp"
 
-namespace drom {
+namespace drom::testing {
 namespace {
-
-using namespace testing;  // NOLINT: the vocabulary of the tests
 
 class Process : public EipTest {
  protected:
@@ -181,4 +179,4 @@ TEST_F(ConvertBodyStep, AndAllOthersDocumentTheirOptions) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::testing

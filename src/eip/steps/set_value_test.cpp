@@ -1,9 +1,7 @@
 #include "support/eip_fixture.hpp"
 
-namespace drom {
+namespace drom::testing {
 namespace {
-
-using namespace testing;  // NOLINT: the vocabulary of the tests
 
 class SetValue : public EipTest {};
 
@@ -129,4 +127,4 @@ TEST_F(RemoveValue, RemovesPropertiesAndVariables) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::testing

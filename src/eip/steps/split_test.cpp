@@ -4,10 +4,8 @@
 #include "drom/spi/aggregation_strategy.hpp"
 #include "support/pieces.hpp"
 
-namespace drom {
+namespace drom::testing {
 namespace {
-
-using namespace testing;  // NOLINT: the vocabulary of the tests
 
 class Split : public EipTest {
  protected:
@@ -306,4 +304,4 @@ TEST_F(Multicast, LetsAStrategySwallowTheErrorOfABranch) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::testing

@@ -1,9 +1,7 @@
 #include "support/eip_fixture.hpp"
 
-namespace drom {
+namespace drom::testing {
 namespace {
-
-using namespace testing;  // NOLINT: the vocabulary of the tests
 
 class To : public EipTest {
  protected:
@@ -295,4 +293,4 @@ TEST_F(ToDynamic, ReportsABraceThatIsNeverClosed) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::testing

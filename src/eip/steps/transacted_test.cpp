@@ -1,9 +1,7 @@
 #include "support/eip_fixture.hpp"
 
-namespace drom {
+namespace drom::testing {
 namespace {
-
-using namespace testing;  // NOLINT: the vocabulary of the tests
 
 class Transacted : public EipTest {
  protected:
@@ -223,4 +221,4 @@ TEST_F(Transacted, RollbackNeedsATransaction) {
 }
 
 }  // namespace
-}  // namespace drom
+}  // namespace drom::testing

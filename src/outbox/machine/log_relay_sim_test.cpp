@@ -51,9 +51,9 @@ struct Process {
   SteadyTime frozen_until{};
 };
 
-class Simulation {
+class LogSimulation {
  public:
-  explicit Simulation(uint64_t seed) : dice_{seed} {}
+  explicit LogSimulation(uint64_t seed) : dice_{seed} {}
 
   void run() {
     policy_.room = static_cast<size_t>(dice_.between(8, 200));
@@ -306,7 +306,7 @@ class Simulation {
 TEST(LogRelaySimulation, NothingIsLostAndKeysKeepTheirOrder) {
   for (uint64_t seed = 1; seed <= 300; ++seed) {
     SCOPED_TRACE("seed " + std::to_string(seed));
-    Simulation simulation(seed);
+    LogSimulation simulation(seed);
     simulation.run();
     if (HasFailure()) break;
   }

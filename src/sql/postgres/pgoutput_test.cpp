@@ -20,7 +20,7 @@ std::string relation(uint32_t id) {
                  std::string(1, '\0') + text("key") + number(25, 4) + number(~0U, 4) +
                  std::string(1, '\0') + text("payload_bytes") + number(17, 4) + number(~0U, 4));
 }
-std::string insert(uint32_t id) {
+std::string insert_message(uint32_t id) {
   return wrapped("I" + number(id, 4) + "N" + number(3, 2) + "t" + number(2, 4) + "42" + "n" + "t" +
                  number(8, 4) + "\\x00ff10");
 }
@@ -44,7 +44,7 @@ TEST(PgOutput, ATransactionIsBeginInsertsAndCommit) {
   EXPECT_EQ(to_iso8601(begin->sent), "2000-01-01T00:00:05.000Z");
 
   EXPECT_FALSE(decoded(in, relation(9)));
-  const auto row = decoded(in, insert(9));
+  const auto row = decoded(in, insert_message(9));
   ASSERT_TRUE(row);
   EXPECT_EQ(row->kind, WalEvent::Kind::insert);
   EXPECT_EQ(row->relation->name, "outbox_log");
@@ -83,9 +83,9 @@ TEST(PgOutput, BytesThatAreNoMessageAreAnErrorAndNeverReadPastTheEnd) {
   bool reply = false;
   EXPECT_FALSE(in.decode("", reply).ok());
   EXPECT_FALSE(in.decode("x", reply).ok());
-  EXPECT_FALSE(in.decode(insert(4), reply).ok()) << "nobody has told what relation 4 is";
+  EXPECT_FALSE(in.decode(insert_message(4), reply).ok()) << "nobody has told what relation 4 is";
   EXPECT_FALSE(decoded(in, relation(9)));
-  for (const std::string& whole : {relation(9), insert(9)})
+  for (const std::string& whole : {relation(9), insert_message(9)})
     for (size_t size = 0; size < whole.size(); ++size)
       EXPECT_FALSE(in.decode(std::string_view(whole).substr(0, size), reply).ok()) << size;
 }

@@ -6,7 +6,7 @@ namespace {
 using namespace std::string_literals;
 
 const std::string kPost = "POST /a HTTP/1.1\r\nHost: h\r\n";
-const std::string kGet = "GET /a HTTP/1.1\r\nHost: h\r\n";
+const std::string kGetHead = "GET /a HTTP/1.1\r\nHost: h\r\n";
 // What a smuggler would like to see answered.
 const std::string kSecond = "GET /a/2 HTTP/1.1\r\nHost: h\r\n\r\n";
 
@@ -45,7 +45,7 @@ std::vector<SmugglingCase> two_length_cases() {
        "400 close"},
       {"CL.0 is no request of its own", kPost + "Content-Length: 33\r\n\r\n" + kSecond + kSecond,
        "[POST /a GET /a/2 HTTP/1.1\r\nHost: h\r\n\r\nGET] 400 close"},
-      {"GET with a body", kGet + "Content-Length: 2\r\n\r\nhi" + kSecond,
+      {"GET with a body", kGetHead + "Content-Length: 2\r\n\r\nhi" + kSecond,
        "[GET /a hi] [GET /a/2 ] open"},
   };
 }
@@ -264,33 +264,33 @@ std::vector<SmugglingCase> field_cases() {
   std::string hundred;
   for (int i = 0; i < 99; ++i) hundred += "X: y\r\n";
   return {
-      {"folded", kGet + "X: a\r\n b" + end + kSecond, "400 close"},
-      {"folded with a tab", kGet + "X: a\r\n\tb" + end + kSecond, "400 close"},
+      {"folded", kGetHead + "X: a\r\n b" + end + kSecond, "400 close"},
+      {"folded with a tab", kGetHead + "X: a\r\n\tb" + end + kSecond, "400 close"},
       {"folded before the first", "GET /a HTTP/1.1\r\n Host: h" + end + kSecond, "400 close"},
-      {"a line of blanks", kGet + " \r\n\r\n" + kSecond, "400 close"},
-      {"blank before the colon", kGet + "X : a" + end + kSecond, "400 close"},
-      {"blank in the name", kGet + "X Y: a" + end + kSecond, "400 close"},
-      {"no name", kGet + ": a" + end + kSecond, "400 close"},
-      {"no colon", kGet + "X" + end + kSecond, "400 close"},
-      {"no value", kGet + "X:" + end + kSecond, "[GET /a ] [GET /a/2 ] open"},
-      {"brackets in the name", kGet + "X[0]: a" + end + kSecond, "400 close"},
-      {"quote in the name", kGet + "\"X\": a" + end + kSecond, "400 close"},
-      {"NUL in the name", kGet + "X\0Y: a"s + end + kSecond, "400 close"},
-      {"NUL in the value", kGet + "X: a\0b"s + end + kSecond, "400 close"},
-      {"escape character in the value", kGet + "X: \x1b[2J" + end + kSecond, "400 close"},
-      {"backspace in the value", kGet + "X: a\bb" + end + kSecond, "400 close"},
-      {"delete character in the value", kGet + "X: a\x7f" + end + kSecond, "400 close"},
-      {"bare CR in the value", kGet + "X: a\rb" + end + kSecond, "400 close"},
-      {"bare LF in the value", kGet + "X: a\nY: b" + end + kSecond, "400 close"},
-      {"CR CR LF ends a line", kGet + "X: a\r\r\nY: b" + end + kSecond, "400 close"},
-      {"LF CR ends the head", kGet + "X: a\n\r\n" + kSecond, "400 close"},
-      {"LF LF ends the head", kGet + "X: a\n\n" + kSecond, "400 close"},
-      {"tab in the value", kGet + "X: a\tb" + end + kSecond, "[GET /a ] [GET /a/2 ] open"},
-      {"bytes that are no UTF-8", kGet + "X: \xff\xc3(" + end + kSecond,
+      {"a line of blanks", kGetHead + " \r\n\r\n" + kSecond, "400 close"},
+      {"blank before the colon", kGetHead + "X : a" + end + kSecond, "400 close"},
+      {"blank in the name", kGetHead + "X Y: a" + end + kSecond, "400 close"},
+      {"no name", kGetHead + ": a" + end + kSecond, "400 close"},
+      {"no colon", kGetHead + "X" + end + kSecond, "400 close"},
+      {"no value", kGetHead + "X:" + end + kSecond, "[GET /a ] [GET /a/2 ] open"},
+      {"brackets in the name", kGetHead + "X[0]: a" + end + kSecond, "400 close"},
+      {"quote in the name", kGetHead + "\"X\": a" + end + kSecond, "400 close"},
+      {"NUL in the name", kGetHead + "X\0Y: a"s + end + kSecond, "400 close"},
+      {"NUL in the value", kGetHead + "X: a\0b"s + end + kSecond, "400 close"},
+      {"escape character in the value", kGetHead + "X: \x1b[2J" + end + kSecond, "400 close"},
+      {"backspace in the value", kGetHead + "X: a\bb" + end + kSecond, "400 close"},
+      {"delete character in the value", kGetHead + "X: a\x7f" + end + kSecond, "400 close"},
+      {"bare CR in the value", kGetHead + "X: a\rb" + end + kSecond, "400 close"},
+      {"bare LF in the value", kGetHead + "X: a\nY: b" + end + kSecond, "400 close"},
+      {"CR CR LF ends a line", kGetHead + "X: a\r\r\nY: b" + end + kSecond, "400 close"},
+      {"LF CR ends the head", kGetHead + "X: a\n\r\n" + kSecond, "400 close"},
+      {"LF LF ends the head", kGetHead + "X: a\n\n" + kSecond, "400 close"},
+      {"tab in the value", kGetHead + "X: a\tb" + end + kSecond, "[GET /a ] [GET /a/2 ] open"},
+      {"bytes that are no UTF-8", kGetHead + "X: \xff\xc3(" + end + kSecond,
        "[GET /a ] [GET /a/2 ] open"},
       {"no Host", "GET /a HTTP/1.1" + end + kSecond, "400 close"},
-      {"Host twice", kGet + "Host: h" + end + kSecond, "400 close"},
-      {"two Hosts", kGet + "Host: evil" + end + kSecond, "400 close"},
+      {"Host twice", kGetHead + "Host: h" + end + kSecond, "400 close"},
+      {"two Hosts", kGetHead + "Host: evil" + end + kSecond, "400 close"},
       {"Host twice in HTTP/1.0", "GET /a HTTP/1.0\r\nHost: h\r\nHost: i" + end, "400 close"},
       {"list of Hosts", "GET /a HTTP/1.1\r\nHost: h, evil" + end + kSecond, "400 close"},
       {"Host with a path", "GET /a HTTP/1.1\r\nHost: h/b" + end + kSecond, "400 close"},
@@ -305,14 +305,15 @@ std::vector<SmugglingCase> field_cases() {
       {"empty Host", "GET /a HTTP/1.1\r\nHost:" + end + kSecond, "[GET /a ] [GET /a/2 ] open"},
       {"Content-Type twice", kPost + "Content-Type: a/b\r\nContent-Type: c/d" + end + kSecond,
        "400 close"},
-      {"a hundred fields", kGet + hundred + "\r\n" + kSecond, "[GET /a ] [GET /a/2 ] open"},
-      {"more than a hundred", kGet + hundred + "Y: z\r\n\r\n" + kSecond, "431 close"},
-      {"a field of 12 KB", kGet + "X: " + std::string(12'000, 'y') + end + kSecond,
+      {"a hundred fields", kGetHead + hundred + "\r\n" + kSecond, "[GET /a ] [GET /a/2 ] open"},
+      {"more than a hundred", kGetHead + hundred + "Y: z\r\n\r\n" + kSecond, "431 close"},
+      {"a field of 12 KB", kGetHead + "X: " + std::string(12'000, 'y') + end + kSecond,
        "[GET /a ] [GET /a/2 ] open"},
-      {"a field of 20 KB", kGet + "X: " + std::string(20'000, 'y') + end + kSecond, "431 close"},
+      {"a field of 20 KB", kGetHead + "X: " + std::string(20'000, 'y') + end + kSecond,
+       "431 close"},
       {"a target of 20 KB", "GET /a/" + std::string(20'000, 'y') + " HTTP/1.1\r\nHost: h" + end,
        "414 close"},
-      {"a line without an end", kGet + "X: " + std::string(20'000, 'y'), "431 close"},
+      {"a line without an end", kGetHead + "X: " + std::string(20'000, 'y'), "431 close"},
   };
 }
 
@@ -350,23 +351,24 @@ std::vector<SmugglingCase> target_cases() {
 
 std::vector<SmugglingCase> connection_cases() {
   return {
-      {"pipelined", kGet + "\r\n" + kSecond + kSecond, "[GET /a ] [GET /a/2 ] [GET /a/2 ] open"},
-      {"the second is bad", kGet + "\r\nGET /a\r\n\r\n" + kSecond, "[GET /a ] 400 close"},
+      {"pipelined", kGetHead + "\r\n" + kSecond + kSecond,
+       "[GET /a ] [GET /a/2 ] [GET /a/2 ] open"},
+      {"the second is bad", kGetHead + "\r\nGET /a\r\n\r\n" + kSecond, "[GET /a ] 400 close"},
       {"the second is smuggling",
-       kGet + "\r\n" + sized("6\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nG") + kSecond,
+       kGetHead + "\r\n" + sized("6\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\nG") + kSecond,
        "[GET /a ] 400 close"},
-      {"nothing behind close", kGet + "Connection: close\r\n\r\n" + kSecond, "[GET /a ] close"},
-      {"close in a list", kGet + "Connection: foo, Close\r\n\r\n" + kSecond, "[GET /a ] close"},
-      {"close and keep-alive", kGet + "Connection: keep-alive, close\r\n\r\n" + kSecond,
+      {"nothing behind close", kGetHead + "Connection: close\r\n\r\n" + kSecond, "[GET /a ] close"},
+      {"close in a list", kGetHead + "Connection: foo, Close\r\n\r\n" + kSecond, "[GET /a ] close"},
+      {"close and keep-alive", kGetHead + "Connection: keep-alive, close\r\n\r\n" + kSecond,
        "[GET /a ] close"},
       {"Connection does not drop the length",
        kPost + "Connection: Content-Length\r\nContent-Length: 2\r\n\r\nhi" + kSecond,
        "[POST /a hi] [GET /a/2 ] open"},
       {"Upgrade to a WebSocket",
-       kGet + "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n" + kSecond,
+       kGetHead + "Connection: Upgrade\r\nUpgrade: websocket\r\n\r\n" + kSecond,
        "[GET /a ] [GET /a/2 ] open"},
       {"Upgrade to HTTP/2",
-       kGet +
+       kGetHead +
            "Connection: Upgrade, HTTP2-Settings\r\nUpgrade: h2c\r\nHTTP2-Settings: AAMA\r\n\r\n" +
            kSecond,
        "[GET /a ] [GET /a/2 ] open"},
@@ -392,7 +394,7 @@ std::vector<SmugglingCase> connection_cases() {
        "404 [GET /a/2 ] open"},
       {"TRACE", "TRACE /a HTTP/1.1\r\nHost: h\r\n\r\n" + kSecond, "501 [GET /a/2 ] open"},
       {"half a body", sized("4\r\n\r\nhi"), "open"},
-      {"half a head", kGet + "X: y\r\n", "open"},
+      {"half a head", kGetHead + "X: y\r\n", "open"},
   };
 }
 
