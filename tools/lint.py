@@ -134,9 +134,7 @@ def check_banned(path: str, code: str):
             yield line_of(code, match.start()), rule, message
 
 
-def check_cpp(path: str, text: str, files, owners):
-    code = blank(text)
-    yield from check_private_names(path, code, owners)
+def check_cpp(path: str, text: str, code: str, files):
     yield from check_includes(path, text, files)
     yield from check_banned(path, code)
     for rule, position, message in lint_coroutines.check(code):
@@ -206,7 +204,8 @@ def check_cycles(files):
 def lint(files):
     """All problems of a repository given as {path: text}."""
     problems = list(check_cycles(files))
-    owners = {}
+    codes = {path: blank(text) for path, text in files.items() if path.endswith((".hpp", ".cpp"))}
+    problems += [Problem(path, line, "private-name", text) for path, line, text in check_private_names(codes)]
     connectors = connector_names(files)
     for path, text in sorted(files.items()):
         if path.startswith(("tests/fuzz/corpus/", "tests/golden/")) or path == "LICENSE":
@@ -215,7 +214,7 @@ def lint(files):
         if not path.startswith("tools/lint"):  # the rules themselves name what they forbid
             found += check_text(path, text)
         if path.endswith((".hpp", ".cpp")):
-            found += check_cpp(path, text, files, owners)
+            found += check_cpp(path, text, codes[path], files)
             if not is_test(path):
                 found += check_plugin_names(path, text, connectors)
         lines = text.split("\n")

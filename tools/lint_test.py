@@ -17,7 +17,8 @@ TREE = {
     "include/drom/spi/scope.hpp": HEADER,
     "src/engine/plan.hpp": HEADER,
     "src/eip/steps.hpp": HEADER,
-    "src/eip/first.cpp": "namespace {\nint width(long);\n}  // namespace\n",
+    "src/eip/first.cpp": "namespace {\nint width(long) { return depth(1); }\n}  // namespace\n",
+    "src/base/depth.hpp": HEADER + "int depth(long);\n",
     "src/connectors/http/http.hpp": HEADER,
     "include/drom/connectors/http.hpp": HEADER,
     "src/eip/eip_fixture.hpp": HEADER + '#include "support/harness.hpp"\n',
@@ -30,6 +31,7 @@ def coroutine(statements: str) -> str:
 
 
 BAD = [
+    ("private-name", "src/eip/a.cpp", "namespace drom {\nnamespace {\nint depth(int);\n}  // namespace\n}  // namespace drom\n"),
     ("private-name", "src/eip/steps/a.cpp", "namespace {\nstd::vector<int> width(int) {}\n}  // namespace\n"),
     ("plugin-name", "src/engine/a.cpp", 'f("http:");\n'),
     ("plugin-name", "src/sql/a.cpp", 'f("http.status");\n'),

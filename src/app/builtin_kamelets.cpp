@@ -22,7 +22,7 @@ std::string passed(std::string_view names) {
   return out;
 }
 
-std::string header(const std::string& name, const std::string& value) {
+std::string header_step(const std::string& name, const std::string& value) {
   return "{setHeader: {name: " + name + ", constant: '" + value + "'}}, ";
 }
 
@@ -45,10 +45,11 @@ std::vector<Kamelet> kamelets() {
       "uri: 'kafka:{{topic}}', parameters: {brokers: '{{bootstrapServers}}', ";
   const std::string message = "{setBody: {constant: '{{message}}'}}, ";
   std::vector<Kamelet> out = {
-      {"timer-source", "message", message + header("Content-Type", "{{contentType:text/plain}}"),
+      {"timer-source", "message",
+       message + header_step("Content-Type", "{{contentType:text/plain}}"),
        "uri: 'timer:tick', parameters: {" + passed("period, repeatCount") + "}"},
       {"http-source", "url",
-       header("Accept", "{{contentType:application/json}}") + "{to: '{{url}}'}",
+       header_step("Accept", "{{contentType:application/json}}") + "{to: '{{url}}'}",
        "uri: 'timer:fetch?period={{period:10000}}'"},
       {"http-sink", "url", "{to: {uri: '{{url}}', parameters: {httpMethod: '{{method:POST}}'}}}"},
       {"webhook-source", "", "", "uri: 'platform-http:/{{subpath:webhook}}'"},
@@ -72,7 +73,7 @@ std::vector<Kamelet> kamelets() {
       {"delay-action", "milliseconds", "{delay: {constant: '{{milliseconds}}'}}"},
       {"json-deserialize-action", "", "{unmarshal: {json: {}}}, {removeHeader: Content-Type}"},
       {"json-serialize-action", "",
-       "{marshal: {json: {}}}, " + header("Content-Type", "application/json")},
+       "{marshal: {json: {}}}, " + header_step("Content-Type", "application/json")},
   };
   add_database("postgresql", "5432", out);
   add_database("mysql", "3306", out);

@@ -17,7 +17,7 @@ SELECT t, extract(epoch FROM to_timestamp(t)::timestamp)::bigint - t FROM (
   WHERE to_timestamp(t)::timestamp - to_timestamp(t - 900)::timestamp <> interval '900 seconds') AS c
 ORDER BY t)";
 
-constexpr const char* kMysql =
+constexpr const char* kMysqlZone =
     R"(WITH RECURSIVE n (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 999),
 d (t) AS (SELECT (a.i * 1000 + b.i) * 86400 FROM n AS a CROSS JOIN n AS b
   WHERE a.i < 25 AND a.i * 1000 + b.i < 24835
@@ -30,7 +30,9 @@ SELECT t, timestampdiff(SECOND, '1970-01-01', from_unixtime(t)) - t FROM c ORDER
 
 }  // namespace
 
-std::string zone_rules(Dialect dialect) { return dialect == Dialect::mysql ? kMysql : kPostgres; }
+std::string zone_rules(Dialect dialect) {
+  return dialect == Dialect::mysql ? kMysqlZone : kPostgres;
+}
 
 SessionZone::SessionZone(const Rows& rules) {
   for (const List& row : rules.rows)

@@ -20,8 +20,8 @@ struct BreakerCommand {
   bool hold = false;
 };
 
-async<> send(http::HttpClient& client, const http::ClientOptions& options,
-             const http::WireRequest& request, Result<http::Response>& out) {
+async<> send_command(http::HttpClient& client, const http::ClientOptions& options,
+                     const http::WireRequest& request, Result<http::Response>& out) {
   out = co_await client.send(options, request);
   co_await client.stop();
 }
@@ -50,7 +50,7 @@ Result<std::string> ask(const std::string& address, const std::string& page,
   options.target = url->target;
   Engine engine{EngineOptions()};
   Result<http::Response> response = Error();
-  engine.run_now(send(http::HttpClient::of(engine.context()), options, request, response));
+  engine.run_now(send_command(http::HttpClient::of(engine.context()), options, request, response));
   if (!response)
     return Error(response.error().kind, response.error().what,
                  "start the process with --management-port, and name that port in --url");

@@ -17,7 +17,7 @@ constexpr const char* kSecurity =
 constexpr const char* kCertificate =
     "look at sslCaLocation, at the host name in brokers, at the dates of the certificates, and at "
     "sslCertificateLocation if the broker asks for one";
-constexpr const char* kTopic =
+constexpr const char* kTopicHint =
     "create the topic, or correct its name; the brokers may be told to create topics by themselves";
 constexpr const char* kLarge =
     "raise maxRequestSize here and max.message.bytes of the topic, or send less";
@@ -39,8 +39,8 @@ constexpr std::array kRows = {
         "give the user the right to write idempotently"},
     Row{RD_KAFKA_RESP_ERR_TRANSACTIONAL_ID_AUTHORIZATION_FAILED, ErrorKind::denied,
         "give the user the right to write with this transactionalIdPrefix"},
-    Row{RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, ErrorKind::denied, kTopic},
-    Row{RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC, ErrorKind::denied, kTopic},
+    Row{RD_KAFKA_RESP_ERR_UNKNOWN_TOPIC_OR_PART, ErrorKind::denied, kTopicHint},
+    Row{RD_KAFKA_RESP_ERR__UNKNOWN_TOPIC, ErrorKind::denied, kTopicHint},
     Row{RD_KAFKA_RESP_ERR__UNKNOWN_PARTITION, ErrorKind::rejected,
         "the topic has no such partition"},
     Row{RD_KAFKA_RESP_ERR_TOPIC_EXCEPTION, ErrorKind::denied,

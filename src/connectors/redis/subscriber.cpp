@@ -11,7 +11,7 @@ namespace drom::redis {
 namespace {
 
 constexpr size_t kPublishedMax = 64;
-constexpr size_t kBufferBytesMax = size_t{16} << 20U;
+constexpr size_t kPublishedBytesMax = size_t{16} << 20U;
 
 class Subscriber final : public Consumer {
  public:
@@ -83,7 +83,7 @@ class Subscriber final : public Consumer {
  private:
   // Beyond this, the server buffers, up to its client-output-buffer-limit.
   bool has_room() const {
-    return !subscribed_ || (received_.size() < options_.prefetch && bytes_ < kBufferBytesMax);
+    return !subscribed_ || (received_.size() < options_.prefetch && bytes_ < kPublishedBytesMax);
   }
 
   // Silence alone does not reveal a dead connection.
