@@ -32,7 +32,9 @@ if(DROM_TESTS)
   drom_pch(test)
   target_link_libraries(drom_pch_test PUBLIC GTest::gtest)
   target_include_directories(drom_pch_test PUBLIC ${PROJECT_SOURCE_DIR}/tests)
-  add_custom_target(unit_tests)  # each unit test program adds itself
+  add_custom_target(quick_tests)  # each unit test program adds itself
+  add_custom_target(unit_tests)  # the same, with the fuzzers
+  add_dependencies(unit_tests quick_tests)
 endif()
 
 # drom_folder(TARGET FOLDER TEST [PCH std] [COLD regex] [WITHOUT regex...]): the sources below FOLDER
@@ -93,7 +95,7 @@ function(drom_gtest target)
   endif()
   add_test(NAME ${arg_NAME} COMMAND ${command})
   if(arg_LABEL STREQUAL unit)
-    add_dependencies(unit_tests ${target})
+    add_dependencies(quick_tests ${target})
   endif()
   set_tests_properties(${arg_NAME} PROPERTIES LABELS ${arg_LABEL} SKIP_RETURN_CODE 77
     ENVIRONMENT "GTEST_OUTPUT=xml:${PROJECT_BINARY_DIR}/test-results/${arg_NAME}.xml")

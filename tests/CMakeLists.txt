@@ -57,6 +57,7 @@ drom_python_test(with_servers_selftest tests/support/with_servers_test.py)
 file(GLOB_RECURSE text_tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*_test.yaml)
 add_test(NAME routes COMMAND drom_exe test ${CMAKE_CURRENT_SOURCE_DIR}/routes ${text_tests})
 set_tests_properties(routes PROPERTIES LABELS system)
+add_dependencies(quick_tests drom_exe)
 add_test(NAME print_jobs COMMAND drom_exe test ${PROJECT_SOURCE_DIR}/examples/print_jobs)
 set_tests_properties(print_jobs PROPERTIES LABELS system)
 

@@ -1,20 +1,30 @@
 #!/usr/bin/env python3
-"""Runs ctest over a build folder and counts single test cases: a GoogleTest program counts with its
-cases (it leaves them as XML in test-results/), any other test as one, and beside it each case that a
-verbose unittest says it has skipped. The last line is `N passed, N failed`. Exits non-zero when a test failed or none ran; under DROM_CI a server that did
-not start counts as failed (tests that need it fail by themselves then)."""
+"""Runs the ctests of a build folder as schedule.py plans them, lists the slowest, and counts single test cases: a
+GoogleTest program counts with its cases (it leaves them as XML in test-results/), any other test as one, and beside it
+each case that a verbose unittest says it has skipped. The last line is `N passed, N failed`. Exits non-zero when a test
+failed or none ran; under DROM_CI a server that did not start counts as failed (tests that need it fail by themselves then)."""
 
 import argparse
+import json
 import os
 import re
+import shutil
 import subprocess
 import sys
+import time
+import tomllib
 import xml.etree.ElementTree as ElementTree
 from collections import Counter
+from collections.abc import Iterable, Iterator
 from pathlib import Path
 
+sys.dont_write_bytecode = True
+import schedule  # noqa: E402
 
-def cases_of_program(report: Path):
+Result = tuple[str, str]  # name and outcome
+
+
+def cases_of_program(report: Path) -> Iterator[Result]:
     """(name, outcome) of each case of a GoogleTest report."""
     for case in ElementTree.parse(report).getroot().iter("testcase"):
         name = f"{case.get('classname')}.{case.get('name')}"
@@ -28,7 +38,7 @@ def cases_of_program(report: Path):
             yield name, "passed"
 
 
-def cases_of_unittest(name: str, output: str):
+def cases_of_unittest(name: str, output: str) -> Iterator[Result]:
     """(name, outcome) of a test that has ended well."""
     skipped = re.findall(r"^\w+ \(__main__\.([\w.]+)\) \.\.\. skipped", output, re.MULTILINE)
     yield from ((f"{name}: {case}", "skipped") for case in skipped)
@@ -37,9 +47,9 @@ def cases_of_unittest(name: str, output: str):
         yield name, "passed"
 
 
-def cases_of_ctest(test: ElementTree.Element, report: Path):
+def cases_of_ctest(test: ElementTree.Element, report: Path) -> Iterator[Result]:
     """(name, outcome) of what one ctest stands for."""
-    name, status = test.get("name"), test.get("status")
+    name, status = test.get("name", ""), test.get("status")
     if status in ("notrun", "disabled"):
         # ctest says so for a program that was not built, too.
         why = test.find("skipped")
@@ -59,7 +69,7 @@ def cases_of_ctest(test: ElementTree.Element, report: Path):
         yield from cases_of_unittest(name, test.findtext("system-out", ""))
 
 
-def summarize(junit: Path, reports: Path, servers_failed, ci: bool):
+def summarize(junit: Path, reports: Path, servers_failed: Iterable[str], ci: bool) -> list[Result]:
     """All (name, outcome), with the rules of CI applied."""
     results = [(f"server {name}", "failed" if ci else "skipped") for name in servers_failed]
     for test in ElementTree.parse(junit).getroot().iter("testcase"):
@@ -67,9 +77,20 @@ def summarize(junit: Path, reports: Path, servers_failed, ci: bool):
     return results
 
 
-def report(results) -> int:
+def measured(reports: Path) -> dict[str, schedule.Cost]:
+    return {file.stem: schedule.Cost(*map(float, file.read_text().split())) for file in reports.glob("*.time")}
+
+
+def report_times(costs: dict[str, schedule.Cost], wall: float) -> None:
+    print("\n  wall s   CPU s  slowest tests")
+    for name, cost in sorted(costs.items(), key=lambda item: item[1], reverse=True)[:15]:
+        print(f"{cost.wall:8.1f}{cost.cpu:8.1f}  {name}")
+    print(f"{wall:8.1f}{sum(cost.cpu for cost in costs.values()):8.1f}  all {len(costs)}, without the shared servers\n")
+
+
+def report(results: list[Result], name_skipped: bool = True) -> int:
     for name, outcome in results:
-        if outcome != "passed":
+        if outcome == "failed" or (outcome == "skipped" and name_skipped):
             print(f"{outcome}: {name}")
     count = Counter(outcome for _, outcome in results)
     skipped = f", {count['skipped']} skipped" if count["skipped"] else ""
@@ -80,33 +101,54 @@ def report(results) -> int:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=Path)
-    parser.add_argument("--jobs", default="2")
-    parser.add_argument("--tests", help="regular expression of ctest names")
+    parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="how many cores the tests may keep busy")
+    parser.add_argument("--tests", default="", help="regular expression of ctest names")
     parser.add_argument("--cases", help="GoogleTest filter")
     parser.add_argument("--label", help="regular expression of ctest labels")
+    parser.add_argument("--quick", action="store_true", help="only unit and text tests, without servers; build quick_tests for it")
+    parser.add_argument("--write-costs", action="store_true", help="record the times of the tests that pass")
+    parser.add_argument("--costs", type=Path, default=schedule.ROOT / "tests/costs.tsv")
+    parser.add_argument("--rules", type=Path, default=schedule.ROOT / "tests/schedule.toml")
     args = parser.parse_args()
 
-    reports = args.build / "test-results"
-    reports.mkdir(exist_ok=True)
-    for old in reports.glob("*.xml"):
-        old.unlink()
-    junit = args.build / "test-results.xml"
+    rules, costs = tomllib.loads(args.rules.read_text()), schedule.read_costs(args.costs.read_text())
+    listed = json.loads(subprocess.check_output(["ctest", "--show-only=json-v1"], cwd=args.build))["tests"]
+    # GoogleTest takes one filter only, so a program runs whole when cases are asked for.
+    tests = [part for test in map(schedule.read_test, listed)
+             for part in schedule.parts_of(test, {} if args.cases else rules["parts"].get(test.name, {}))]
+    selected = [test for test in tests
+                if any(re.search(args.tests, name) for name in (test.name, test.whole))
+                and (not args.label or any(re.search(args.label, label) for label in test.properties.get("LABELS", [])))
+                and (not args.quick or schedule.is_quick(test, rules))]
+
+    reports = args.build.resolve() / "test-results"
+    shutil.rmtree(reports, ignore_errors=True)
+    reports.mkdir()
+    places = schedule.placed(selected, rules, costs, args.jobs)
+    (reports / "CTestTestfile.cmake").write_text(schedule.ctest_file(tests, places, rules, reports))
+    junit = reports.with_suffix(".xml")
     junit.unlink(missing_ok=True)
-    command = ["ctest", "--test-dir", str(args.build), "-j", args.jobs, "--output-on-failure",
+    command = ["ctest", "-j", str(schedule.slots(args.jobs)), "-L", schedule.SELECTED, "--no-label-summary", "--output-on-failure",
                "--test-output-truncation", "tail", "--test-output-size-passed", "100000", "--no-tests=error", "--timeout", "900",
-               "--output-junit", junit.name]
-    if args.tests:
-        command += ["-R", args.tests]
-    if args.label:
-        command += ["-L", args.label]
+               "--output-junit", str(junit)]
     environment = dict(os.environ)
     if args.cases:
         environment["GTEST_FILTER"] = args.cases
-    status = subprocess.run(command, env=environment, check=False).returncode
+    if args.quick:
+        environment = {name: value for name, value in environment.items() if not name.startswith(("DROM_TEST_", "DROM_CI"))}
+    began = time.monotonic()
+    status = subprocess.run(command, cwd=reports, env=environment, check=False).returncode
     if not junit.exists():
         return status or 1
-    return report(summarize(junit, reports, os.environ.get("DROM_SERVERS_FAILED", "").split(),
-                            bool(os.environ.get("DROM_CI"))))
+
+    times = measured(reports)
+    report_times(times, time.monotonic() - began)
+    if args.write_costs:
+        passed = {test.get("name", "") for test in ElementTree.parse(junit).iter("testcase") if test.get("status") == "run"}
+        costs |= {name: times[name] for name in passed}
+        args.costs.write_text(schedule.costs_text({test.name: costs[test.name] for test in tests if test.name in costs}))
+    results = summarize(junit, reports, environment.get("DROM_SERVERS_FAILED", "").split(), bool(environment.get("DROM_CI")))
+    return report(results, name_skipped=not args.quick)
 
 
 if __name__ == "__main__":

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Proves that run_tests.py counts as it says, and above all that it can count a failure."""
+"""Proves that run_tests.py schedules and counts as it says, and above all that it can count a failure."""
 
 import io
+import subprocess
 import sys
 import tempfile
 import unittest
@@ -9,6 +10,7 @@ from contextlib import redirect_stdout
 from pathlib import Path
 
 import run_tests
+import schedule
 
 GTEST = """<testsuites><testsuite name="S">
 <testcase name="A" classname="S" status="run" result="completed"/>
@@ -86,6 +88,88 @@ OK (skipped=1)</system-out></testcase>"""
         junit = '<testcase name="lint" status="run"/>'
         self.assertEqual(self.count(junit, servers=["postgres"]), ("1 passed, 0 failed, 1 skipped", 0))
         self.assertEqual(self.count(junit, servers=["postgres"], ci=True), ("1 passed, 1 failed", 1))
+
+
+RULES = {"background": ["fuzz.*"], "sensitive": ["chaos"], "headroom": 1.5}
+
+
+class ScheduleTest(unittest.TestCase):
+    def place(self, cores, **costs):
+        tests = [schedule.Test(name, name, [], [], {}) for name in costs]
+        return schedule.placed(tests, RULES, {name: schedule.Cost(*cost) for name, cost in costs.items() if cost}, cores)
+
+    def test_a_test_takes_the_share_of_a_core_that_it_uses(self):
+        places = self.place(8, waits=(100, 10), busy=(10, 10), chaos=(10, 10), new=None)
+        self.assertEqual({name: place["PROCESSORS"] for name, place in places.items()}, {"waits": 2, "busy": 20, "chaos": 30, "new": 10})
+
+    def test_long_tests_start_first_but_after_those_that_need_half_of_the_machine(self):
+        for cores, order in (2, ["chaos", "long", "short"]), (32, ["long", "short", "chaos"]):
+            places = self.place(cores, short=(20, 1), long=(100, 1), chaos=(10, 10))
+            self.assertEqual(sorted(places, key=lambda name: -places[name]["COST"]), order)
+
+    def test_every_test_fits_on_one_core(self):
+        self.assertLess(self.place(1, chaos=(10, 80))["chaos"]["PROCESSORS"], schedule.slots(1))
+
+    def test_background_tests_queue_evenly_for_the_cores(self):
+        places = self.place(2, fuzz1=(9, 9), fuzz2=(5, 5), fuzz3=(4, 4))
+        self.assertEqual({name: place["RESOURCE_LOCK"] for name, place in places.items()},
+                         {"fuzz1": "core0", "fuzz2": "core1", "fuzz3": "core1"})
+
+    def test_parts_leave_no_case_and_no_server_out(self):
+        command = ["cmake", "-E", "env", "DROM_SERVERS=x y", "with_servers.sh", "program"]
+        whole = schedule.read_test({"name": "t", "command": command, "properties": []})
+        parts = schedule.parts_of(whole, {"a": {"cases": "A*", "servers": "x"}, "b": {"cases": "*B:C"}})
+        self.assertEqual([(part.name, *part.command, *part.servers) for part in parts],
+                         [("t.a", "program", "--gtest_filter=A*-", "x"), ("t.b", "program", "--gtest_filter=*B:C-A*:"),
+                          ("t", "program", "--gtest_filter=-A*:*B:C:", "y")])
+
+
+class WholeRunTest(unittest.TestCase):
+    """With the real ctest."""
+
+    CTESTS = """
+add_test(setup touch made)
+add_test(unit.a test -e made)
+add_test(cut sh -c [[test "$0" = good]])
+add_test(crash sh -c [[kill -SEGV $$]])
+add_test(skips sh -c "exit 77")
+add_test(unbuilt /no/such/program)
+add_test(orphan sh -c [[(sh burn &) | cat]])
+add_test(fuzz.nice sh -c [[test $(nice) -ge 15]])
+set_tests_properties(setup PROPERTIES FIXTURES_SETUP f)
+set_tests_properties(unit.a PROPERTIES FIXTURES_REQUIRED f LABELS unit)
+set_tests_properties(fuzz.nice PROPERTIES LABELS unit)
+set_tests_properties(skips PROPERTIES SKIP_RETURN_CODE 77 LABELS unit)
+"""
+    RULES = """
+background = ['fuzz.*']
+sensitive = []
+quick = { also = [], except = ['fuzz.*'] }
+parts.cut = { one = { arguments = "good" }, two = { arguments = "bad" } }
+"""
+
+    def run_tests(self, *options):
+        """The lines of the count, and the table of costs."""
+        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        burn = f"exec {sys.executable} -c 'import time\nwhile time.process_time() < 0.2: pass'"
+        for name, text in {"CTestTestfile.cmake": self.CTESTS, "rules": self.RULES, "costs": "gone\t1\t1\n", "burn": burn}.items():
+            (folder / name).write_text(text)
+        ran = subprocess.run([sys.executable, run_tests.__file__, folder, "--rules", folder / "rules", "--costs", folder / "costs",
+                              *options], capture_output=True, text=True, check=False)
+        self.assertIn("slowest tests", ran.stdout, ran.stderr)
+        return sorted(ran.stdout.rpartition("\n\n")[2].splitlines()), schedule.read_costs((folder / "costs").read_text())
+
+    def test_outcomes_pass_through_and_the_costs_of_passed_tests_are_recorded(self):
+        lines, costs = self.run_tests("--write-costs", "--tests", "^(cut|crash|skips|unbuilt|orphan|unit.a)$")
+        self.assertEqual(lines, ["4 passed, 3 failed, 1 skipped", "failed: crash", "failed: cut.two", "failed: unbuilt", "skipped: skips"])
+        self.assertEqual(set(costs), {"setup", "unit.a", "cut.one", "orphan"})
+        self.assertGreaterEqual(costs["orphan"].cpu, 0.2)
+
+    def test_a_background_test_has_low_priority(self):
+        self.assertEqual(self.run_tests("--tests", "fuzz")[0], ["1 passed, 0 failed"])
+
+    def test_quick_runs_unit_tests_and_only_counts_what_is_skipped(self):
+        self.assertEqual(self.run_tests("--quick")[0], ["2 passed, 0 failed, 1 skipped"])
 
 
 if __name__ == "__main__":

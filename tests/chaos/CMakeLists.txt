@@ -35,10 +35,6 @@ if(DROM_POSTGRES AND TARGET drom_cli)
     add_test(NAME chaos_subscribers
       COMMAND drom_chaos --store postgres --mode subscribers --kills 100 --seed 23)
     set_tests_properties(chaos_cdc chaos_tableless chaos_subscribers PROPERTIES LABELS system TIMEOUT 300)
-    # These keep several processes busy, whose short leases lapse on an overloaded machine. COST starts
-    # them first, because two places are seldom free at once later.
-    set(heavy PROCESSORS 2 COST 1000)
-    set_tests_properties(chaos chaos_log chaos_cdc chaos_tableless chaos_subscribers PROPERTIES ${heavy})
     # With a broker of their own between relay and consumer, which they kill, pause and cut off.
     get_property(campaigns GLOBAL PROPERTY DROM_PLUGIN_CHAOS)
     foreach(campaign ${campaigns})
@@ -51,7 +47,7 @@ if(DROM_POSTGRES AND TARGET drom_cli)
     endforeach()
     if(DROM_MYSQL)
       add_test(NAME chaos_mariadb COMMAND drom_chaos --kills 100 --seed 1 --store mariadb)
-      set_tests_properties(chaos_mariadb PROPERTIES LABELS system TIMEOUT 900 ${heavy})
+      set_tests_properties(chaos_mariadb PROPERTIES LABELS system TIMEOUT 900)
     endif()
   endif()
 endif()

@@ -1,14 +1,14 @@
 // replay FOLDER [MUTANTS]: stands in for libFuzzer in ordinary builds. It runs every seed of the
-// folder, then MUTANTS changed seeds, for a minute at most. The sequence is the same in every run.
-// An input that crashes is written to `crash-input`. Finding no seed is a failure.
+// folder, then MUTANTS changed seeds, for a minute of CPU time at most. The sequence is the same in
+// every run. An input that crashes is written to `crash-input`. Finding no seed is a failure.
 #include <fcntl.h>
 #include <unistd.h>
 
 #include <algorithm>
-#include <chrono>
 #include <csignal>
 #include <cstdint>
 #include <cstdio>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
@@ -66,9 +66,8 @@ int main(int argc, char** argv) {
   std::ranges::sort(seeds);
   std::mt19937_64 dice(1);
   const size_t wanted = argc > 2 ? std::stoul(argv[2]) : 0;
-  const auto end = std::chrono::steady_clock::now() + std::chrono::minutes(1);
   size_t mutants = 0;
-  for (; mutants < wanted && std::chrono::steady_clock::now() < end; ++mutants) {
+  for (; mutants < wanted && std::clock() < 60 * CLOCKS_PER_SEC; ++mutants) {
     std::string input = seeds[dice() % seeds.size()];
     for (size_t times = 1 + dice() % 3; times > 0; --times)
       mutate(input, seeds[dice() % seeds.size()], dice);

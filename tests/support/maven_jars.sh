@@ -6,6 +6,11 @@ cache=${XDG_CACHE_HOME:-$HOME/.cache}/dromedary/jars
 jars=$cache/$(sha256sum <<<"$*" | head -c 16)
 if [[ ! -d $jars ]]; then
   mkdir -p "$cache"
+  exec 9>"$cache/lock"  # Maven does not lock its own repository
+  flock 9
+fi
+if [[ ! -d $jars ]]; then
+  export MAVEN_OPTS="-XX:TieredStopAtLevel=1 ${MAVEN_OPTS:-}"
   new=$(mktemp -d "$cache/new.XXXXXX")
   trap 'rm -rf "$new"' EXIT
   {
@@ -23,6 +28,6 @@ if [[ ! -d $jars ]]; then
     head -n 3 "$new/log" >&2
     exit 1
   fi
-  mv -T "$new/jars" "$jars" 2>/dev/null || [[ -d $jars ]]  # another process was faster
+  mv -T "$new/jars" "$jars"
 fi
 echo "$jars"

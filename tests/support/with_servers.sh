@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # with_servers.sh COMMAND [ARGS]: runs a command while the real servers of the plugins and drivers run,
-# each in a private folder on a private port, and stops them whatever happens.
+# each in a private folder on a private port, and stops them whatever happens. They start and stop at the
+# same time, each in a shell of its own.
 #
 # Each src/*/*/test/NAME.sh defines
 #   server_packages        prints the Debian packages that it needs
-#   server_start DIR       starts it below DIR, waits until it answers, exports DROM_TEST_NAME;
+#   server_start DIR       starts it below DIR, waits until it answers, exports DROM_TEST_NAME (and PATH);
 #                          long-lived programs are started by `as_child USER PROGRAM ARGS... &`
 #   server_stop DIR        stops it; must be harmless when it was never started
 #   server_on_request=1    optional: it starts only where DROM_SERVERS names it
@@ -14,9 +15,6 @@
 # takes for a skip. Under DROM_CI it is a failure when anything that DROM_SERVERS asks for is missing.
 set -uo pipefail
 src=$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../../src
-folder=$(mktemp -d "${TMPDIR:-/tmp}/drom-servers.XXXXXX")
-chmod 755 "$folder"  # a server runs as its own user and must get through
-started=()
 
 # as_child USER PROGRAM ARGS...: becomes the program, as USER when we are root, and dies with us even
 # when we are killed. SIGINT is a fast stop for all servers that we run.
@@ -50,44 +48,63 @@ keep_running() {
 }
 
 # free_port: a TCP port of 127.0.0.1 that nobody listens on at this moment, below those that the
-# system gives to outgoing connections: a server that is restarted finds it free again.
+# system gives to outgoing connections: a server that is restarted finds it free again. A folder
+# reserves it against all servers of all with_servers.sh, which bind their ports seconds later.
 free_port() {
-  python3 -c 'import random, socket
+  python3 -IS -c 'import errno, glob, os, random, socket, sys
 while True:
     port = random.randrange(20000, 32000)
-    with socket.socket() as s:
+    with socket.socket() as s, socket.socket(type=socket.SOCK_DGRAM) as claim:
         try:
             s.bind(("127.0.0.1", port))
-        except OSError:
-            continue
-    print(port)
-    break'
+            claim.bind(("127.0.0.1", port))  # how the Python tests reserve theirs
+            os.mkdir(f"{sys.argv[1]}/port.{port}")
+        except OSError as error:
+            if error.errno in (errno.EADDRINUSE, errno.EEXIST):
+                continue
+            raise
+    if len(glob.glob(f"drom-servers.*/port.{port}", root_dir=os.path.dirname(sys.argv[1]))) == 1:
+        break
+print(port)' "$folder"
 }
 
 # wait_until SECONDS COMMAND...: true as soon as the command is.
 wait_until() {
-  local deadline=$((SECONDS + $1))
+  local deadline=$((SECONDS + $1)) slower=$((SECONDS + 2))
   shift
   until "$@" >/dev/null 2>&1; do
     ((SECONDS < deadline)) || return 1
-    sleep 0.05
+    if ((SECONDS < slower)); then sleep 0.05; else sleep 0.25; fi
   done
 }
 
-# shellcheck source=/dev/null
-call() {
-  unset -f server_packages server_start server_stop
-  . "$src"/*/*/test/"$1.sh"
-  "$2" "$folder/$1"
-}
+# with_servers.sh --keep FOLDER NAME: starts one server, writes its variables to FOLDER/NAME.env, and stops it
+# on TERM. This process is the parent with which the server dies.
+if [[ ${1:-} == --keep ]]; then
+  folder=$2 kept=$2/$3
+  # shellcheck source=/dev/null
+  . "$src"/*/*/test/"$3.sh"
+  trap 'trap "" TERM HUP; server_stop "$kept"; exit' TERM HUP
+  mkdir "$kept"
+  before=$(export -p)
+  server_start "$kept" || touch "$kept.failed"
+  export -p | grep -E '^declare -x (DROM_TEST_\w+|PATH)=' | grep -vxFf <(echo "$before") >"$kept.new"
+  mv "$kept.new" "$kept.env"
+  setpriv --pdeathsig KILL -- sleep infinity &
+  wait $!
+  exit
+fi
+
+folder=$(mktemp -d "${TMPDIR:-/tmp}/drom-servers.XXXXXX")
+chmod 755 "$folder"  # a server runs as its own user and must get through
+declare -A keepers=()
 
 stop_all() {
-  local name
   trap '' INT TERM HUP
-  for name in "${started[@]}"; do
-    call "$name" server_stop
-  done
-  started=()
+  if ((${#keepers[@]} > 0)); then
+    kill -TERM "${keepers[@]}" 2>/dev/null
+    wait "${keepers[@]}"
+  fi
   rm -rf "$folder"
 }
 trap stop_all EXIT
@@ -102,9 +119,15 @@ for name in $names; do
   # Else a test that kills its server would kill that of a with_servers.sh around this one.
   # shellcheck disable=SC2046
   unset $(compgen -v "DROM_TEST_${name^^}")
-  mkdir -p "$folder/$name"
-  started+=("$name")
-  if call "$name" server_start; then
+done
+for name in $names; do
+  setpriv --pdeathsig TERM -- "$BASH" "$0" --keep "$folder" "$name" &
+  keepers[$name]=$!
+done
+for name in $names; do
+  wait_until 900 eval '[[ -e $folder/$name.env ]] || ! kill -0 "${keepers[$name]}"'
+  # shellcheck source=/dev/null
+  if . "$folder/$name.env" && [[ ! -e $folder/$name.failed ]]; then
     running=$((running + 1))
   else
     echo "with_servers: $name did not start" >&2

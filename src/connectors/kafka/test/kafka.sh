@@ -15,15 +15,13 @@
 # Where the jars cannot be had, the Kafka tests are not run; under DROM_CI that is a failure.
 # The contract is in with_servers.sh.
 
-kafka_version=3.9.1
-
 server_packages() {
   echo maven default-jre-headless openssl
 }
 
 # kafka_jars: prints the folder with the jars, fetched on first use.
 kafka_jars() {
-  "$(dirname "${BASH_SOURCE[0]}")/../../../../tests/support/maven_jars.sh" "org.apache.kafka:kafka_2.13:$kafka_version"
+  "$(dirname "${BASH_SOURCE[0]}")/../../../../tests/support/maven_jars.sh" "org.apache.kafka:kafka_2.13:3.9.1"
 }
 
 # kafka_certificate FILE DAYS: a self-signed certificate for 127.0.0.1 (FILE.crt), and FILE.pem as Kafka
@@ -39,7 +37,7 @@ kafka_certificate() {
 server_start() {
   local dir=$1 jars plain sasl ssl expired mutual controller behind proxy
   if ! jars=$(kafka_jars); then
-    echo "kafka: no jars of Apache Kafka $kafka_version from Maven: the Kafka system tests are not run" >&2
+    echo "kafka: no jars of Apache Kafka from Maven: the Kafka system tests are not run" >&2
     return 1
   fi
   plain=$(free_port) && sasl=$(free_port) && ssl=$(free_port) && expired=$(free_port) &&

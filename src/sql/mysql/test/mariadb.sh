@@ -18,7 +18,7 @@ server_start() {
     --auth-root-authentication-method=normal --skip-test-db >>"$dir/log" 2>&1 || return 1
   port=$(free_port) || return 1
   (as_child mysql setpriv --pdeathsig TERM -- /usr/sbin/mariadbd --no-defaults --datadir="$dir/data" --bind-address=127.0.0.1 \
-    --port="$port" --socket="$dir/socket" --pid-file="$dir/server.pid" --max-connections=200 \
+    --port="$port" --socket="$dir/socket" --pid-file="$dir/server.pid" --max-connections=400 \
     --skip-name-resolve --max-allowed-packet=64M --innodb-flush-log-at-trx-commit=1 --log-bin="$dir/data/binlog" \
     --binlog-format=ROW --server-id=1 --ssl-cert="$dir/cert.pem" --ssl-key="$dir/key.pem" \
     >>"$dir/log" 2>&1) &

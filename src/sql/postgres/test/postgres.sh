@@ -47,13 +47,14 @@ port = $port
 unix_socket_directories = '$dir'
 fsync = on
 wal_level = logical
-max_connections = 200
+max_connections = 400
 log_timezone = UTC
 timezone = UTC
 CONF
   (as_child postgres "$bin/postgres" -D "$dir/data" >>"$dir/log" 2>&1) &
   echo $! >"$dir/pid"
   wait_until 120 "$bin/pg_isready" -q -h 127.0.0.1 -p "$port" -U postgres || return 1
+  export PATH=$bin:$PATH  # the psql of /usr/bin is a slow wrapper in Perl
   export DROM_TEST_POSTGRES="host=127.0.0.1 port=$port user=postgres dbname=postgres"
   export DROM_TEST_POSTGRES_SOCKET="host=$dir port=$port user=postgres dbname=postgres"
   if command -v pgbouncer >/dev/null; then start_pgbouncer "$dir" "$port"; fi
