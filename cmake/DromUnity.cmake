@@ -2,6 +2,7 @@
 # to 16 files are compiled as one. The groups are the same in all presets. tools/lint.py keeps the private names
 # of a target distinct, and the test headers_alone compiles each file by itself.
 option(DROM_UNITY "Compile the files of a folder in groups" ON)
+set(CMAKE_UNITY_BUILD OFF)  # that of a project around this one would merge the groups
 if(DROM_UNITY AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   target_compile_options(drom_options INTERFACE -Wno-subobject-linkage)  # it takes included sources for headers
 endif()
