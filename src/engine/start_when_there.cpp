@@ -1,21 +1,19 @@
 #include "engine/start_when_there.hpp"
 
-#include <algorithm>
+#include "machines/backoff.hpp"
 
 namespace drom {
 
 async<Result<void>> start_when_there(EngineContext::Hook& hook, Alarm& stop, Log& log) {
-  constexpr milliseconds kPauseMax{2000};
-  milliseconds pause{100};
+  constexpr Backoff kRetry{milliseconds(200), 2, milliseconds(2000)};
   int transient_left = 4;  // a deadlock passes, a full disk does not
-  for (bool first = true;; first = false) {
+  for (int attempt = 1;; ++attempt) {
     Result<void> done = co_await hook.work();
-    if (done && !first) log.info("drom", hook.name + " is there");
+    if (done && attempt > 1) log.info("drom", hook.name + " is there");
     if (done || !done.error().retryable()) co_return done;
     if (done.error().kind == ErrorKind::transient && --transient_left == 0) co_return done;
-    if (first) log.warn("drom", "waiting for " + hook.name + ": " + done.error().message());
-    pause = std::min(pause * 2, kPauseMax);
-    const bool stopped = co_await stop.wait(pause);
+    if (attempt == 1) log.warn("drom", "waiting for " + hook.name + ": " + done.error().message());
+    const bool stopped = co_await stop.wait(kRetry.full(attempt));
     if (stopped) co_return Error(ErrorKind::cancelled, "stopped while waiting for it");
   }
 }

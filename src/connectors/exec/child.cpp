@@ -8,6 +8,7 @@
 
 #include <csignal>
 
+#include "machines/backoff.hpp"
 #include "rt/fd_watcher.hpp"
 #include "rt/files/posix.hpp"
 #include "rt/real_clock.hpp"
@@ -20,7 +21,7 @@ using file::io_error;
 
 // Only standard output wakes the caller. The exit is polled for, because SIGCHLD belongs to the
 // application and containers often forbid pidfd_open.
-constexpr milliseconds kPauseMin{1}, kPauseMax{20};
+constexpr Backoff kExitPoll{milliseconds(1), 2, milliseconds(20)};
 
 // This process keeps the writing end open too, so the reading end is ready only with data.
 struct Pipe {
@@ -139,7 +140,7 @@ async<Result<Ended>> run_child(const Command& command, std::string_view input, S
   const SteadyTime deadline = clock->steady() + command.timeout;
   const size_t max = command.output_bytes_max;
   Ended ended;
-  for (milliseconds pause = kPauseMin;; pause = std::min(2 * pause, kPauseMax)) {
+  for (milliseconds pause = kExitPoll.initial;; pause = kExitPoll.after(pause)) {
     const Result<siginfo_t> status = child.status();  // first, so that no output follows the drain
     if (!status) co_return status.error();
     const size_t before = ended.out.size() + ended.err.size();
@@ -156,7 +157,7 @@ async<Result<Ended>> run_child(const Command& command, std::string_view input, S
     if (clock->steady() >= deadline)
       co_return Error(ErrorKind::timeout,
                       program + " was killed after " + to_string(command.timeout), "raise timeout");
-    if (ended.out.size() + ended.err.size() > before) pause = kPauseMin;
+    if (ended.out.size() + ended.err.size() > before) pause = kExitPoll.initial;
     const FdWatcher::Event event = co_await watcher.wait(FdWatcher::Interest::read, pause);
     if (event == FdWatcher::Event::broken) co_await clock->sleep(pause);
   }

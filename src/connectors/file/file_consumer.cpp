@@ -6,6 +6,7 @@
 #include "connectors/file/file_endpoint.hpp"
 #include "connectors/file/file_filter.hpp"
 #include "connectors/file/file_headers.hpp"
+#include "machines/backoff.hpp"
 #include "rt/hold.hpp"
 #include "spi/source_failures.hpp"
 
@@ -462,11 +463,8 @@ async<> FileConsumer::finish_leftovers() {
 }
 
 Retry FileConsumer::next(Retry retry) const {
-  const int doublings = std::min(retry.failures, 20);
-  ++retry.failures;
-  const milliseconds pause =
-      std::min(o_.retry_delay * (int64_t{1} << doublings), o_.retry_delay_max);
-  retry.due = s_.clock.steady() + pause;
+  const Backoff backoff{o_.retry_delay, 2, o_.retry_delay_max};
+  retry.due = s_.clock.steady() + backoff.full(std::min(++retry.failures, 21));
   return retry;
 }
 

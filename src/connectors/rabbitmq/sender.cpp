@@ -1,13 +1,13 @@
 #include "connectors/rabbitmq/sender.hpp"
 
 #include "connectors/rabbitmq/message.hpp"
+#include "machines/backoff.hpp"
 
 namespace drom::rabbitmq {
 namespace {
 
-// Between attempts to connect while the broker refuses.
-constexpr milliseconds kBackoffMin{100};
-constexpr milliseconds kBackoffMax{1000};  // low, to reconnect soon after an outage
+// While the broker refuses. The maximum is low, to reconnect soon after an outage.
+constexpr Backoff kConnectRetry{milliseconds(100), 2, milliseconds(1000)};
 
 void take_reply(Exchange& exchange, Message reply) {
   exchange.message.body = std::move(reply.body);
@@ -184,8 +184,7 @@ void Sender::note_state() {
   if (is_news) log_.warn("rabbitmq", refusal_.message());
   // The first reconnect after a working connection is immediate.
   if (failures_++ == 0) return;
-  const int doublings = std::min(failures_ - 2, 10);
-  not_before_ = clock_.steady() + std::min(kBackoffMax, kBackoffMin * (int64_t{1} << doublings));
+  not_before_ = clock_.steady() + kConnectRetry.full(failures_ - 1);
 }
 
 // At least one of its deadlines has passed.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "machines/backoff.hpp"
+
 namespace drom {
 namespace {
 
@@ -12,8 +14,8 @@ constexpr size_t kPollsInWindow = 4;
 // Larger batches gain nothing: a batch should stay in the CPU cache between steps.
 constexpr size_t kTogetherMax = 256;
 constexpr size_t kOneKeyPart = 4;
-constexpr milliseconds kBackoffMin{100};
-constexpr milliseconds kBackoffMax{2000};  // short, to resume soon after the source recovers
+// The maximum is short, to resume soon after the source recovers.
+constexpr Backoff kSourceRetry{milliseconds(100), 2, milliseconds(2000)};
 
 Outcome outcome_of(const Exchange& exchange) {
   if (!exchange.failed()) return Outcome::done;
@@ -125,8 +127,7 @@ void RouteLoop::source_known() {
 }
 
 async<> RouteLoop::backoff() {
-  const int doublings = std::min(failures_++, 16);
-  const milliseconds full = std::min(kBackoffMax, kBackoffMin * (int64_t{1} << doublings));
+  const milliseconds full = kSourceRetry.full(++failures_);
   const milliseconds wait(s_.rng.between(full.count() / 2, full.count()));
   co_await s_.stop.sleep(s_.clock, wait, false);
 }
@@ -178,7 +179,7 @@ async<> RouteLoop::poll_until_stopped() {
       note_failure("polling " + uri_ + " failed: ", polled.error());
       if (polled.error().kind == ErrorKind::not_connected) co_return;
       // A poll that blocked before it failed can succeed at once, so poll again without a pause.
-      const bool waited = s_.clock.steady() - asked >= kBackoffMin;
+      const bool waited = s_.clock.steady() - asked >= kSourceRetry.initial;
       if (!waited) co_await backoff();
       continue;
     }

@@ -354,7 +354,7 @@ void LogRelay::on(logs::TripAnswer answer, SteadyTime now) {
     next_read_at_ = now;
   } else {
     next_read_at_ = now + idle_;
-    idle_ = std::min(idle_ * 2, policy_.poll_max);
+    idle_ = Backoff{policy_.poll_min, 2, policy_.poll_max}.after(idle_);
   }
   news_ = false;
 }

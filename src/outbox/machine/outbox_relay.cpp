@@ -283,7 +283,7 @@ void OutboxRelay::on(relay::DataAnswer answer, SteadyTime now, RelayEffects&) {
     // The margin covers the delay of the mark and the database's clock.
     if (last_retry_at_ && now > *last_retry_at_ + policy_.lease) last_retry_at_.reset();
     next_read_at_ = now + idle_;
-    idle_ = std::min(idle_ * 2, policy_.poll_max);
+    idle_ = Backoff{policy_.poll_min, 2, policy_.poll_max}.after(idle_);
   }
 }
 

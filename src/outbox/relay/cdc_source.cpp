@@ -9,6 +9,7 @@
 // that snapshot have arrived.
 #include <algorithm>
 
+#include "machines/backoff.hpp"
 #include "outbox/relay/cdc_rows.hpp"
 #include "outbox/relay/log_tables.hpp"
 #include "outbox/table/cdc_slot.hpp"
@@ -17,8 +18,7 @@
 namespace drom::outbox {
 namespace {
 
-constexpr milliseconds kReconnectFirst{200};
-constexpr milliseconds kReconnectMax{10'000};
+constexpr Backoff kStreamRetry{milliseconds(200), 2, milliseconds(10'000)};
 // How long to wait for a broken stream before polling the tables.
 constexpr milliseconds kPatience{2'000};
 constexpr milliseconds kRead{1'000};
@@ -159,8 +159,7 @@ class CdcSource final : public LogSource {
       drop_ = true;
       poll(error.message());
     }
-    const int doublings = std::min(failures_++, 10);
-    connect_at_ = now + std::min(kReconnectFirst * (1 << doublings), kReconnectMax);
+    connect_at_ = now + kStreamRetry.full(++failures_);
   }
 
   // A batch whose snapshot was taken after the slot existed (not one begun by an earlier relay) has

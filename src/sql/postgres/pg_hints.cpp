@@ -5,6 +5,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
+#include "machines/backoff.hpp"
 #include "sql/postgres/pg_core.hpp"
 
 namespace drom::sql {
@@ -14,8 +15,7 @@ using std::chrono::seconds;
 
 constexpr std::string_view kPrefix = "drom_";
 constexpr milliseconds kNotifyPause{10};
-constexpr milliseconds kReconnectFirst{1000};
-constexpr milliseconds kReconnectMax{30000};
+constexpr Backoff kListenRetry{seconds(1), 2, seconds(30)};
 
 std::string in_quotes(const std::string& channel) {
   std::string out = "\"" + std::string(kPrefix);
@@ -58,13 +58,13 @@ async<Result<void>> serve(PgCore& core, PgConnection& connection) {
 }
 
 async<> listen(std::shared_ptr<PgCore> core) {
-  milliseconds pause = kReconnectFirst;
+  milliseconds pause = kListenRetry.initial;
   while (core->opened) {
     Result<std::unique_ptr<PgConnection>> connected = co_await PgConnection::connect(*core);
     if (core->pooled) break;
     Result<void> served;
     if (connected) {
-      pause = kReconnectFirst;
+      pause = kListenRetry.initial;
       core->listener = connected->get();
       served = co_await serve(*core, **connected);
       core->listener = nullptr;
@@ -74,7 +74,7 @@ async<> listen(std::shared_ptr<PgCore> core) {
     if (!core->opened) break;
     if (!served) core->log.debug("sql", "listening: " + served.error().what);
     co_await core->listener_pause->wait(pause);
-    pause = std::min(pause * 2, kReconnectMax);
+    pause = kListenRetry.after(pause);
   }
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "machines/backoff.hpp"
 #include "net/http/client/status_error.hpp"
 
 namespace drom::http {
@@ -10,9 +11,7 @@ namespace {
 // Exponential backoff. Half of the delay is random, so that clients that failed together do not
 // retry together.
 milliseconds backoff(const RetryRules& rules, int done, Rng& rng) {
-  int64_t wait = rules.delay.count();
-  for (int i = 1; i < done && wait < rules.delay_max.count(); ++i) wait *= 2;
-  wait = std::min<int64_t>(wait, rules.delay_max.count());
+  const int64_t wait = Backoff{rules.delay, 2, rules.delay_max}.full(done).count();
   return milliseconds(rng.between(wait - wait / 2, wait));
 }
 
