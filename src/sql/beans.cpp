@@ -11,6 +11,57 @@
 namespace drom::sql {
 namespace {
 
+std::vector<OptionSpec> common_bean_options() {
+  return {
+      {.name = "acquireTimeout",
+       .type = OptionType::duration,
+       .doc =
+           "How long a statement waits for a free connection, or for its turn to write (SQLite).",
+       .fallback = "10s",
+       .minimum = 1,
+       .maximum = 3'600'000},
+      {.name = "statements",
+       .type = OptionType::integer,
+       .doc = "Prepared statements that each connection keeps, the least recently used goes first.",
+       .fallback = "256",
+       .minimum = 1,
+       .maximum = 100'000},
+      {.name = "init",
+       .doc =
+           "SQL statements, separated by semicolons, that run in one transaction at every start.",
+       .example = "CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, item TEXT NOT NULL)"},
+      {.name = "outbox",
+       .doc = "Name of an outbox that keeps the sends of transactions on this data source: they "
+              "commit with the transaction, and a relay that comes with it sends them. Without it "
+              "they run after the commit, and a crash in between loses them.",
+       .example = "sends"},
+  };
+}
+
+std::vector<OptionSpec> server_bean_options() {
+  return {
+      {.name = "poolSize",
+       .type = OptionType::integer,
+       .doc = "Connections that routes share; they open on use. When all are busy, leases, stores "
+              "and nested transactions open spare ones.",
+       .fallback = "10",
+       .minimum = 1,
+       .maximum = 1000},
+      {.name = "connectTimeout",
+       .type = OptionType::duration,
+       .doc = "How long a new connection may take.",
+       .fallback = "10s",
+       .minimum = 1,
+       .maximum = 3'600'000},
+      {.name = "statementTimeout",
+       .type = OptionType::duration,
+       .doc = "When the server gives up a statement.",
+       .fallback = "60s",
+       .minimum = 1,
+       .maximum = 86'400'000},
+  };
+}
+
 ConfigSpec sqlite_spec() {
   ConfigSpec spec;
   spec.name = "drom.sqlite";
@@ -229,55 +280,37 @@ ConfigSpec mysql_source_spec() { return source_spec(kMysqlSource, "MariaDB or My
 
 }  // namespace
 
-std::vector<OptionSpec> common_bean_options() {
-  return {
-      {.name = "acquireTimeout",
-       .type = OptionType::duration,
-       .doc =
-           "How long a statement waits for a free connection, or for its turn to write (SQLite).",
-       .fallback = "10s",
-       .minimum = 1,
-       .maximum = 3'600'000},
-      {.name = "statements",
+void add_server_options(ConfigSpec& spec, const ServerBean& bean) {
+  spec.options = {
+      {.name = "url", .doc = bean.url_doc, .example = bean.url_example},
+      {.name = "host", .doc = bean.host_doc, .example = "localhost"},
+      {.name = "port",
        .type = OptionType::integer,
-       .doc = "Prepared statements that each connection keeps, the least recently used goes first.",
-       .fallback = "256",
+       .doc = "The server's port.",
        .minimum = 1,
-       .maximum = 100'000},
-      {.name = "init",
-       .doc =
-           "SQL statements, separated by semicolons, that run in one transaction at every start.",
-       .example = "CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, item TEXT NOT NULL)"},
-      {.name = "outbox",
-       .doc = "Name of an outbox that keeps the sends of transactions on this data source: they "
-              "commit with the transaction, and a relay that comes with it sends them. Without it "
-              "they run after the commit, and a crash in between loses them.",
-       .example = "sends"},
+       .maximum = 65535},
+      {.name = "dbname", .doc = "The database.", .example = "shop"},
+      {.name = "user", .doc = "The user of the database.", .example = "app"},
+      {.name = "password",
+       .doc = "The password of the user.",
+       .example = bean.password_example,
+       .secret = true},
   };
+  for (auto part : {bean.own, server_bean_options(), common_bean_options()})
+    for (OptionSpec& option : part) spec.options.push_back(std::move(option));
+  spec.example = "- beans:\n    - name: orders\n      type: " + spec.name +
+                 "\n      properties:\n        url: " + bean.url_example +
+                 "\n        password: \"" + bean.password_example + "\"\n";
 }
 
-std::vector<OptionSpec> server_bean_options() {
-  return {
-      {.name = "poolSize",
-       .type = OptionType::integer,
-       .doc = "Connections that routes share; they open on use. When all are busy, leases, stores "
-              "and nested transactions open spare ones.",
-       .fallback = "10",
-       .minimum = 1,
-       .maximum = 1000},
-      {.name = "connectTimeout",
-       .type = OptionType::duration,
-       .doc = "How long a new connection may take.",
-       .fallback = "10s",
-       .minimum = 1,
-       .maximum = 3'600'000},
-      {.name = "statementTimeout",
-       .type = OptionType::duration,
-       .doc = "When the server gives up a statement.",
-       .fallback = "60s",
-       .minimum = 1,
-       .maximum = 86'400'000},
-  };
+void read_server_options(const std::string& name, const Config& config, ServerOptions& options) {
+  options.name = name;
+  options.pool_size = static_cast<size_t>(config.integer("poolSize"));
+  options.acquire_timeout = config.duration("acquireTimeout");
+  options.connect_timeout = config.duration("connectTimeout");
+  options.statement_timeout = config.duration("statementTimeout");
+  options.statements_max = static_cast<size_t>(config.integer("statements"));
+  options.init = config.text("init");
 }
 
 void bind_database(const std::string& name, std::shared_ptr<Database> database,

@@ -8,12 +8,18 @@
 
 #include "drom/spi/build_context.hpp"
 #include "drom/sql/database.hpp"
+#include "sql/server_options.hpp"
 
 namespace drom::sql {
 
-std::vector<OptionSpec> common_bean_options();
-// Options of data sources that connect to a server.
-std::vector<OptionSpec> server_bean_options();
+// What differs between the options of the bean types for database servers.
+struct ServerBean {
+  std::string url_doc, url_example, host_doc, password_example;
+  std::vector<OptionSpec> own{};
+};
+// Gives `spec`, which has its name, all options and its example.
+void add_server_options(ConfigSpec& spec, const ServerBean& bean);
+void read_server_options(const std::string& name, const Config& config, ServerOptions& options);
 // Binds `database` under `name`. It is opened and closed with the engine.
 void bind_database(const std::string& name, std::shared_ptr<Database> database,
                    const Config& config, BuildContext& context);

@@ -1,6 +1,36 @@
 #include "sql/driver.hpp"
 
+#include "rt/gate.hpp"
+
 namespace drom::sql {
+
+DriverTransaction::DriverTransaction(Clock& clock) : calls_(std::make_shared<Gate>(clock)) {}
+
+async<Result<std::vector<Rows>>> DriverTransaction::execute_for(std::vector<Command> commands,
+                                                                Cancellation* cancellation) {
+  const Gate::Permit call = co_await calls_->acquire();
+  DROM_ASSERT(!finished_);
+  if (failed_) co_return *failed_;
+  Result<std::vector<Rows>> rows = co_await send(std::move(commands), cancellation);
+  if (!rows) {
+    failed_ = rows.error();
+    co_await send_rollback();
+  }
+  co_return rows;
+}
+
+async<Result<void>> DriverTransaction::commit() {
+  const Gate::Permit call = co_await calls_->acquire();
+  finished_ = true;
+  if (failed_) co_return *failed_;
+  co_return co_await send_commit();
+}
+
+async<> DriverTransaction::rollback() {
+  const Gate::Permit call = co_await calls_->acquire();
+  finished_ = true;
+  co_await send_rollback();
+}
 
 async<Result<Rows>> Driver::execute(std::string sql, List params) {
   return run(Command{std::move(sql), std::move(params)});
@@ -20,6 +50,10 @@ async<Result<std::unique_ptr<Transaction>>> Driver::begin() {
 
 async<Result<std::unique_ptr<Transaction>>> Driver::begin_isolated(Isolation level) {
   co_return begin_for({Caller::Kind::route}, level);
+}
+
+Error not_open(const std::string& data_source) {
+  return Error(ErrorKind::not_connected, "data source '" + data_source + "' is not open");
 }
 
 async<Result<Rows>> run_lease(Database& database, Command command) {

@@ -3,10 +3,16 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <vector>
 
 #include "drom/sql/database.hpp"
 #include "sql/cancellation.hpp"
+
+namespace drom {
+class Clock;
+class Gate;
+}  // namespace drom
 
 namespace drom::sql {
 
@@ -21,15 +27,32 @@ struct Caller {
   std::vector<const TransactionResource*> suspended = {};
 };
 
-// A cancelled call returns the database's own outcome: an error means that nothing was written,
-// unless its kind is not_connected or timeout. `cancellation` can be null.
+// Runs the calls of parallel branches one at a time. After a failed call it has rolled back, and
+// every later call returns that error.
 class DriverTransaction : public Transaction {
  public:
-  virtual async<Result<std::vector<Rows>>> execute_for(std::vector<Command> commands,
-                                                       Cancellation* cancellation) = 0;
+  explicit DriverTransaction(Clock& clock);
+
+  // A cancelled call returns the database's own outcome: an error means that nothing was written,
+  // unless its kind is not_connected or timeout. `cancellation` can be null.
+  async<Result<std::vector<Rows>>> execute_for(std::vector<Command> commands,
+                                               Cancellation* cancellation);
   async<Result<std::vector<Rows>>> execute_all(std::vector<Command> commands) final {
     return execute_for(std::move(commands), nullptr);
   }
+  async<Result<void>> commit() final;
+  async<> rollback() final;
+
+ private:
+  // The first call takes a connection and begins. The other two do nothing without a connection.
+  virtual async<Result<std::vector<Rows>>> send(std::vector<Command> commands,
+                                                Cancellation* cancellation) = 0;
+  virtual async<Result<void>> send_commit() = 0;
+  virtual async<> send_rollback() = 0;
+
+  std::shared_ptr<Gate> calls_;  // without a timeout: the running call has its own deadline
+  bool finished_ = false;
+  std::optional<Error> failed_;
 };
 
 class Driver : public Database {
@@ -48,6 +71,8 @@ class Driver : public Database {
   async<Result<std::unique_ptr<Transaction>>> begin() final;
   async<Result<std::unique_ptr<Transaction>>> begin_isolated(Isolation level) final;
 };
+
+Error not_open(const std::string& data_source);
 
 // Database::run() and execute_all() for statements that take or renew a lease. They do not wait
 // behind other work.

@@ -177,9 +177,9 @@ async<Result<Data>> Client::manage(std::string operation, Data body, std::string
 async<Result<Data>> Client::call(std::string node, amqp::WireMessage request) {
   std::shared_ptr<amqp::Requests>& known = nodes_[node];
   {
-    const std::unique_ptr<Alarm> alarm = site_->clock->make_alarm();
-    const Place place(attaching_, node, *alarm);
-    while (!place.first()) co_await alarm->wait(milliseconds::max());
+    std::shared_ptr<Gate>& gate = attaching_[node];
+    if (!gate) gate = std::make_shared<Gate>(*site_->clock);
+    const Gate::Permit turn = co_await gate->acquire();
     if (!known || known->failure()) {
       known.reset();
       amqp::LinkOptions link;

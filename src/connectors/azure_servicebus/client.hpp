@@ -3,9 +3,9 @@
 // all times are real. Event loop thread only.
 #pragma once
 
-#include "connectors/azure_servicebus/line.hpp"
 #include "connectors/azure_servicebus/options.hpp"
 #include "net/amqp/requests.hpp"
+#include "rt/gate.hpp"
 #include "rt/task_group.hpp"
 #include "rt/wait_list.hpp"
 
@@ -60,7 +60,7 @@ class Client : public std::enable_shared_from_this<Client> {
   std::shared_ptr<Site> site_;
   std::shared_ptr<amqp::Connection> connection_;
   std::map<std::string, std::shared_ptr<amqp::Requests>> nodes_;
-  Lines attaching_;  // by node
+  std::map<std::string, std::shared_ptr<Gate>> attaching_;  // by node
   WaitList ended_;
   TaskGroup tasks_;
 };

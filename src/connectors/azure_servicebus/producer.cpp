@@ -23,9 +23,10 @@ struct Job {
   Exchange& exchange;
   Outgoing messages;
   Data cancelled;
-  std::optional<Place> place;  // in the line of its session
-  size_t sent = 0;             // messages that the service has accepted
-  size_t end = 0;              // of those under way
+  std::shared_ptr<Gate> session;
+  std::optional<Gate::Place> place;  // in the line of its session
+  size_t sent = 0;                   // messages that the service has accepted
+  size_t end = 0;                    // of those under way
   amqp::Ticket ticket;
   List numbers;
   int retries = 0;
@@ -101,8 +102,7 @@ class ServiceBusProducer final : public Producer, public KeptForm {
   void prepare_to_keep(Message& message) const override { flatten(message); }
 
   async<Result<void>> open() override {
-    const std::unique_ptr<Alarm> alarm = site_->clock->make_alarm();
-    const Result<Channel> channel = co_await connect(*alarm);
+    const Result<Channel> channel = co_await connect();
     if (!channel) co_return channel.error();
     co_return Result<void>();
   }
@@ -124,7 +124,7 @@ class ServiceBusProducer final : public Producer, public KeptForm {
         co_await alarm->wait(milliseconds::max());
         continue;
       }
-      const Result<Channel> channel = co_await connect(*alarm);
+      const Result<Channel> channel = co_await connect();
       if (channel)
         co_await round(jobs, *channel);
       else if (channel.error().type == kBusy)
@@ -151,15 +151,24 @@ class ServiceBusProducer final : public Producer, public KeptForm {
       job.messages = std::move(*messages);
     else
       job.exchange.fail(messages.error());
-    if (!job.messages.session.empty()) job.place.emplace(lines_, job.messages.session, alarm);
+    if (!job.messages.session.empty()) {
+      job.session = gate_of(job.messages.session);
+      job.place.emplace(*job.session, alarm);
+    }
     return !job.messages.items.empty();
   }
 
+  // The gate is forgotten with the last job of its session.
+  std::shared_ptr<Gate> gate_of(const std::string& session) {
+    const auto [at, is_new] = sessions_.try_emplace(session, *site_->clock);
+    if (!is_new) return at->second.shared_from_this();
+    return {&at->second, [this, entry = at](Gate*) { sessions_.erase(entry); }};
+  }
+
   // Callers return in the order in which they came, and share the failure of one attempt.
-  async<Result<Channel>> connect(Alarm& alarm) {
+  async<Result<Channel>> connect() {
     const SteadyTime came = site_->clock->steady();
-    const Place place(lines_, "", alarm);
-    while (!place.first()) co_await alarm.wait(milliseconds::max());
+    const Gate::Permit turn = co_await connecting_->acquire();
     if (const std::shared_ptr<Client> last = channel_.client) {
       co_await last->pause();
       if (channel_.link && !channel_.link->failure()) co_return channel_;
@@ -260,7 +269,8 @@ class ServiceBusProducer final : public Producer, public KeptForm {
   std::shared_ptr<Site> site_;
   const Options& options_;
   Channel channel_;
-  Lines lines_;  // by session; "" leads to the connection
+  std::shared_ptr<Gate> connecting_ = std::make_shared<Gate>(*site_->clock);
+  std::map<std::string, Gate> sessions_;
   std::optional<Error> refusal_;
   SteadyTime refused_at_{};
 };

@@ -5,8 +5,8 @@
 
 #include "config/option_value.hpp"
 #include "connectors/exec/child.hpp"
+#include "rt/gate.hpp"
 #include "spi/endpoint_support.hpp"
-#include "sql/turnstile.hpp"
 
 namespace drom {
 namespace {
@@ -25,7 +25,9 @@ Value received(std::string bytes) { return Bytes::received(Bytes(std::move(bytes
 class ExecProducer final : public Producer {
  public:
   ExecProducer(ExecOptions options, Shard shard)
-      : o_(std::move(options)), shard_(shard), places_(o_.concurrent_max) {}
+      : o_(std::move(options)),
+        shard_(shard),
+        places_(std::make_shared<Gate>(shard.clock, o_.concurrent_max)) {}
 
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
@@ -37,7 +39,7 @@ class ExecProducer final : public Producer {
  private:
   async<Result<void>> run_program(Message& message, Scope& scope) {
     const std::string& program = o_.command.arguments.front();
-    const auto place = co_await places_.enter(scope.clock, o_.command.timeout);
+    const Gate::Permit place = co_await places_->acquire(o_.command.timeout);
     if (!place)
       co_return Error(ErrorKind::timeout, program + " could not start within the timeout",
                       "raise maxConcurrent");
@@ -65,7 +67,7 @@ class ExecProducer final : public Producer {
 
   ExecOptions o_;
   Shard shard_;
-  sql::Turnstile places_;
+  std::shared_ptr<Gate> places_;
 };
 
 // PATH is not searched: the list decides which file a short name means.

@@ -48,6 +48,7 @@ Sender::Sender(const Shard& services, std::string uri, ClientSettings settings, 
       uri_(std::move(uri)),
       settings_(std::move(settings)),
       extra_(std::move(extra)),
+      turns_(std::make_shared<Gate>(s_.clock)),
       tasks_(s_.io, s_.clock, s_.log) {}
 
 Sender::~Sender() {
@@ -90,28 +91,23 @@ async<> Sender::send(Batch& batch, const Options& target, const Scope& scope) {
   auto* flight = new Flight;
   // The flight is freed by this call or by the last report, whichever ends later.
   struct Leave {
-    Sender& sender;
     Flight* flight;
     ~Leave() {
-      sender.line_.remove(flight);
-      sender.turn_.ring_all();
       flight->waiting = nullptr;
       flight->target = nullptr;
       if (flight->outstanding == 0) delete flight;
     }
   };
-  const Leave leave{*this, flight};
+  const Leave leave{flight};
   flight->target = &target;
   flight->parts.resize(batch.size());
-  line_.push_back(flight);
-  while (line_.front() != flight) co_await turn_.wait(s_.clock, milliseconds::max());
+  Gate::Permit turn = co_await turns_->acquire();
   for (Part& part : flight->parts) {
     part.flight = flight;
     part.wants_metadata = target.record_metadata;
   }
   co_await issue(*flight, batch, target, scope);
-  line_.remove(flight);
-  turn_.ring_all();
+  turn.release();
   if (flight->outstanding > 0) {
     if (alarms_.empty()) alarms_.push_back(s_.clock.make_alarm());
     std::unique_ptr<Alarm> alarm = std::move(alarms_.back());

@@ -3,7 +3,6 @@
 // because each client costs threads, connections and a buffer. Event loop thread.
 #pragma once
 
-#include <list>
 #include <map>
 #include <memory>
 #include <string>
@@ -14,6 +13,7 @@
 #include "connectors/kafka/kafka_options.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/scope.hpp"
+#include "rt/gate.hpp"
 #include "rt/task_group.hpp"
 #include "rt/wait_list.hpp"
 
@@ -88,11 +88,10 @@ class Sender {
   // Resends the records of a refused request one per request, to isolate the bad record. Created on
   // demand.
   std::unique_ptr<Sender> alone_;
-  std::list<const Flight*> line_;  // queued send() calls; only the first can produce
+  std::shared_ptr<Gate> turns_;  // one send() produces at a time
   // Caches the topic of the last report.
   const rd_kafka_topic_t* last_handle_ = nullptr;
   Topic* last_topic_ = nullptr;
-  WaitList turn_;     // the head of line_ has changed
   WaitList space_;    // reports arrived: the queue might have space
   WaitList changed_;  // the client was created or destroyed
   bool reopening_ = false;

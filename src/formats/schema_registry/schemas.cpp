@@ -17,7 +17,7 @@ Schemas::Schemas(Config config, OwnSchema own, Client client, BuildContext& cont
       own_(std::move(own)),
       client_(std::move(client)),
       s_(context.shard()),
-      turn_(std::make_shared<Gate>(s_.clock, 1, milliseconds(0))) {}
+      turn_(std::make_shared<Gate>(s_.clock)) {}
 
 bool Schemas::has_reader() const {
   return !own_.document.text.empty() || config_.flag("useLatestVersion") ||
@@ -70,8 +70,7 @@ bool Schemas::is_fresh(std::string_view key) const {
 }
 
 async<Result<void>> Schemas::fetch(std::string key) {
-  co_await turn_->enter(milliseconds::max());
-  const Gate::Permit turn(turn_);
+  const Gate::Permit turn = co_await turn_->acquire();
   if (is_fresh(key)) co_return Result<void>();
   const SteadyTime now = s_.clock.steady();
   std::erase_if(failures_, [&](const auto& entry) { return entry.second.until <= now; });

@@ -52,60 +52,16 @@ Result<std::vector<Rows>> attempt(MysqlConnection& connection, const MysqlTrip& 
   return out;
 }
 
-// Leaves the session idle, or closes it.
-void clean(MysqlWorker& worker) {
+}  // namespace
+
+async<Result<std::unique_ptr<MysqlWorker>>> MysqlWorker::connect(MysqlCore& core) {
+  co_return std::make_unique<MysqlWorker>(core.io, "my-" + core.options.name);
+}
+
+void make_idle(MysqlWorker& worker) {
   if (!worker.connection) return;
   worker.connection->roll_back();
   if (!worker.connection->usable()) worker.connection.reset();
-}
-
-}  // namespace
-
-Error mysql_closed(const MysqlOptions& options) {
-  return Error(ErrorKind::not_connected, "data source '" + options.name + "' is not open");
-}
-
-MysqlLease& MysqlLease::operator=(MysqlLease&& other) noexcept {
-  if (this != &other) {
-    give_back();
-    core_ = std::move(other.core_);
-    place_ = std::move(other.place_);
-    worker_ = std::move(other.worker_);
-  }
-  return *this;
-}
-
-void MysqlLease::give_back() {
-  if (worker_ && core_->opened) core_->idle.push_back(std::move(worker_));
-  worker_.reset();
-  place_.release();  // only after the worker is back in the pool
-  core_.reset();
-}
-
-void MysqlLease::abandon() {
-  // Skip the rollback if the pool is closed: closing the session is faster.
-  if (worker_ && core_->opened) worker_->lane.push([worker = worker_.get()] { clean(*worker); });
-  give_back();
-}
-
-async<Result<MysqlLease>> acquire(std::shared_ptr<MysqlCore> core, Caller caller, Pool::Use use,
-                                  Cancellation* cancellation) {
-  if (!core->opened) co_return mysql_closed(core->options);
-  Pool::Permit place = co_await core->places.enter(caller, use, cancellation, *core->real_clock,
-                                                   core->options.acquire_timeout);
-  if (is_requested(cancellation)) co_return statement_cancelled();
-  if (!place)
-    co_return no_free_connection(core->options.name, core->options.pool_size,
-                                 core->options.acquire_timeout);
-  if (!core->opened) co_return mysql_closed(core->options);
-  std::unique_ptr<MysqlWorker> worker;
-  if (core->idle.empty()) {
-    worker = std::make_unique<MysqlWorker>(core->io, "my-" + core->options.name);
-  } else {
-    worker = std::move(core->idle.back());
-    core->idle.pop_back();
-  }
-  co_return MysqlLease(std::move(core), std::move(place), std::move(worker));
 }
 
 Result<void> make_ready(MysqlWorker& worker, const MysqlOptions& options) {
@@ -128,7 +84,7 @@ Result<std::vector<Rows>> run_trip(MysqlWorker& worker, const MysqlOptions& opti
   Result<std::vector<Rows>> out = attempt(*worker.connection, trip);
   const bool ends = !out || trip.alone || trip.commit;
   if (ends && trip.kill && trip.kill->may_arrive()) worker.connection.reset();
-  if (ends) clean(worker);
+  if (ends) make_idle(worker);
   return out;
 }
 
@@ -148,7 +104,7 @@ async<Result<std::vector<Rows>>> perform(MysqlCore& core, MysqlWorker& worker, M
 Result<void> run_script(MysqlWorker& worker, const MysqlOptions& options, const std::string& text) {
   if (Result<void> ready = make_ready(worker, options); !ready) return ready;
   Result<void> done = worker.connection->script(text);
-  clean(worker);
+  make_idle(worker);
   return done;
 }
 

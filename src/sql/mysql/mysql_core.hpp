@@ -8,17 +8,15 @@
 #include <utility>
 #include <vector>
 
-#include "drom/rt/log.hpp"
 #include "drom/sql/database.hpp"
 #include "rt/lane.hpp"
-#include "rt/real_clock.hpp"
 #include "sql/mysql/mysql_connection.hpp"
 #include "sql/mysql/mysql_kill.hpp"
-#include "sql/pool.hpp"
-#include "sql/turnstile.hpp"
-#include "sql/wait_hub.hpp"
+#include "sql/session_pool.hpp"
 
 namespace drom::sql {
+
+struct MysqlCore;
 
 // A session and the lane that it lives on.
 struct MysqlWorker {
@@ -29,55 +27,23 @@ struct MysqlWorker {
   ~MysqlWorker() {
     lane.push([this] { connection.reset(); });
   }
+
+  // For the pool. The jobs on the lane open and check the session, so a worker is always fit.
+  static async<Result<std::unique_ptr<MysqlWorker>>> connect(MysqlCore& core);
+  static bool reusable() { return true; }
+  static bool still_there() { return true; }
 };
 
-struct MysqlCore {
-  MysqlCore(MysqlOptions o, boost::asio::io_context& context, Clock& c, Log& l)
-      : options(std::move(o)),
-        io(context),
-        clock(c),
-        log(l),
-        real_clock(make_real_clock(context)),
-        places(options.pool_size, Pool::Spares::allowed) {}
+struct MysqlCore : SessionPool<MysqlOptions, MysqlWorker> {
+  static constexpr const char* kServer = "MariaDB or MySQL";
 
-  MysqlOptions options;
-  boost::asio::io_context& io;
-  Clock& clock;  // the routes' clock; only times waits for hints
-  Log& log;
-  std::unique_ptr<Clock> real_clock;
-  Pool places;
-  std::vector<std::unique_ptr<MysqlWorker>> idle;  // the last used one at the back
-  std::optional<Lane> kill_lane;                   // made on first use
-  bool opened = false;
-  WaitHub hints;
+  using SessionPool::SessionPool;
+
+  std::optional<Lane> kill_lane;  // made on first use
 };
 
-// A worker borrowed from the pool. The holder must leave its session idle or call abandon().
-class MysqlLease {
- public:
-  MysqlLease() = default;
-  MysqlLease(std::shared_ptr<MysqlCore> core, Pool::Permit place,
-             std::unique_ptr<MysqlWorker> worker)
-      : core_(std::move(core)), place_(std::move(place)), worker_(std::move(worker)) {}
-  MysqlLease(MysqlLease&&) = default;
-  MysqlLease& operator=(MysqlLease&& other) noexcept;
-  ~MysqlLease() { give_back(); }
-
-  explicit operator bool() const { return worker_ != nullptr; }
-  MysqlWorker& operator*() const { return *worker_; }
-  void give_back();
-  // Queues a rollback and releases the worker at once. Safe because a lane runs jobs in order.
-  void abandon();
-
- private:
-  std::shared_ptr<MysqlCore> core_;
-  Pool::Permit place_;
-  std::unique_ptr<MysqlWorker> worker_;
-};
-
-async<Result<MysqlLease>> acquire(std::shared_ptr<MysqlCore> core, Caller caller = Caller(),
-                                  Pool::Use use = Pool::Use::statement,
-                                  Cancellation* cancellation = nullptr);
+// The holder must leave the session idle, or queue make_idle() on the lane.
+using MysqlLease = SessionLease<MysqlCore>;
 
 // One job for a lane. A failure rolls back at once, so that a failed transaction blocks no other.
 // With `begin` or `alone`, a session is opened first if needed.
@@ -100,8 +66,8 @@ async<Result<std::vector<Rows>>> perform(MysqlCore& core, MysqlWorker& worker, M
 Result<void> run_script(MysqlWorker& worker, const MysqlOptions& options, const std::string& text);
 // Opens a session unless the worker has one.
 Result<void> make_ready(MysqlWorker& worker, const MysqlOptions& options);
-
-Error mysql_closed(const MysqlOptions& options);
+// Leaves the session idle, or closes it.
+void make_idle(MysqlWorker& worker);
 
 std::unique_ptr<Transaction> make_mysql_transaction(std::shared_ptr<MysqlCore> core, Caller caller,
                                                     Isolation level);

@@ -1,44 +1,15 @@
 #include "sql/mysql/mysql_database.hpp"
 
-#include <boost/asio/io_context.hpp>
-
 #include "sql/mysql/mysql_core.hpp"
 
 namespace drom::sql {
 namespace {
 
-class MysqlDatabase final : public Driver {
+class MysqlDatabase final : public PooledDriver<MysqlCore> {
  public:
-  explicit MysqlDatabase(std::shared_ptr<MysqlCore> core) : core_(std::move(core)) {}
-  ~MysqlDatabase() override {
-    core_->opened = false;
-    core_->idle.clear();
-  }
+  using PooledDriver::PooledDriver;
 
   Dialect dialect() const override { return Dialect::mysql; }
-  const std::string& name() const override { return core_->options.name; }
-
-  async<Result<void>> open() override {
-    const std::shared_ptr<MysqlCore> core = core_;
-    if (core->opened) co_return Result<void>();
-    core->opened = true;
-    Result<void> ready = co_await first_session(core);
-    if (!ready) {
-      core->opened = false;
-      core->idle.clear();
-      co_return ready;
-    }
-    core->log.debug("sql", "opened data source '" + core->options.name + "' (MariaDB or MySQL)");
-    co_return Result<void>();
-  }
-
-  async<> close() override {
-    const std::shared_ptr<MysqlCore> core = core_;
-    core->hints.cancel();
-    core->opened = false;
-    core->idle.clear();  // leased ones close when they come back
-    co_return;
-  }
 
   async<Result<Rows>> run_for(Caller caller, Command command, Cancellation* cancellation) override {
     const std::shared_ptr<MysqlCore> core = core_;
@@ -71,20 +42,13 @@ class MysqlDatabase final : public Driver {
   }
 
   Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation level) override {
-    if (!core_->opened) return mysql_closed(core_->options);
+    if (!core_->opened) return not_open(name());
     return make_mysql_transaction(core_, std::move(caller), level);
   }
-  boost::asio::execution_context& shard() const override { return core_->io; }
-
-  void signal(std::string_view channel) override { core_->hints.signal(channel); }
-  async<> wait(std::string channel, milliseconds timeout) override {
-    const std::shared_ptr<MysqlCore> core = core_;
-    co_await core->hints.wait(core->clock, std::move(channel), timeout);
-  }
-  void cancel_waits() override { core_->hints.cancel(); }
 
  private:
-  static async<Result<void>> first_session(std::shared_ptr<MysqlCore> core) {
+  async<Result<void>> first_session() override {
+    const std::shared_ptr<MysqlCore> core = core_;
     Result<MysqlLease> lease = co_await acquire(core);
     if (!lease) co_return lease.error();
     MysqlWorker& worker = **lease;
@@ -110,8 +74,6 @@ class MysqlDatabase final : public Driver {
         co_await perform(*core, **lease, std::move(trip), cancellation);
     co_return rows;
   }
-
-  std::shared_ptr<MysqlCore> core_;
 };
 
 }  // namespace

@@ -8,22 +8,19 @@ namespace {
 class PgTransaction final : public DriverTransaction {
  public:
   PgTransaction(std::shared_ptr<PgCore> core, Caller caller, Isolation level)
-      : core_(std::move(core)), caller_(std::move(caller)), isolation_(level) {}
+      : DriverTransaction(*core->real_clock),
+        core_(std::move(core)),
+        caller_(std::move(caller)),
+        isolation_(level) {}
 
-  async<Result<std::vector<Rows>>> execute_for(std::vector<Command> commands,
-                                               Cancellation* cancellation) override {
+ private:
+  async<Result<std::vector<Rows>>> send(std::vector<Command> commands,
+                                        Cancellation* cancellation) override {
     const std::shared_ptr<PgCore> core = core_;
-    const std::optional<Turnstile::Permit> call =
-        co_await calls_.enter(*core->real_clock, milliseconds::max());
-    DROM_ASSERT(!finished_);
-    if (failed_) co_return *failed_;
     const bool begin = !connection_;
     if (begin) {
       Result<PgLease> lease = co_await acquire(core, caller_, Pool::Use::transaction, cancellation);
-      if (!lease) {
-        failed_ = lease.error();
-        co_return lease.error();
-      }
+      if (!lease) co_return lease.error();
       connection_ = std::move(*lease);
     }
     PgTrip trip(std::move(commands), begin, false);
@@ -37,19 +34,11 @@ class PgTransaction final : public DriverTransaction {
       ended.type = "25P01";
       rows = std::move(ended);
     }
-    if (!rows) {
-      failed_ = rows.error();
-      co_await undo();
-    }
     co_return rows;
   }
 
-  async<Result<void>> commit() override {
+  async<Result<void>> send_commit() override {
     const std::shared_ptr<PgCore> core = core_;
-    const std::optional<Turnstile::Permit> call =
-        co_await calls_.enter(*core->real_clock, milliseconds::max());
-    finished_ = true;
-    if (failed_) co_return *failed_;
     if (!connection_) co_return Result<void>();
     const PgTrip trip({}, false, true);
     const Result<std::vector<Rows>> done = co_await connection_->run(trip);
@@ -58,20 +47,12 @@ class PgTransaction final : public DriverTransaction {
     co_return Result<void>();
   }
 
-  async<> rollback() override {
-    const std::shared_ptr<PgCore> core = core_;
-    const std::optional<Turnstile::Permit> call =
-        co_await calls_.enter(*core->real_clock, milliseconds::max());
-    finished_ = true;
-    co_await undo();
-  }
-
- private:
   // A connection that cannot be cleaned is closed by the lease.
-  async<> undo() {
+  async<> send_rollback() override {
+    const std::shared_ptr<PgCore> core = core_;
     if (connection_ && connection_->in_transaction()) {
       const Result<void> undone = co_await connection_->roll_back();
-      if (!undone) core_->log.debug("sql", "rollback: " + undone.error().what);
+      if (!undone) core->log.debug("sql", "rollback: " + undone.error().what);
     }
     connection_.give_back();
   }
@@ -79,11 +60,7 @@ class PgTransaction final : public DriverTransaction {
   std::shared_ptr<PgCore> core_;
   Caller caller_;
   Isolation isolation_;
-  // Serializes parallel branches of one exchange. The running call has its own deadline.
-  Turnstile calls_{1};
   PgLease connection_;
-  bool finished_ = false;
-  std::optional<Error> failed_;
 };
 
 }  // namespace

@@ -14,38 +14,16 @@ ConfigSpec postgres_spec() {
       "batch in one round trip. Everything that libpq's url and its PG* environment variables can "
       "say works here. Behind PgBouncer and other poolers statements are sent with their text each "
       "time.";
-  spec.options = {
-      {.name = "url",
-       .doc = "A libpq URI or a list of keywords; the options below win over it.",
-       .example = "postgresql://app@localhost:5432/shop"},
-      {.name = "host",
-       .doc = "The server's name, address, or the folder of its socket.",
-       .example = "localhost"},
-      {.name = "port",
-       .type = OptionType::integer,
-       .doc = "The server's port.",
-       .minimum = 1,
-       .maximum = 65535},
-      {.name = "dbname", .doc = "The database.", .example = "shop"},
-      {.name = "user", .doc = "The user of the database.", .example = "app"},
-      {.name = "password",
-       .doc = "The password of the user.",
-       .example = "{{env:PGPASSWORD}}",
-       .secret = true},
-      {.name = "sslmode",
-       .type = OptionType::enumeration,
-       .doc = "Whether the connection is encrypted and the server's certificate checked.",
-       .values = {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}},
-  };
-  for (OptionSpec& option : server_bean_options()) spec.options.push_back(std::move(option));
-  for (OptionSpec& option : common_bean_options()) spec.options.push_back(std::move(option));
-  spec.example =
-      "- beans:\n"
-      "    - name: orders\n"
-      "      type: drom.postgres\n"
-      "      properties:\n"
-      "        url: postgresql://app@localhost:5432/shop\n"
-      "        password: \"{{env:PGPASSWORD}}\"\n";
+  const ServerBean bean{
+      .url_doc = "A libpq URI or a list of keywords; the options below win over it.",
+      .url_example = "postgresql://app@localhost:5432/shop",
+      .host_doc = "The server's name, address, or the folder of its socket.",
+      .password_example = "{{env:PGPASSWORD}}",
+      .own = {{.name = "sslmode",
+               .type = OptionType::enumeration,
+               .doc = "Whether the connection is encrypted and the server's certificate checked.",
+               .values = {"disable", "allow", "prefer", "require", "verify-ca", "verify-full"}}}};
+  add_server_options(spec, bean);
   return spec;
 }
 
@@ -72,15 +50,9 @@ Result<std::shared_ptr<Database>> make_postgres_from(
     BuildContext& context) {
   if (Result<void> loaded = load_libraries("postgres"); !loaded) return loaded.error();
   PostgresOptions options;
-  options.name = name;
+  read_server_options(name, config, options);
   options.url = url;
   options.keywords = std::move(keywords);
-  options.pool_size = static_cast<size_t>(config.integer("poolSize"));
-  options.acquire_timeout = config.duration("acquireTimeout");
-  options.connect_timeout = config.duration("connectTimeout");
-  options.statement_timeout = config.duration("statementTimeout");
-  options.statements_max = static_cast<size_t>(config.integer("statements"));
-  options.init = config.text("init");
   options.instance = context.rng().uuid();
   if (Result<void> checked = check_options(options); !checked) return checked.error();
   return make_postgres(std::move(options), context.io(), context.clock(), context.log());

@@ -1,7 +1,5 @@
 #include "sql/postgres/postgres_database.hpp"
 
-#include <boost/asio/io_context.hpp>
-
 #include "sql/postgres/pg_core.hpp"
 
 namespace drom::sql {
@@ -16,47 +14,16 @@ bool lost_race_to_create(const Error& error) {
          (error.type == "23505" && error.what.find("_nsp_index") != std::string::npos);
 }
 
-class PostgresDatabase final : public Driver {
+class PostgresDatabase final : public PooledDriver<PgCore> {
  public:
-  explicit PostgresDatabase(std::shared_ptr<PgCore> core) : core_(std::move(core)) {}
-  ~PostgresDatabase() override {
-    core_->opened = false;
-    core_->idle.clear();
-    wake_listener(*core_);
-  }
+  using PooledDriver::PooledDriver;
+  ~PostgresDatabase() override { wake_listener(*core_); }
 
   Dialect dialect() const override { return Dialect::postgres; }
-  const std::string& name() const override { return core_->options.name; }
-
-  async<Result<void>> open() override {
-    const std::shared_ptr<PgCore> core = core_;
-    if (core->opened) co_return Result<void>();
-    core->opened = true;
-    Result<void> ready;
-    {
-      Result<PgLease> lease = co_await acquire(core);
-      if (!lease) {
-        ready = lease.error();
-      } else if (!core->options.init.empty()) {
-        ready = co_await (*lease)->script(core->options.init);
-        if (!ready)
-          ready.error().what += " (in `init` of data source '" + core->options.name + "')";
-      }
-    }
-    if (!ready) {
-      core->opened = false;
-      core->idle.clear();
-      co_return ready;
-    }
-    core->log.debug("sql", "opened data source '" + core->options.name + "' (PostgreSQL)");
-    co_return Result<void>();
-  }
 
   async<> close() override {
     const std::shared_ptr<PgCore> core = core_;
-    core->hints.cancel();
-    core->opened = false;
-    core->idle.clear();  // leased ones close when they come back
+    co_await PooledDriver::close();
     co_await stop_background(core);
   }
 
@@ -108,31 +75,36 @@ class PostgresDatabase final : public Driver {
   }
 
   Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation level) override {
-    if (!core_->opened) return pg_closed(core_->options);
+    if (!core_->opened) return not_open(name());
     return make_pg_transaction(core_, std::move(caller), level);
   }
-  boost::asio::execution_context& shard() const override { return core_->io; }
 
   void signal(std::string_view channel) override {
     core_->hints.signal(channel);
     notify_soon(core_, channel);
   }
   async<> wait(std::string channel, milliseconds timeout) override {
-    const std::shared_ptr<PgCore> core = core_;
-    listen_to(core, channel);
-    co_await core->hints.wait(core->clock, std::move(channel), timeout);
+    listen_to(core_, channel);
+    co_await PooledDriver::wait(std::move(channel), timeout);
   }
-  void cancel_waits() override { core_->hints.cancel(); }
 
   async<Result<std::unique_ptr<ReplicationStream>>> replicate() override {
     const std::shared_ptr<PgCore> core = core_;
-    if (!core->opened) co_return pg_closed(core->options);
+    if (!core->opened) co_return not_open(name());
     Result<std::unique_ptr<ReplicationStream>> stream = co_await pg_replicate(core);
     co_return stream;
   }
 
  private:
-  std::shared_ptr<PgCore> core_;
+  async<Result<void>> first_session() override {
+    const std::shared_ptr<PgCore> core = core_;
+    Result<PgLease> lease = co_await acquire(core);
+    if (!lease) co_return lease.error();
+    if (core->options.init.empty()) co_return Result<void>();
+    Result<void> done = co_await (*lease)->script(core->options.init);
+    if (!done) done.error().what += " (in `init` of data source '" + core->options.name + "')";
+    co_return done;
+  }
 };
 
 }  // namespace

@@ -53,10 +53,6 @@ Result<std::vector<Rows>> attempt_trip(SqliteConnection& connection, const Sqlit
 
 }  // namespace
 
-Error sqlite_closed(const SqliteOptions& options) {
-  return Error(ErrorKind::not_connected, "data source '" + options.name + "' is not open");
-}
-
 async<Result<Pool::Permit>> take_turn(SqliteCore& core, Caller caller, Cancellation* cancellation) {
   const SqliteOptions& options = core.options;
   if (core.holder && std::ranges::count(caller.suspended, core.holder) > 0)

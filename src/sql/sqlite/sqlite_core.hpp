@@ -14,7 +14,6 @@
 #include "rt/real_clock.hpp"
 #include "sql/pool.hpp"
 #include "sql/sqlite/sqlite_connection.hpp"
-#include "sql/turnstile.hpp"
 #include "sql/wait_hub.hpp"
 
 namespace drom::sql {
@@ -65,7 +64,6 @@ Result<std::vector<Rows>> run_trip(SqliteWorker& worker, const SqliteTrip& trip)
 Result<Rows> run_alone(SqliteWorker& worker, const Command& command,
                        const Cancellation* cancellation);
 
-Error sqlite_closed(const SqliteOptions& options);
 // Waits for the turn to write. Fails at once if the caller would wait for itself.
 async<Result<Pool::Permit>> take_turn(SqliteCore& core, Caller caller, Cancellation* cancellation);
 

@@ -91,7 +91,7 @@ class SqliteDatabase final : public Driver {
 
   async<Result<Rows>> run_for(Caller caller, Command command, Cancellation* cancellation) override {
     const std::shared_ptr<SqliteCore> core = core_;
-    if (!core->opened) co_return sqlite_closed(core->options);
+    if (!core->opened) co_return not_open(name());
     if (!core->readers.empty() && may_be_query(command.sql)) {
       SqliteWorker& reader = idle_reader(*core);
       const Pending pending(reader.pending);
@@ -116,7 +116,7 @@ class SqliteDatabase final : public Driver {
   async<Result<std::vector<Rows>>> execute_for(Caller caller, std::vector<Command> commands,
                                                Cancellation* cancellation) override {
     const std::shared_ptr<SqliteCore> core = core_;
-    if (!core->opened) co_return sqlite_closed(core->options);
+    if (!core->opened) co_return not_open(name());
     const Result<Pool::Permit> turn = co_await take_turn(*core, std::move(caller), cancellation);
     if (!turn) co_return turn.error();
     SqliteWorker& writer = *core->writer;
@@ -129,7 +129,7 @@ class SqliteDatabase final : public Driver {
 
   async<Result<void>> script(std::string text) override {
     const std::shared_ptr<SqliteCore> core = core_;
-    if (!core->opened) co_return sqlite_closed(core->options);
+    if (!core->opened) co_return not_open(name());
     const Result<Pool::Permit> turn = co_await take_turn(*core, Caller(), nullptr);
     if (!turn) co_return turn.error();
     SqliteWorker& writer = *core->writer;
@@ -143,7 +143,7 @@ class SqliteDatabase final : public Driver {
 
   // With one writer at a time, every transaction is serializable.
   Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation) override {
-    if (!core_->opened) return sqlite_closed(core_->options);
+    if (!core_->opened) return not_open(name());
     return make_sqlite_transaction(core_, std::move(caller));
   }
   boost::asio::execution_context& shard() const override { return core_->io; }

@@ -6,7 +6,7 @@ namespace {
 class SqliteTransaction final : public DriverTransaction {
  public:
   SqliteTransaction(std::shared_ptr<SqliteCore> core, Caller caller)
-      : core_(std::move(core)), caller_(std::move(caller)) {}
+      : DriverTransaction(*core->real_clock), core_(std::move(core)), caller_(std::move(caller)) {}
 
   ~SqliteTransaction() override {
     if (turn_) core_->holder = nullptr;
@@ -18,17 +18,17 @@ class SqliteTransaction final : public DriverTransaction {
     });
   }
 
-  async<Result<std::vector<Rows>>> execute_for(std::vector<Command> commands,
-                                               Cancellation* cancellation) override {
+ private:
+  async<Result<std::vector<Rows>>> send(std::vector<Command> commands,
+                                        Cancellation* cancellation) override {
     const std::shared_ptr<SqliteCore> core = core_;
-    const std::optional<Turnstile::Permit> call =
-        co_await calls_.enter(*core->real_clock, milliseconds::max());
-    DROM_ASSERT(!finished_);
-    if (failed_) co_return *failed_;
-    if (!core->opened) co_return fail(sqlite_closed(core->options));
+    if (!core->opened) {
+      close();
+      co_return not_open(core->options.name);
+    }
     if (!turn_) {
       Result<Pool::Permit> turn = co_await take_turn(*core, caller_, cancellation);
-      if (!turn) co_return fail(std::move(turn.error()));
+      if (!turn) co_return std::move(turn.error());
       turn_ = std::move(*turn);
       core->holder = this;
     }
@@ -38,16 +38,12 @@ class SqliteTransaction final : public DriverTransaction {
     open_ = true;
     const auto work = [&writer, &trip] { return run_trip(writer, trip); };
     Result<std::vector<Rows>> rows = co_await writer.lane.call(work);
-    if (!rows) co_return fail(std::move(rows.error()));
+    if (!rows) close();  // the failed job has already rolled back
     co_return rows;
   }
 
-  async<Result<void>> commit() override {
+  async<Result<void>> send_commit() override {
     const std::shared_ptr<SqliteCore> core = core_;
-    const std::optional<Turnstile::Permit> call =
-        co_await calls_.enter(*core->real_clock, milliseconds::max());
-    finished_ = true;
-    if (failed_) co_return *failed_;
     if (!open_) co_return Result<void>();
     SqliteWorker& writer = *core->writer;
     const SqliteTrip trip({}, false, true);
@@ -58,11 +54,8 @@ class SqliteTransaction final : public DriverTransaction {
     co_return Result<void>();
   }
 
-  async<> rollback() override {
+  async<> send_rollback() override {
     const std::shared_ptr<SqliteCore> core = core_;
-    const std::optional<Turnstile::Permit> call =
-        co_await calls_.enter(*core->real_clock, milliseconds::max());
-    finished_ = true;
     if (!open_) co_return;
     SqliteWorker& writer = *core->writer;
     const auto work = [&writer] {
@@ -72,13 +65,6 @@ class SqliteTransaction final : public DriverTransaction {
     close();
   }
 
- private:
-  // The failed job has already rolled back.
-  Error fail(Error error) {
-    close();
-    failed_ = error;
-    return error;
-  }
   void close() {
     open_ = false;
     if (turn_) core_->holder = nullptr;
@@ -87,12 +73,8 @@ class SqliteTransaction final : public DriverTransaction {
 
   std::shared_ptr<SqliteCore> core_;
   Caller caller_;
-  // Serializes parallel branches of one exchange. The running call has its own deadline.
-  Turnstile calls_{1};
   Pool::Permit turn_;
   bool open_ = false;  // BEGIN was sent and nothing has ended it
-  bool finished_ = false;
-  std::optional<Error> failed_;
 };
 
 }  // namespace

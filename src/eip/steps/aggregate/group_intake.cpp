@@ -64,11 +64,10 @@ async<> Intake::submit(Requests requests, UnitOfWork* unit) {
   std::shared_ptr<Line> line = lines_[unit].lock();
   if (!line) {
     lines_[unit] = line = std::make_shared<Line>();
-    line->gate = std::make_shared<Gate>(scope_.clock, 1, milliseconds(0));
+    line->gate = std::make_shared<Gate>(scope_.clock);
   }
   line->waiting.insert(line->waiting.end(), requests.begin(), requests.end());
-  co_await line->gate->enter(milliseconds::max());
-  const Gate::Permit turn(line->gate);
+  const Gate::Permit turn = co_await line->gate->acquire();
   while (requests.back()->queued) {
     Requests part;
     for (; !line->waiting.empty() && part.size() < kRequestsMax; line->waiting.pop_front()) {

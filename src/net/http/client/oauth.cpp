@@ -47,19 +47,7 @@ std::string error_code(const Response& response) {
 TokenSource::TokenSource(std::shared_ptr<HttpClient> client, OAuthOptions options)
     : client_(std::move(client)), options_(std::move(options)) {}
 
-void TokenSource::wake() {
-  for (Alarm* alarm : waiting_) alarm->ring();
-}
-
 async<Result<std::string>> TokenSource::token(milliseconds budget) {
-  struct Waiting {
-    std::vector<Alarm*>& all;
-    Alarm* alarm;
-    Waiting(std::vector<Alarm*>& a, Alarm* one) : all(a), alarm(one) { all.push_back(alarm); }
-    Waiting(const Waiting&) = delete;
-    Waiting& operator=(const Waiting&) = delete;
-    ~Waiting() { std::erase(all, alarm); }
-  };
   struct Fetching {
     TokenSource& source;
     explicit Fetching(TokenSource& s) : source(s) { source.fetching_ = true; }
@@ -67,7 +55,7 @@ async<Result<std::string>> TokenSource::token(milliseconds budget) {
     Fetching& operator=(const Fetching&) = delete;
     ~Fetching() {
       source.fetching_ = false;
-      source.wake();
+      source.fetched_.ring_all();
     }
   };
   Clock& clock = client_->clock();
@@ -76,9 +64,7 @@ async<Result<std::string>> TokenSource::token(milliseconds budget) {
     if (!token_.empty() && now < expires_) co_return token_;
     if (failure_ && now < failed_until_) co_return *failure_;
     if (!fetching_) break;
-    const std::unique_ptr<Alarm> alarm = clock.make_alarm();
-    const Waiting waiting(waiting_, alarm.get());
-    const bool rung = co_await alarm->wait(budget);
+    const bool rung = co_await fetched_.wait(clock, budget);
     if (!rung) co_return Error(ErrorKind::timeout, "no token from " + options_.uri + " in time");
   }
   const Fetching fetching(*this);

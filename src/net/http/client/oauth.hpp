@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "net/http/client/client.hpp"
+#include "rt/wait_list.hpp"
 
 namespace drom::http {
 
@@ -38,7 +39,6 @@ class TokenSource {
  private:
   async<Result<std::string>> fetch(milliseconds budget);
   Result<std::string> read(const Response& response);
-  void wake();
 
   std::shared_ptr<HttpClient> client_;
   OAuthOptions options_;
@@ -47,7 +47,7 @@ class TokenSource {
   SteadyTime replaced_{};  // when a refused token was replaced for the last time
   bool ever_replaced_ = false;
   bool fetching_ = false;
-  std::vector<Alarm*> waiting_;
+  WaitList fetched_;
   std::optional<Error> failure_;
   SteadyTime failed_until_{};
 };
