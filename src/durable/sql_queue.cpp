@@ -195,10 +195,7 @@ async<> QueueReader::close() {
   stuck_.reset();
   closing_->ring();
   co_await owner_.close();
-  const bool ended = co_await report_.wait(kQueueCloseLimit);
-  if (ended) co_return;
-  report_.cancel();
-  co_await report_.wait(kQueueCloseLimit);
+  co_await report_.stop(kQueueCloseLimit, kQueueCloseLimit);
 }
 
 int64_t QueueReader::bucket_mask() const {

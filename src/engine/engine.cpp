@@ -181,11 +181,7 @@ async<> Engine::Impl::stop() {
   const bool drained = co_await routes.drain();
   abandoned = !drained;
   const milliseconds grace = abandoned ? kAbandonGrace : milliseconds(1'000);
-  const bool ended = co_await tasks.wait(grace);
-  if (!ended) {
-    tasks.cancel();
-    co_await tasks.wait(grace);
-  }
+  co_await tasks.stop(grace, grace);
   background.tasks.cancel();
   co_await background.tasks.wait(grace);
   routes.detach_inline();

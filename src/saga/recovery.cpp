@@ -8,7 +8,6 @@ namespace {
 
 using durable::integer;
 
-constexpr milliseconds kRetry{500};
 constexpr milliseconds kTurnPoll{100};
 constexpr milliseconds kCloseLimit{2000};
 constexpr int64_t kPurgeChunk = 500;
@@ -84,7 +83,12 @@ Recovery::Recovery(Node& node)
           {{"mine", node.store.syntax().in_ids("bucket", "$3")},
            {"alive", durable::is_alive(node.store.syntax(), "$5", "s.runner")}})),
       closing_(node.shard.clock.make_alarm()),
-      loop_(node.shard.io, node.shard.clock, node.shard.log) {}
+      loop_(node.shard.clock, node.shard.log,
+            {.round = [this] { return round(); },
+             .category = node.options.service,
+             .failure = "open sagas wait: ",
+             .wait = [&node](milliseconds limit) { return node.owner.wait(limit); }}),
+      tasks_(node.shard.io, node.shard.clock, node.shard.log) {}
 
 async<Result<void>> Recovery::open() {
   node_.ownership.resolve();
@@ -135,22 +139,18 @@ async<Result<void>> Recovery::check_open_sagas() {
 
 async<Result<void>> Recovery::start() {
   node_.started = node_.shard.clock.steady();
-  if (!loop_.empty()) co_return Result<void>();
-  loop_.spawn("saga", loop());
-  loop_.spawn("saga", report_stranded_services(node_, *closing_));
+  if (!tasks_.empty()) co_return Result<void>();
+  tasks_.spawn("saga", loop_.run());
+  tasks_.spawn("saga", report_stranded_services(node_, *closing_));
   co_return Result<void>();
 }
 
 async<> Recovery::close() {
-  closed_ = true;
+  loop_.stop();
   closing_->ring();
   node_.owner.wake();
-  if (node_.interrupted || !node_.held.empty()) loop_.spawn("saga", mark_stopped());
-  const bool ended = co_await loop_.wait(kCloseLimit);
-  if (!ended) {
-    loop_.cancel();
-    co_await loop_.wait(kCloseLimit);
-  }
+  if (node_.interrupted || !node_.held.empty()) tasks_.spawn("saga", mark_stopped());
+  co_await tasks_.stop(kCloseLimit, kCloseLimit);
   if (share_) co_await share_->close();
   co_await node_.owner.close();
 }
@@ -164,25 +164,21 @@ async<> Recovery::mark_stopped() {
 }
 
 std::string Recovery::trouble() const {
-  if (!trouble_.empty()) return trouble_;
+  if (!loop_.last_error().empty()) return loop_.last_error();
   return share_ && node_.owner.trouble().empty() ? share_->trouble() : node_.owner.trouble();
 }
 
-async<> Recovery::loop() {
-  Clock& clock = node_.shard.clock;
-  while (!closed_ && !node_.engine.stopping()) {
-    if (node_.next_look <= clock.steady()) node_.next_look = SteadyTime::max();
-    Result<void> done = co_await look();
-    if (done && chores_at_ <= clock.steady()) done = co_await chores();
-    if (done && purging_) done = co_await purge();
-    if (!done && trouble_.empty())
-      node_.shard.log.warn(node_.options.service, "open sagas wait: " + done.error().message());
-    trouble_ = done ? "" : done.error().message();
-    milliseconds pause = done ? milliseconds::max() : kRetry;
-    if (done && node_.next_look != SteadyTime::max())
-      pause = std::chrono::ceil<milliseconds>(node_.next_look - clock.steady());
-    if (!closed_) co_await node_.owner.wait(std::max(pause, milliseconds(1)));
-  }
+async<Result<milliseconds>> Recovery::round() {
+  if (node_.engine.stopping()) co_return milliseconds::max();
+  const Clock& clock = node_.shard.clock;
+  if (node_.next_look <= clock.steady()) node_.next_look = SteadyTime::max();
+  Result<void> done = co_await look();
+  if (done && chores_at_ <= clock.steady()) done = co_await chores();
+  if (done && purging_) done = co_await purge();
+  if (!done) co_return done.error();
+  if (node_.next_look == SteadyTime::max()) co_return milliseconds::max();
+  const auto pause = std::chrono::ceil<milliseconds>(node_.next_look - clock.steady());
+  co_return std::max(pause, milliseconds(1));
 }
 
 // Enough rows to find work behind those that are passed over.

@@ -5,6 +5,7 @@
 #include <set>
 
 #include "observe/samples.hpp"
+#include "rt/periodic_task.hpp"
 #include "saga/node.hpp"
 
 namespace drom::saga {
@@ -28,7 +29,7 @@ class Recovery {
   using Version = std::pair<std::string, int64_t>;  // of the saga with this id
 
   async<Result<void>> check_open_sagas();
-  async<> loop();
+  async<Result<milliseconds>> round();
   async<> mark_stopped();
   sql::Command select_due() const;
   async<Result<void>> look();
@@ -45,14 +46,15 @@ class Recovery {
   // belong to another program.
   std::optional<durable::BucketOwner> share_;
   std::unique_ptr<Alarm> closing_;
-  TaskGroup loop_;
+  PeriodicTask loop_;
+  TaskGroup tasks_;
   std::set<Version> running_;
   std::set<Version> unfit_;  // for this process; passed over, so that they block no others
   std::map<Version, SteadyTime> suspects_;  // wait for their turn, which is not before this time
   std::vector<List> census_;                // name, status, count, age, lag
   SteadyTime chores_at_{};
-  std::string trouble_, last_warning_;
-  bool failing_ = false, purging_ = false, closed_ = false;
+  std::string last_warning_;
+  bool failing_ = false, purging_ = false;
 };
 
 }  // namespace drom::saga

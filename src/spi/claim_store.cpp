@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "rt/task_group.hpp"
+#include "spi/engine_task.hpp"
 
 namespace drom {
 namespace {
@@ -14,43 +14,11 @@ constexpr milliseconds kPurgeInterval = std::chrono::minutes(10);
 constexpr milliseconds kRetentionMax = std::chrono::days(36'500);
 constexpr milliseconds kStopLimit{2000};
 
-class Janitor {
- public:
-  Janitor(std::string name, std::shared_ptr<ClaimStore> store, const Shard& shard)
-      : name_(std::move(name)),
-        store_(std::move(store)),
-        shard_(shard),
-        stop_(shard.clock.make_alarm()),
-        tasks_(shard.io, shard.clock, shard.log) {}
-
-  async<Result<void>> start() {
-    Result<void> opened = co_await store_->open();
-    if (opened) tasks_.spawn(name_, run());
-    co_return opened;
-  }
-  async<> stop() {
-    stop_->ring();
-    co_await tasks_.wait(kStopLimit);
-    tasks_.cancel();
-    co_await tasks_.wait(kStopLimit);
-  }
-
- private:
-  async<> run() {
-    for (bool stopped = false; !stopped;) {
-      const Result<void> purged = co_await store_->purge(ticket_bound(shard_.clock.wall()));
-      if (!purged)
-        shard_.log.warn(name_, "cannot remove expired claims: " + purged.error().message());
-      stopped = co_await stop_->wait(std::min(store_->retention, kPurgeInterval));
-    }
-  }
-
-  std::string name_;
-  std::shared_ptr<ClaimStore> store_;
-  Shard shard_;
-  std::unique_ptr<Alarm> stop_;
-  TaskGroup tasks_;
-};
+async<Result<milliseconds>> purge_claims(std::string name, ClaimStore& store, Shard shard) {
+  const Result<void> purged = co_await store.purge(ticket_bound(shard.clock.wall()));
+  if (!purged) shard.log.warn(name, "cannot remove expired claims: " + purged.error().message());
+  co_return std::min(store.retention, kPurgeInterval);
+}
 
 }  // namespace
 
@@ -86,9 +54,12 @@ OptionSpec claim_retention_option() {
 void bind_claim_store(const std::string& name, std::shared_ptr<ClaimStore> store,
                       const Config& config, BuildContext& context) {
   store->retention = config.duration("retention");
-  const auto janitor = std::make_shared<Janitor>(name, store, context.shard());
-  context.on_start("claim store " + name, [janitor] { return janitor->start(); });
-  context.on_stop("claim store " + name, [janitor] { return janitor->stop(); });
+  const std::string title = "claim store " + name;
+  context.on_start(title, [store] { return store->open(); });
+  const auto purge = [name, store, shard = context.shard()] {
+    return purge_claims(name, *store, shard);
+  };
+  run_with_engine(title, {.round = purge}, kStopLimit, context);
   context.registry().bind<ClaimStore>(name, std::move(store));
 }
 

@@ -265,7 +265,7 @@ class GoldenSql : public ::testing::TestWithParam<Dialect> {
     run(repository->add("c", "k", exchange));
     run(repository->contains("c", "k"));
     run(repository->remove("c", "k", exchange));
-    InboxJanitor cleanup(db, harness.clock(), harness.log(), table, milliseconds(5));
+    InboxJanitor cleanup{db, table, milliseconds(5)};
     run(cleanup.purge());
     db.end_case("inbox");
   }

@@ -1,6 +1,7 @@
 #include "connectors/cron/cron_consumer.hpp"
 
 #include "connectors/cron/run_record.hpp"
+#include "rt/periodic_task.hpp"
 #include "rt/task_group.hpp"
 #include "spi/endpoint_support.hpp"
 
@@ -21,7 +22,7 @@ class CronConsumer final : public Consumer {
       : t_(std::move(trigger)),
         s_(shard),
         alarm_(s_.clock.make_alarm()),
-        renewal_(s_.clock.make_alarm()),
+        renewal_(s_.clock, s_.log, {.round = [this] { return renew_lease(); }}),
         tasks_(s_.io, s_.clock, s_.log) {
     if (t_.database) record_.emplace(*t_.database, t_.uri, s_.rng.uuid());
   }
@@ -58,7 +59,7 @@ class CronConsumer final : public Consumer {
       if (!claimed) co_return std::move(claimed.error());
       if (!*claimed) co_return Batch();
       running_ = time;
-      tasks_.spawn(t_.uri, keep_lease(*time));
+      tasks_.spawn(t_.uri, renewal_.run(t_.lease / 3));
     }
     co_return batch_of_one(begin(*time));
   }
@@ -170,27 +171,23 @@ class CronConsumer final : public Consumer {
     co_return Result<void>();
   }
 
-  async<> keep_lease(WallTime time) {
-    while (running_) {
-      co_await renewal_->wait(t_.lease / 3);
-      if (!running_) break;
-      Result<bool> kept = co_await record_->renew(time, t_.lease);
-      if (!kept) s_.log.warn(t_.uri, "cannot renew the lease: " + kept.error().message());
-    }
+  async<Result<milliseconds>> renew_lease() {
+    Result<bool> kept = true;
+    if (running_) kept = co_await record_->renew(*running_, t_.lease);
+    if (!kept) s_.log.warn(t_.uri, "cannot renew the lease: " + kept.error().message());
+    co_return t_.lease / 3;
   }
 
   async<> stop_renewing() {
     running_.reset();
-    while (!tasks_.empty()) {
-      renewal_->ring();
-      const bool ended = co_await tasks_.wait(t_.lease / 3);
-      if (!ended) tasks_.cancel();
-    }
+    renewal_.stop();
+    co_await tasks_.stop(t_.lease / 3, milliseconds::max());
   }
 
   Trigger t_;
   Shard s_;
-  std::unique_ptr<Alarm> alarm_, renewal_;
+  std::unique_ptr<Alarm> alarm_;
+  PeriodicTask renewal_;
   std::optional<RunRecord> record_;
   TaskGroup tasks_;
   RunRecord::Latest latest_;

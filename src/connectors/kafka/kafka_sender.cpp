@@ -441,9 +441,7 @@ async<> Sender::close(milliseconds limit) {
     co_await lane.call(purge);
   }
   client_->interrupt();
-  co_await tasks_.wait(kEndWait);
-  if (!tasks_.empty()) tasks_.cancel();
-  while (!tasks_.empty()) co_await tasks_.wait(kEndWait);
+  co_await tasks_.stop(kEndWait, milliseconds::max());
   if (alone_) {
     const auto left = std::chrono::ceil<milliseconds>(deadline - s_.clock.steady());
     co_await alone_->close(std::max(milliseconds(0), left));

@@ -10,7 +10,6 @@
 namespace drom::kafka {
 namespace {
 
-constexpr milliseconds kUnwind{10'000};
 constexpr milliseconds kJoinLimit{8'000};  // how long close() waits for a join
 constexpr milliseconds kLook{1000};
 constexpr int kRefusalsMax = 20;  // consecutive refused commits before an error is reported
@@ -396,11 +395,9 @@ async<> Subscription::close(milliseconds limit) {
   closing_ = true;
   client_->interrupt();
   const bool ended = co_await tasks_.wait(limit);
-  if (!ended) {
+  if (!ended)
     s_.log.warn(options_.uri, "could not leave the group in time; it will notice by itself");
-    tasks_.cancel();
-    while (!tasks_.empty()) co_await tasks_.wait(kUnwind);
-  }
+  co_await tasks_.stop(milliseconds(0), milliseconds::max());
   for (Partition p = 0; p < known_.size(); ++p) leave(p);
   for (Known& known : known_) known.paused = false;
   revoking_.reset();

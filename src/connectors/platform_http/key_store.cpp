@@ -121,8 +121,7 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   context.on_start(title, [store] { return store->open(); });
   context.on_stop(title, [store] { return store->close(); });
   if (retention.count() > 0)
-    run_with_engine(InboxJanitor(**database, context.clock(), context.log(), options.table,
-                                 retention, "scope, request_key"),
+    run_with_engine(InboxJanitor{**database, options.table, retention, "scope, request_key"},
                     "retention of " + title, context);
   return {};
 }
@@ -133,7 +132,7 @@ KeyStore::KeyStore(sql::Database& database, KeyOptions options, const Shard& sha
     : database_(database),
       options_(std::move(options)),
       log_(shard.log),
-      alarm_(shard.clock.make_alarm()),
+      renewal_(shard.clock, shard.log, {.round = [this] { return renew_leases(); }}),
       tasks_(shard.io, shard.clock, shard.log) {}
 
 std::string KeyStore::statement(const char* text) const {
@@ -163,17 +162,13 @@ async<Result<void>> KeyStore::open() {
   }
   if (!there && there.error().refused()) there.error().hint = "the table is made by: " + ddl;
   if (!there) co_return std::move(there.error());
-  open_ = true;
-  tasks_.spawn(options_.table, renew_leases());
+  tasks_.spawn(options_.table, renewal_.run());
   co_return Result<void>();
 }
 
 async<> KeyStore::close() {
-  if (tasks_.empty()) co_return;
-  open_ = false;
-  alarm_->ring();
-  const bool ended = co_await tasks_.wait(kCloseLimit);
-  if (!ended) tasks_.cancel();
+  renewal_.stop();
+  co_await tasks_.stop(kCloseLimit, kCloseLimit);
 }
 
 // Reads first, because a write would wait for the transaction of the running request.
@@ -191,7 +186,7 @@ async<Result<KeyState>> KeyStore::claim(std::shared_ptr<const KeyClaim> request)
     const Result<sql::Rows> written = co_await execute(write, std::move(params));
     if (!written) co_return written.error();
     if (written->affected == 0) continue;
-    if (claims_.empty()) alarm_->ring();
+    if (claims_.empty()) renewal_.wake();
     claims_.emplace_back(request);
     co_return KeyState{KeyState::claimed};
   }
@@ -214,12 +209,9 @@ async<> KeyStore::release(const KeyClaim& claim) {
   if (!rows) log_.debug("http", "an idempotency key stays claimed: " + rows.error().message());
 }
 
-async<> KeyStore::renew_leases() {
-  const milliseconds period = std::min(options_.lease / 3, milliseconds(5000));
-  while (open_) {
-    const milliseconds pause = claims_.empty() ? milliseconds::max() : period;
-    const bool rung = co_await alarm_->wait(pause);
-    if (rung) continue;
+async<Result<milliseconds>> KeyStore::renew_leases() {
+  // The first claim wakes this task, and its lease is fresh.
+  if (renewing_) {
     std::erase_if(claims_, [](const auto& claim) { return claim.expired(); });
     const std::vector<std::weak_ptr<const KeyClaim>> claims = claims_;
     for (const auto& weak : claims) {
@@ -230,6 +222,8 @@ async<> KeyStore::renew_leases() {
       if (!rows) break;  // store() reports a claim that is lost as a result
     }
   }
+  renewing_ = !claims_.empty();
+  co_return renewing_ ? std::min(options_.lease / 3, milliseconds(5000)) : milliseconds::max();
 }
 
 BeanInfo key_store_bean() { return {"drom.idempotencyKeys", bean_spec, make_bean, {}}; }

@@ -6,6 +6,7 @@
 #include "connectors/platform_http/exchange_mapping.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/sql/database.hpp"
+#include "rt/periodic_task.hpp"
 #include "rt/task_group.hpp"
 
 namespace drom::http {
@@ -51,14 +52,14 @@ class KeyStore {
  private:
   std::string statement(const char* text) const;
   async<Result<sql::Rows>> execute(const char* text, List params);
-  async<> renew_leases();
+  async<Result<milliseconds>> renew_leases();
 
   sql::Database& database_;
   KeyOptions options_;
   Log& log_;
   std::vector<std::weak_ptr<const KeyClaim>> claims_;
-  std::unique_ptr<Alarm> alarm_;
-  bool open_ = false;
+  PeriodicTask renewal_;
+  bool renewing_ = false;
   TaskGroup tasks_;
 };
 

@@ -26,7 +26,7 @@ class ClaimWork {
   explicit ClaimWork(RelayState<Machine>& state)
       : r_(state),
         feed_(r_, r_.options),
-        revival_(r_.clock.make_alarm()),
+        revival_(r_.clock, r_.log, {.round = [this] { return revive(); }}),
         lease_over_(r_.clock.make_alarm()) {}
 
   async<Result<void>> open() {
@@ -58,13 +58,13 @@ class ClaimWork {
 
   void start() {
     due_ = false;
-    if (r_.options.retry_dead.count() > 0) r_.spawn(revive());
+    if (r_.options.retry_dead.count() > 0) r_.spawn(revival_.run(r_.options.retry_dead));
     if (!unread_.empty()) r_.spawn(report_stranded());
     count_at_ = SteadyTime::min();
   }
   void stop() {
     if (!r_.closing) return;
-    revival_->ring();
+    revival_.stop();
     lease_over_->ring();
   }
   void close() { store_->close(); }
@@ -93,7 +93,7 @@ class ClaimWork {
   bool leased() const { return r_.machine().lease_valid(r_.clock.steady()); }
 
   // A relay without buckets leaves the counting to the others.
-  async<milliseconds> sample() {
+  async<Result<milliseconds>> sample() {
     if (r_.machine().held_buckets() == 0) {
       keep(Backlog());
       r_.monitor.stats.dead_rows = r_.monitor.stats.parked_rows = 0;
@@ -211,23 +211,21 @@ class ClaimWork {
   }
 
   // Retries dead rows. Of several relays only the one with the first bucket does it.
-  async<> revive() {
-    while (true) {
-      co_await revival_->wait(r_.options.retry_dead);
-      if (r_.closing) co_return;
-      if (!r_.machine().serves_first()) continue;
-      const Selection all;
-      Result<Changed> done = co_await change(r_.database, r_.clock, shape_, Action::revive, all);
-      if (!done)
-        r_.log.warn(r_.options.uri, "dead events could not be retried: " + done.error().message());
-      else if (done->rows > 0)
-        r_.log.info(r_.options.uri, "trying " + std::to_string(done->rows) + " dead events again");
-      if (!done || warned_of_replay_) continue;
-      const Result<std::string> old =
-          co_await replay_warning(r_.database, std::move(done->ages), std::nullopt);
-      warned_of_replay_ = old && !old->empty();
-      if (warned_of_replay_) r_.log.warn(r_.options.uri, "retryDead tries events again; " + *old);
-    }
+  async<Result<milliseconds>> revive() {
+    const milliseconds pause = r_.options.retry_dead;
+    if (!r_.machine().serves_first()) co_return pause;
+    const Selection all;
+    Result<Changed> done = co_await change(r_.database, r_.clock, shape_, Action::revive, all);
+    if (!done)
+      r_.log.warn(r_.options.uri, "dead events could not be retried: " + done.error().message());
+    else if (done->rows > 0)
+      r_.log.info(r_.options.uri, "trying " + std::to_string(done->rows) + " dead events again");
+    if (!done || warned_of_replay_) co_return pause;
+    const Result<std::string> old =
+        co_await replay_warning(r_.database, std::move(done->ages), std::nullopt);
+    warned_of_replay_ = old && !old->empty();
+    if (warned_of_replay_) r_.log.warn(r_.options.uri, "retryDead tries events again; " + *old);
+    co_return pause;
   }
 
   RelayState<Machine>& r_;
@@ -235,7 +233,7 @@ class ClaimWork {
   SubscriberFeed feed_;
   std::string owner_;
   std::unique_ptr<RelayStore> store_;
-  std::unique_ptr<Alarm> revival_;
+  PeriodicTask revival_;
   std::unique_ptr<Alarm> lease_over_;
   std::vector<std::string> unread_;
   bool opened_before_ = false;

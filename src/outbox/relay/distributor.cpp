@@ -45,11 +45,7 @@ async<> Distributor::leave() {
   closing_ = true;
   again_->ring();
   source_->stop();
-  const bool ended = co_await tasks_.wait(kCloseLimit);
-  if (!ended) {
-    tasks_.cancel();
-    while (!tasks_.empty()) co_await tasks_.wait(kCloseLimit);
-  }
+  co_await tasks_.stop(kCloseLimit, milliseconds::max());
   co_await source_->close();
   closing_ = false;
 }

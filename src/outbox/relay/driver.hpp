@@ -21,6 +21,7 @@
 #include "rt/failpoint.hpp"
 #include "rt/hold.hpp"
 #include "rt/machine_driver.hpp"
+#include "rt/periodic_task.hpp"
 #include "rt/task_group.hpp"
 
 namespace drom::outbox {
@@ -62,8 +63,8 @@ class RelayDriver final : public Consumer, public HoldAware {
            {services.io, services.clock, services.log}},
         work_(r_),
         rows_(r_.clock.make_alarm()),
-        sample_(r_.clock.make_alarm()),
-        watch_(r_.clock.make_alarm()) {
+        sample_(r_.clock, r_.log, {.round = [this] { return work_.sample(); }}),
+        watch_(r_.clock, r_.log, {.round = [this] { return watch(); }}) {
     if (Work::kReadsLog) held_.emplace(services, options, *rows_);
   }
 
@@ -165,18 +166,15 @@ class RelayDriver final : public Consumer, public HoldAware {
     stop();
     r_.step(relay::Abandon());
     if (r_.crashes.has_running()) r_.spawn(r_.crashes.end_all());
-    sample_->ring();
-    watch_->ring();
+    sample_.stop();
+    watch_.stop();
     r_.monitor.locks.stop();
     if (r_.board) r_.board->remove(this);
     r_.database.signal(wake_channel(r_.options.table));  // ends listen()
     const bool ended = co_await r_.tasks.wait(kCloseLimit);
-    if (!ended) {
+    if (!ended)
       r_.log.warn(r_.options.uri, "could not give back the lease in time; it expires by itself");
-      r_.tasks.cancel();
-      // A statement on a worker thread cannot be cancelled, and its caller still uses this object.
-      while (!r_.tasks.empty()) co_await r_.tasks.wait(kCloseLimit);
-    }
+    co_await r_.tasks.stop(milliseconds(0), milliseconds::max());
     if (held_) co_await held_->close();
     r_.driver.reset();
     work_.close();
@@ -198,12 +196,12 @@ class RelayDriver final : public Consumer, public HoldAware {
     work_.start();
     r_.spawn(r_.driver->run(work_));
     r_.spawn(listen());
-    r_.spawn(watch());
+    r_.spawn(watch_.run());
     r_.spawn(r_.monitor.locks.run());
     if (held_) r_.spawn(held_->take());
     if (!r_.board) return;
     r_.board->add(this, relay_samples(r_.options.uri, [this] { return stats(); }));
-    r_.spawn(sample());
+    r_.spawn(sample_.run());
   }
 
   async<> listen() {
@@ -216,18 +214,9 @@ class RelayDriver final : public Consumer, public HoldAware {
   }
 
   // Has its own task because the others can hang in the database.
-  async<> watch() {
-    while (!r_.closing) {
-      r_.monitor.watch(r_.machine().in_flight());
-      co_await watch_->wait(kWatchEvery);
-    }
-  }
-
-  async<> sample() {
-    while (!r_.closing) {
-      const milliseconds delay = co_await work_.sample();
-      if (!r_.closing) co_await sample_->wait(delay);
-    }
+  async<Result<milliseconds>> watch() {
+    r_.monitor.watch(r_.machine().in_flight());
+    co_return kWatchEvery;
   }
 
   OutboxStats stats() const {
@@ -301,8 +290,8 @@ class RelayDriver final : public Consumer, public HoldAware {
   RelayState<typename Work::Machine> r_;
   Work work_;
   std::unique_ptr<Alarm> rows_;  // rung when poll() can find rows
-  std::unique_ptr<Alarm> sample_;
-  std::unique_ptr<Alarm> watch_;
+  PeriodicTask sample_;
+  PeriodicTask watch_;
   std::optional<HeldRows> held_;  // only when Work reads a log
 };
 

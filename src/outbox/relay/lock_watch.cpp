@@ -65,7 +65,7 @@ LockWatch::LockWatch(sql::Database& database, Clock& clock, Log& log, std::strin
       log_(log),
       uri_(std::move(uri)),
       table_(std::move(table)),
-      look_(clock.make_alarm()) {}
+      task_(clock, log, {.round = [this] { return look(); }}) {}
 
 void LockWatch::begins() { since_ = clock_.steady(); }
 
@@ -76,22 +76,18 @@ void LockWatch::ends(bool ok) {
 }
 
 async<> LockWatch::run() {
-  stopped_ = database_.dialect() == Dialect::sqlite;
-  while (!stopped_) {
-    co_await look_->wait(kLookEvery);
-    const std::optional<SteadyTime> since = since_;
-    if (stopped_ || !since || !holder_.empty() || clock_.steady() - *since < kLockWaitMax) continue;
-    std::string holder = co_await lock_holder(database_, table_);
-    if (holder.empty() || since_ != since) continue;
-    holder_ = std::move(holder);
-    logged_ = true;
-    log_.warn(uri_, "nothing is sent, table " + table_ + " is locked: " + holder_);
-  }
+  return task_.run(database_.dialect() == Dialect::sqlite ? milliseconds::max() : kLookEvery);
 }
 
-void LockWatch::stop() {
-  stopped_ = true;
-  look_->ring();
+async<Result<milliseconds>> LockWatch::look() {
+  const std::optional<SteadyTime> since = since_;
+  if (!since || !holder_.empty() || clock_.steady() - *since < kLockWaitMax) co_return kLookEvery;
+  std::string holder = co_await lock_holder(database_, table_);
+  if (holder.empty() || since_ != since) co_return kLookEvery;
+  holder_ = std::move(holder);
+  logged_ = true;
+  log_.warn(uri_, "nothing is sent, table " + table_ + " is locked: " + holder_);
+  co_return kLookEvery;
 }
 
 }  // namespace drom::outbox

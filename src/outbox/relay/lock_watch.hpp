@@ -2,13 +2,13 @@
 // Database servers only: SQLite times out by itself. Event loop thread.
 #pragma once
 
-#include <memory>
 #include <optional>
 #include <string>
 
 #include "drom/rt/clock.hpp"
 #include "drom/rt/log.hpp"
 #include "drom/sql/database.hpp"
+#include "rt/periodic_task.hpp"
 
 namespace drom::outbox {
 
@@ -24,20 +24,21 @@ class LockWatch {
   void ends(bool ok);
   // Background task; runs until stop().
   async<> run();
-  void stop();
+  void stop() { task_.stop(); }
   const std::string& holder() const { return holder_; }  // set while blocked
 
  private:
+  async<Result<milliseconds>> look();
+
   sql::Database& database_;
   Clock& clock_;
   Log& log_;
   std::string uri_;
   std::string table_;
-  std::unique_ptr<Alarm> look_;
+  PeriodicTask task_;
   std::optional<SteadyTime> since_;  // start of the running statement
   std::string holder_;
   bool logged_ = false;  // a lock was logged, its release not yet
-  bool stopped_ = false;
 };
 
 }  // namespace drom::outbox

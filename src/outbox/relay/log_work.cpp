@@ -134,7 +134,7 @@ class LogWork {
   }
 
   // A relay on standby leaves the counting to the leader.
-  async<milliseconds> sample() {
+  async<Result<milliseconds>> sample() {
     if (r_.machine().leads(r_.clock.steady())) {
       Result<std::optional<LogStatus>> found =
           co_await log_status(r_.database, r_.options.table, kLagRows);

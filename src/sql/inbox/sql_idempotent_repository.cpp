@@ -248,8 +248,8 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
                      return publish_retention(*source, {table, retention}, creates, log);
                    });
   if (retention.count() > 0)
-    run_with_engine(InboxJanitor(**database, context.clock(), context.log(), table, retention),
-                    "retention of inbox " + name, context);
+    run_with_engine(InboxJanitor{**database, table, retention}, "retention of inbox " + name,
+                    context);
   return {};
 }
 

@@ -134,7 +134,7 @@ TEST_P(SqlInbox, OldKeysAreDeletedAChunkAtATime) {
           : "INSERT INTO drom_inbox SELECT 'c', 'old' || i, timestamptz '2020-01-01' "
             "FROM generate_series(1, 1500) AS i");
   EXPECT_TRUE(add("c", "new"));
-  InboxJanitor janitor(*database, *clock, harness.captured, "drom_inbox", std::chrono::hours(24));
+  InboxJanitor janitor{*database, "drom_inbox", std::chrono::hours(24)};
   EXPECT_TRUE(*harness.run(janitor.purge())) << "there is more";
   EXPECT_EQ(number("SELECT count(*) FROM drom_inbox"), 501);
   EXPECT_FALSE(*harness.run(janitor.purge()));

@@ -32,6 +32,9 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
         holders_(Holders::of(context)),
         board_(SampleBoard::of(context)),
         alarm_(scope_.clock.make_alarm()),
+        timer_(repository_task({.round = [this] { return round(); },
+                                .wait = [this](milliseconds pause) { return until_due(pause); }},
+                               scope_)),
         tasks_(context.io(), scope_.clock, scope_.log),
         intake_(o_, store_, scope_, std::bind_front(&DurableAggregate::committed, this)) {
     holders_.steps.push_back(this);
@@ -48,7 +51,8 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
                       .read = std::bind_front(&DurableAggregate::read, this),
                       .health_name = "groups:" + repository.name,
                       .why_not_ready = [this] {
-                        return trouble_.empty() ? courier_->trouble : trouble_;
+                        const std::string& own = timer_.last_error();
+                        return own.empty() ? courier_->trouble() : own;
                       }});
     const std::string title = "aggregation repository " + repository.name;
     context.on_start(title, [self = self_] { return open(*self); });
@@ -103,7 +107,7 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
     started_ = true;
     intake_.start();
     tasks_.spawn(facts_.route, courier_->run());
-    tasks_.spawn(facts_.route, run_timer());
+    tasks_.spawn(facts_.route, timer_.run());
   }
   bool flush(const HoldSource* source) override {
     if (source || !started_ || !(o_.forces_on_stop || o_.waits_on_stop)) return false;
@@ -117,11 +121,12 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
     if (source || !started_) return false;
     if (!o_.forces_on_stop && !o_.waits_on_stop) courier_->stop_at(now() + kStopGrace);
     const bool waits = o_.waits_on_stop && o_.timed() && counts_.open > 0;
-    return courier_->busy() || (trouble_.empty() && (flushes_ > 0 || waits));
+    return courier_->busy() || (timer_.last_error().empty() && (flushes_ > 0 || waits));
   }
   bool return_stale() override { return false; }
   void close() override {
     closed_ = true;
+    timer_.stop();
     alarm_->ring();
     courier_->close();
   }
@@ -136,9 +141,7 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
   }
   static async<> shut(DurableAggregate* self) {
     if (!self) co_return;
-    const bool ended = co_await self->tasks_.wait(kStopGrace);
-    if (!ended) self->tasks_.cancel();
-    co_await self->tasks_.wait(kStopGrace);
+    co_await self->tasks_.stop(kStopGrace, kStopGrace);
     co_await self->courier_->workers.wait(kStopGrace);
     co_await self->store_.close();
   }
@@ -207,19 +210,22 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
     alarm_->ring();
   }
 
-  async<> run_timer() {
-    while (!closed_) {
-      if (now() >= alarm_at_ || now() >= looked_at_ + kLookEvery || flushes_ > 0) {
-        alarm_at_ = SteadyTime::max();
-        looked_at_ = now();
-        const Result<milliseconds> next = co_await look();
-        note_trouble(trouble_, next ? nullptr : &next.error(), scope_);
-        holders_.changed.ring_all();
-        alarm_at_ = std::min(alarm_at_, now() + (next ? std::min(*next, kClosedFor) : kRetry));
-      }
+  async<Result<milliseconds>> round() {
+    alarm_at_ = SteadyTime::max();
+    looked_at_ = now();
+    Result<milliseconds> next = co_await look();
+    holders_.changed.ring_all();
+    co_return next;
+  }
+
+  // A ring can also mean that the alarm has moved.
+  async<bool> until_due(milliseconds pause) {
+    alarm_at_ = std::min(alarm_at_, now() + std::min(pause, kClosedFor));
+    do {
       const auto left = std::chrono::ceil<milliseconds>(alarm_at_ - now());
       if (left.count() > 0) co_await alarm_->wait(left);
-    }
+    } while (!closed_ && now() < alarm_at_ && now() < looked_at_ + kLookEvery && flushes_ == 0);
+    co_return true;
   }
 
   // A key that a long transaction has locked must not keep the others from their timeouts.
@@ -283,12 +289,12 @@ class DurableAggregate final : public AsyncProcessor, public Holder {
   Holders& holders_;
   SampleBoard& board_;
   std::unique_ptr<Alarm> alarm_;
+  PeriodicTask timer_;
   TaskGroup tasks_;
   Intake intake_;
   std::unique_ptr<Courier> courier_;
   std::shared_ptr<DurableAggregate*> self_ = std::make_shared<DurableAggregate*>(this);
   durable::GroupCounts counts_;
-  std::string trouble_;
   SteadyTime alarm_at_{}, looked_at_{}, count_at_{};
   uint64_t discarded_ = 0;
   int64_t batch_count_ = 0;

@@ -17,11 +17,11 @@ constexpr size_t kTakeMax = 256;
 
 }  // namespace
 
-void note_trouble(std::string& slot, const Error* error, const Scope& scope) {
-  if (error && slot.empty()) scope.log.warn(scope.route, "stored groups wait: " + error->message());
-  if (!error && !slot.empty())
-    scope.log.info(scope.route, "the aggregation repository works again");
-  slot = error ? error->message() : "";
+PeriodicTask repository_task(PeriodicTask::Options options, const Scope& scope) {
+  options.category = scope.route;
+  options.failure = "stored groups wait: ";
+  options.recovery = "the aggregation repository works again";
+  return {scope.clock, scope.log, std::move(options)};
 }
 
 Courier::Courier(const Options& options, const durable::AggregationRepository& repository,
@@ -37,7 +37,11 @@ Courier::Courier(const Options& options, const durable::AggregationRepository& r
       route_(Holders::current_route(context)),
       woken_(std::move(woken)),
       dispatcher_(store_, recovery_, context.shared<SuspectTurn>(std::make_shared<SuspectTurn>),
-                  context.shard(), !options.parallel) {
+                  context.shard(), !options.parallel),
+      task_(repository_task({.round = [this] { return round(); },
+                             .wait = [this](milliseconds limit) { return wait(limit); },
+                             .final_round = true},
+                            scope)) {
   context.begin_unit(BuildContext::Unit::none);
   children_ = context.build_pipeline(spec.steps);
   if (!recovery_.dead_letter_uri.empty())
@@ -50,7 +54,7 @@ void Courier::expect() {
   store_.wake();
 }
 
-bool Courier::busy() const { return working_ > 0 || (trouble.empty() && looked_ != expected_); }
+bool Courier::busy() const { return working_ > 0 || (trouble().empty() && looked_ != expected_); }
 
 void Courier::close() {
   closed_ = true;
@@ -58,23 +62,23 @@ void Courier::close() {
     scope_.log.warn(scope_.route,
                     "abandoned running groups at the shutdown timeout; they come again");
   workers.cancel();
+  task_.stop();
   store_.wake();
 }
 
-async<> Courier::run() {
-  while (true) {
-    const bool last = closed_;
-    const Result<milliseconds> pause = co_await round();
-    note_trouble(trouble, pause ? nullptr : &pause.error(), scope_);
-    holders_.changed.ring_all();
-    if (last) break;
-    const milliseconds limit = pause ? std::max(*pause, milliseconds(1)) : kRetry;
-    if (!closed_) co_await store_.wait(limit);
-    woken_();
-  }
+async<Result<milliseconds>> Courier::round() {
+  Result<milliseconds> pause = co_await take();
+  holders_.changed.ring_all();
+  co_return pause;
 }
 
-async<Result<milliseconds>> Courier::round() {
+async<bool> Courier::wait(milliseconds limit) {
+  const bool rung = co_await store_.wait(std::max(limit, milliseconds(1)));
+  woken_();
+  co_return rung;
+}
+
+async<Result<milliseconds>> Courier::take() {
   const uint64_t news = expected_;
   const Result<void> settled = co_await dispatcher_.flush();
   if (!settled) co_return settled.error();

@@ -4,6 +4,7 @@
 
 #include "durable/dispatcher.hpp"
 #include "eip/steps/aggregate/group_intake.hpp"
+#include "rt/periodic_task.hpp"
 
 namespace drom::aggregate {
 
@@ -15,17 +16,17 @@ class Courier {
           std::function<void()> woken);
 
   // Ends after close().
-  async<> run();
+  async<> run() { return task_.run(); }
   // A group has been completed.
   void expect();
   // Groups that have not begun by then stay in the store.
   void stop_at(SteadyTime time) { stop_at_ = std::min(stop_at_, time); }
   bool busy() const;
+  const std::string& trouble() const { return task_.last_error(); }  // of the store
   // Cancels the running groups.
   void close();
 
   TaskGroup workers;
-  std::string trouble;  // of the store
   uint64_t completed = 0, failed = 0;
 
  private:
@@ -33,6 +34,8 @@ class Courier {
 
   bool stopped() const { return closed_ || scope_.clock.steady() >= stop_at_; }
   async<Result<milliseconds>> round();
+  async<Result<milliseconds>> take();
+  async<bool> wait(milliseconds limit);
   async<> work();
   async<durable::Settlement> deliver(const durable::Delivery& group);
   async<durable::Settlement> give_up(const durable::Delivery& group, durable::Settlement last,
@@ -51,6 +54,7 @@ class Courier {
   Producer* dead_letters_ = nullptr;
   std::deque<Run> runs_;
   durable::Dispatcher dispatcher_;
+  PeriodicTask task_;
   TargetWatch dead_letter_watch_;
   size_t working_ = 0;
   uint64_t expected_ = 1, looked_ = 0;  // equal: a take has found nothing since the last news
@@ -58,9 +62,7 @@ class Courier {
   bool closed_ = false;
 };
 
-// Keeps the message of `error`, or "" for null, in `slot`, and logs a change.
-void note_trouble(std::string& slot, const Error* error, const Scope& scope);
-
-inline constexpr milliseconds kRetry{500};
+// Adds the log lines of a task that works on the repository.
+PeriodicTask repository_task(PeriodicTask::Options options, const Scope& scope);
 
 }  // namespace drom::aggregate
