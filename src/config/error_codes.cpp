@@ -165,12 +165,6 @@ constexpr ErrorCode kCodes[] = {
 
 std::span<const ErrorCode> error_codes() { return kCodes; }
 
-const ErrorCode* find_error_code(std::string_view code) {
-  for (const ErrorCode& known : kCodes)
-    if (known.code == code) return &known;
-  return nullptr;
-}
-
 std::string error_codes_page() {
   std::string out =
       "# Configuration errors\n\n"

@@ -16,7 +16,6 @@ struct ErrorCode {
 
 // In ascending order.
 std::span<const ErrorCode> error_codes();
-const ErrorCode* find_error_code(std::string_view code);
 
 // docs/reference/errors.md.
 std::string error_codes_page();

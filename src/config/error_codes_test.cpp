@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <regex>
@@ -51,8 +52,9 @@ TEST(ErrorCodes, AreSortedAndExplained) {
     EXPECT_FALSE(entry.title.empty()) << entry.code;
     EXPECT_TRUE(entry.meaning.ends_with(".")) << entry.code;
   }
-  EXPECT_EQ(find_error_code("E0201")->title, "unknown option");
-  EXPECT_EQ(find_error_code("E9999"), nullptr);
+  const auto found = std::ranges::find(error_codes(), "E0201", &ErrorCode::code);
+  ASSERT_NE(found, error_codes().end());
+  EXPECT_EQ(found->title, "unknown option");
 }
 
 TEST(ErrorCodes, MakeAPage) {

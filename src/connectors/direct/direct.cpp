@@ -7,11 +7,6 @@
 
 namespace drom {
 
-bool DirectChannels::has_consumer(std::string_view name) const {
-  const auto it = channels_.find(name);
-  return it != channels_.end() && it->second.declared > 0;
-}
-
 std::vector<std::string> DirectChannels::consumers() const {
   std::vector<std::string> out;
   for (const auto& [name, channel] : channels_)

@@ -28,7 +28,6 @@ class DirectChannels {
 
   // The reference is valid for the lifetime of the table.
   Channel& channel(const std::string& name) { return channels_[name]; }
-  bool has_consumer(std::string_view name) const;
   // The URIs ("direct:x") that routes start with, for did-you-mean.
   std::vector<std::string> consumers() const;
 

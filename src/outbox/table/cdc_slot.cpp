@@ -73,10 +73,6 @@ std::string cdc_ddl(std::string_view table, std::string_view publication) {
          " WITH (publish = 'insert', publish_via_partition_root = true);\n";
 }
 
-std::string slot_ddl(std::string_view slot) {
-  return "SELECT pg_create_logical_replication_slot('" + std::string(slot) + "', 'pgoutput');\n";
-}
-
 async<Result<void>> prepare_cdc(sql::Database& database, std::string table, std::string publication,
                                 std::string* slot, bool create) {
   Result<sql::Rows> server = co_await database.execute(kServer, List());

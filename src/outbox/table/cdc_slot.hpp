@@ -21,7 +21,6 @@ Result<std::string> checked_slot(std::string_view name);
 
 // DDL for the database owner to run in addition to log_ddl().
 std::string cdc_ddl(std::string_view table, std::string_view publication);
-std::string slot_ddl(std::string_view slot);
 
 // Checks that the server and the user allow logical replication, fills in an empty slot name, and
 // creates the publication. Errors of kind config include the fix.

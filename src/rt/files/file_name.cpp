@@ -124,29 +124,6 @@ bool ant_matches(std::string_view pattern, std::string_view name, bool case_sens
   return reach[n.size()];
 }
 
-bool is_utf8(std::string_view text) {
-  size_t i = 0;
-  const auto byte = [&](size_t at) { return static_cast<unsigned char>(text[at]); };
-  while (i < text.size()) {
-    const unsigned char c = byte(i);
-    if (c < 0x80) {
-      ++i;
-      continue;
-    }
-    const size_t more = c >= 0xF0 ? 3 : c >= 0xE0 ? 2 : 1;
-    if (c < 0xC2 || c > 0xF4 || i + more >= text.size()) return false;
-    for (size_t k = 1; k <= more; ++k)
-      if ((byte(i + k) & 0xC0) != 0x80) return false;
-    const unsigned char second = byte(i + 1);
-    // Over-long forms, surrogates, and code points beyond U+10FFFF.
-    if ((c == 0xE0 && second < 0xA0) || (c == 0xED && second > 0x9F) ||
-        (c == 0xF0 && second < 0x90) || (c == 0xF4 && second > 0x8F))
-      return false;
-    i += more + 1;
-  }
-  return true;
-}
-
 Result<DoneName> DoneName::parse(std::string_view pattern) {
   DoneName out;
   if (pattern.empty()) return out;

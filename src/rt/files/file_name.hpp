@@ -23,8 +23,6 @@ std::string joined(std::string_view folder, std::string_view name);
 // Ant patterns: ? one character, * within a folder, ** over folders.
 bool ant_matches(std::string_view pattern, std::string_view name, bool case_sensitive);
 
-bool is_utf8(std::string_view text);
-
 // The name of the file that marks X as complete: a fixed name, or one made from the name of X by
 // ${file:name}, ${file:onlyname} or ${file:name.noext}.
 class DoneName {

@@ -54,15 +54,6 @@ TEST(AntMatches, IsQuickWithHostilePatterns) {
   EXPECT_FALSE(ant_matches("*a*a*a*a*a*a*a*a*a*a*b", std::string(250, 'a'), true));
 }
 
-TEST(IsUtf8, KnowsGoodFromBad) {
-  EXPECT_TRUE(is_utf8(""));
-  EXPECT_TRUE(is_utf8("plain"));
-  EXPECT_TRUE(is_utf8("\xC3\xA9 \xE2\x82\xAC \xF0\x9F\x90\xAA"));
-  for (const char* bad : {"\x80", "\xC3", "\xC0\x80", "\xE0\x80\x80", "\xED\xA0\x80",
-                          "\xF4\x90\x80\x80", "\xFF", "\xE2\x82"})
-    EXPECT_FALSE(is_utf8(bad));
-}
-
 TEST(DoneName, IsMadeFromTheFileName) {
   const DoneName done = DoneName::parse("${file:name}.done").value();
   EXPECT_EQ(done.of("a.txt"), "a.txt.done");

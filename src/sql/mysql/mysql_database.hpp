@@ -26,7 +26,6 @@ std::shared_ptr<Database> make_mysql(MysqlOptions options, boost::asio::io_conte
 // Supported JDBC driver parameters keep their meaning; the others are ignored. Errors never quote
 // the URL.
 Result<void> read_mysql_url(std::string_view url, MysqlOptions& options);
-bool is_mysql_url(std::string_view url);
 // "disable", "prefer", "require", "verify-full".
 std::optional<MysqlOptions::Tls> tls_mode(std::string_view text);
 

@@ -141,8 +141,6 @@ Result<void> read_host(std::string_view text, MysqlOptions& options) {
 
 }  // namespace
 
-bool is_mysql_url(std::string_view url) { return after_scheme(url).has_value(); }
-
 std::optional<MysqlOptions::Tls> tls_mode(std::string_view text) {
   using Tls = MysqlOptions::Tls;
   if (text == "disable") return Tls::disable;
