@@ -103,7 +103,9 @@ milliseconds redelivery_delay(const RedeliveryPolicy& policy, int64_t attempt, R
   }
   double ms = static_cast<double>(policy.delay.count());
   const double limit = static_cast<double>(policy.delay_max.count());
-  if (policy.exponential) ms *= std::pow(policy.multiplier, static_cast<double>(attempt - 1));
+  // Zero times infinity is not a number.
+  if (policy.exponential && ms > 0)
+    ms *= std::pow(policy.multiplier, static_cast<double>(attempt - 1));
   ms = std::min(ms, limit);
   if (policy.collision_avoidance) {
     const double spread = static_cast<double>(rng.between(-1'000'000, 1'000'000)) / 1e6;

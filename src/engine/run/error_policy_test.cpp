@@ -87,6 +87,9 @@ TEST(RedeliveryDelay, GrowsByTheMultiplierUpToTheMaximumAndNeverOverflows) {
   EXPECT_EQ(redelivery_delay(policy, 6, rng), milliseconds(32'000));
   EXPECT_EQ(redelivery_delay(policy, 7, rng), milliseconds(60'000));
   EXPECT_EQ(redelivery_delay(policy, 1'000'000'000, rng), milliseconds(60'000));
+  RedeliveryPolicy at_once = policy;
+  at_once.delay = milliseconds(0);
+  EXPECT_EQ(redelivery_delay(at_once, 2000, rng), milliseconds(0));
 }
 
 TEST(RedeliveryDelay, StaysFixedWithoutBackOff) {
