@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include <boost/asio/post.hpp>
+
 #include "rt/task_group.hpp"
 #include "support/harness.hpp"
 
@@ -53,9 +55,11 @@ TEST_F(Gates, AWaiterThatIsCancelledAsThePermitComesFreeLosesNothing) {
     cancelled.spawn("a", pass('a'));
     harness.spawn(pass('b'));
     harness.settle();
-    if (released_first) held.release();
-    cancelled.cancel();
-    held.release();
+    boost::asio::post(harness.io(), [&] {
+      if (released_first) held.release();
+      cancelled.cancel();
+      held.release();
+    });
     harness.settle();
     EXPECT_TRUE(order.ends_with('b')) << order;
     EXPECT_EQ(gate->taken() + gate->waiting(), 0U);

@@ -54,6 +54,8 @@ async<bool> TaskGroup::wait(milliseconds timeout) {
   co_return true;
 }
 
+// Only from a handler or a coroutine. Elsewhere Asio posts the signal, and it can reach a task that
+// has ended.
 void TaskGroup::cancel() {
   ++state_->cancels;
   std::vector<asio::cancellation_signal*> all;
