@@ -42,14 +42,9 @@ void add_broker_options(ConfigSpec& spec) {
           option("username", text, "The user; with one, the client never logs in as anonymous."),
           secret("password", "The password of the user.", "{{env:MQ_PASSWORD}}"),
           option("clientId", text, "The client id, to which durable subscriptions belong."),
-          option("trustStoreLocation", text,
-                 "PEM file with the authorities to trust instead of the system's."),
-          option(
-              "keyStoreLocation", text,
-              "PEM file with the client's certificate and key; without a user, the login is SASL EXTERNAL."),
-          secret("keyStorePassword", "The password of that key."),
           option("useTopicPrefix", boolean, "Whether the addresses of topics begin with topic://."),
       });
+  net::add_tls_options(spec.options, kTlsNames);
   refuse(spec, "stores are PEM files here; convert with `keytool -list -rfc` or `openssl pkcs12`",
          {"trustStoreType", "keyStoreType", "trustStorePassword"});
   ignore(spec, "Java objects are never deserialized", {"trustAllPackages"});

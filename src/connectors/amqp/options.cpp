@@ -60,20 +60,20 @@ Result<void> prepare_login(Broker& broker, bool will_start) {
   };
   if (!connect.user.empty() && allowed("PLAIN"))
     connect.mechanisms = "PLAIN";
-  else if (!broker.key_store.empty() && allowed("EXTERNAL"))
+  else if (!broker.tls.certificate_file.empty() && allowed("EXTERNAL"))
     connect.mechanisms = "EXTERNAL";
   else if (!connect.user.empty() || !allowed("ANONYMOUS"))
     return wrong(
         "amqp.saslMechanisms=" + wanted + " does not fit the credentials",
         "PLAIN needs a user, EXTERNAL a keyStoreLocation, and ANONYMOUS no user; there are no others");
   const bool tls = std::ranges::any_of(broker.targets, &http::Target::tls);
-  if (!tls && !(broker.trust_store + broker.key_store).empty())
+  if (!tls && broker.tls.has_files())
     return wrong("there are certificates, but the connection has no TLS",
                  "write amqps://, or useSsl=true");
   if (!tls || !will_start) return {};
-  Result<http::TlsContext> made =
-      http::make_client_tls({broker.trust_store, broker.trust_all, broker.key_store,
-                             broker.key_store, broker.key_password});
+  net::ClientTls files = broker.tls;
+  if (files.key_file.empty()) files.key_file = files.certificate_file;
+  Result<net::TlsContext> made = http::make_client_tls(files);
   if (!made)
     return wrong(
         made.error().what,
@@ -153,10 +153,10 @@ std::string Broker::identity() const {
   std::string out;
   for (const http::Target& target : targets) out += target.place() + (target.tls ? "s " : " ");
   for (const std::string& part :
-       {connect.user, connect.password, connect.hostname, connect.mechanisms, trust_store,
-        key_store, queue_prefix, topic_prefix, preset ? preset->name : ""})
+       {connect.user, connect.password, connect.hostname, connect.mechanisms, tls.id(),
+        queue_prefix, topic_prefix, preset ? preset->name : ""})
     out += part + '\0';
-  return out + (trust_all ? "a" : "") + (connect.verify_host ? "v" : "");
+  return out + (connect.verify_host ? "v" : "");
 }
 
 std::optional<MessageType> message_type(std::string_view name) {
@@ -180,16 +180,10 @@ Result<void> read_broker(const Config& config, Broker& out) {
   if (config.has("useSsl") && config.flag("useSsl"))
     for (http::Target& target : out.targets) target.tls = true;
   if (config.has("useTopicPrefix") && config.flag("useTopicPrefix")) out.topic_prefix = "topic://";
-  const auto take = [&](const char* name, std::string& field) {
-    if (config.has(name)) field = config.text(name);
-  };
-  take("username", out.connect.user);
-  take("password", out.connect.password);
-  take("clientId", out.connect.container);
-  take("trustStoreLocation", out.trust_store);
-  take("keyStoreLocation", out.key_store);
-  take("keyStorePassword", out.key_password);
-  return {};
+  if (config.has("username")) out.connect.user = config.text("username");
+  if (config.has("password")) out.connect.password = config.text("password");
+  if (config.has("clientId")) out.connect.container = config.text("clientId");
+  return net::read_tls(config, out.tls, kTlsNames);
 }
 
 Result<EndpointOptions> read_endpoint(const Config& config, BuildContext& context) {

@@ -6,14 +6,14 @@
 
 namespace drom::jms {
 
+inline constexpr net::TlsNames kTlsNames{
+    .ca = "trustStoreLocation", .certificate = "keyStoreLocation", .password = "keyStorePassword"};
+
 // How to reach a broker. The bean drom.amqp is one.
 struct Broker : std::enable_shared_from_this<Broker> {
   std::vector<http::Target> targets = {{false, "localhost", 5672}};
   amqp::ConnectOptions connect;  // `container` is the client id
-  std::string trust_store;
-  std::string key_store;
-  std::string key_password;
-  bool trust_all = false;
+  net::ClientTls tls;            // without a key file, the file of the certificate has the key
   std::string queue_prefix;
   std::string topic_prefix;
   size_t prefetch = 1000;

@@ -36,9 +36,9 @@ std::string* text_field(std::string_view name, Broker& out) {
   if (name == "amqp.saslMechanisms") return &out.connect.mechanisms;
   if (name == "jms.queuePrefix") return &out.queue_prefix;
   if (name == "jms.topicPrefix") return &out.topic_prefix;
-  if (among(name, "transport.trustStoreLocation trustStorePath")) return &out.trust_store;
-  if (among(name, "transport.keyStoreLocation keyStorePath")) return &out.key_store;
-  if (among(name, "transport.keyStorePassword keyStorePassword")) return &out.key_password;
+  if (among(name, "transport.trustStoreLocation trustStorePath")) return &out.tls.ca_file;
+  if (among(name, "transport.keyStoreLocation keyStorePath")) return &out.tls.certificate_file;
+  if (among(name, "transport.keyStorePassword keyStorePassword")) return &out.tls.key_password;
   return nullptr;
 }
 
@@ -77,7 +77,7 @@ Result<void> read_parameter(std::string_view name, const std::string& value, Bro
   if (among(name, "transport.connectTimeout jms.connectTimeout"))
     return number(out.connect.timeout, 1, INT32_MAX);
   if (among(name, "transport.verifyHost verifyHost")) return flag(out.connect.verify_host);
-  if (among(name, "transport.trustAll trustAll")) return flag(out.trust_all);
+  if (among(name, "transport.trustAll trustAll")) return flag(out.tls.trust_all);
   if (name == "sslEnabled") {
     bool tls = false;
     Result<void> read = flag(tls);

@@ -16,6 +16,7 @@ constexpr size_t kNameMax = 400;
 constexpr milliseconds kConnectTimeMax{15'000};
 constexpr const char* kUseKey = "give connectionString, from a shared access policy";
 constexpr const char* kUsePort = "leave it out, and open port 5671 to the namespace";
+constexpr net::TlsNames kTlsNames{"sslCaLocation", nullptr, nullptr, nullptr};
 
 std::vector<OptionSpec> endpoint_options() {
   using enum OptionType;
@@ -34,8 +35,6 @@ std::vector<OptionSpec> endpoint_options() {
       enum_option("amqpTransportType", {"Amqp", "AmqpWebSockets"}, "Only Amqp is supported.",
                   "Amqp"),
       inert_option("fullyQualifiedNamespace", text, "the connection string names the namespace"),
-      option("sslCaLocation", text,
-             "File with the certificates of the authorities to trust instead of the system's."),
       bounded(option("tryTimeout", duration, "How long the service may take to answer.", "60s"),
               100, kDay),
       bounded(option("tokenTimeToLive", duration,
@@ -119,6 +118,7 @@ ConfigSpec endpoint_spec() {
   spec.syntax = "azure-servicebus:topicOrQueueName";
   spec.consumes = spec.produces = true;
   spec.options = endpoint_options();
+  net::add_tls_options(spec.options, kTlsNames);
   spec.foreign = {
       {"amqpRetryOptions", "set tryTimeout, and redeliveries in the error handler"},
       {"clientOptions", "leave it out: it configures the Java client"},
@@ -181,9 +181,9 @@ Result<Options> read_options(const Config& config, const BuildContext& context) 
   out.timeout = config.duration("tryTimeout");
   out.connect.timeout = std::min(out.timeout, kConnectTimeMax);
   out.connect.target = out.access.target;
+  net::ClientTls files;
+  if (Result<void> named = net::read_tls(config, files, kTlsNames); !named) return named.error();
   if (out.access.target.tls && context.will_start()) {
-    http::ClientTls files;
-    files.ca_file = config.text("sslCaLocation");
     Result<http::TlsContext> tls = http::make_client_tls(files);
     if (!tls) return tls.error();
     out.connect.tls = std::move(*tls);

@@ -101,21 +101,21 @@ std::string plain_key(SSL_CTX* context) {
   return {text, static_cast<size_t>(size)};
 }
 
-Result<void> read_tls(const Config& config, bool will_start, Transport& out) {
+Result<void> read_tls(const Config& config, bool will_start, net::ClientTls& files,
+                      Transport& out) {
   out.tls = config.text("negotiationType") == "TLS";
-  if (config.has("keyCertChainResource") != config.has("keyResource"))
+  if (Result<void> read = net::read_tls(config, files, kTlsNames); !read) return read;
+  if (files.has_half_a_pair())
     return wrong("a certificate needs its key", "set keyCertChainResource and keyResource");
-  http::ClientTls files;
-  files.key_password = config.text("keyPassword");
-  for (const auto& [name, file] : {std::pair{"keyCertChainResource", &files.certificate_file},
-                                   {"keyResource", &files.key_file},
-                                   {"trustCertCollectionResource", &files.ca_file}}) {
-    if (!config.has(name)) continue;
+  for (const auto& [name, file] : {std::pair{kTlsNames.certificate, &files.certificate_file},
+                                   {kTlsNames.key, &files.key_file},
+                                   {kTlsNames.ca, &files.ca_file}}) {
+    if (file->empty()) continue;
     if (!out.tls)
       return wrong(std::string(name) + " is set, but the connection is not encrypted",
                    "set negotiationType=TLS");
-    const Result<fs::path> found = codec::find_schema(config.text(name), config.where());
-    *file = found ? found->string() : config.text(name);  // make_client_tls reports it
+    const Result<fs::path> found = codec::find_schema(*file, config.where());
+    if (found) *file = found->string();  // else make_client_tls reports it
   }
   if (!out.tls || !will_start) return {};
   const Result<http::TlsContext> checked = http::make_client_tls(files);
@@ -169,7 +169,7 @@ Result<Options> read_options(const Config& config, BuildContext& context) {
   out.service = std::move(*service);
   out.uri = "grpc:" + transport.address() + "/" + out.service.name();
   if (config.has("method")) out.uri += "?method=" + config.text("method");
-  Result<void> secured = read_tls(config, context.will_start(), transport);
+  Result<void> secured = read_tls(config, context.will_start(), out.files, transport);
   if (secured) secured = read_jwt(config, transport);
   if (!secured) return secured.error();
   transport.message_max = static_cast<size_t>(config.integer("maxMessageSize"));
@@ -203,9 +203,9 @@ Result<void> read_source_options(const Config& config, Options& out) {
   Transport& port = out.transport;
   port.reflection = config.flag("reflection");
   port.client_certificates = port.tls && config.text("clientAuth") == "REQUIRE";
-  if (port.tls && !config.has("keyResource"))
+  if (port.tls && out.files.key_file.empty())
     return wrong("a TLS server needs a certificate", "set keyCertChainResource and keyResource");
-  if (port.client_certificates && !config.has("trustCertCollectionResource"))
+  if (port.client_certificates && out.files.ca_file.empty())
     return wrong("the certificates of clients cannot be checked",
                  "set trustCertCollectionResource, or clientAuth=NONE");
   port.arguments[GRPC_ARG_ALLOW_REUSEPORT] = 0;  // a second process would get half of the calls

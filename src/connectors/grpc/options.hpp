@@ -8,8 +8,12 @@
 #include "codec/protobuf/service.hpp"
 #include "connectors/grpc/jwt.hpp"
 #include "drom/spi/build_context.hpp"
+#include "net/stream/tls_options.hpp"
 
 namespace drom::grpc {
+
+inline constexpr net::TlsNames kTlsNames{"trustCertCollectionResource", "keyCertChainResource",
+                                         "keyResource"};
 
 // What the routes on one port share.
 struct Transport {
@@ -34,6 +38,7 @@ enum class BodyFormat : uint8_t { tree, json, protobuf };
 struct Options {
   std::string uri;
   Transport transport;
+  net::ClientTls files;  // `transport` has their content, once the engine will start
   protobuf::Service service;
   BodyFormat format = BodyFormat::tree;
   size_t buffer_max = 0;

@@ -48,11 +48,6 @@ std::vector<OptionSpec> common_options() {
       flag("forwardOnCompleted", "The end of a received stream is an exchange: onCompleted."),
       flag("forwardOnError", "The failure of a received stream is an exchange: onError."),
       enum_option("negotiationType", {"PLAINTEXT", "TLS"}, "Whether TLS is used.", "PLAINTEXT"),
-      text("keyCertChainResource", "The own certificate chain, a PEM file.", "file:own.pem"),
-      text("keyResource", "The key of that certificate, a PEM file."),
-      secret("keyPassword", "The password of that key."),
-      text("trustCertCollectionResource",
-           "The authorities of the peer's certificate; a target defaults to those of the system."),
       enum_option("authenticationType", {"NONE", "JWT", "GOOGLE"},
                   "JWT: a target sends a token and a source demands one. GOOGLE is refused.",
                   "NONE"),
@@ -128,6 +123,7 @@ ConfigSpec grpc_spec() {
   spec.consumes = spec.produces = true;
   for (const auto& group : {common_options(), target_options(), source_options()})
     spec.options.insert(spec.options.end(), group.begin(), group.end());
+  net::add_tls_options(spec.options, kTlsNames);
   constexpr const char* kProxy = "the library has no such limit: set it in a proxy in front";
   spec.foreign = {{"serviceAccountResource", "set the header authorization to a bearer token"},
                   {"jwtMaxTokenAge", "issue tokens with the claim exp, which is checked"},

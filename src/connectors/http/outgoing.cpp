@@ -310,9 +310,7 @@ Redirected redirect(const Response& response, Outgoing& out) {
     auto elsewhere = std::make_unique<ClientOptions>(*out.client);
     elsewhere->target = url->target;
     elsewhere->key.clear();
-    elsewhere->tls.certificate_file.clear();
-    elsewhere->tls.key_file.clear();
-    elsewhere->tls.key_password.clear();
+    elsewhere->tls.drop_identity();
     out.elsewhere = std::move(elsewhere);
     out.client = out.elsewhere.get();
     out.credentials = false;

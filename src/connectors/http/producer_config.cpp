@@ -68,18 +68,6 @@ void add_query(const Config& config, std::string& path, std::string& shown) {
   }
 }
 
-Result<void> read_tls(const Config& config, ClientTls& out) {
-  out.ca_file = config.text("caFile");
-  out.trust_all = config.flag("trustAllCertificates");
-  out.certificate_file = config.text("certificateFile");
-  out.key_file = config.text("keyFile");
-  out.key_password = config.text("keyPassword");
-  if (out.certificate_file.empty() != out.key_file.empty())
-    return Error(ErrorKind::config, "certificateFile and keyFile belong together",
-                 "give both, or none");
-  return {};
-}
-
 Result<std::shared_ptr<const Proxy>> read_proxy(const Config& config) {
   const std::string& user = config.text("proxyAuthUsername");
   if (!config.given("proxyHost")) {
@@ -123,11 +111,7 @@ Result<std::shared_ptr<const OAuthOptions>> read_oauth(const Config& config,
   auto out = std::make_shared<OAuthOptions>();
   out->client = client;
   // Do not present the target's client certificate to a different token server.
-  if (url->target != client.target) {
-    out->client.tls.certificate_file.clear();
-    out->client.tls.key_file.clear();
-    out->client.tls.key_password.clear();
-  }
+  if (url->target != client.target) out->client.tls.drop_identity();
   out->client.target = url->target;
   out->client.body_bytes_max = 64 * 1024;
   out->uri = (url->target.tls ? "https://" : "http://") + url->target.authority() +
@@ -225,7 +209,8 @@ Result<ProducerOptions> read_producer_options(const Config& config) {
     if (has_header_injection(config.text(name)))
       return Error(ErrorKind::config, std::string(name) + " cannot hold a line break");
   read_client(config, out.client);
-  Result<void> tls = read_tls(config, out.client.tls);
+  out.client.tls.trust_all = config.flag("trustAllCertificates");
+  Result<void> tls = read_client_tls(config, out.client.tls);
   if (!tls) return std::move(tls.error());
   Result<std::shared_ptr<const Proxy>> proxy = read_proxy(config);
   if (!proxy) return std::move(proxy.error());

@@ -193,22 +193,6 @@ Options authentication_options() {
   };
 }
 
-Options tls_options() {
-  return {
-      option("caFile", OptionType::text,
-             "A PEM file with the authorities to trust, instead of the system's.", {},
-             "certs/ca.pem"),
-      option("certificateFile", OptionType::text,
-             "A PEM file with the client's certificate and its chain (mTLS).", {},
-             "certs/client.pem"),
-      option("keyFile", OptionType::text, "A PEM file with the key of the client's certificate.",
-             {}, "certs/client-key.pem"),
-      secret("keyPassword", "The password of keyFile."),
-      option("trustAllCertificates", OptionType::boolean,
-             "Trusts every server, also a false one: for experiments only.", "false"),
-  };
-}
-
 Options proxy_options() {
   return {
       option("proxyHost", OptionType::text,
@@ -349,7 +333,10 @@ ConfigSpec producer_spec() {
   add(spec, time_options());
   add(spec, retry_options());
   add(spec, authentication_options());
-  add(spec, tls_options());
+  net::add_tls_options(spec.options);
+  spec.options.push_back(option("trustAllCertificates", OptionType::boolean,
+                                "Trusts every server, also a false one: for experiments only.",
+                                "false"));
   add(spec, proxy_options());
   add(spec, multipart_options());
   add(spec, file_options());

@@ -7,6 +7,7 @@
 
 #include "base/to_number.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
+#include "net/stream/tls_options.hpp"
 
 namespace drom::kafka {
 namespace {
@@ -67,7 +68,7 @@ constexpr std::array kReserved = {
     Reserved{"transactional.id", "write transactionalIdPrefix"},
 };
 
-Settings common_settings(const Reader& r) {
+Settings common_settings(const Reader& r, const net::ClientTls& tls) {
   Settings out = {
       {"bootstrap.servers", r.text("brokers")},
       {"security.protocol", r.text("securityProtocol")},
@@ -81,12 +82,12 @@ Settings common_settings(const Reader& r) {
       "reconnect.backoff.max.ms",
       std::to_string(
           std::max(r.duration("reconnectBackoffMaxMs"), r.duration("reconnectBackoffMs")).count()));
-  for (const auto& [name, setting] :
-       {std::pair("clientId", "client.id"), std::pair("sslCaLocation", "ssl.ca.location"),
-        std::pair("sslCertificateLocation", "ssl.certificate.location"),
-        std::pair("sslKeyLocation", "ssl.key.location"),
-        std::pair("sslKeyPassword", "ssl.key.password")})
-    if (r.has(name)) out.emplace_back(setting, r.text(name));
+  if (r.has("clientId")) out.emplace_back("client.id", r.text("clientId"));
+  for (const auto& [setting, value] : {std::pair("ssl.ca.location", tls.ca_file),
+                                       std::pair("ssl.certificate.location", tls.certificate_file),
+                                       std::pair("ssl.key.location", tls.key_file),
+                                       std::pair("ssl.key.password", tls.key_password)})
+    if (!value.empty()) out.emplace_back(setting, value);
   if (r.text("securityProtocol").ends_with("SSL"))
     out.emplace_back("ssl.endpoint.identification.algorithm",
                      r.text("sslEndpointIdentificationAlgorithm"));
@@ -368,7 +369,11 @@ Result<Options> read_options(const Config& config, const ConnectionFactory* fact
   Result<void> target = read_producer(r, config, instance, out);
   if (target) target = check_producer_times(r, !out.transaction_prefix.empty());
   if (!target && (role == Role::target || role == Role::both)) return target.error();
-  out.consumer_settings = out.producer_settings = common_settings(r);
+  net::ClientTls tls;
+  for (const Config* const layer : {factory ? &factory->config : &config, &config})
+    if (Result<void> read = net::read_tls(*layer, tls, net::kSslLocationNames); !read)
+      return read.error();
+  out.consumer_settings = out.producer_settings = common_settings(r, tls);
   consumer_settings(r, config, out.consumer_settings);
   producer_settings(r, out, out.producer_settings);
   Result<Settings> more = additional(r, config);

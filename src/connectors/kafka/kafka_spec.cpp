@@ -1,5 +1,6 @@
 #include "connectors/kafka/kafka_options.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
+#include "net/stream/tls_options.hpp"
 
 namespace drom::kafka {
 namespace {
@@ -67,12 +68,6 @@ std::vector<OptionSpec> security_options() {
           "PLAIN", {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI"}),
       text("saslUsername", "The SASL user (PLAIN and SCRAM)."),
       secret("saslPassword", "The password of the SASL user."),
-      text("sslCaLocation",
-           "File with the certificates to trust (PEM); without it those of the system.",
-           "/etc/kafka/ca.pem"),
-      text("sslCertificateLocation", "File with our own certificate (PEM), for mutual TLS."),
-      text("sslKeyLocation", "File with the private key of our certificate (PEM)."),
-      secret("sslKeyPassword", "The password of the private key."),
       choice("sslEndpointIdentificationAlgorithm",
              "Whether the certificate of a broker must be for its host name; none switches that "
              "off.",
@@ -375,6 +370,7 @@ std::vector<OptionSpec> shared_options(std::string brokers_fallback) {
   brokers.example = "kafka-1:9092,kafka-2:9092";
   std::vector<OptionSpec> out = {std::move(brokers)};
   append(out, security_options());
+  net::add_tls_options(out, net::kSslLocationNames);
   append(out, network_options());
   append(out, shared_consumer_options());
   append(out, shared_producer_options());

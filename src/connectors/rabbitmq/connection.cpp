@@ -134,22 +134,26 @@ Result<void> Connection::connect(const Broker& broker, const Address& address) {
   const std::string doing = uri_ + ": connecting to " + place;
   amqp_socket_t* socket = nullptr;
   if (broker.tls) {
+    const net::ClientTls& files = broker.files;
     socket = amqp_ssl_socket_new(state_);
     amqp_ssl_socket_set_verify_peer(socket, 1);
     amqp_ssl_socket_set_verify_hostname(socket, broker.verify_hostname ? 1 : 0);
     amqp_ssl_socket_set_ssl_versions(socket, AMQP_TLSv1_2, AMQP_TLSvLATEST);
-    if (broker.ca_file.empty()) {
+    if (files.ca_file.empty()) {
       SSL_CTX_set_default_verify_paths(static_cast<SSL_CTX*>(amqp_ssl_socket_get_context(socket)));
-    } else if (amqp_ssl_socket_set_cacert(socket, broker.ca_file.c_str()) != AMQP_STATUS_OK) {
+    } else if (amqp_ssl_socket_set_cacert(socket, files.ca_file.c_str()) != AMQP_STATUS_OK) {
       return Error(ErrorKind::denied,
-                   uri_ + ": cannot use the certificates in '" + broker.ca_file + "'",
+                   uri_ + ": cannot use the certificates in '" + files.ca_file + "'",
                    "sslCaLocation names a readable PEM file");
     }
-    if (!broker.key_file.empty() &&
-        amqp_ssl_socket_set_key(socket, broker.certificate_file.c_str(), broker.key_file.c_str()) !=
+    // Also an empty one: without it OpenSSL asks the terminal for the password of an encrypted key.
+    amqp_ssl_socket_set_key_passwd(socket, files.key_password.c_str());
+    if (!files.key_file.empty() &&
+        amqp_ssl_socket_set_key(socket, files.certificate_file.c_str(), files.key_file.c_str()) !=
             AMQP_STATUS_OK)
-      return Error(ErrorKind::denied, uri_ + ": cannot use the key in '" + broker.key_file + "'",
-                   "sslKeyLocation and sslCertificateLocation name PEM files that fit each other");
+      return Error(
+          ErrorKind::denied, uri_ + ": cannot use the key in '" + files.key_file + "'",
+          "sslKeyLocation and sslCertificateLocation name PEM files that fit each other; an encrypted key needs sslKeyPassword");
   } else {
     socket = amqp_tcp_socket_new(state_);
   }

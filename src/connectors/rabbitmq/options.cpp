@@ -45,12 +45,10 @@ Result<void> read_broker(const Config& config, Broker& out) {
         std::chrono::ceil<std::chrono::seconds>(config.duration("heartbeat")).count());
   if (config.has("connectTimeout")) out.connect_timeout = config.duration("connectTimeout");
   if (config.has("sslEnabled")) out.tls = config.flag("sslEnabled");
-  if (config.has("sslCaLocation")) out.ca_file = config.text("sslCaLocation");
-  if (config.has("sslCertificateLocation"))
-    out.certificate_file = config.text("sslCertificateLocation");
-  if (config.has("sslKeyLocation")) out.key_file = config.text("sslKeyLocation");
+  if (Result<void> read = net::read_tls(config, out.files, net::kSslLocationNames); !read)
+    return read;
   if (config.has("sslVerifyHostname")) out.verify_hostname = config.flag("sslVerifyHostname");
-  if (out.certificate_file.empty() != out.key_file.empty())
+  if (out.files.has_half_a_pair())
     return Error(ErrorKind::config, "sslCertificateLocation and sslKeyLocation need each other");
   if (config.has("addresses")) {
     out.addresses.clear();

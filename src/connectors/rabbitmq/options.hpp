@@ -11,6 +11,7 @@
 #include "drom/model/headers.hpp"
 #include "drom/spi/build_context.hpp"
 #include "machines/verdict.hpp"
+#include "net/stream/tls_options.hpp"
 
 namespace drom::rabbitmq {
 
@@ -33,9 +34,7 @@ struct Broker {
   int heartbeat_s = 30;  // 0: none
   milliseconds connect_timeout{10000};
   bool tls = false;
-  std::string ca_file;
-  std::string certificate_file;
-  std::string key_file;
+  net::ClientTls files;
   bool verify_hostname = true;
   bool operator==(const Broker&) const = default;
 };

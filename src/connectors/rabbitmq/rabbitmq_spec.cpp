@@ -35,18 +35,11 @@ std::vector<OptionSpec> broker_options() {
                      "How long a connection to one address may take (default 10s)."),
               1, 3'600'000),
       option("sslEnabled", OptionType::boolean, "Whether the connection uses TLS (default false)."),
-      option("sslCaLocation", OptionType::text,
-             "File with the certificates of the authorities to trust instead of the system's.", "",
-             "/etc/ssl/shop-ca.pem"),
-      option("sslCertificateLocation", OptionType::text,
-             "File with our own certificate, for brokers that ask for one.", "",
-             "/etc/ssl/drom.pem"),
-      option("sslKeyLocation", OptionType::text, "File with the key of our certificate.", "",
-             "/etc/ssl/drom.key"),
       option("sslVerifyHostname", OptionType::boolean,
              "Whether the broker's certificate must name its host (default true)."),
   };
   out[3].secret = true;
+  net::add_tls_options(out, net::kSslLocationNames);
   return out;
 }
 

@@ -1,14 +1,9 @@
 #include "connectors/redis/connection.hpp"
 
-#include <array>
 #include <boost/asio/post.hpp>
-#include <boost/asio/redirect_error.hpp>
-#include <boost/asio/ssl/stream.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <deque>
 
-#include "net/stream/addresses.hpp"
-#include "net/stream/tls.hpp"
+#include "net/stream/connection.hpp"
 #include "rt/outside.hpp"
 #include "rt/task_failures.hpp"
 #include "rt/virtual_time.hpp"
@@ -17,14 +12,15 @@ namespace drom::redis {
 namespace {
 
 namespace asio = boost::asio;
-using asio::ip::tcp;
 using ErrorCode = boost::system::error_code;
 
 // hiredis moves the rest of its buffer after each KiB that it parses, so larger reads cost more.
 constexpr size_t kReadBytes = size_t{16} * 1024;
 constexpr size_t kKeptBytes = size_t{1024} * 1024;
 
-class Socket final : public Connection, public std::enable_shared_from_this<Socket> {
+class Socket final : public Connection,
+                     public net::Connection::Listener,
+                     public std::enable_shared_from_this<Socket> {
  public:
   Socket(const Shard& shard, Server server, Address address, Events events)
       : shard_(shard),
@@ -32,7 +28,7 @@ class Socket final : public Connection, public std::enable_shared_from_this<Sock
         address_(std::move(address)),
         events_(std::move(events)),
         outside_(Outside::of(shard.io)),
-        socket_(shard.io),
+        socket_(std::make_shared<net::Connection>(shard.io, kReadBytes, kKeptBytes)),
         reader_(server_.reply_bytes_max),
         alarm_(shard.clock.make_alarm()),
         heard_(shard.clock.steady()) {
@@ -55,14 +51,13 @@ class Socket final : public Connection, public std::enable_shared_from_this<Sock
     if (!std::exchange(paused_, false) || closed_) return;
     heard_ = shard_.clock.steady();
     note_waiting();
-    read();
+    socket_->read();
   }
 
   void close(const Error& why) override {
     if (std::exchange(closed_, true)) return;
     const auto self = shared_from_this();
-    ErrorCode ignored;  // close errors cannot be handled
-    socket_.close(ignored);
+    socket_->close();
     awaited_.reset();
     alarm_->ring();
     events_.closed(why);
@@ -78,37 +73,23 @@ class Socket final : public Connection, public std::enable_shared_from_this<Sock
                  std::move(hint));
   }
 
-  void broke(const ErrorCode& ec) {
-    if (closed_) return;
-    if (tls_)
-      if (const auto refused = http::refused_by_alert(address_.place(), ec)) return close(*refused);
+  void on_lost(const ErrorCode& ec) override {
+    if (const auto refused = http::refused_by_alert(address_.place(), ec)) return close(*refused);
     close(lost("the connection was lost: " + ec.message(),
                ready_ ? "" : "check whether the server needs ssl=true or a certificateFile"));
   }
 
   async<> connect() {
-    const Result<Endpoints> found =
-        co_await http::find_addresses(shard_.io, shard_.clock, address_, server_.connect_timeout);
-    if (!found) co_return close(found.error());
-    ErrorCode ec = asio::error::host_not_found;
-    for (size_t i = 0; i < found->size() && ec && !closed_; ++i) {
-      socket_.close(ec);
-      co_await socket_.async_connect((*found)[i], asio::redirect_error(asio::use_awaitable, ec));
-    }
-    if (ec || closed_)
-      co_return close(lost("cannot connect: " + ec.message(), "check the host and the port"));
-    socket_.set_option(tcp::no_delay(true), ec);
-    socket_.set_option(tcp::socket::keep_alive(true), ec);
-    if (server_.tls) {
-      tls_ = std::make_unique<asio::ssl::stream<tcp::socket&>>(socket_, *server_.tls);
-      http::expect_host(tls_->native_handle(), address_.host);
-      co_await tls_->async_handshake(asio::ssl::stream_base::client,
-                                     asio::redirect_error(asio::use_awaitable, ec));
-      if (ec) close(http::handshake_error(tls_->native_handle(), address_.place(), ec));
-    }
+    const auto unreachable = [this](const ErrorCode& ec) {
+      return lost("cannot connect: " + ec.message(), "check the host and the port");
+    };
+    net::ConnectPlan plan{address_, server_.tls, deadline(), unreachable};
+    plan.keep_alive = true;
+    const Result<void> connected = co_await socket_->open(shard_.clock, plan, weak_from_this());
+    if (!connected) close(shard_.clock.steady() < plan.end ? connected.error() : silence());
     if (closed_) co_return;
     enqueue(greeting());
-    read();
+    socket_->read();
   }
 
   CallPtr greeting() const {
@@ -134,51 +115,22 @@ class Socket final : public Connection, public std::enable_shared_from_this<Sock
     for (CallPtr& waiting : std::exchange(unsent_, {})) enqueue(std::move(waiting));
   }
 
-  // Calls of one turn of the event loop share a write.
   void enqueue(CallPtr call) {
-    queued_ += call->wire;
+    socket_->write(call->wire);
     pending_.push_back(std::move(call));
     if (pending_.size() == 1) {
       heard_ = shard_.clock.steady();
       note_waiting();
     }
-    if (!std::exchange(writing_, true))
-      asio::post(shard_.io, [self = shared_from_this()] { self->write(); });
   }
 
-  void write() {
-    if (written_ == output_.size()) {
-      if (output_.capacity() > kKeptBytes) std::string().swap(output_);
-      output_.clear();
-      output_.swap(queued_);
-      written_ = 0;
-    } else {
-      heard_ = shard_.clock.steady();  // a large value is making progress
-    }
-    writing_ = !output_.empty() && !closed_;
-    if (!writing_) return;
-    auto done = [self = shared_from_this()](const ErrorCode& ec, size_t size) {
-      self->written_ += size;
-      // After an error the read fails too, but first receives the server's reason.
-      if (!ec) self->write();
-    };
-    const asio::const_buffer rest = asio::buffer(output_) + written_;
-    if (tls_) return tls_->async_write_some(rest, std::move(done));
-    socket_.async_write_some(rest, std::move(done));
+  void on_written(bool whole) override {
+    if (!whole) heard_ = shard_.clock.steady();  // a large value is making progress
   }
 
-  void read() {
-    auto done = [self = shared_from_this()](const ErrorCode& ec, size_t size) {
-      if (ec || self->closed_) return self->broke(ec);
-      self->received(size);
-    };
-    if (tls_) return tls_->async_read_some(asio::buffer(input_), std::move(done));
-    socket_.async_read_some(asio::buffer(input_), std::move(done));
-  }
-
-  void received(size_t size) {
+  void on_read(std::string_view bytes) override {
     heard_ = shard_.clock.steady();
-    const Result<void> parsed = reader_.feed({input_.data(), size}, replies_);
+    const Result<void> parsed = reader_.feed(bytes, replies_);
     for (Reply& reply : replies_)
       if (!closed_) take(std::move(reply));
     replies_.clear();
@@ -193,7 +145,7 @@ class Socket final : public Connection, public std::enable_shared_from_this<Sock
     if (closed_) return;
     ask_replicas();
     note_waiting();
-    if (!paused_) read();
+    if (!paused_) socket_->read();
   }
 
   void take(Reply&& reply) {
@@ -289,8 +241,7 @@ class Socket final : public Connection, public std::enable_shared_from_this<Sock
   Address address_;
   Events events_;
   Outside& outside_;
-  tcp::socket socket_;
-  std::unique_ptr<asio::ssl::stream<tcp::socket&>> tls_;
+  std::shared_ptr<net::Connection> socket_;
   ReplyReader reader_;
   std::unique_ptr<Alarm> alarm_;
   SteadyTime heard_;
@@ -304,13 +255,8 @@ class Socket final : public Connection, public std::enable_shared_from_this<Sock
   CallPtr wait_;
   size_t answered_ = 0;  // commands of the first pending call
 
-  std::string queued_;
-  std::string output_;
-  size_t written_ = 0;
-  std::array<char, kReadBytes> input_{};
   std::vector<Reply> replies_;
   bool ready_ = false;
-  bool writing_ = false;
   bool paused_ = false;
   bool closed_ = false;
 };

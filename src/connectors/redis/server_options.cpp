@@ -122,13 +122,14 @@ struct Layers : std::vector<const Config*> {
 };
 
 Result<void> read_tls(const Layers& layers, BuildContext& context, Server& out) {
-  const http::ClientTls files{layers.text("caFile"), false, layers.text("certificateFile"),
-                              layers.text("keyFile"), layers.text("keyPassword")};
+  net::ClientTls files;
+  for (size_t i = layers.size(); i > 0; --i)
+    if (Result<void> read = net::read_tls(*layers[i - 1], files); !read) return read;
   if (!layers.flag("ssl") && !layers.flag("useSsl")) {
-    if (files.ca_file.empty() && files.certificate_file.empty()) return {};
+    if (!files.has_files()) return {};
     return wrong("certificates are given, but the connection has no TLS", "set ssl=true");
   }
-  if (files.certificate_file.empty() != files.key_file.empty())
+  if (files.has_half_a_pair())
     return wrong("certificateFile and keyFile belong together", "set both");
   if (!context.will_start()) return {};
   http::TlsContext& shared =
@@ -262,10 +263,6 @@ void add_server_options(ConfigSpec& spec) {
       option("clientName", text, "The name that CLIENT LIST shows."),
       option("ssl", boolean, "Whether connections use TLS.", "false"),
       option("useSsl", boolean, "Spring's name of ssl.", "false"),
-      option("caFile", text, "PEM file of the authorities to trust instead of the system's."),
-      option("certificateFile", text, "PEM file of the client's certificate."),
-      option("keyFile", text, "PEM file of that certificate's key."),
-      secret(option("keyPassword", text, "The password of that key.")),
       time("connectTimeout", "How long connecting and logging in can take.", "10s"),
       time("commandTimeout", "How long the server can be silent while a reply is due.", "30s"),
       bounded(option("minReplicas", integer,
@@ -276,6 +273,7 @@ void add_server_options(ConfigSpec& spec) {
               65536, int64_t{1} << 30),
   };
   spec.options.insert(spec.options.end(), options.begin(), options.end());
+  net::add_tls_options(spec.options);
 }
 
 void add_repository_options(ConfigSpec& spec) {

@@ -3,10 +3,7 @@
 
 #include "drom/spi/build_context.hpp"
 #include "net/stream/target.hpp"
-
-namespace boost::asio::ssl {
-class context;
-}
+#include "net/stream/tls_options.hpp"
 
 namespace drom::redis {
 
@@ -30,7 +27,7 @@ struct Server {
   Login sentinel_login;
   int64_t database = 0;
   std::string client_name;
-  std::shared_ptr<boost::asio::ssl::context> tls;  // null: plain
+  net::TlsContext tls;  // null: plain
   milliseconds connect_timeout{10'000};
   milliseconds timeout{30'000};
   int64_t replicas = 0;

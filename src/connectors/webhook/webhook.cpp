@@ -12,7 +12,7 @@
 #include "net/http/client/status_error.hpp"
 #include "net/http/wire/http_text.hpp"
 #include "net/http/wire/url.hpp"
-#include "net/stream/addresses.hpp"
+#include "net/stream/connection.hpp"
 #include "spi/call_id.hpp"
 #include "spi/call_sites.hpp"
 
@@ -262,14 +262,12 @@ ConfigSpec webhook_spec() {
        .type = OptionType::boolean,
        .doc = "Admits receivers in private networks and on this machine.",
        .fallback = "false"},
-      {.name = "caFile",
-       .doc = "A PEM file with the authorities to trust, instead of the system's.",
-       .example = "certs/ca.pem"},
       {.name = "transacted",
        .type = OptionType::boolean,
        .doc = "Inside a transaction, waits for the commit.",
        .fallback = "true"},
   };
+  net::add_tls_options(spec.options);
   spec.example =
       "- route:\n    from:\n      uri: outbox:orders\n      steps:\n        - to:\n"
       "            uri: webhook:https://example.com/hooks/orders\n            parameters:\n"
@@ -293,9 +291,9 @@ Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& conte
   options.transacted = config.flag("transacted");
   options.client.target = options.url.target;
   options.client.target.public_only = !config.flag("allowPrivateAddresses");
-  if (Result<void> reachable = check_written_address(options.client.target); !reachable)
+  if (Result<void> reachable = net::check_written_address(options.client.target); !reachable)
     return std::move(reachable.error());
-  options.client.tls.ca_file = config.text("caFile");
+  if (Result<void> tls = read_client_tls(config, options.client.tls); !tls) return tls.error();
   options.client.connect_timeout = config.duration("connectTimeout");
   options.client.response_timeout = config.duration("timeout");
   options.client.connections.spare = ConnectionPool::kSpare;

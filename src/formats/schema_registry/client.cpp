@@ -160,10 +160,8 @@ Result<Client::Server> Client::server(const std::string& url, const Config& conf
                  "write https://host:8081, and credentials as username and password");
   http::ClientOptions options;
   options.target = parsed->target;
-  options.tls.ca_file = config.text("sslCaLocation");
-  options.tls.certificate_file = config.text("sslCertificateLocation");
-  options.tls.key_file = config.text("sslKeyLocation");
-  options.tls.key_password = config.text("sslKeyPassword");
+  const Result<void> read = net::read_tls(config, options.tls, net::kSslLocationNames);
+  if (!read) return read.error();
   options.connect_timeout = options.response_timeout = config.duration("timeout");
   options.body_bytes_max = kAnswerBytesMax;
   if (const Result<void> ready = http_->prepare(options); !ready) return ready.error();

@@ -3,6 +3,7 @@
 #include "codec/options.hpp"
 #include "config/option_value.hpp"
 #include "model/body_text.hpp"
+#include "net/stream/tls_options.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::schema_registry {
@@ -26,10 +27,6 @@ std::vector<OptionSpec> server_options() {
       {.name = "oauth2Scope", .doc = "The scope to ask for."},
       {.name = "logicalCluster", .doc = "Confluent Cloud, with a token: the id of the registry."},
       {.name = "identityPoolId", .doc = "Confluent Cloud, with a token: the identity pool."},
-      {.name = "sslCaLocation", .doc = "A PEM file that replaces the system's authorities."},
-      {.name = "sslCertificateLocation", .doc = "The client's certificate, a PEM file."},
-      {.name = "sslKeyLocation", .doc = "Its key, a PEM file."},
-      {.name = "sslKeyPassword", .doc = "The password of the key.", .secret = true},
       bounded(option("timeout", OptionType::duration, "The limit for one request.", "10s"), 1,
               600'000),
   };
@@ -128,6 +125,7 @@ ConfigSpec format_spec() {
       "Avro, Protobuf and JSON Schema records that name their schema by its id in a "
       "Confluent-compatible registry.";
   spec.options = server_options();
+  net::add_tls_options(spec.options, net::kSslLocationNames);
   std::ranges::move(schema_options(), std::back_inserter(spec.options));
   spec.example = "- unmarshal:\n    schemaRegistry: {url: \"http://localhost:8081\"}\n";
   return spec;

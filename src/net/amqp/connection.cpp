@@ -12,14 +12,11 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/write.hpp>
 
 #include "base/lazy_library.hpp"
 #include "net/amqp/engine.hpp"
 #include "net/amqp/message_format.hpp"
-#include "net/http/client/socket.hpp"
-#include "net/stream/addresses.hpp"
-#include "net/stream/tls.hpp"
+#include "net/stream/connection.hpp"
 #include "rt/outside.hpp"
 #include "rt/real_clock.hpp"
 #include "rt/wait_list.hpp"
@@ -28,25 +25,18 @@ namespace drom::amqp {
 namespace {
 
 namespace asio = boost::asio;
-using asio::ip::tcp;
 using ErrorCode = boost::system::error_code;
 
 constexpr uint32_t kFrameBytesMax = 128 * 1024;
 constexpr size_t kReadBytes = 64 * 1024;
 constexpr milliseconds kCloseTime{5000};
 
-// Pending operations keep the socket and its buffers alive, but not the connection.
-struct Socket {
-  explicit Socket(asio::io_context& io) : wire(io) {}
-  http::Wire wire;
-  std::string in = std::string(kReadBytes, '\0');
-  std::string out;                // being written
-  std::optional<ErrorCode> step;  // the result of the connect or the handshake
-};
-
 EngineLink* user_of(pn_link_t* link) { return static_cast<EngineLink*>(pn_link_get_context(link)); }
 
-class Driver final : public Connection, public Engine, public std::enable_shared_from_this<Driver> {
+class Driver final : public Connection,
+                     public Engine,
+                     public net::Connection::Listener,
+                     public std::enable_shared_from_this<Driver> {
  public:
   Driver(const Shard& shard, ConnectOptions options)
       : io_(shard.io),
@@ -55,11 +45,12 @@ class Driver final : public Connection, public Engine, public std::enable_shared
         // Not the shard's generator: two processes with one seed must not share a container id.
         id_("drom." + std::to_string(Rng(entropy_seed() ^ shard.rng.next()).next())),
         clock_(make_real_clock(io_)),
-        timer_(io_) {}
+        timer_(io_),
+        socket_(std::make_shared<net::Connection>(io_, kReadBytes)) {}
   Driver(const Driver&) = delete;
   Driver& operator=(const Driver&) = delete;
   ~Driver() override {
-    if (socket_) socket_->wire.close();
+    socket_->close();
     if (driver_.connection) pn_connection_driver_destroy(&driver_);
   }
 
@@ -68,8 +59,15 @@ class Driver final : public Connection, public Engine, public std::enable_shared
     if (!loaded) co_return loaded;
     const Counted awaited(awaited_answers());
     const SteadyTime end = clock_->steady() + options_.timeout;
-    co_await reach(end);
-    if (!failure_ && options_.target.tls) co_await shake_hands(end);
+    const net::ConnectPlan plan{
+        .target = options_.target,
+        .tls = options_.target.tls ? options_.tls : nullptr,
+        .end = end,
+        .unreachable = [this](const ErrorCode& ec) { return unreachable(ec.message()); },
+        .address_time_min = milliseconds(0),
+        .verify_host = options_.verify_host};
+    const Result<void> connected = co_await socket_->open(*clock_, plan, weak_from_this());
+    if (!connected) fail(connected.error());
     if (!failure_) start();
     const Check opened = [this] { return opened_; };
     co_await until(opened, end);
@@ -125,13 +123,12 @@ class Driver final : public Connection, public Engine, public std::enable_shared
       self->pump();
     });
   }
-  size_t backlog() const override { return output_.size(); }
+  size_t backlog() const override { return socket_->unsent().size(); }
   Clock& real_clock() override { return *clock_; }
   size_t& awaited_answers() override { return Outside::of(io_).answers; }
 
  private:
   using Check = std::function<bool()>;
-  using Handler = std::function<void(const ErrorCode&, size_t)>;
 
   // Also ends when the connection fails.
   async<> until(const Check& done, SteadyTime end) {
@@ -145,53 +142,6 @@ class Driver final : public Connection, public Engine, public std::enable_shared
   Error unreachable(const std::string& why) const {
     return {ErrorKind::not_connected,
             (opened_ ? "lost the connection to " : "cannot connect to ") + place_ + ": " + why};
-  }
-
-  std::function<void(const ErrorCode&)> on_step() {
-    socket_->step.reset();
-    return [weak = weak_from_this(), socket = socket_](const ErrorCode& ec) {
-      socket->step = ec;
-      if (const std::shared_ptr<Driver> self = weak.lock()) self->changed_.ring_all();
-    };
-  }
-
-  async<ErrorCode> step(SteadyTime end) {
-    const Check done = [this] { return socket_->step.has_value(); };
-    co_await until(done, end);
-    co_return socket_->step.value_or(asio::error::timed_out);
-  }
-
-  // Splits the time among the addresses, so that a dead one does not use all of it.
-  async<> reach(SteadyTime end) {
-    Result<Endpoints> found =
-        co_await http::find_addresses(io_, *clock_, options_.target, options_.timeout);
-    if (!found) co_return fail(found.error());
-    ErrorCode ec = asio::error::host_not_found;
-    for (size_t i = 0; ec && !failure_ && i < found->size(); ++i) {
-      if (socket_) socket_->wire.close();
-      socket_ = std::make_shared<Socket>(io_);
-      socket_->wire.socket.async_connect((*found)[i], on_step());
-      const SteadyTime now = clock_->steady();
-      const SteadyTime share = now + (end - now) / static_cast<int64_t>(found->size() - i);
-      const ErrorCode result = co_await step(share);
-      ec = result;
-    }
-    if (ec) co_return fail(unreachable(ec.message()));
-    socket_->wire.socket.set_option(tcp::no_delay(true), ec);
-  }
-
-  async<> shake_hands(SteadyTime end) {
-    http::Wire& wire = socket_->wire;
-    wire.tls = std::make_unique<asio::ssl::stream<tcp::socket&>>(wire.socket, *options_.tls);
-    SSL* const ssl = wire.tls->native_handle();
-    http::expect_host(ssl, options_.target.host);
-    if (!options_.verify_host) {
-      SSL_set1_host(ssl, nullptr);
-      X509_VERIFY_PARAM_set1_ip(SSL_get0_param(ssl), nullptr, 0);
-    }
-    wire.tls->async_handshake(asio::ssl::stream_base::client, on_step());
-    const ErrorCode ec = co_await step(end);
-    if (ec) fail(http::handshake_error(ssl, place_, ec));
   }
 
   void start() {
@@ -217,7 +167,7 @@ class Driver final : public Connection, public Engine, public std::enable_shared
                                   static_cast<pn_millis_t>(o.idle_timeout.count()));
     pn_connection_open(connection);
     pump();
-    read();
+    socket_->read();
   }
 
   bool has_link(const std::string& name) const {
@@ -232,60 +182,40 @@ class Driver final : public Connection, public Engine, public std::enable_shared
     return session;
   }
 
-  Handler then(void (Driver::*next)(size_t)) {
-    return [weak = weak_from_this(), socket = socket_, next](const ErrorCode& ec, size_t size) {
-      const std::shared_ptr<Driver> self = weak.lock();
-      if (!self || self->failure_) return;
-      if (!ec) return (*self.*next)(size);
-      Error error = self->unreachable(ec == asio::error::eof ? "closed by the peer" : ec.message());
-      if (!self->opened_) error.hint = kWrongPort;
-      self->fail(socket->wire.tls ? http::refused_by_alert(self->place_, ec).value_or(error)
-                                  : error);
-    };
+  void on_lost(const ErrorCode& ec) override {
+    Error error = unreachable(ec == asio::error::eof ? "closed by the peer" : ec.message());
+    if (!opened_) error.hint = kWrongPort;
+    fail(http::refused_by_alert(place_, ec).value_or(error));
   }
 
-  void read() {
-    http::Wire& wire = socket_->wire;
-    if (wire.tls)
-      wire.tls->async_read_some(asio::buffer(socket_->in), then(&Driver::on_read));
-    else
-      wire.socket.async_read_some(asio::buffer(socket_->in), then(&Driver::on_read));
-  }
-
-  void on_read(size_t size) {
-    for (size_t done = 0; done < size && !failure_;) {
+  void on_read(std::string_view bytes) override {
+    while (!bytes.empty() && !failure_) {
       const pn_rwbytes_t room = pn_connection_driver_read_buffer(&driver_);
       if (room.size == 0) return fail(unreachable("a frame is too large"));
-      const size_t piece = socket_->in.copy(room.start, std::min(room.size, size - done), done);
+      const size_t piece = bytes.copy(room.start, room.size);
       pn_connection_driver_read_done(&driver_, piece);
-      done += piece;
+      bytes.remove_prefix(piece);
       dispatch();
     }
     flush();
-    if (!failure_) read();
+    if (!failure_) socket_->read();
   }
 
   void write() {
-    const size_t begin = output_.size();
+    std::string& output = socket_->unsent();
+    const size_t begin = output.size();
     for (;;) {
       const pn_bytes_t bytes = pn_connection_driver_write_buffer(&driver_);
       if (bytes.size == 0) break;
-      output_.append(bytes.start, bytes.size);
+      output.append(bytes.start, bytes.size);
       pn_connection_driver_write_done(&driver_, bytes.size);
     }
-    apply_formats(output_, begin);
-    if (output_.empty() || !socket_->out.empty()) return;
-    socket_->out.swap(output_);
-    http::Wire& wire = socket_->wire;
-    if (wire.tls)
-      asio::async_write(*wire.tls, asio::buffer(socket_->out), then(&Driver::on_written));
-    else
-      asio::async_write(wire.socket, asio::buffer(socket_->out), then(&Driver::on_written));
+    apply_formats(output, begin);
+    socket_->flush();
   }
 
-  void on_written(size_t) {
-    socket_->out.clear();
-    pump();
+  void on_written(bool whole) override {
+    if (whole) pump();
   }
 
   template <class Visit>
@@ -401,7 +331,7 @@ class Driver final : public Connection, public Engine, public std::enable_shared
   void fail(const Error& error) {
     if (failure_) return;
     failure_ = error;
-    if (socket_) socket_->wire.close();
+    socket_->close();
     timer_.cancel();
     each_link([&](EngineLink& user, pn_link_t*) { user.fail(error); });
     changed_.ring_all();
@@ -417,8 +347,7 @@ class Driver final : public Connection, public Engine, public std::enable_shared
   std::unique_ptr<Clock> clock_;
   asio::steady_timer timer_;
   int64_t tick_at_ms_ = 0;  // 0: the timer is off
-  std::shared_ptr<Socket> socket_;
-  std::string output_;  // waits for the running write
+  std::shared_ptr<net::Connection> socket_;
   pn_connection_driver_t driver_{};
   pn_session_t* session_ = nullptr;
   uint64_t links_ = 0;

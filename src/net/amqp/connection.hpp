@@ -6,16 +6,13 @@
 #include "drom/spi/build_context.hpp"
 #include "net/amqp/link.hpp"
 #include "net/stream/target.hpp"
-
-namespace boost::asio::ssl {
-class context;
-}
+#include "net/stream/tls_options.hpp"
 
 namespace drom::amqp {
 
 struct ConnectOptions {
   http::Target target;
-  std::shared_ptr<boost::asio::ssl::context> tls;  // http::make_client_tls(); needed by target.tls
+  net::TlsContext tls;  // http::make_client_tls(); needed by target.tls
   bool verify_host = true;
   std::string user;
   std::string password;

@@ -2,9 +2,7 @@
 
 #include <openssl/err.h>
 #include <openssl/ssl.h>
-#include <openssl/x509v3.h>
 
-#include <boost/asio/ip/address.hpp>
 #include <boost/asio/ssl/error.hpp>
 
 #include "base/lazy_library.hpp"
@@ -24,106 +22,26 @@ TlsContext make_context(ssl::context::method method) {
   return context;
 }
 
-Error unreadable(const std::string& file, const boost::system::error_code& error) {
+Error unreadable(const std::string& file, const boost::system::error_code& error,
+                 const std::string& more_hint = {}) {
   return Error(ErrorKind::config, "cannot use the file '" + file + "': " + error.message(),
-               "it must be readable and in PEM form");
+               "it must be readable and in PEM form" + more_hint);
 }
 
-}  // namespace
-
-Result<TlsContext> make_server_tls(const std::string& certificate_file,
-                                   const std::string& key_file) {
-  if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
-  TlsContext context = make_context(ssl::context::tls_server);
+// `key_hint` is added to the hint about a key that cannot be read.
+Result<TlsContext> with_identity(TlsContext context, const std::string& certificate_file,
+                                 const std::string& key_file, const char* key_hint) {
   boost::system::error_code error;
   context->use_certificate_chain_file(certificate_file, error);
   if (error) return unreadable(certificate_file, error);
   context->use_private_key_file(key_file, ssl::context::pem, error);
-  if (error) return unreadable(key_file, error);
+  if (error) return unreadable(key_file, error, key_hint);
   if (SSL_CTX_check_private_key(context->native_handle()) != 1)
     return Error(
         ErrorKind::config,
         "the key '" + key_file + "' does not belong to the certificate '" + certificate_file + "'");
   return context;
 }
-
-std::string ClientTls::id() const {
-  if (trust_all) return "any " + certificate_file + " " + key_file;
-  return ca_file + " " + certificate_file + " " + key_file;
-}
-
-Result<TlsContext> make_client_tls(const ClientTls& files) {
-  if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
-  TlsContext context = make_context(ssl::context::tls_client);
-  boost::system::error_code error;
-  if (files.ca_file.empty())
-    context->set_default_verify_paths(error);
-  else
-    context->load_verify_file(files.ca_file, error);
-  if (error)
-    return unreadable(files.ca_file.empty() ? "the system's authorities" : files.ca_file, error);
-  context->set_verify_mode(files.trust_all ? ssl::verify_none : ssl::verify_peer);
-  if (files.certificate_file.empty()) return context;
-  context->use_certificate_chain_file(files.certificate_file, error);
-  if (error) return unreadable(files.certificate_file, error);
-  const std::string password = files.key_password;
-  context->set_password_callback(
-      [password](size_t, ssl::context::password_purpose) { return password; }, error);
-  context->use_private_key_file(files.key_file, ssl::context::pem, error);
-  if (error) {
-    Error wrong = unreadable(files.key_file, error);
-    wrong.hint += files.key_password.empty() ? "; an encrypted key needs keyPassword"
-                                             : "; is keyPassword the right one?";
-    return wrong;
-  }
-  if (SSL_CTX_check_private_key(context->native_handle()) != 1)
-    return Error(ErrorKind::config, "the key '" + files.key_file +
-                                        "' does not belong to the certificate '" +
-                                        files.certificate_file + "'");
-  return context;
-}
-
-void expect_host(SSL* ssl, const std::string& host) {
-  boost::system::error_code no_address;
-  boost::asio::ip::make_address(host, no_address);
-  // SNI must not contain an IP address (RFC 6066, 3).
-  if (no_address) {
-    SSL_set_tlsext_host_name(ssl, host.c_str());
-    SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
-    SSL_set1_host(ssl, host.c_str());
-  } else {
-    X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), host.c_str());
-  }
-}
-
-std::optional<Error> refused_by_alert(const std::string& peer,
-                                      const boost::system::error_code& ec) {
-  constexpr int kAlert = 1000;  // OpenSSL's offset for alert codes
-  if (ec.category() != boost::asio::error::get_ssl_category()) return std::nullopt;
-  const int alert = ERR_GET_REASON(static_cast<unsigned long>(ec.value())) - kAlert;
-  switch (alert) {
-    case SSL3_AD_HANDSHAKE_FAILURE:
-    case TLS13_AD_CERTIFICATE_REQUIRED:
-      return Error(ErrorKind::denied, peer + " wants a certificate, or another kind of TLS",
-                   "give it one by certificateFile and keyFile");
-    case SSL3_AD_BAD_CERTIFICATE:
-    case SSL3_AD_UNSUPPORTED_CERTIFICATE:
-    case SSL3_AD_CERTIFICATE_REVOKED:
-    case SSL3_AD_CERTIFICATE_EXPIRED:
-    case SSL3_AD_CERTIFICATE_UNKNOWN:
-    case TLS1_AD_UNKNOWN_CA:
-    case TLS1_AD_ACCESS_DENIED:
-      return Error(ErrorKind::denied, peer + " refuses our certificate: " + ec.message(),
-                   "certificateFile must be valid and from an authority that the server knows");
-    case TLS1_AD_PROTOCOL_VERSION:
-      return Error(ErrorKind::denied, peer + " speaks no TLS 1.2 or later");
-    case TLS1_AD_UNRECOGNIZED_NAME:
-      return Error(ErrorKind::denied, peer + " does not know this host name");
-    default: return std::nullopt;
-  }
-}
-
-namespace {
 
 Error certificate_error(long verdict, const std::string& peer) {
   const std::string of_peer = "the certificate of " + peer;
@@ -152,6 +70,59 @@ Error certificate_error(long verdict, const std::string& peer) {
 }
 
 }  // namespace
+
+Result<TlsContext> make_server_tls(const std::string& certificate_file,
+                                   const std::string& key_file) {
+  if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
+  return with_identity(make_context(ssl::context::tls_server), certificate_file, key_file, "");
+}
+
+Result<TlsContext> make_client_tls(const ClientTls& files) {
+  if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
+  TlsContext context = make_context(ssl::context::tls_client);
+  boost::system::error_code error;
+  if (files.ca_file.empty())
+    context->set_default_verify_paths(error);
+  else
+    context->load_verify_file(files.ca_file, error);
+  if (error)
+    return unreadable(files.ca_file.empty() ? "the system's authorities" : files.ca_file, error);
+  context->set_verify_mode(files.trust_all ? ssl::verify_none : ssl::verify_peer);
+  if (files.certificate_file.empty()) return context;
+  const std::string password = files.key_password;
+  context->set_password_callback(
+      [password](size_t, ssl::context::password_purpose) { return password; }, error);
+  return with_identity(std::move(context), files.certificate_file, files.key_file,
+                       password.empty() ? "; an encrypted key needs keyPassword"
+                                        : "; is keyPassword the right one?");
+}
+
+std::optional<Error> refused_by_alert(const std::string& peer,
+                                      const boost::system::error_code& ec) {
+  constexpr int kAlert = 1000;  // OpenSSL's offset for alert codes
+  if (ec.category() != boost::asio::error::get_ssl_category()) return std::nullopt;
+  const int alert = ERR_GET_REASON(static_cast<unsigned long>(ec.value())) - kAlert;
+  switch (alert) {
+    case SSL3_AD_HANDSHAKE_FAILURE:
+    case TLS13_AD_CERTIFICATE_REQUIRED:
+      return Error(ErrorKind::denied, peer + " wants a certificate, or another kind of TLS",
+                   "give it one by certificateFile and keyFile");
+    case SSL3_AD_BAD_CERTIFICATE:
+    case SSL3_AD_UNSUPPORTED_CERTIFICATE:
+    case SSL3_AD_CERTIFICATE_REVOKED:
+    case SSL3_AD_CERTIFICATE_EXPIRED:
+    case SSL3_AD_CERTIFICATE_UNKNOWN:
+    case TLS1_AD_UNKNOWN_CA:
+    case TLS1_AD_ACCESS_DENIED:
+      return Error(ErrorKind::denied, peer + " refuses our certificate: " + ec.message(),
+                   "certificateFile must be valid and from an authority that the server knows");
+    case TLS1_AD_PROTOCOL_VERSION:
+      return Error(ErrorKind::denied, peer + " speaks no TLS 1.2 or later");
+    case TLS1_AD_UNRECOGNIZED_NAME:
+      return Error(ErrorKind::denied, peer + " does not know this host name");
+    default: return std::nullopt;
+  }
+}
 
 Error handshake_error(SSL* ssl, const std::string& peer, const boost::system::error_code& ec) {
   if (ec.category() == boost::asio::error::get_ssl_category()) {

@@ -3,36 +3,22 @@
 #pragma once
 
 #include <boost/asio/ssl/context.hpp>
-#include <memory>
 #include <optional>
 #include <string>
 
 #include "drom/base/error.hpp"
+#include "net/stream/tls_options.hpp"
 
 namespace drom::http {
 
-using TlsContext = std::shared_ptr<boost::asio::ssl::context>;
+using net::ClientTls;
+using net::TlsContext;
 
 // PEM files: the chain starts with the server's own certificate.
 Result<TlsContext> make_server_tls(const std::string& certificate_file,
                                    const std::string& key_file);
 
-// A client's trust settings and identity.
-struct ClientTls {
-  std::string ca_file;           // empty: the system's authorities
-  bool trust_all = false;        // disables all verification
-  std::string certificate_file;  // empty: no client certificate
-  std::string key_file;
-  std::string key_password;  // secret; empty: the key is not encrypted
-
-  // Equal ids mean equivalent contexts. Contains no secrets.
-  std::string id() const;
-};
-
 Result<TlsContext> make_client_tls(const ClientTls& files);
-
-// Sets the name or address that the peer's certificate must match, and SNI for a name.
-void expect_host(SSL* ssl, const std::string& host);
 
 // Why a handshake with `peer` ("host:port") has failed: `denied` when trying again cannot help (a
 // wrong, expired or unknown certificate, no TLS there at all), else `not_connected`.

@@ -1,9 +1,12 @@
 #include "base/lazy_library.hpp"
+#include "net/stream/tls_options.hpp"
 #include "sql/beans.hpp"
 #include "sql/mysql/mysql_database.hpp"
 
 namespace drom::sql {
 namespace {
+
+constexpr net::TlsNames kMysqlTlsNames{"sslrootcert", nullptr, nullptr, nullptr};
 
 ConfigSpec mysql_spec() {
   ConfigSpec spec;
@@ -26,10 +29,8 @@ ConfigSpec mysql_spec() {
        .doc = "What now() and DATETIME columns mean in the statements of routes, as the server "
               "names time zones; without it, the zone that the server gives its clients.",
        .example = "+02:00"},
-      {.name = "sslrootcert",
-       .doc = "File with the certificates of the authorities to trust instead of the system's.",
-       .example = "/etc/ssl/shop-ca.pem"},
   };
+  net::add_tls_options(spec.options, kMysqlTlsNames);
   add_server_options(spec, bean);
   return spec;
 }
@@ -61,7 +62,10 @@ Result<void> make_mysql_bean(const std::string& name, const Config& config, Buil
   if (config.has("password")) options.password = config.text("password");
   if (config.has("sslmode")) options.tls = *tls_mode(config.text("sslmode"));
   if (config.has("timeZone")) options.time_zone = config.text("timeZone");
-  if (config.has("sslrootcert")) options.ca_file = config.text("sslrootcert");
+  net::ClientTls files;
+  files.ca_file = options.ca_file;
+  if (Result<void> read = net::read_tls(config, files, kMysqlTlsNames); !read) return read;
+  options.ca_file = files.ca_file;
   Result<std::shared_ptr<Database>> made = make_from(std::move(options), context);
   if (!made) return made.error();
   bind_database(name, std::move(*made), config, context);

@@ -55,6 +55,13 @@ std::string key_of(const ClientOptions& options, bool proxied) {
 
 }  // namespace
 
+Result<void> read_client_tls(const Config& config, ClientTls& out) {
+  Result<void> read = net::read_tls(config, out);
+  if (!read || !out.has_half_a_pair()) return read;
+  return Error(ErrorKind::config, "certificateFile and keyFile belong together",
+               "give both, or none");
+}
+
 HttpClient& HttpClient::of(BuildContext& context) {
   return context.shared<HttpClient>([&] {
     auto made = std::make_shared<HttpClient>(context.io(), context.clock());

@@ -32,6 +32,9 @@ struct ClientOptions {
   bool asks_proxy() const { return proxy && !target.tls && proxy->serves(target.host); }
 };
 
+// The TLS options of an endpoint on this client. Errors: config.
+Result<void> read_client_tls(const Config& config, ClientTls& out);
+
 class HttpClient : public std::enable_shared_from_this<HttpClient> {
  public:
   // The client of this engine; made, and its stop registered, on first use.

@@ -7,7 +7,6 @@
 #include <boost/asio/redirect_error.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "net/stream/addresses.hpp"
 #include "rt/failpoint.hpp"
 #include "rt/outside.hpp"
 
@@ -24,11 +23,6 @@ constexpr size_t kOddBodyMax = 1024 * 1024;  // of a response that a sink does n
 constexpr size_t kHeadBytesMax = 64 * 1024;
 // Bodies up to this size fit the socket buffer and are written before the response is read.
 constexpr size_t kSmallBytes = 64 * 1024;
-constexpr milliseconds kAddressTime = std::chrono::seconds(2);  // minimum per address
-
-milliseconds time_left(const Clock& clock, SteadyTime end) {
-  return std::max(std::chrono::ceil<milliseconds>(end - clock.steady()), milliseconds(0));
-}
 
 }  // namespace
 
@@ -66,54 +60,26 @@ bool Connection::stale() {
 
 async<Result<void>> Connection::connect(const Way& way, Clock& clock, milliseconds timeout) {
   peer_ = way.target.place();
-  const SteadyTime end = clock.steady() + timeout;
-  Result<void> done;
+  net::ConnectPlan plan{way.target, way.tls, clock.steady() + timeout, nullptr};
+  if (way.proxy) plan.target = {false, way.proxy->host, way.proxy->port};
+  plan.unreachable = [place = plan.target.place()](const ErrorCode& ec) {
+    const std::string why = ec == asio::error::timed_out ? "no answer in time" : ec.message();
+    return Error(ErrorKind::not_connected, "cannot connect to " + place + ": " + why);
+  };
+  Result<void> reached = co_await net::connect_socket(wire_, clock, plan);
+  if (!reached && way.proxy) reached.error().what.insert(0, way.proxy->name() + ": ");
+  if (!reached || !way.tls) co_return reached;
   if (way.proxy) {
-    Target proxy;
-    proxy.host = way.proxy->host;
-    proxy.port = way.proxy->port;
-    Result<void> reached = co_await reach(proxy, clock, end);
-    done = std::move(reached);
-    if (!done) done.error().what = way.proxy->name() + ": " + done.error().what;
-  } else {
-    Result<void> reached = co_await reach(way.target, clock, end);
-    done = std::move(reached);
-  }
-  if (done && way.proxy && way.tls) {
+    deadline_.in(std::chrono::ceil<milliseconds>(plan.end - clock.steady()));
     Result<void> through = co_await tunnel(way);
-    done = std::move(through);
+    deadline_.off();
+    if (!through) co_return through;
+    plan.target = way.target;
   }
-  if (done && way.tls) {
-    Result<void> shaken = co_await handshake(way);
-    done = std::move(shaken);
-  }
-  deadline_.off();
-  co_return done;
-}
-
-// Splits the timeout among the addresses, so that a dead one does not use all of it.
-async<Result<void>> Connection::reach(const Target& target, Clock& clock, SteadyTime end) {
-  Result<Endpoints> endpoints = co_await find_addresses(io_, clock, target, time_left(clock, end));
-  if (!endpoints) co_return std::move(endpoints.error());
-  ErrorCode ec = asio::error::host_not_found;
-  int64_t untried = static_cast<int64_t>(endpoints->size());
-  for (const tcp::endpoint& endpoint : *endpoints) {
-    const milliseconds left = time_left(clock, end);
-    expired_ = left.count() == 0;
-    if (expired_) break;
-    wire_->close();
-    deadline_.in(std::max(left / untried--, std::min(left, kAddressTime)));
-    co_await wire_->socket.async_connect(endpoint, asio::redirect_error(asio::use_awaitable, ec));
-    if (!ec && !expired_) break;
-  }
-  if (ec || expired_) {
-    const std::string why = expired_ ? "no answer in time" : ec.message();
-    co_return Error(ErrorKind::not_connected, "cannot connect to " + target.place() + ": " + why);
-  }
-  deadline_.in(time_left(clock, end));
-  wire_->socket.set_option(tcp::no_delay(true), ec);
-  wire_->socket.non_blocking(true, ec);
-  co_return Result<void>();
+  Result<void> secured = co_await net::start_tls(wire_, clock, plan);
+  if (secured || clock.steady() < plan.end) co_return secured;
+  co_return Error(ErrorKind::not_connected,
+                  "no TLS connection to " + peer_ + ": no answer in time");
 }
 
 // CONNECT (RFC 9110, 9.3.6).
@@ -125,7 +91,7 @@ async<Result<void>> Connection::tunnel(const Way& way) {
   request.head += "\r\n";
   request.head_only = true;
   const std::string_view nothing;
-  const ErrorCode written = co_await wire_->write(request.head, nothing, false);
+  const ErrorCode written = co_await write_piece(*wire_, request.head, nothing, false);
   Result<Response> response = co_await read(request, 0);
   if (!response || written)
     co_return Error(ErrorKind::not_connected,
@@ -138,20 +104,6 @@ async<Result<void>> Connection::tunnel(const Way& way) {
       way.proxy->name() + " answered " + std::to_string(status) + " when asked for " + peer_);
   if (status == 407) error.hint = "check proxyAuthUsername and proxyAuthPassword";
   co_return error;
-}
-
-async<Result<void>> Connection::handshake(const Way& way) {
-  wire_->tls = std::make_unique<asio::ssl::stream<tcp::socket&>>(wire_->socket, *way.tls);
-  SSL* const ssl = wire_->tls->native_handle();
-  expect_host(ssl, way.target.host);
-  ErrorCode ec;
-  co_await wire_->tls->async_handshake(asio::ssl::stream_base::client,
-                                       asio::redirect_error(asio::use_awaitable, ec));
-  if (!ec) co_return Result<void>();
-  if (expired_)
-    co_return Error(ErrorKind::not_connected,
-                    "no TLS connection to " + peer_ + ": no answer in time");
-  co_return handshake_error(ssl, peer_, ec);
 }
 
 Error Connection::failure(const std::string& doing, const ErrorCode& ec) const {
@@ -219,9 +171,10 @@ async<Result<Response>> Connection::exchange(const WireRequest& request, millise
 }
 
 async<ErrorCode> Connection::write_small(const Unsent& unsent, bool chunked) {
-  ErrorCode ec = co_await wire_->write(unsent.head, unsent.body, chunked);
+  ErrorCode ec = co_await write_piece(*wire_, unsent.head, unsent.body, chunked);
   const std::string_view nothing;
-  if (!ec && chunked && !unsent.body.empty()) ec = co_await wire_->write(nothing, nothing, chunked);
+  if (!ec && chunked && !unsent.body.empty())
+    ec = co_await write_piece(*wire_, nothing, nothing, chunked);
   co_return ec;
 }
 

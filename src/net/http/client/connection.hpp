@@ -14,13 +14,10 @@
 #include "drom/rt/body_stream.hpp"
 #include "drom/rt/clock.hpp"
 #include "net/http/client/proxy.hpp"
-#include "net/http/client/socket.hpp"
 #include "net/http/client/upload.hpp"
 #include "net/http/wire/body_sink.hpp"
 #include "net/http/wire/message_reader.hpp"
 #include "net/stream/deadline.hpp"
-#include "net/stream/target.hpp"
-#include "net/stream/tls.hpp"
 
 namespace drom::http {
 
@@ -52,7 +49,7 @@ class Connection {
   ~Connection();
 
   // Connects within `timeout`. Errors: not_connected, denied (a certificate, a proxy that refuses),
-  // and those of find_addresses(). `way` must outlive the connection.
+  // and those of connect_socket(). `way` must outlive the connection.
   async<Result<void>> connect(const Way& way, Clock& clock, milliseconds timeout);
   // Errors: timeout, transient (connection lost), rejected (malformed or too large). `request` must
   // outlive the call. `timeout` covers the whole exchange, or each chunk of a streamed body;
@@ -87,9 +84,7 @@ class Connection {
   size_t feed(ResponseReader& reader, size_t end);
   struct Passing;
   async<Result<void>> pass_on(ResponseReader& reader, Passing& passing);
-  async<Result<void>> reach(const Target& target, Clock& clock, SteadyTime end);
   async<Result<void>> tunnel(const Way& way);
-  async<Result<void>> handshake(const Way& way);
   Error failure(const std::string& doing, const boost::system::error_code& ec) const;
   void expired();
 

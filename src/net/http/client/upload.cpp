@@ -1,23 +1,41 @@
 #include "net/http/client/upload.hpp"
 
 #include <algorithm>
+#include <array>
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/error.hpp>
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/redirect_error.hpp>
+#include <boost/asio/write.hpp>
+
+#include "net/http/wire/answer_frame.hpp"
 
 namespace drom::http {
 
 namespace asio = boost::asio;
-namespace {
-using ErrorCode = boost::system::error_code;
-}  // namespace
 
 namespace {
+
+using ErrorCode = boost::system::error_code;
 
 constexpr size_t kUploadPieceBytes = 64 * 1024;
 
 }  // namespace
+
+async<ErrorCode> write_piece(Wire& wire, std::string_view head, std::string_view piece,
+                             bool chunked) {
+  const BodyPiece framed(piece, chunked);
+  const auto body = framed.buffers();
+  const std::array<asio::const_buffer, 4> buffers{asio::buffer(head.data(), head.size()), body[0],
+                                                  body[1], body[2]};
+  ErrorCode ec;
+  if (wire.tls)
+    co_await asio::async_write(*wire.tls, buffers, asio::redirect_error(asio::use_awaitable, ec));
+  else
+    co_await asio::async_write(wire.socket, buffers, asio::redirect_error(asio::use_awaitable, ec));
+  co_return ec;
+}
 
 std::shared_ptr<Upload> Upload::start(asio::io_context& io, std::shared_ptr<Wire> wire, Cargo cargo,
                                       Patience& patience) {
@@ -94,7 +112,7 @@ async<ErrorCode> Upload::write(std::string_view head, std::string_view piece) {
   do {
     const std::string_view part = piece.substr(0, kUploadPieceBytes);
     piece.remove_prefix(part.size());
-    ec = co_await wire_->write(head, part, cargo_.chunked);
+    ec = co_await write_piece(*wire_, head, part, cargo_.chunked);
     head = {};
     if (patience_ && cargo_.source) patience_->moved(part.size());
   } while (!ec && !piece.empty());

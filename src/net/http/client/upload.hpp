@@ -10,10 +10,16 @@
 
 #include "drom/base/error.hpp"
 #include "drom/rt/body_stream.hpp"
-#include "net/http/client/socket.hpp"
+#include "net/stream/connection.hpp"
 #include "net/stream/deadline.hpp"
 
 namespace drom::http {
+
+using net::Wire;
+
+// The head goes with the first piece of the body. Chunks: RFC 9112, 7.1; an empty one is the last.
+async<boost::system::error_code> write_piece(Wire& wire, std::string_view head,
+                                             std::string_view piece, bool chunked);
 
 class Upload {
  public:
