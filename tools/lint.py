@@ -60,6 +60,10 @@ BANNED = {
                ("tests/", "bench/"),
                "a mutable global: give it an owner and pass it"),
 }
+# Each match of these slow patterns contains one of the words, so a file without them is not searched.
+WORDS = {"clock": ("_clock::now", "clock_gettime", "gettimeofday", "time(", "time ("), "random": ("rand",), "sleep": ("sleep",),
+         "environment": ("etenv", "putenv"), "thread": ("thread", "std::async"), "output": ("std::c", "printf", "puts"),
+         "namespace-std": ("using",), "macro": ("define",), "registration": ("constructor", "[]", "egist")}
 
 ALLOWED = re.compile(r"//\s*lint:\s*allow\(([\w-]+)\)\s*(\S.*)?$")
 INCLUDE = re.compile(r'^[ \t]*#[ \t]*include[ \t]+([<"])([^>"]+)[>"]', re.MULTILINE)
@@ -128,6 +132,8 @@ def check_banned(path: str, code: str):
     for rule, (pattern, allowed, message) in BANNED.items():
         if any(path.startswith(a) or path.endswith(a) for a in allowed) or ("tests/" in allowed and "/test/" in path):
             continue
+        if not any(word in code for word in WORDS.get(rule, ("",))):
+            continue
         for match in re.finditer(pattern, code, re.MULTILINE):
             if rule == "sleep" and is_declaration(code, match.start()):
                 continue
@@ -154,7 +160,7 @@ def check_text(path: str, text: str):
     for number, line in enumerate(lines, 1):
         if line != line.rstrip():
             yield number, "trailing-space", "white space at the end of the line"
-        path_of_machine = re.search(r"(?<![\w.$}*-])/(?:work|home|root|tmp)/", line)
+        path_of_machine = "/" in line and re.search(r"(?<![\w.$}*-])/(?:work|home|root|tmp)/", line)
         if path_of_machine and not (path_of_machine.group() == "/tmp/" and
                                     (is_test(path) or path.endswith((".md", ".yaml")))):
             yield number, "machine-path", f"{path_of_machine.group()} exists on one machine only"

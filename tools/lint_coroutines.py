@@ -3,7 +3,7 @@ with any compiler. Each rule yields (rule, position, message) over blanked code.
 
 import re
 
-from lint_text import closing, lambdas, without
+from lint_text import closing, lambdas, spaces, without
 
 AWAIT = re.compile(r"\bco_await\b")
 COROUTINE = re.compile(r"\bco_(?:await|return|yield)\b")
@@ -20,8 +20,10 @@ def check(code: str):
         inner = [(l.body_start, l.body_end) for l in found
                  if body[0] < l.body_start and l.body_end < body[1]
                  or body == (0, len(code))]
+        if "co_await" not in code[body[0]:body[1]]:
+            continue
         own = without(code, inner)
-        own = re.sub(r"[^\n]", " ", own[:body[0]]) + own[body[0]:body[1]]
+        own = spaces(own[:body[0]]) + own[body[0]:body[1]]
         yield from statements(own)
         yield from conditions(own)
         yield from braces(own)
@@ -46,6 +48,8 @@ def statements(code: str):
     heads = [(m.end(), closing(code, m.end() - 1)) for m in CONDITION.finditer(code)]
     code = without(code, [(a, b) for a, b in heads if not AWAIT.search(code[a:b])])
     for match in re.finditer(r"[^;{}]+", code):
+        if "co_await" not in match.group():
+            continue
         awaits = list(AWAIT.finditer(match.group()))
         if len(awaits) > 1:
             yield ("await-twice", match.start() + awaits[1].start(),
@@ -85,6 +89,8 @@ def braces(code: str):
     for match in re.finditer(r"\{", code):
         end = closing(code, match.start())
         inside = code[match.start() + 1:end]
+        if "co_await" not in inside:
+            continue
         inside = re.sub(r"\{[^{}]*\}", "", inside)
         if AWAIT.search(inside) and ";" not in inside and "{" not in inside:
             yield ("await-braces", match.start(),

@@ -12,14 +12,19 @@ LITERAL = re.compile(
     re.DOTALL)
 
 
+def spaces(text: str) -> str:
+    """As many spaces, with the line breaks in their places."""
+    return "\n".join([" " * len(line) for line in text.split("\n")])
+
+
 def blank(text: str) -> str:
     """The text with comments and the insides of literals replaced by spaces."""
 
     def erase(match: re.Match) -> str:
         found = match.group()
         if found.startswith("/"):
-            return re.sub(r"[^\n]", " ", found)
-        return '"' + re.sub(r"[^\n]", " ", found[1:-1]) + '"'
+            return spaces(found)
+        return '"' + spaces(found[1:-1]) + '"'
 
     return LITERAL.sub(erase, text)
 
@@ -81,5 +86,5 @@ def lambdas(code: str):
 def without(code: str, ranges) -> str:
     """The code with the given (start, end) ranges blanked."""
     for start, end in ranges:
-        code = code[:start] + re.sub(r"[^\n]", " ", code[start:end]) + code[end:]
+        code = code[:start] + spaces(code[start:end]) + code[end:]
     return code
