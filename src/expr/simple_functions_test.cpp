@@ -259,6 +259,9 @@ TEST_F(Functions, BuiltResultsAreBounded) {
             "failed: the text would be larger than 16777216 bytes");
   EXPECT_EQ(json("${body.repeat(1000000)}"),
             "failed: the text would be larger than 16777216 bytes");
+  EXPECT_EQ(json("${body.substring(0,0).repeat(9000000000000000000)}"), R"("")");
+  EXPECT_EQ(json("${body.substring(0,2).repeat(0)}"), R"("")");
+  EXPECT_EQ(json("${body.substring(0,2).repeat(5)}"), R"("aaaaaaaaaa")");
   EXPECT_EQ(json("${pad('a',999999999)}").substr(0, 7), "failed:");
 }
 

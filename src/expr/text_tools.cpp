@@ -31,9 +31,9 @@ Result<Value> replace_all(std::string_view text, std::string_view from, std::str
 Result<Value> repeated(std::string_view text, int64_t times) {
   if (times < 0) return Error(ErrorKind::data, "a text is repeated a positive number of times");
   if (times > 0 && text.size() > kBuiltTextMax / static_cast<size_t>(times)) return too_large();
-  std::string out;
-  out.reserve(text.size() * static_cast<size_t>(times));
-  for (int64_t i = 0; i < times; ++i) out += text;
+  const size_t size = text.size() * static_cast<size_t>(times);
+  std::string out(text.substr(0, size));
+  while (out.size() < size) out.append(out, 0, size - out.size());
   return Value(std::move(out));
 }
 
