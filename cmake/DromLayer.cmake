@@ -60,6 +60,7 @@ function(drom_folder target folder test)
   foreach(files sources tests cold)
     list(TRANSFORM ${files} PREPEND ${folder}/)
   endforeach()
+  list(REMOVE_ITEM tests ${DROM_OPTIMISED_TESTS})
 
   add_library(${target} OBJECT ${sources})
   target_link_libraries(${target} PUBLIC drom_options)

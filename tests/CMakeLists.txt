@@ -11,6 +11,10 @@ if(NOT DROM_TESTS)
   return()
 endif()
 
+set(relays ${PROJECT_SOURCE_DIR}/src/outbox/machine)
+drom_optimised(optimised_relays SOURCES ${relays}/log_relay.cpp ${relays}/outbox_relay.cpp ${DROM_OPTIMISED_TESTS}
+  FOR outbox_test)
+
 drom_gtest(simple_corpus_test NAME conformance.simple LABEL unit
   SOURCES conformance/simple/simple_corpus_test.cpp)
 
@@ -53,10 +57,21 @@ drom_python_test(lint_selftest tools/lint_test.py)
 drom_python_test(run_tests_selftest tools/run_tests_test.py)
 drom_python_test(with_servers_selftest tests/support/with_servers_test.py)
 
-# Route tests as users write them, by the command that users have.
-file(GLOB_RECURSE text_tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*_test.yaml)
-add_test(NAME routes COMMAND drom_exe test ${CMAKE_CURRENT_SOURCE_DIR}/routes ${text_tests})
+# Route tests as users write them, by the command that users have. Those of src/.../NAME/test are routes.NAME.
+add_test(NAME routes COMMAND drom_exe test ${CMAKE_CURRENT_SOURCE_DIR}/routes)
 set_tests_properties(routes PROPERTIES LABELS system)
+file(GLOB_RECURSE text_tests CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/*_test.yaml)
+set(subjects)
+foreach(file ${text_tests})
+  string(REGEX REPLACE ".*/([^/]+)/test/.*" "\\1" subject ${file})
+  list(APPEND subjects ${subject})
+  list(APPEND text_tests_${subject} ${file})
+endforeach()
+list(REMOVE_DUPLICATES subjects)
+foreach(subject ${subjects})
+  add_test(NAME routes.${subject} COMMAND drom_exe test ${text_tests_${subject}})
+  set_tests_properties(routes.${subject} PROPERTIES LABELS system)
+endforeach()
 add_dependencies(quick_tests drom_exe)
 add_test(NAME print_jobs COMMAND drom_exe test ${PROJECT_SOURCE_DIR}/examples/print_jobs)
 set_tests_properties(print_jobs PROPERTIES LABELS system)
