@@ -163,7 +163,12 @@ async<Result<void>> Engine::Impl::start() {
   }
   result = routes.attach_inline();
   if (!result) co_return result;
-  result = co_await run_hooks(context->starts());
+  const Listening& listening = context->shared<Listening>(std::make_shared<Listening>);
+  std::vector<EngineContext::Hook> others, ports;
+  for (const EngineContext::Hook& hook : context->starts())
+    (listening.hooks.contains(hook.name) ? ports : others).push_back(hook);
+  result = co_await run_hooks(others);
+  if (result) result = co_await run_hooks(ports);
   if (result) routes.start_loops();
   co_return result;
 }

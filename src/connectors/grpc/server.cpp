@@ -67,6 +67,7 @@ Result<Server*> Server::of(BuildContext& context, const Transport& transport) {
       context.shared<Servers>(std::make_shared<Servers>)[transport.address()];
   if (!slot) {
     slot = std::make_shared<Server>(context, transport);
+    context.shared<Listening>(std::make_shared<Listening>).hooks.insert("grpc");
     context.on_start("grpc", [server = slot.get()] { return server->start(); });
     context.on_stop("grpc", [server = slot.get()] { return server->stop(); });
   }

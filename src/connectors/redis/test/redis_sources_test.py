@@ -434,8 +434,12 @@ class Groups(Case):
         drom = self.start(bean("template", "drom.redisTemplate", connectionFactory="cache"), bean("joined", "drom.joinedText"),
                           bean("groups", "drom.redisAggregationRepository", endpoint=own.address),
                           served("add", {"aggregate": {**group, "completionSize": 2, "steps": [OUT]}}))
-        self.until(lambda: drom.post("add", "a"), "a")
+        self.assertEqual(drom.post("add", "a"), "a")
         self.assertEqual([one("EXISTS", "groups:heads") for one in (own, self.redis)], [1, 0])
+
+    def test_the_port_opens_only_when_a_slow_repository_has_answered(self):
+        self.redis("CLIENT", "PAUSE", 1000)
+        self.assertEqual(self.node(OUT, completionSize=2).request("POST", "/add", "a", {"key": "k"})[0], 200)
 
     def test_open_and_running_groups_survive_a_kill_in_order(self):
         first = self.node(*GATE, OUT, completionSize=2)

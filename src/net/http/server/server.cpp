@@ -43,6 +43,7 @@ Result<HttpServer*> HttpServer::of(BuildContext& context) {
   HttpServer& server = context.shared<HttpServer>([&] {
     auto made = std::make_shared<HttpServer>(context.io(), context.clock(), context.log(),
                                              *settings, &tally);
+    listening.hooks.insert("http server");
     context.on_start("http server", [made, &listening] { return start_server(made, listening); });
     context.on_stop("http server", [made] { return stop_server(made); });
     return made;
