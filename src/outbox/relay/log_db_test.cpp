@@ -411,15 +411,24 @@ TEST_P(LogModeDb, RotationFreesTheSpaceWhileATransactionIsOpen) {
   int next = 0;
   int64_t largest = 0;
   std::set<int64_t> slots;
-  for (int round = 0; round < 12; ++round) {
+  const auto slot = [&] {
+    return number("SELECT pg_sequence_last_value('outbox_x_log_slot'::regclass)");
+  };
+  // Each round fills one table, so the sizes do not depend on how fast the relay is.
+  for (int round = 0; round < 8; ++round) {
+    const int64_t filled = slot();
     run("INSERT INTO outbox_x_log (key, payload) SELECT 'k' || i % 10, i::text || repeat(' ', 300) "
         "FROM generate_series(" +
-        std::to_string(next + 1) + ", " + std::to_string(next + 500) + ") AS i");
-    next += 500;
-    ASSERT_TRUE(wait_for(static_cast<size_t>(next)));
-    slots.insert(number("SELECT pg_sequence_last_value('outbox_x_log_slot'::regclass)"));
+        std::to_string(next + 1) + ", " + std::to_string(next + 750) + ") AS i");
+    next += 750;
+    slots.insert(filled);
     largest = std::max(largest, log().bytes);
-    let_pass(milliseconds(400));
+    ASSERT_TRUE(wait_for(static_cast<size_t>(next)));
+    const auto turned = [&] {
+      let_pass(milliseconds(20));
+      return slot() != filled;
+    };
+    ASSERT_TRUE(until(turned, seconds(60)));
   }
   EXPECT_TRUE(drained());
   EXPECT_EQ(seen.size(), 6000u);
