@@ -9,11 +9,6 @@
 #include "drom/base/json.hpp"
 
 namespace drom::chaos {
-namespace {
-
-constexpr milliseconds kBrokerTimeout{120'000};
-
-}  // namespace
 
 Broker::Broker(const char* pid_variable) {
   const char* const file = std::getenv(pid_variable);
@@ -23,7 +18,7 @@ Broker::Broker(const char* pid_variable) {
 }
 
 bool Broker::comes() {
-  const int64_t limit = now_ns() + std::chrono::nanoseconds(kBrokerTimeout).count();
+  const int64_t limit = in(kStartLimit);
   while (!answers()) {
     if (now_ns() > limit) return false;
     sleep_for(milliseconds(100));

@@ -11,6 +11,7 @@ constexpr const char* kBrokerNetwork = "broker network: ";
 constexpr const char* kPaused = "broker paused";
 constexpr const char* kKilled = "broker killed";
 constexpr milliseconds kBeyondTimeout{1000};
+constexpr milliseconds kAskEvery{100};
 
 }  // namespace
 
@@ -29,10 +30,11 @@ void BrokerFaults::look_after() {
     broker_.resume();
     log_.end(kPaused);
   }
-  if (killed_ && Socket::connect(broker_.port(), milliseconds(100)).valid()) {
-    killed_ = false;
-    log_.end(kKilled);
-  }
+  if (!killed_ || resume_ns_ != 0 || now < ask_ns_) return;
+  // A broker can listen long before it answers.
+  killed_ = !Socket::connect(broker_.port(), milliseconds(100)).valid() || !broker_.answers();
+  ask_ns_ = in(kAskEvery);
+  if (!killed_) log_.end(kKilled);
 }
 
 void BrokerFaults::disturb_network(ProxyMode mode, milliseconds time) {
@@ -44,7 +46,7 @@ void BrokerFaults::disturb_network(ProxyMode mode, milliseconds time) {
 }
 
 void BrokerFaults::pause(milliseconds time) {
-  log_.begin(kPaused);
+  log_.begin_outage(kPaused);
   broker_.pause();
   resume_ns_ = in(time);
 }
@@ -73,8 +75,9 @@ void BrokerFaults::outlast_clients(uint64_t& dice) {
 void BrokerFaults::kill() {
   if (resume_ns_ != 0) log_.end(kPaused);
   resume_ns_ = 0;
-  log_.begin(kKilled);
+  log_.begin_outage(kKilled);
   killed_ = true;
+  ask_ns_ = in(kAskEvery);
   broker_.kill();  // also when it is paused
 }
 

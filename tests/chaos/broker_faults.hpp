@@ -33,6 +33,7 @@ class BrokerFaults {
   FaultProxy proxy_;
   int64_t heal_ns_ = 0;    // of the network; 0: nothing to heal
   int64_t resume_ns_ = 0;  // of the broker; 0: it is not paused
+  int64_t ask_ns_ = 0;     // whether a killed broker is back
   bool killed_ = false;    // and not yet back
 };
 

@@ -14,8 +14,8 @@
 #include "chaos/dice.hpp"
 #include "chaos/http_io.hpp"
 #include "chaos/judgement.hpp"
+#include "chaos/plans.hpp"
 #include "chaos/routes.hpp"
-#include "rt/failpoint_plan.hpp"
 
 namespace drom::chaos {
 namespace {
@@ -28,6 +28,11 @@ constexpr milliseconds kOwnDeath{300};             // what a planned death gets 
 constexpr size_t kRelays = 3;                      // on a server
 constexpr milliseconds kCalm{1000};     // between the last fault and the end of the writers
 constexpr milliseconds kUnderWay{250};  // until the sink has taken what a fault left in a socket
+
+constexpr milliseconds kCountEvery{200};  // a count reads whole tables
+// Beyond this backlog the writers slow down. Otherwise they would outrun the relays on a busy
+// machine, and the campaign would need the more time the less it gets.
+constexpr int64_t kBacklogMax = 400;
 
 constexpr const char* kKill = "kill";
 constexpr const char* kPause = "pause beyond the lease";
@@ -47,7 +52,6 @@ class Campaign {
   WriterOptions writer_options();
 
   void start(Slot& slot, bool planned);
-  std::pair<std::string, std::string> make_plan();
   void round(size_t kills);
   void look_after();
   void reap(Slot& slot);
@@ -64,13 +68,8 @@ class Campaign {
     return Socket::connect(slot.port, milliseconds(100)).valid();
   }
   void disturb();
-  void calm(Store& store);
-  Progress progress(Store& store) {
-    const int64_t asked = now_ns();
-    const Progress out = store.progress();
-    stalls_.ended(asked);
-    return out;
-  }
+  void calm();
+  void count();
   void wait_a_little() {
     sleep_for(milliseconds(10));
     look_after();
@@ -92,27 +91,25 @@ class Campaign {
   FaultLog faults_;
   StallLog stalls_;
   std::vector<int64_t> kills_ns_;
-  std::vector<std::string> points_;  // failpoints that this database can reach
-  size_t next_point_ = 0;
+  Plans plans_;
   Sink sink_;
   std::unique_ptr<DatabaseFaults> database_;
   std::unique_ptr<BrokerFaults> broker_;
   std::unique_ptr<Engines> engines_;
   std::unique_ptr<Writers> writers_;
+  std::unique_ptr<Store> store_;
+  Progress progress_;  // at the last count
+  int64_t count_ns_ = 0;
   bool healed_ = false;                                     // no more faults until the next round
   int64_t whole_ns_ = std::numeric_limits<int64_t>::max();  // since when the database is
 };
 
 Campaign::Campaign(const CampaignOptions& options)
-    : options_(options), dice_(options.seed), sink_(options.seed + 5) {
+    : options_(options),
+      dice_(options.seed),
+      plans_(on_server(), options.broker != nullptr),
+      sink_(options.seed + 5) {
   report_.name = options.name;
-  for (const std::string_view name : failpoint_names()) {
-    // SQLite commits in the process itself, and its relay is guarded by a lock, not by a lease.
-    if (!on_server() && (name == "commit.sent" || name == "lease.lost")) continue;
-    // A broker refuses no event for good.
-    if (options.broker && (name == "dlq.before" || name == "dlq.after")) continue;
-    points_.emplace_back(name);
-  }
 }
 
 void Campaign::write_routes() const {
@@ -128,7 +125,10 @@ WriterOptions Campaign::writer_options() {
   out.engines = engines_->ports();
   out.open_store = [this] { return open_store(options_.place); };
   out.seed = options_.seed;
-  if (options_.broker) out.poison_percent = 0;
+  if (options_.broker) {
+    out.poison_percent = 0;
+    out.pause *= 3;  // as the kills are further apart
+  }
   return out;
 }
 
@@ -136,7 +136,8 @@ void Campaign::prepare() {
   fs::create_directories(options_.folder);
   if (!on_server())
     options_.place.file = (options_.disk ? options_.disk->folder() : options_.folder) + "/chaos.db";
-  open_store(options_.place)->create_schema();
+  store_ = open_store(options_.place);
+  store_->create_schema();
   write_routes();
   EngineOptions engine;
   engine.program = options_.program;
@@ -157,23 +158,9 @@ void Campaign::prepare() {
   writers_ = std::make_unique<Writers>(writer_options(), sink_);
 }
 
-// A failpoint to die at, each in its turn, and sometimes some other trouble on the way.
-std::pair<std::string, std::string> Campaign::make_plan() {
-  static constexpr int kHits[] = {1, 1, 2, 3, 5, 9};
-  const std::string point = points_[next_point_++ % points_.size()];
-  std::string plan = point + (dice(16) == 0 ? "=hang:#" : "=kill:#") +
-                     std::to_string(kHits[dice(std::size(kHits))]);
-  if (point == "shutdown.drain" || point == "lease.lost") plan = point + "=kill:#1";
-  if (dice(4) == 0) {
-    const std::string& other = points_[dice(points_.size())];
-    if (other != point) plan += ";" + other + (dice(3) == 0 ? "=delay:20:1/10" : "=fail:1/15");
-  }
-  return {point, plan};
-}
-
 void Campaign::start(Slot& slot, bool planned) {
   std::pair<std::string, std::string> plan;
-  if (planned && dice(100) < 65) plan = make_plan();
+  if (planned && dice(100) < 65) plan = plans_.next(dice_);
   engines_->start(slot, plan.first, plan.second, roll(dice_));
 }
 
@@ -213,6 +200,17 @@ void Campaign::look_after() {
     }
     reap(*slot);
   }
+  if (now >= count_ns_) count();
+}
+
+void Campaign::count() {
+  const int64_t asked = now_ns();
+  progress_ = store_->progress();
+  if (healed_) stalls_.ended(asked);
+  count_ns_ = in(kCountEvery);
+  // Failpoints of the write route need requests.
+  const bool behind = progress_.due > kBacklogMax;
+  writers_->throttle(behind, (behind && healed_) || (broker_ && broker_->gone()));
 }
 
 void Campaign::kill(Slot& slot) {
@@ -336,7 +334,9 @@ void Campaign::round(size_t kills) {
   writers_->start();
   for (const auto& slot : engines_->slots())
     if (!slot->child.running()) start(*slot, true);
-  const int64_t limit = in(milliseconds(10'000 + 2000 * static_cast<int64_t>(kills)));
+  const milliseconds time_max(10'000 + 2000 * static_cast<int64_t>(kills));
+  int64_t limit = in(time_max);
+  int64_t broker_limit = 0;  // until then, the time counts from its return
   while (report_.kills < first + kills) {
     sleep_for(milliseconds(5 + dice(pause_max)));
     look_after();
@@ -347,10 +347,12 @@ void Campaign::round(size_t kills) {
     if (!broker_killed && report_.kills >= kill_broker_at) {
       broker_killed = true;
       broker_->kill();
+      broker_limit = in(Broker::kStartLimit);
     }
     if (dice(100) < 30) disturb();
     // Killing engines that cannot send proves little.
     if (!broker_ || !broker_->gone()) strike(*engines_->slots()[dice(engines_->slots().size())]);
+    if (broker_ && broker_->gone() && now_ns() < broker_limit) limit = in(time_max);
     if (now_ns() > limit) {
       problem("the campaign does not get on");
       break;
@@ -366,6 +368,7 @@ void Campaign::heal() {
   sink_.trouble(0);
   database_->heal();
   whole_ns_ = now_ns();
+  writers_->throttle(true, true);
   if (broker_ && !broker_->heal()) problem("the broker does not come back");
   for (const auto& slot : engines_->slots()) {
     if (slot->resume_ns != 0) {
@@ -381,11 +384,13 @@ void Campaign::heal() {
 
 // Work without faults, in which nothing excuses a second delivery. Then faults that the relays
 // live long enough to see the end of: whichever leads loses its lease, the broker outlasts them.
-void Campaign::calm(Store& store) {
-  const int64_t sent = progress(store).sent;
+void Campaign::calm() {
+  const int64_t lapsed = in(kLease);  // the leases of the engines that were killed last
+  count();
+  const int64_t sent = progress_.sent;
   const int64_t limit = in(drain_limit());
-  while (progress(store).sent <= sent && now_ns() < limit) wait_a_little();
-  for (const int64_t until = in(kCalm); now_ns() < until; progress(store)) wait_a_little();
+  while ((progress_.sent <= sent || now_ns() < lapsed) && now_ns() < limit) wait_a_little();
+  for (const int64_t until = in(kCalm); now_ns() < until;) wait_a_little();
   if (on_server()) {
     for (const auto& slot : engines_->slots()) {
       pause(*slot);
@@ -400,14 +405,14 @@ void Campaign::calm(Store& store) {
 // Liveness: what is due must go out, without a long rest.
 void Campaign::settle() {
   heal();
-  const std::unique_ptr<Store> store = open_store(options_.place);
-  calm(*store);
+  calm();
   writers_->stop();
+  count();
   const int64_t healed = now_ns();
   int64_t moved = healed;
   Progress seen;
   while (!seen.drained()) {
-    const Progress before = std::exchange(seen, progress(*store));
+    const Progress before = std::exchange(seen, progress_);
     if (seen != before) moved = now_ns();
     if (now_ns() - moved > ns(drain_limit())) {
       problem("after healing nothing moves, and " + std::to_string(seen.due) + " events are due");
@@ -441,13 +446,12 @@ void Campaign::judge() {
   history.under_way_ns = ns(kUnderWay);
   history.recovery_ns = ns(drain_limit());
   history.intents = writers_->intents();
-  const std::unique_ptr<Store> store = open_store(options_.place);
   // On a busy machine a new session may take longer than one attempt waits.
-  for (int i = 0; i < 20 && !store->progress().known; ++i) {
+  for (int i = 0; i < 20 && !store_->progress().known; ++i) {
     sleep_for(milliseconds(100));
     database_->look_after();
   }
-  FinalState state = store->read();
+  FinalState state = store_->read();
   history.truth = std::move(state.events);
   history.effects = std::move(state.effects);
   history.delivered = sink_.delivered();
@@ -462,13 +466,14 @@ void Campaign::judge() {
   }
   for (const auto& stalls : {stalls_.all(), writers_->stalls()})
     history.faults.insert(history.faults.end(), stalls.begin(), stalls.end());
+  add_lapses(std::move(state.lapses), failpoints.leases_lost_ns, history);
+  if (on_server() && !std::ranges::count(history.faults, kLapse, &Fault::what))
+    problem("the database has recorded no lapse, although the relays were paused");
   report_.replays = writers_->replays();
   chaos::judge(std::move(history), std::move(state), kills_ns_, options_.folder, report_);
   // A point that was aimed at and never reached proves nothing.
-  const size_t aimed = std::min(next_point_, points_.size());
-  for (size_t i = 0; i < aimed; ++i)
-    if (!report_.reached.contains(points_[i]))
-      problem("failpoint " + points_[i] + " was never reached");
+  for (const std::string& point : plans_.aimed_at())
+    if (!report_.reached.contains(point)) problem("failpoint " + point + " was never reached");
 }
 
 CampaignReport Campaign::run() {

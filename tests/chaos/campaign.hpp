@@ -40,7 +40,7 @@ struct CampaignReport {
   size_t sends = 0;  // that transactions have kept; the verdict is about them, too
   uint64_t replays = 0;
   double seconds = 0;
-  double recovery_p50_s = 0;  // from a kill to the next event that is new to the sink
+  double recovery_p50_s = 0;  // as recovery_times() counts
   double recovery_max_s = 0;
   double latency_p99_s = 0;  // from the writer's answer to the sink
   double latency_max_s = 0;

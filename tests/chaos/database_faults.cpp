@@ -62,7 +62,7 @@ void DatabaseFaults::empty_disk() {
 }
 
 void DatabaseFaults::restart(const char* why) {
-  log_.begin(why);
+  log_.begin_outage(why);
   if (!server_->crash_and_restart()) throw std::runtime_error(server_->trouble());
   log_.end(why);
 }

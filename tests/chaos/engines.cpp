@@ -41,7 +41,9 @@ void Engines::start(Slot& slot, const std::string& point, const std::string& pla
     child.arguments.emplace_back("-D");
     child.arguments.push_back(define);
   }
-  child.environment = {"DROM_FAILPOINTS=" + plan, "DROM_FAILPOINTS_SEED=" + std::to_string(seed),
+  // A delay of 0 only puts each hit into the log. A rule of the plan replaces it.
+  child.environment = {"DROM_FAILPOINTS=lease.lost=delay:0;" + plan,
+                       "DROM_FAILPOINTS_SEED=" + std::to_string(seed),
                        "DROM_FAILPOINTS_LOG=" + failpoint_log()};
   child.log = options_.folder + "/engine-" + std::to_string(slot.number) + ".log";
   slot.child.start(child);
@@ -77,9 +79,10 @@ FailpointLog Engines::failpoints() const {
     const std::string name = entry->find("failpoint")->to_text();
     const std::string action = entry->find("action")->to_text();
     size_t& acted = out.reached[name];
+    const int64_t at = entry->find("at")->to_int().value_or(0);
+    if (name == "lease.lost") out.leases_lost_ns.push_back(at);
     if (action == "none") continue;
     ++acted;
-    const int64_t at = entry->find("at")->to_int().value_or(0);
     if (action != "delay") out.faults.push_back({action + " at " + name, at, at});
   }
   return out;

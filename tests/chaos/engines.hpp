@@ -33,6 +33,7 @@ struct Slot {
 struct FailpointLog {
   std::map<std::string, size_t> reached;  // and how often each has acted
   std::vector<Fault> faults;
+  std::vector<int64_t> leases_lost_ns;  // when a relay has noticed it
 };
 
 class Engines {

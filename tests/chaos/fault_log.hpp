@@ -26,6 +26,11 @@ class FaultLog {
     fault.until_ns = kLasts;
     faults_.push_back(std::move(fault));
   }
+  // The same for a server that is away. Call end() when it answers again.
+  void begin_outage(std::string what) {
+    begin(std::move(what));
+    faults_.back().outage = true;
+  }
   void end(std::string_view what) {
     const auto at = std::find_if(faults_.begin(), faults_.end(), [&](const Fault& fault) {
       return fault.until_ns == kLasts && fault.what.starts_with(what);
@@ -44,6 +49,7 @@ class FaultLog {
 };
 
 inline constexpr milliseconds kLease{500};  // of the engines' relays
+inline constexpr const char* kLapse = "lease lapsed";
 
 // A fault that nobody has planned: the database took long, as on a busy machine. Then a relay may
 // lose its lease to another, within the time of the lease.

@@ -245,6 +245,7 @@ Object to_object(const Fault& f) {
   out.append("what", f.what);
   out.append("at", f.at_ns);
   out.append("until", f.until_ns);
+  out.append("outage", f.outage);
   return out;
 }
 
@@ -296,6 +297,7 @@ void from_object(const Object& o, Fault& out) {
   out.what = text(o, "what");
   out.at_ns = integer(o, "at");
   out.until_ns = integer(o, "until");
+  out.outage = flag(o, "outage");
 }
 
 template <class T>
@@ -368,6 +370,39 @@ Verdict check(const History& history) {
   check_writers(history, truth, out);
   check_deliveries(history, truth, out);
   check_effects(history, truth, out);
+  return out;
+}
+
+std::vector<Fault> lease_lapses(std::vector<Fault> recorded, const std::vector<int64_t>& noticed_ns,
+                                int64_t drain_ns) {
+  std::ranges::sort(recorded, {}, &Fault::until_ns);
+  std::vector<Fault> out = recorded;
+  for (const int64_t at : noticed_ns) {
+    const auto before =
+        std::ranges::upper_bound(recorded, at, {}, &Fault::until_ns) - recorded.begin();
+    if (before == 0) continue;
+    int64_t& until = out[static_cast<size_t>(before) - 1].until_ns;
+    until = std::max(until, at + drain_ns);
+  }
+  return out;
+}
+
+std::vector<int64_t> recovery_times(const History& history, const std::vector<int64_t>& kills_ns) {
+  std::set<std::string_view> known;
+  std::set<int64_t> first_ns;
+  for (const Delivered& d : history.delivered)
+    if (known.insert(d.event).second) first_ns.insert(d.at_ns);
+  std::set<int64_t> back_ns;
+  for (const Fault& fault : history.faults)
+    if (fault.outage) back_ns.insert(fault.until_ns);
+  std::vector<int64_t> out;
+  for (int64_t from : kills_ns) {
+    const auto next = first_ns.upper_bound(from);
+    if (next == first_ns.end()) continue;
+    const auto later = back_ns.upper_bound(*next);
+    if (later != back_ns.begin()) from = std::max(from, *std::prev(later));
+    out.push_back(*next - from);
+  }
   return out;
 }
 

@@ -53,6 +53,7 @@ struct Fault {
   std::string what;
   int64_t at_ns = 0;
   int64_t until_ns = 0;
+  bool outage = false;  // a server was away, and answered again at `until_ns`
 };
 
 struct History {
@@ -99,6 +100,17 @@ struct Verdict {
 };
 
 Verdict check(const History& history);
+
+// A lease that has lapsed explains duplicates, whether a fault or a busy machine was the cause.
+// `recorded` are the database's records, from the expiry to the next renewal or takeover. A former
+// owner goes on sending until it notices the loss, and then for `drain_ns`, which prolongs the last
+// lapse before. The word of an engine alone explains nothing.
+std::vector<Fault> lease_lapses(std::vector<Fault> recorded, const std::vector<int64_t>& noticed_ns,
+                                int64_t drain_ns);
+
+// For each kill, the time until the sink got a new event. If a server was away meanwhile, the time
+// counts from the moment at which it answered again.
+std::vector<int64_t> recovery_times(const History& history, const std::vector<int64_t>& kills_ns);
 
 // One folder, five files; errors name file and line.
 Result<void> write_history(const History& history, const std::string& folder);

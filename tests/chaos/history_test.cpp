@@ -72,7 +72,8 @@ TEST(HistoryChecker, CatchesEveryPlantedMistake) {
   EXPECT_EQ(caught, std::size(kPlanted));
 }
 
-TEST(HistoryChecker, ExplainsADuplicateOnlyByAFaultBetweenItsDeliveries) {
+// One event, delivered at 1000 and at 1500.
+History delivered_twice() {
   History history;
   history.destination = "sink";
   history.inbox = false;
@@ -92,6 +93,11 @@ TEST(HistoryChecker, ExplainsADuplicateOnlyByAFaultBetweenItsDeliveries) {
   history.delivered = {delivered, delivered};
   history.delivered[0].at_ns = 1000;
   history.delivered[1].at_ns = 1500;
+  return history;
+}
+
+TEST(HistoryChecker, ExplainsADuplicateOnlyByAFaultBetweenItsDeliveries) {
+  History history = delivered_twice();
   const auto unexplained = [&](const std::vector<Fault>& faults) {
     history.faults = faults;
     return check(history).unexplained;
@@ -107,6 +113,35 @@ TEST(HistoryChecker, ExplainsADuplicateOnlyByAFaultBetweenItsDeliveries) {
   history.delivered[0].answered = false;
   EXPECT_EQ(unexplained({}), 0u);
   EXPECT_TRUE(check(history).clean());
+}
+
+TEST(HistoryChecker, ExplainsADuplicateByALeaseOnlyIfTheDatabaseHasSeenItLapse) {
+  History history = delivered_twice();
+  const auto unexplained = [&](std::vector<Fault> recorded, const std::vector<int64_t>& noticed) {
+    history.faults = lease_lapses(std::move(recorded), noticed, 20);
+    return check(history).unexplained;
+  };
+  EXPECT_EQ(unexplained({}, {}), 1u);
+  EXPECT_EQ(unexplained({}, {1450}), 1u);
+  EXPECT_EQ(unexplained({{"between", 1400, 1450}}, {}), 0u);
+  EXPECT_EQ(unexplained({{"after both", 1501, 1600}}, {1450, 1610}), 1u);
+  EXPECT_EQ(unexplained({{"before both", 800, 900}}, {}), 1u);
+  EXPECT_EQ(unexplained({{"noticed in time", 800, 900}}, {910}), 1u);
+  EXPECT_EQ(unexplained({{"the former owner sleeps on", 800, 900}}, {1510}), 0u);
+  EXPECT_EQ(unexplained({{"not the one noticed", 800, 900}, {"later", 1600, 1700}}, {1710}), 1u);
+}
+
+TEST(HistoryChecker, CountsRecoveryFromTheMomentAtWhichTheServerAnswersAgain) {
+  History history = delivered_twice();
+  const auto recovery = [&](std::vector<Fault> faults) {
+    history.faults = std::move(faults);
+    return recovery_times(history, {100, 1200});  // only a duplicate follows the second kill
+  };
+  EXPECT_EQ(recovery({{"no outage", 50, 900}}), std::vector<int64_t>{900});
+  EXPECT_EQ(recovery({{"over before", 10, 50, true}}), std::vector<int64_t>{900});
+  EXPECT_EQ(recovery({{"at the kill", 50, 700, true}}), std::vector<int64_t>{300});
+  EXPECT_EQ(recovery({{"one", 200, 300, true}, {"two", 400, 950, true}}), std::vector<int64_t>{50});
+  EXPECT_EQ(recovery({{"after", 1100, 1300, true}}), std::vector<int64_t>{900});
 }
 
 TEST(HistoryChecker, ReadsWhatItWrote) {

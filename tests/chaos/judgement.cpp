@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <map>
 
+#include "chaos/fault_log.hpp"
 #include "chaos/sink.hpp"
 
 namespace drom::chaos {
@@ -18,15 +19,8 @@ double seconds_at(const std::vector<int64_t>& sorted, double share) {
 // Recovery after the kills, latency from the writer's answer to the sink.
 void measure(const History& history, const std::vector<int64_t>& kills_ns, CampaignReport& report) {
   std::map<std::string, int64_t> first;
-  std::vector<int64_t> news;
-  for (const Delivered& d : history.delivered)
-    if (first.emplace(d.event, d.at_ns).second) news.push_back(d.at_ns);
-  std::sort(news.begin(), news.end());  // a broker's partitions are read one after another
-  std::vector<int64_t> recovery;
-  for (const int64_t at : kills_ns) {
-    const auto next = std::upper_bound(news.begin(), news.end(), at);
-    if (next != news.end()) recovery.push_back(*next - at);
-  }
+  for (const Delivered& d : history.delivered) first.emplace(d.event, d.at_ns);
+  std::vector<int64_t> recovery = recovery_times(history, kills_ns);
   std::sort(recovery.begin(), recovery.end());
   report.recovery_p50_s = seconds_at(recovery, 0.5);
   report.recovery_max_s = seconds_at(recovery, 1);
@@ -89,6 +83,19 @@ History take_shaky(History& all, std::vector<Truth> truth) {
 }
 
 }  // namespace
+
+void add_lapses(std::vector<Fault> recorded, const std::vector<int64_t>& noticed_ns,
+                History& history) {
+  using std::chrono::nanoseconds;
+  const int64_t ahead =
+      nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count() - now_ns();
+  for (Fault& lapse : recorded) {
+    lapse.at_ns -= ahead;
+    lapse.until_ns -= ahead;
+  }
+  for (Fault& lapse : lease_lapses(std::move(recorded), noticed_ns, nanoseconds(kLease).count()))
+    history.faults.push_back(std::move(lapse));
+}
 
 void judge(History history, FinalState state, const std::vector<int64_t>& kills_ns,
            const std::string& folder, CampaignReport& report) {

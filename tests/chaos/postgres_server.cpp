@@ -56,10 +56,11 @@ bool PostgresServer::start(const std::string& folder, const std::string& data) {
   }
   port_ = free_port();
   std::ofstream conf(data_ + "/postgresql.conf", std::ios::app);
-  conf << "listen_addresses = '127.0.0.1'\nport = " << port_ << "\nunix_socket_directories = '"
-       << folder_
-       << "'\nfsync = on\nwal_level = logical\nmax_connections = 200\nlog_timezone = UTC\ntimezone "
-          "= UTC\n";
+  conf
+      << "listen_addresses = '127.0.0.1'\nport = " << port_ << "\nunix_socket_directories = '"
+      << folder_
+      << "'\nfsync = on\njit = off\nwal_level = logical\nmax_connections = 200\nlog_timezone = UTC\ntimezone "
+         "= UTC\n";
   conf.close();
   return launch();
 }

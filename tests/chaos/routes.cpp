@@ -3,6 +3,8 @@
 namespace drom::chaos {
 namespace {
 
+// The relays wait longer for the sink than their leases last. So an engine that is starved until a
+// request times out also lets its lease lapse, which the database records.
 constexpr const char* kRoutes = R"yaml(
 - beans:
     - name: db
@@ -25,7 +27,7 @@ constexpr const char* kRoutes = R"yaml(
               - to: "outbox:chaos?mode={writes}&type=routed&key=${body[key]}&eventId=${body[event]}"
               - to:                    # kept in outbox_sends
                   uri: webhook:http://127.0.0.1:{{sink}}/hook
-                  parameters: { allowPrivateAddresses: true, timeout: 400ms, connectTimeout: 500ms }
+                  parameters: { allowPrivateAddresses: true, timeout: 600ms, connectTimeout: 500ms }
               - choice:
                   when:
                     - simple: "${body[rollback]} == 'true'"
@@ -81,7 +83,7 @@ constexpr const char* kRoutes = R"yaml(
 // The consumer's effects come after the sink's answer, or by way of the broker.
 constexpr const char* kToHttp = R"yaml(        - to:
             uri: http://127.0.0.1:{{sink}}/deliver
-            parameters: { responseTimeout: 400ms, connectTimeout: 500ms }
+            parameters: { responseTimeout: 600ms, connectTimeout: 500ms }
             variableReceive: answer
         - to: direct:apply
 )yaml";
@@ -94,7 +96,7 @@ constexpr const char* kShakySubscriber = R"yaml(- route:
       steps:
         - to:
             uri: http://127.0.0.1:{{sink}}/shaky
-            parameters: { responseTimeout: 400ms, connectTimeout: 500ms }
+            parameters: { responseTimeout: 600ms, connectTimeout: 500ms }
 )yaml";
 constexpr const char* kToBroker = R"yaml(        - to:
             {to broker}

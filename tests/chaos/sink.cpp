@@ -9,7 +9,7 @@ namespace drom::chaos {
 namespace {
 
 constexpr milliseconds kIdle{30'000};
-constexpr milliseconds kSilence{700};  // longer than the relays wait for an answer
+constexpr milliseconds kSilence{900};  // longer than the relays wait for an answer
 
 std::string member_text(const Object& object, std::string_view name) {
   const Value* value = object.find(name);

@@ -44,6 +44,8 @@ struct FinalState {
   std::vector<Truth> sends;   // sends that were kept, one per transaction through an engine
   std::vector<Truth> shaky;   // the events as the second subscriber has them, where there is one
   std::vector<Effect> effects;
+  // From the expiry of a lease to its next change, as a trigger has seen it. Times of the wall clock.
+  std::vector<Fault> lapses;
 };
 
 // One connection. Used by one thread.

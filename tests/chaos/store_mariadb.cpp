@@ -2,6 +2,7 @@
 
 #include <stdexcept>
 
+#include "chaos/fault_log.hpp"
 #include "chaos/store.hpp"
 #include "outbox/table/sql.hpp"
 
@@ -78,6 +79,13 @@ class Session {
   bool fine_ = false;
 };
 
+// An orderly release leaves no owner, so it is no lapse.
+constexpr const char* kMariadbLapses = R"(
+CREATE TABLE lapses (expired datetime(3) NOT NULL, ended datetime(3) NOT NULL);
+CREATE TRIGGER lapse AFTER UPDATE ON drom_lease FOR EACH ROW
+  INSERT INTO lapses SELECT OLD.expires_at, utc_timestamp(3) FROM dual
+  WHERE OLD.owner <> '' AND OLD.bucket >= 0 AND OLD.expires_at <= utc_timestamp(3))";
+
 class MariadbStore final : public Store {
  public:
   explicit MariadbStore(uint16_t port) : session_(port) {}
@@ -92,7 +100,7 @@ class MariadbStore final : public Store {
         "poison varchar(5) NOT NULL);"
         "CREATE TABLE effects (event varchar(100) NOT NULL);" +
         outbox::outbox_ddl(sql::Dialect::mysql, "outbox_chaos") +
-        outbox::outbox_ddl(sql::Dialect::mysql, "outbox_sends");
+        outbox::outbox_ddl(sql::Dialect::mysql, "outbox_sends") + kMariadbLapses;
     if (!session_.open(nullptr) || !session_.run(ddl)) throw std::runtime_error(session_.trouble());
     session_.close();
   }
@@ -147,6 +155,13 @@ class MariadbStore final : public Store {
     if (!session_.run("SELECT event FROM effects", &rows))
       throw std::runtime_error(session_.trouble());
     for (const auto& row : rows) out.effects.push_back({row[0]});
+    if (!session_.run("SELECT timestampdiff(microsecond, '1970-01-01', expired) * 1000, "
+                      "timestampdiff(microsecond, '1970-01-01', max(ended)) * 1000 FROM lapses "
+                      "GROUP BY expired",
+                      &rows))
+      throw std::runtime_error(session_.trouble());
+    for (const auto& row : rows)
+      out.lapses.push_back({kLapse, std::stoll(row[0]), std::stoll(row[1])});
     return out;
   }
 

@@ -2,6 +2,7 @@
 
 #include <stdexcept>
 
+#include "chaos/fault_log.hpp"
 #include "chaos/store.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/log_sql.hpp"
@@ -40,6 +41,16 @@ CREATE VIEW events AS SELECT l.event AS event_id, l.key, coalesce(h.status,
     CASE WHEN e.event IS NULL THEN 'due' ELSE 'sent' END) AS status
   FROM ledger AS l LEFT JOIN held AS h ON h.event_id = l.event
     LEFT JOIN effects AS e ON e.event = l.event;
+)";
+
+// An orderly release leaves no owner, so it is no lapse.
+constexpr const char* kPostgresLapses = R"(
+CREATE TABLE lapses (expired timestamptz NOT NULL, ended timestamptz NOT NULL);
+CREATE FUNCTION note_lapse() RETURNS trigger LANGUAGE plpgsql AS
+  'BEGIN INSERT INTO lapses VALUES (OLD.expires_at, clock_timestamp()); RETURN NULL; END';
+CREATE TRIGGER lapse AFTER UPDATE ON drom_lease FOR EACH ROW
+  WHEN (OLD.owner <> '' AND OLD.bucket >= 0 AND OLD.expires_at <= clock_timestamp())
+  EXECUTE FUNCTION note_lapse();
 )";
 
 // With two subscribers: the queue of each, where an event may stand twice after a kill. What has
@@ -86,7 +97,7 @@ class PostgresStore final : public Store {
         "seq bigint NOT NULL, hash text NOT NULL, poison text NOT NULL);"
         "CREATE TABLE effects (event text NOT NULL);" +
         outbox::outbox_ddl(sql::Dialect::postgres, "outbox_chaos") +
-        outbox::outbox_ddl(sql::Dialect::postgres, "outbox_sends") +
+        outbox::outbox_ddl(sql::Dialect::postgres, "outbox_sends") + kPostgresLapses +
         (claims ? std::string() : outbox::log_ddl("outbox_chaos")) +
         (mode_ == "tableless" ? outbox::cdc_ddl("outbox_chaos", "drom_outbox_chaos") : "") +
         (claims ? "" : kHeldView) +
@@ -125,6 +136,7 @@ class PostgresStore final : public Store {
     if (!connect()) return out;
     const Answer rows(
         PQexec(connection_,
+               "SET LOCAL lock_timeout = '1s';"  // a paused engine must not hold up its resumption
                "SELECT (SELECT count(*) FROM events WHERE status = 'due') + (SELECT count(*) FROM "
                "outbox_sends WHERE status = 'due'), (SELECT count(*) "
                "FROM events WHERE status = 'sent'), (SELECT count(*) FROM effects)"));
@@ -158,6 +170,10 @@ class PostgresStore final : public Store {
     for (const auto& row : rows_of(kept_sends_query("payload::json->>'event'", "key")))
       out.sends.push_back(truth_of(row));
     for (const auto& row : rows_of("SELECT event FROM effects")) out.effects.push_back({row[0]});
+    for (const auto& row :
+         rows_of("SELECT (extract(epoch FROM expired) * 1e9)::bigint, (extract(epoch FROM "
+                 "max(ended)) * 1e9)::bigint FROM lapses GROUP BY expired"))
+      out.lapses.push_back({kLapse, std::stoll(row[0]), std::stoll(row[1])});
     return out;
   }
 

@@ -43,8 +43,9 @@ uint16_t Writers::some_engine(uint64_t& dice) const {
   return options_.engines[roll(dice, options_.engines.size())];
 }
 
-void Writers::pause(uint64_t& dice) const {
-  sleep_for(milliseconds(roll(dice, 2 * static_cast<uint64_t>(options_.pause.count()) + 1)));
+void Writers::pause(uint64_t& dice, bool throttled) const {
+  const milliseconds time(roll(dice, 2 * static_cast<uint64_t>(options_.pause.count()) + 1));
+  sleep_for(throttled ? 10 * time : time);
 }
 
 NewTransaction Writers::make(uint64_t& dice, const std::string& tx, bool direct) const {
@@ -80,7 +81,7 @@ void Writers::write(size_t number, bool direct) {
       const std::lock_guard lock(mutex_);
       stalls_.ended(begun);
     }
-    pause(dice);
+    pause(dice, direct ? direct_throttled_ : engine_throttled_);
   }
 }
 
@@ -119,7 +120,7 @@ void Writers::replay() {
       if (http_post(first, "/apply", body, kPatience) > 0) ++replays_;
       if (twin.joinable()) twin.join();
     }
-    pause(dice);
+    pause(dice, engine_throttled_);
   }
 }
 

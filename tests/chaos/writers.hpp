@@ -31,6 +31,11 @@ class Writers {
   Writers(WriterOptions options, const Sink& sink);
   ~Writers() { stop(); }
   void start();
+  // Throttled writers go on at a tenth of their rate. Any thread.
+  void throttle(bool direct, bool through_engine) {
+    direct_throttled_ = direct;
+    engine_throttled_ = through_engine;
+  }
   // Waits for what is under way.
   void stop();
   const std::vector<Intent>& intents() const { return intents_; }     // when stopped
@@ -44,11 +49,13 @@ class Writers {
   Intent::Outcome through_engine(const NewTransaction& t, uint16_t port) const;
   void note(const NewTransaction& t, Intent::Outcome outcome);
   uint16_t some_engine(uint64_t& dice) const;
-  void pause(uint64_t& dice) const;
+  void pause(uint64_t& dice, bool throttled) const;
 
   WriterOptions options_;
   const Sink& sink_;
   std::atomic<bool> stopping_{false};
+  std::atomic<bool> direct_throttled_{false};
+  std::atomic<bool> engine_throttled_{false};
   std::atomic<uint64_t> replays_{0};
   std::atomic<uint64_t> transactions_{0};
   std::atomic<uint64_t> starts_{0};

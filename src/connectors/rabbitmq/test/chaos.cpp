@@ -139,10 +139,10 @@ class Rabbit final : public Broker {
         // Fewer than before: a crash has taken what it had not confirmed.
         arrivals_.resize(queue->message_count, now_ns());
         if (last) return;
-        sleep_for(milliseconds(5));
+        sleep_for(milliseconds(25));
       }
       if (stopping_) return;
-      sleep_for(milliseconds(20));
+      sleep_for(milliseconds(50));
     }
   }
   void stop_watching() {
