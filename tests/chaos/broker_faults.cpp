@@ -52,7 +52,7 @@ void BrokerFaults::pause(milliseconds time) {
 }
 
 void BrokerFaults::disturb(uint64_t& dice) {
-  if (busy()) return;
+  if (busy() || killed_) return;
   const size_t choice = roll(dice, std::size(kProxyFaults) + 4);
   if (choice < std::size(kProxyFaults)) {
     disturb_network(kProxyFaults[choice], milliseconds(50 + roll(dice, 700)));

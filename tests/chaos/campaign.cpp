@@ -12,7 +12,6 @@
 #include "chaos/broker_faults.hpp"
 #include "chaos/database_faults.hpp"
 #include "chaos/dice.hpp"
-#include "chaos/http_io.hpp"
 #include "chaos/judgement.hpp"
 #include "chaos/plans.hpp"
 #include "chaos/routes.hpp"
@@ -29,6 +28,7 @@ constexpr size_t kRelays = 3;                      // on a server
 constexpr milliseconds kCalm{1000};     // between the last fault and the end of the writers
 constexpr milliseconds kUnderWay{250};  // until the sink has taken what a fault left in a socket
 
+constexpr milliseconds kStartWait{1500};
 constexpr milliseconds kCountEvery{200};  // a count reads whole tables
 // Beyond this backlog the writers slow down. Otherwise they would outrun the relays on a busy
 // machine, and the campaign would need the more time the less it gets.
@@ -64,9 +64,6 @@ class Campaign {
     });
   }
   void drain_engine(Slot& slot);
-  static bool serves(const Slot& slot) {
-    return Socket::connect(slot.port, milliseconds(100)).valid();
-  }
   void disturb();
   void calm();
   void count();
@@ -199,6 +196,7 @@ void Campaign::look_after() {
       faults_.end(kPause);
     }
     reap(*slot);
+    Engines::look_at(*slot);
   }
   if (now >= count_ns_) count();
 }
@@ -231,6 +229,11 @@ void Campaign::pause(Slot& slot) {
 
 void Campaign::strike(Slot& slot) {
   if (slot.resume_ns != 0) return;
+  // On a busy machine every kill would else hit an engine that is still starting.
+  const size_t starts = slot.starts;
+  const int64_t limit = dice(5) == 0 ? 0 : in(kStartWait);
+  while (!slot.serves && slot.starts == starts && now_ns() < limit) wait_a_little();
+  if (slot.starts != starts) return;
   if (slot.point == "lease.lost") {
     // It can only lose its lease while it does not run; it dies when it notices.
     if (slot.child.running() && now_ns() - slot.started_ns > ns(milliseconds(400))) {
@@ -245,7 +248,6 @@ void Campaign::strike(Slot& slot) {
     if (now_ns() - slot.started_ns < ns(milliseconds(100))) return;
     slot.child.signal(SIGTERM);
     const int64_t until = in(milliseconds(1000));
-    const size_t starts = slot.starts;
     while (slot.starts == starts && now_ns() < until) {
       const std::optional<int> status = slot.child.wait(milliseconds(1000));
       if (status && WIFSIGNALED(*status)) {
@@ -261,12 +263,8 @@ void Campaign::strike(Slot& slot) {
     return;
   }
   if (!slot.point.empty()) {
-    const size_t starts = slot.starts;
     const int64_t until = slot.started_ns + ns(kOwnDeath);
-    while (slot.starts == starts && now_ns() < until) {
-      sleep_for(milliseconds(2));
-      look_after();
-    }
+    while (slot.starts == starts && now_ns() < until) wait_a_little();
     if (slot.starts != starts) return;
   }
   kill(slot);
@@ -277,7 +275,7 @@ void Campaign::drain_engine(Slot& slot) {
   if (slot.resume_ns != 0 || !slot.plan.empty()) return;
   if (database_->network_disturbed() || database_->disk_full()) return;
   // One that does not serve yet may be waiting for a database that is away.
-  if (!serves(slot)) return;
+  if (!slot.serves) return;
   faults_.add("SIGTERM");
   slot.child.signal(SIGTERM);
   const std::optional<int> status = told_to_end(slot);
@@ -310,7 +308,7 @@ void Campaign::disturb() {
       faults_.add("backends terminated");
   } else if (choice < 55) {
     // The engine has installed its handler once it serves.
-    if (slot.resume_ns != 0 || !serves(slot)) return;
+    if (slot.resume_ns != 0 || !slot.serves) return;
     slot.child.signal(SIGUSR1);
     faults_.add("clock jump");
   } else {
@@ -334,12 +332,12 @@ void Campaign::round(size_t kills) {
   writers_->start();
   for (const auto& slot : engines_->slots())
     if (!slot->child.running()) start(*slot, true);
-  const milliseconds time_max(10'000 + 2000 * static_cast<int64_t>(kills));
+  const milliseconds time_max(10'000 + 3000 * static_cast<int64_t>(kills));
   int64_t limit = in(time_max);
   int64_t broker_limit = 0;  // until then, the time counts from its return
   while (report_.kills < first + kills) {
-    sleep_for(milliseconds(5 + dice(pause_max)));
-    look_after();
+    for (const int64_t until = in(milliseconds(1 + dice(pause_max))); now_ns() < until;)
+      wait_a_little();
     if (!crashed && report_.kills >= crash_at) {
       crashed = true;
       database_->crash();
@@ -466,8 +464,9 @@ void Campaign::judge() {
   }
   for (const auto& stalls : {stalls_.all(), writers_->stalls()})
     history.faults.insert(history.faults.end(), stalls.begin(), stalls.end());
+  report_.lapses = state.lapses.size();
   add_lapses(std::move(state.lapses), failpoints.leases_lost_ns, history);
-  if (on_server() && !std::ranges::count(history.faults, kLapse, &Fault::what))
+  if (on_server() && report_.lapses == 0)
     problem("the database has recorded no lapse, although the relays were paused");
   report_.replays = writers_->replays();
   chaos::judge(std::move(history), std::move(state), kills_ns_, options_.folder, report_);

@@ -39,6 +39,7 @@ struct CampaignReport {
   Verdict verdict;
   size_t sends = 0;  // that transactions have kept; the verdict is about them, too
   uint64_t replays = 0;
+  size_t lapses = 0;  // of leases, by kills, pauses or load
   double seconds = 0;
   double recovery_p50_s = 0;  // as recovery_times() counts
   double recovery_max_s = 0;

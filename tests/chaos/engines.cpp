@@ -1,5 +1,6 @@
 #include "chaos/engines.hpp"
 
+#include <algorithm>
 #include <fstream>
 
 #include "chaos/http_io.hpp"
@@ -9,6 +10,7 @@ namespace drom::chaos {
 namespace {
 
 constexpr std::chrono::seconds kShutdownTimeout{10};
+constexpr milliseconds kUsualStart{100};
 
 }  // namespace
 
@@ -52,6 +54,13 @@ void Engines::start(Slot& slot, const std::string& point, const std::string& pla
   slot.plan = plan;
   slot.started_ns = now_ns();
   slot.resume_ns = 0;
+  slot.serves = false;
+}
+
+void Engines::look_at(Slot& slot) {
+  if (slot.serves || !Socket::connect(slot.port, milliseconds(100)).valid()) return;
+  slot.serves = true;
+  slot.started_ns = std::max(slot.started_ns, in(-kUsualStart));
 }
 
 std::optional<int> Engines::ended(Slot& slot, const std::function<void()>& meanwhile) {

@@ -26,8 +26,9 @@ struct Slot {
   size_t starts = 0;
   std::string point;  // at which the plan kills it; "" for none
   std::string plan;   // all of it
-  int64_t started_ns = 0;
-  int64_t resume_ns = 0;  // stopped until then; 0: not stopped
+  bool serves = false;
+  int64_t started_ns = 0;  // later by the time that a busy machine has added to the start
+  int64_t resume_ns = 0;   // stopped until then; 0: not stopped
 };
 
 struct FailpointLog {
@@ -40,6 +41,8 @@ class Engines {
  public:
   Engines(EngineOptions options, size_t count);
   void start(Slot& slot, const std::string& point, const std::string& plan, uint64_t seed);
+  // Notes when it has begun to serve.
+  static void look_at(Slot& slot);
   // The status of one that was told to end; nullopt: it has not long after its shutdown timeout.
   static std::optional<int> ended(Slot& slot, const std::function<void()>& meanwhile);
   std::vector<std::unique_ptr<Slot>>& slots() { return slots_; }

@@ -54,6 +54,7 @@ std::string table(const std::vector<CampaignReport>& reports) {
     out += "\n" + r.name + ": killed at " + list(r.kills_at) + ".\n";
     out += r.name + ": other faults: " +
            (r.other_faults.empty() ? std::string("none") : list(r.other_faults)) + ".\n";
+    if (r.lapses > 0) line(out, "%s: %zu leases lapsed.", r.name.c_str(), r.lapses);
     for (const std::string& text : r.problems | std::views::take(kProblemsShown))
       out += r.name + ": PROBLEM: " + text + "\n";
     if (r.problems.size() > kProblemsShown)
