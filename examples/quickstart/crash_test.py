@@ -96,11 +96,13 @@ def free_port():
     """Below the ports of outgoing connections: a service that is restarted finds it free again."""
     while True:
         port = random.randrange(20000, 32000)
-        with socket.socket() as s:
+        with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
             try:
-                s.bind(("127.0.0.1", port))
+                tcp.bind(("127.0.0.1", port))
+                udp.bind(("127.0.0.1", port))
             except OSError:
                 continue
+            udp.detach()  # keeps other tests off this number while nothing listens on it
         return port
 
 

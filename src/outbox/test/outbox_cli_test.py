@@ -295,21 +295,23 @@ class OtherReplays(unittest.TestCase):
 class PostgresCli(Cli):
     """The same on PostgreSQL, by psql."""
 
-    def setUp(self):
+    @classmethod
+    def setUpClass(cls):
         conninfo = os.environ.get("DROM_TEST_POSTGRES")
         if not conninfo:
-            if os.environ.get("DROM_CI"):
-                self.fail("DROM_TEST_POSTGRES is not set")
-            self.skipTest("DROM_TEST_POSTGRES is not set")
+            raise (AssertionError if os.environ.get("DROM_CI") else unittest.SkipTest)("DROM_TEST_POSTGRES is not set")
         # A database of its own: transactions of other tests are not to be seen in it.
-        self.conninfo = self.url = conninfo + " dbname=drom_cli"
-        self.where = ["--name", "orders", "--url", self.url]
-        self.psql("DROP DATABASE IF EXISTS drom_cli WITH (FORCE)", conninfo)
-        self.psql("CREATE DATABASE drom_cli", conninfo)
-        self.addCleanup(self.psql, "DROP DATABASE drom_cli WITH (FORCE)", conninfo)
+        cls.conninfo = cls.url = conninfo + " dbname=drom_cli"
+        drop = ["psql", "-qX", "-d", conninfo, "-c", "DROP DATABASE IF EXISTS drom_cli WITH (FORCE)"]
+        subprocess.run([*drop, "-c", "CREATE DATABASE drom_cli"], capture_output=True, check=True)
+        cls.addClassCleanup(subprocess.run, drop, check=True)
 
-    def psql(self, text, conninfo=None):
-        ran = subprocess.run(["psql", "-qAtX", "-F", "\x1f", "-v", "ON_ERROR_STOP=1", "-d", conninfo or self.conninfo,
+    def setUp(self):
+        self.where = ["--name", "orders", "--url", self.url]
+        self.psql("DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC")
+
+    def psql(self, text):
+        ran = subprocess.run(["psql", "-qAtX", "-F", "\x1f", "-v", "ON_ERROR_STOP=1", "-d", self.conninfo,
                               "-c", text], capture_output=True, text=True, timeout=60)
         self.assertEqual(ran.returncode, 0, ran.stderr)
         return [tuple(int(cell) if cell.isdigit() else cell for cell in line.split("\x1f"))

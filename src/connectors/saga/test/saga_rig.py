@@ -33,7 +33,8 @@ class Database(contextlib.AbstractContextManager):
                 assert "DROM_CI" not in os.environ, f"{variable} is not set"
                 raise unittest.SkipTest(f"{variable} is not set")
             self.server = os.environ[variable]
-            self.url = self.server + (" dbname=" if store == "postgres" else "") + self.name
+            # TLS would dominate the cost of a start.
+            self.url = self.server + (f" dbname={self.name} " if store == "postgres" else f"{self.name}?") + "sslmode=disable"
             self.rows(f"CREATE DATABASE {self.name}", inside=False)
         option = "synchronous: 'OFF', file" if store == "sqlite" else "poolSize: 3, url"
         self.bean = f'{{name: db, type: drom.{store}, properties: {{{option}: "{self.url}"}}}}'
