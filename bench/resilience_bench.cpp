@@ -8,7 +8,7 @@
 #include "drom/app.hpp"
 #include "drom/spi/build_context.hpp"
 #include "rt/environment.hpp"
-#include "spi/bounded_call.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom {
 namespace {

@@ -4,15 +4,15 @@
 
 #include "config/option_value.hpp"
 #include "spi/caller.hpp"
-#include "spi/wrapper.hpp"
+#include "spi/forwarding.hpp"
 
 namespace drom {
 namespace {
 
-class PatternProducer final : public Producer, public Wrapper<Producer> {
+class PatternProducer final : public ForwardingProducer {
  public:
   PatternProducer(std::unique_ptr<Producer> inner, ExchangePattern pattern)
-      : inner_(std::move(inner)), pattern_(pattern) {}
+      : ForwardingProducer(std::move(inner)), pattern_(pattern) {}
 
   async<> run(Batch& batch, Scope& scope) override {
     std::vector<ExchangePattern> before;
@@ -23,28 +23,21 @@ class PatternProducer final : public Producer, public Wrapper<Producer> {
     co_await inner_->run(batch, scope);
     for (size_t i = 0; i < batch.size(); ++i) batch[i].pattern = before[i];
   }
-  Producer& wrapped() const override { return *inner_; }
-  async<Result<void>> open() override { return inner_->open(); }
-  async<> close() override { return inner_->close(); }
-  std::string data_source() const override { return inner_->data_source(); }
   bool defers_in_transaction() const override {
     return in_only() && (inner_->defers_in_transaction() || inner_->defers_when_in_only());
   }
   bool defers_when_in_only() const override { return in_only() && inner_->defers_when_in_only(); }
-  bool takes_batches() const override { return inner_->takes_batches(); }
   bool pipelines() const override { return in_only() && inner_->pipelines(); }
-  bool takes_streams() const override { return inner_->takes_streams(); }
 
  private:
   bool in_only() const { return pattern_ == ExchangePattern::in_only; }
 
-  std::unique_ptr<Producer> inner_;
   ExchangePattern pattern_;
 };
 
-class InOutConsumer final : public Consumer, public Wrapper<Consumer> {
+class InOutConsumer final : public ForwardingConsumer {
  public:
-  explicit InOutConsumer(std::unique_ptr<Consumer> inner) : inner_(std::move(inner)) {}
+  using ForwardingConsumer::ForwardingConsumer;
 
   async<Result<Batch>> poll(size_t max) override {
     Result<Batch> polled = co_await inner_->poll(max);
@@ -52,24 +45,12 @@ class InOutConsumer final : public Consumer, public Wrapper<Consumer> {
       for (Exchange& exchange : *polled) set_pattern(exchange, ExchangePattern::in_out);
     co_return polled;
   }
-  Consumer& wrapped() const override { return *inner_; }
-  ConsumerTraits traits() const override { return inner_->traits(); }
-  async<Result<void>> open() override { return inner_->open(); }
-  bool wants(const Exchange& exchange) const override { return inner_->wants(exchange); }
-  async<Result<void>> settle(std::vector<Receipt> receipts) override {
-    return inner_->settle(std::move(receipts));
-  }
-  void stop() override { inner_->stop(); }
-  async<> close() override { return inner_->close(); }
-
- private:
-  std::unique_ptr<Consumer> inner_;
 };
 
-class PatternEndpoint final : public Endpoint, public Wrapper<Endpoint> {
+class PatternEndpoint final : public ForwardingEndpoint {
  public:
   PatternEndpoint(std::unique_ptr<Endpoint> inner, ExchangePattern pattern)
-      : inner_(std::move(inner)), pattern_(pattern) {}
+      : ForwardingEndpoint(std::move(inner)), pattern_(pattern) {}
 
   // As in Camel, a request stays a request, and an exchange of another route keeps its pattern.
   Result<std::unique_ptr<Consumer>> make_consumer() override {
@@ -83,16 +64,8 @@ class PatternEndpoint final : public Endpoint, public Wrapper<Endpoint> {
     if (made) *made = std::make_unique<PatternProducer>(std::move(*made), pattern_);
     return made;
   }
-  std::unique_ptr<InlineConsumer> make_inline_consumer() override {
-    return inner_->make_inline_consumer();
-  }
-  Endpoint& wrapped() const override { return *inner_; }
-  std::string uri() const override { return inner_->uri(); }
-  std::string source() const override { return inner_->source(); }
-  Result<void> verify() const override { return inner_->verify(); }
 
  private:
-  std::unique_ptr<Endpoint> inner_;
   ExchangePattern pattern_;
 };
 

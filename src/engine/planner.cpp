@@ -15,14 +15,13 @@
 #include "engine/stand_ins.hpp"
 #include "engine/units.hpp"
 #include "expr/host.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
-#include "spi/route_frame.hpp"
 #include "spi/route_origins.hpp"
 #include "spi/step_support.hpp"
 #include "spi/streaming.hpp"
 #include "spi/trail.hpp"
 #include "spi/unit_routes.hpp"
-#include "spi/wrapper.hpp"
 
 namespace drom {
 namespace {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "resilience/policy.hpp"
-#include "spi/remote_call.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom {
 

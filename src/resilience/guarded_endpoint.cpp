@@ -3,8 +3,7 @@
 #include "resilience/guarded.hpp"
 #include "resilience/policies.hpp"
 #include "rt/outside.hpp"
-#include "spi/deliveries.hpp"
-#include "spi/wrapper.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom {
 namespace {
@@ -45,11 +44,13 @@ class SharedProducer final : public AsyncProcessor {
   bool closing_ = false;
 };
 
-// Neither batches nor pipelines: a retry would let later messages overtake.
-class GuardedProducer final : public Producer, public Wrapper<Producer>, public DeliveryAware {
+class GuardedProducer final : public ForwardingProducer, public DeliveryAware {
  public:
-  GuardedProducer(std::shared_ptr<Policy> policy, SharedProducer& inner, Guarded::Target target)
-      : policy_(std::move(policy)), inner_(inner), guarded_(*policy_, std::move(target)) {}
+  GuardedProducer(std::shared_ptr<Policy> policy, SharedProducer& shared, Guarded::Target target)
+      : ForwardingProducer(shared.producer()),
+        policy_(std::move(policy)),
+        shared_(shared),
+        guarded_(*policy_, std::move(target)) {}
 
   // Not a coroutine: the common case costs no frame of its own.
   async<> run(Batch& batch, Scope& scope) override {
@@ -61,15 +62,13 @@ class GuardedProducer final : public Producer, public Wrapper<Producer>, public 
     return aware && aware->leaves_body();
   }
   const Guarded& guarded() const { return guarded_; }
-  Producer& wrapped() const override { return inner_.producer(); }
-  async<Result<void>> open() override { return wrapped().open(); }
-  async<> close() override { return inner_.close(); }
-  std::string data_source() const override { return wrapped().data_source(); }
-  bool defers_in_transaction() const override { return wrapped().defers_in_transaction(); }
-  bool defers_when_in_only() const override { return wrapped().defers_when_in_only(); }
+  async<> close() override { return shared_.close(); }
+  // A retry would let later messages overtake.
+  bool takes_batches() const override { return false; }
+  bool pipelines() const override { return false; }
   bool takes_streams() const override {
     const ExpressionPtr& key = policy_->options().last_good_key;
-    return guarded_.target().bounded && inner_.takes_streams() && (!key || !key->reads_body());
+    return guarded_.target().bounded && inner_->takes_streams() && (!key || !key->reads_body());
   }
 
  private:
@@ -79,15 +78,15 @@ class GuardedProducer final : public Producer, public Wrapper<Producer>, public 
   }
 
   std::shared_ptr<Policy> policy_;
-  SharedProducer& inner_;  // the target owns it
+  SharedProducer& shared_;  // the target owns it
   Guarded guarded_;
 };
 
-class GuardedEndpoint final : public Endpoint, public Wrapper<Endpoint> {
+class GuardedEndpoint final : public ForwardingEndpoint {
  public:
   GuardedEndpoint(std::unique_ptr<Endpoint> inner, PolicyChoice choice, std::string id,
                   Policies& policies)
-      : inner_(std::move(inner)),
+      : ForwardingEndpoint(std::move(inner)),
         choice_(std::move(choice)),
         id_(std::move(id)),
         policies_(policies) {}
@@ -119,15 +118,10 @@ class GuardedEndpoint final : public Endpoint, public Wrapper<Endpoint> {
   std::unique_ptr<InlineConsumer> make_inline_consumer() override {
     return standard() ? inner_->make_inline_consumer() : nullptr;
   }
-  Endpoint& wrapped() const override { return *inner_; }
-  std::string uri() const override { return inner_->uri(); }
-  std::string source() const override { return inner_->source(); }
-  Result<void> verify() const override { return inner_->verify(); }
 
  private:
   bool standard() const { return choice_.name.empty(); }
 
-  std::shared_ptr<Endpoint> inner_;
   PolicyChoice choice_;
   std::string id_;
   Policies& policies_;

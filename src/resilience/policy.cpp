@@ -3,7 +3,7 @@
 #include "base/refusal.hpp"
 #include "drom/rt/body_stream.hpp"
 #include "model/header_nature.hpp"
-#include "spi/remote_call.hpp"
+#include "spi/call_record.hpp"
 #include "spi/required_call.hpp"
 #include "spi/trail.hpp"
 

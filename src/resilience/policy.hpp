@@ -8,7 +8,7 @@
 #include "resilience/policy_options.hpp"
 #include "resilience/timed_runs.hpp"
 #include "rt/gate.hpp"
-#include "spi/bounded_call.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
 
 namespace drom {

@@ -5,7 +5,7 @@
 #include "resilience/policies.hpp"
 #include "resilience/policy.hpp"
 #include "spi/call_id.hpp"
-#include "spi/remote_call.hpp"
+#include "spi/call_record.hpp"
 #include "support/dice.hpp"
 #include "support/engine_fixture.hpp"
 

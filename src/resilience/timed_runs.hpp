@@ -3,8 +3,8 @@
 #pragma once
 
 #include "spi/background_work.hpp"
+#include "spi/call_record.hpp"
 #include "spi/recall.hpp"
-#include "spi/remote_call.hpp"
 
 namespace drom {
 

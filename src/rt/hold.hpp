@@ -10,18 +10,6 @@
 
 namespace drom {
 
-// Optional second interface of a Consumer with ConsumerTraits::unsettled_max.
-class HoldAware {
- public:
-  virtual ~HoldAware() = default;
-  // The exchange has passed its route and stays unsettled. Later messages must not wait for it.
-  virtual void held(const Exchange&) {}
-  // True if nothing more arrives until a held exchange is settled, even below unsettled_max.
-  virtual bool stalled() const { return false; }
-  // True if later messages can wait for a held one all the same. Only timed steps then hold.
-  virtual bool needs_time_limit() const { return false; }
-};
-
 class HoldSource {
  public:
   virtual ~HoldSource() = default;

@@ -4,7 +4,7 @@
 
 #include "config/option_value.hpp"
 #include "config/uri_text.hpp"
-#include "spi/remote_call.hpp"
+#include "spi/call_record.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::saga {

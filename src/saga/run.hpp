@@ -5,7 +5,7 @@
 
 #include "rt/wait_list.hpp"
 #include "saga/node.hpp"
-#include "spi/remote_call.hpp"
+#include "spi/call_record.hpp"
 
 namespace drom::saga {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "spi/call_id.hpp"
-#include "spi/wrapper.hpp"
+#include "spi/forwarding.hpp"
 
 namespace drom {
 

@@ -4,7 +4,7 @@
 
 #include "model/attachment.hpp"
 #include "spi/call_sites.hpp"
-#include "spi/wrapper.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom {
 namespace {

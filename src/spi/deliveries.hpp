@@ -20,20 +20,6 @@ struct Delivering {
 void mark_delivery(Exchange& exchange, const Scope& scope, Delivering what = {true, true});
 Delivering delivery_of(const Exchange& exchange, const Scope& scope);
 
-// A second base of an Endpoint that reads a table. Sources with message_id_headers count too.
-class StoredSource {
- public:
-  virtual ~StoredSource() = default;
-};
-
-// A second interface of a Producer that asks delivery_of().
-class DeliveryAware {
- public:
-  virtual ~DeliveryAware() = default;
-  // True if it sends the body only in a delivery.
-  virtual bool leaves_body() const = 0;
-};
-
 // The same question for the written options of a computed URI; bound under the scheme.
 struct LeavesBody {
   bool (*with_options)(const std::vector<std::string>& names);

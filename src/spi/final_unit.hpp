@@ -4,15 +4,9 @@
 #pragma once
 
 #include "drom/spi/build_context.hpp"
-#include "spi/wrapper.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom {
-
-// A second interface of a Producer that replaces another one, which need not wait for a commit.
-class StandIn {
- public:
-  virtual ~StandIn() = default;
-};
 
 // An attachment. At load time, the context has the one whose steps are being built.
 struct FinalUnit {
@@ -25,7 +19,7 @@ struct FinalUnit {
 
   // For a send that waits for the commit. `target` is empty if the send cannot be captured.
   Result<void> admits(Producer& producer, const std::string& target) const {
-    if ((captures && !target.empty()) || interface_of<StandIn>(producer)) return {};
+    if ((captures && !target.empty()) || interface_of<StandsIn>(producer)) return {};
     return Error(ErrorKind::config,
                  "a transacted saga step can lose its send to " +
                      (target.empty() ? "a computed target" : "'" + target + "'"),

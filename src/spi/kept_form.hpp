@@ -16,12 +16,4 @@ void lend_key(Exchange& exchange, const std::string& key);
 // The key to pass on. As a group, a lent key would make all messages wait for each other.
 std::string_view own_key(const Exchange& exchange);
 
-// A second interface of a Producer.
-class KeptForm {
- public:
-  virtual ~KeptForm() = default;
-  // Rewrites the message so that the producer sends the same after it was stored.
-  virtual void prepare_to_keep(Message& message) const { preserve_body(message); }
-};
-
 }  // namespace drom

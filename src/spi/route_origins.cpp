@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "spi/wrapper.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom {
 

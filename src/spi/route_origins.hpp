@@ -10,17 +10,6 @@
 
 namespace drom {
 
-// A second interface of an Endpoint whose uri() lacks the subscriber or has a host. Names are stored,
-// so they must never change.
-class NamedSource {
- public:
-  virtual ~NamedSource() = default;
-  // The source and its subscriber, without host, port, secret or tuning option.
-  virtual std::string stable_name() const = 0;
-  // False if other services can have a source of the same name.
-  virtual bool has_subscriber() const { return true; }
-};
-
 class RouteOrigins {
  public:
   struct Route {

@@ -1,6 +1,6 @@
 #include "spi/send_targets.hpp"
 
-#include "spi/intercepted_producer.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom {
 
@@ -12,7 +12,7 @@ void SendTargets::add(const std::string& name, Producer& producer, const Locatio
                       Diagnostics& diagnostics) {
   // A stored message has passed its interceptors.
   if (auto* const intercepted = dynamic_cast<InterceptedProducer*>(&producer))
-    return add(name, intercepted->target(), where, diagnostics);
+    return add(name, intercepted->wrapped(), where, diagnostics);
   const auto [at, is_new] = producers_.emplace(name, &producer);
   if (is_new || at->second == &producer || kept_.empty()) return;
   diagnostics.error("E0508", where,

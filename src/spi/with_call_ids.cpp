@@ -2,19 +2,18 @@
 
 #include <algorithm>
 #include "generated/header_names.hpp"
-
-#include "spi/wrapper.hpp"
+#include "spi/forwarding.hpp"
 
 namespace drom {
 namespace {
 
 constexpr std::string_view kMessageId = "drom.messageId";
 
-class WithCallIds final : public Producer, public Receiver, public Wrapper<Producer> {
+class WithCallIds final : public ForwardingProducer, public Receiver {
  public:
   WithCallIds(std::unique_ptr<Producer> inner, BuildContext& context, const Traits& traits)
-      : Receiver(context, traits),
-        inner_(std::move(inner)),
+      : ForwardingProducer(std::move(inner)),
+        Receiver(context, traits),
         message_ids_(traits.message_ids),
         stores_(traits.stores) {}
 
@@ -47,16 +46,6 @@ class WithCallIds final : public Producer, public Receiver, public Wrapper<Produ
                                        : run_changed(batch, scope, std::move(changes));
   }
 
-  Producer& wrapped() const override { return *inner_; }
-  async<Result<void>> open() override { return inner_->open(); }
-  async<> close() override { return inner_->close(); }
-  std::string data_source() const override { return inner_->data_source(); }
-  bool defers_in_transaction() const override { return inner_->defers_in_transaction(); }
-  bool defers_when_in_only() const override { return inner_->defers_when_in_only(); }
-  bool takes_batches() const override { return inner_->takes_batches(); }
-  bool pipelines() const override { return inner_->pipelines(); }
-  bool takes_streams() const override { return inner_->takes_streams(); }
-
  private:
   struct Change {
     size_t index;
@@ -88,7 +77,6 @@ class WithCallIds final : public Producer, public Receiver, public Wrapper<Produ
     }
   }
 
-  std::unique_ptr<Producer> inner_;
   bool message_ids_, stores_;
 };
 

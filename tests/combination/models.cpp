@@ -6,7 +6,8 @@
 #include "drom/spi/build_context.hpp"
 #include "machines/verdict.hpp"
 #include "spi/call_id.hpp"
-#include "spi/remote_call.hpp"
+#include "spi/call_record.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::combination {

@@ -1,5 +1,5 @@
 #include "connectors/amqp/options.hpp"
-#include "spi/route_origins.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/steering.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"

@@ -7,8 +7,8 @@
 #include "machines/crash_verdict.hpp"
 #include "machines/retry_backlog.hpp"
 #include "model/attachment.hpp"
-#include "rt/hold.hpp"
 #include "rt/outside.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/source_group.hpp"
 #include "spi/unreadable.hpp"
 

@@ -3,7 +3,7 @@
 #include "model/attachment.hpp"
 #include "net/amqp/requests.hpp"
 #include "rt/run_all.hpp"
-#include "spi/kept_form.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom::jms {
 namespace {

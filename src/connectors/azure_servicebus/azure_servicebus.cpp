@@ -1,8 +1,8 @@
 // The component azure-servicebus: its options and its endpoint.
 #include "connectors/azure_servicebus/options.hpp"
 #include "net/stream/tls.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
-#include "spi/route_origins.hpp"
 #include "spi/steering.hpp"
 #include "spi/with_call_ids.hpp"
 

@@ -8,8 +8,8 @@
 #include "connectors/azure_servicebus/locks.hpp"
 #include "connectors/azure_servicebus/message.hpp"
 #include "machines/retry_backlog.hpp"
-#include "rt/hold.hpp"
 #include "rt/outside.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/source_group.hpp"
 
 namespace drom::servicebus {

@@ -2,7 +2,7 @@
 // way at a time: the service can throttle one transfer and accept the next.
 #include "connectors/azure_servicebus/client.hpp"
 #include "connectors/azure_servicebus/message.hpp"
-#include "spi/kept_form.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom::servicebus {
 namespace {

@@ -4,7 +4,7 @@
 #include "connectors/file/lanes.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
-#include "spi/on_demand.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/streaming.hpp"
 
 namespace drom {

@@ -1,15 +1,18 @@
 // The consumer of a folder for `poll` and `pollEnrich`: it scans when it is asked.
 #include "connectors/file/file_endpoint.hpp"
+#include "spi/forwarding.hpp"
 
 namespace drom::file {
 namespace {
 
-class FilePoller final : public Consumer {
+class FilePoller final : public ForwardingConsumer {
  public:
   FilePoller(std::unique_ptr<Consumer> inner, bool only_reads)
-      : inner_(std::move(inner)), only_reads_(only_reads) {}
+      : ForwardingConsumer(std::move(inner)), only_reads_(only_reads) {}
 
-  async<Result<void>> open() override { return inner_->open(); }
+  // The ordering and the pauses of a route's source do not apply to single polls.
+  ConsumerTraits traits() const override { return {}; }
+  bool wants(const Exchange&) const override { return true; }
   async<Result<Batch>> poll(size_t) override {
     Result<Batch> polled = co_await inner_->poll(1);
     // An empty batch can stem from an earlier scan whose files are gone. close() forgets that scan.
@@ -31,11 +34,8 @@ class FilePoller final : public Consumer {
     if (returns) co_await inner_->close();  // a new scan puts the file in its place again
     co_return co_await inner_->settle(std::move(receipts));
   }
-  void stop() override { inner_->stop(); }
-  async<> close() override { return inner_->close(); }
 
  private:
-  std::unique_ptr<Consumer> inner_;
   bool only_reads_;  // one named file that stays: any number of exchanges can have it at once
   bool found_ = false;
 };

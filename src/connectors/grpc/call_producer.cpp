@@ -4,10 +4,10 @@
 #include "connectors/grpc/client.hpp"
 #include "connectors/grpc/ends.hpp"
 #include "net/http/wire/header_rules.hpp"
-#include "spi/bounded_call.hpp"
 #include "spi/call_id.hpp"
+#include "spi/call_record.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/kept_form.hpp"
-#include "spi/remote_call.hpp"
 
 namespace drom::grpc {
 namespace {

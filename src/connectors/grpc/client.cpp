@@ -6,7 +6,7 @@
 #include "model/header_nature.hpp"
 #include "rt/completions.hpp"
 #include "spi/call_id.hpp"
-#include "spi/remote_call.hpp"
+#include "spi/call_record.hpp"
 
 namespace drom::grpc {
 

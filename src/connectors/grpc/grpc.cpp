@@ -1,8 +1,7 @@
 // `grpc`: serves and calls gRPC services with dynamic messages. Load time.
 #include "connectors/grpc/ends.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
-#include "spi/on_demand.hpp"
-#include "spi/route_origins.hpp"
 
 namespace drom::grpc {
 namespace {

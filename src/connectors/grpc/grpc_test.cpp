@@ -6,7 +6,7 @@
 #include "chaos/http_io.hpp"
 #include "connectors/grpc/status.hpp"
 #include "spi/call_id.hpp"
-#include "spi/remote_call.hpp"
+#include "spi/call_record.hpp"
 #include "support/engine_fixture.hpp"
 
 namespace drom {

@@ -12,9 +12,9 @@
 #include "net/http/wire/decoded_stream.hpp"
 #include "net/http/wire/header_rules.hpp"
 #include "rt/files/file_source.hpp"
-#include "spi/bounded_call.hpp"
+#include "spi/call_record.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
-#include "spi/remote_call.hpp"
 
 namespace drom::http {
 namespace {

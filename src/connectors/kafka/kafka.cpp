@@ -4,7 +4,7 @@
 #include "connectors/kafka/kafka_serde.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
-#include "spi/route_origins.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/step_support.hpp"
 #include "spi/unit_routes.hpp"
 #include "spi/with_call_ids.hpp"

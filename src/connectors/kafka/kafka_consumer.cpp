@@ -6,7 +6,7 @@
 #include "connectors/kafka/kafka_endpoint.hpp"
 #include "connectors/kafka/kafka_message.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
-#include "rt/hold.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::kafka {

@@ -1,6 +1,7 @@
 // The target: sends through the client for its settings, or through the transactional clients of
 // the engine.
 #include "connectors/kafka/kafka_endpoint.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/kept_form.hpp"
 
 namespace drom::kafka {

@@ -3,7 +3,7 @@
 #pragma once
 
 #include "connectors/platform_http/key_store.hpp"
-#include "spi/route_frame.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom::http {
 

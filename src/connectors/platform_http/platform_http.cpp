@@ -7,6 +7,7 @@
 #include "drom/spi/build_context.hpp"
 #include "net/http/server/server.hpp"
 #include "net/http/wire/negotiation.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::http {

@@ -3,7 +3,7 @@
 #include "connectors/rabbitmq/consumer_link.hpp"
 #include "connectors/rabbitmq/ends.hpp"
 #include "machines/retry_backlog.hpp"
-#include "rt/hold.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/unreadable.hpp"
 
 namespace drom::rabbitmq {

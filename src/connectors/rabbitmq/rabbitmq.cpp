@@ -2,7 +2,7 @@
 
 #include "connectors/rabbitmq/ends.hpp"
 #include "drom/spi/build_context.hpp"
-#include "spi/route_origins.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom {

@@ -2,7 +2,7 @@
 #include "connectors/redis/endpoint.hpp"
 #include "model/attachment.hpp"
 #include "rt/completions.hpp"
-#include "spi/kept_form.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom::redis {
 namespace {

@@ -8,8 +8,8 @@
 #include "connectors/redis/queue.hpp"
 #include "machines/verdict.hpp"
 #include "observe/samples.hpp"
-#include "rt/hold.hpp"
 #include "rt/outside.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/source_group.hpp"
 
 namespace drom::redis {

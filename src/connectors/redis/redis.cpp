@@ -2,8 +2,8 @@
 
 #include "connectors/redis/endpoint.hpp"
 #include "connectors/redis/message.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
-#include "spi/route_origins.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::redis {

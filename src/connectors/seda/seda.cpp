@@ -4,8 +4,8 @@
 #include "connectors/seda/seda_endpoint.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
-#include "spi/on_demand.hpp"
 
 namespace drom {
 namespace {

@@ -9,8 +9,7 @@
 #include "machines/group_ledger.hpp"
 #include "model/attachment.hpp"
 #include "observe/samples.hpp"
-#include "spi/deliveries.hpp"
-#include "spi/route_origins.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"
 

@@ -8,9 +8,8 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "rt/files/text_file.hpp"
-#include "spi/deliveries.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
-#include "spi/on_demand.hpp"
 #include "sql/data_source.hpp"
 
 namespace drom {

@@ -7,7 +7,7 @@
 #include "drom/spi/registry.hpp"
 #include "rt/wait_list.hpp"
 #include "spi/call_id.hpp"
-#include "spi/final_unit.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom {
 namespace {
@@ -72,7 +72,7 @@ class StubConsumer final : public Consumer {
   bool stopped_ = false;
 };
 
-class StubProducer final : public Producer, public StandIn {
+class StubProducer final : public Producer, public StandsIn {
  public:
   StubProducer(Channel& channel, std::string uri, size_t size)
       : channel_(channel), uri_(std::move(uri)), size_(size) {}

@@ -8,12 +8,10 @@
 #include "model/header_nature.hpp"
 #include "spi/call_id.hpp"
 #include "spi/caller.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/final_unit.hpp"
-#include "spi/intercepted_producer.hpp"
-#include "spi/kept_form.hpp"
 #include "spi/send_targets.hpp"
 #include "spi/step_support.hpp"
-#include "spi/wrapper.hpp"
 
 namespace drom {
 namespace {
@@ -168,7 +166,7 @@ async<> send(Exchange& exchange, Producer& producer, const SendOptions& options,
 
   const bool later = deferred(exchange, producer, options);
   if (auto* const intercepted = later ? interface_of<InterceptedProducer>(producer) : nullptr) {
-    Deferral deferral(intercepted->target(), options, std::move(lease));
+    Deferral deferral(intercepted->wrapped(), options, std::move(lease));
     co_await intercepted->run_around(deferral, exchange, scope);
   } else if (Result<void> safe = later ? can_wait(exchange, producer, options) : Result<void>();
              !safe) {

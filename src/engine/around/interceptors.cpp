@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <span>
 
-#include "spi/intercepted_producer.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom {
 namespace {
@@ -52,25 +52,25 @@ class InterceptedSend final : public InterceptedProducer {
  public:
   InterceptedSend(Producer& target, std::unique_ptr<Producer> owned, std::string uri,
                   const std::vector<const SendHook*>& hooks)
-      : target_(target), owned_(std::move(owned)), uri_(std::move(uri)) {
+      : InterceptedProducer(target), owned_(std::move(owned)), uri_(std::move(uri)) {
     for (const SendHook* const hook : hooks) {
       by_route_[hook->before.route].push_back(hook);
       reads_body_ = reads_body_ || hook->before.reads_body();
     }
   }
 
-  async<Result<void>> open() override {
-    return owned_ ? owned_->open() : InterceptedProducer::open();
-  }
-  async<> close() override { return owned_ ? owned_->close() : InterceptedProducer::close(); }
-  std::string data_source() const override { return target_.data_source(); }
-  bool defers_in_transaction() const override { return target_.defers_in_transaction(); }
-  bool defers_when_in_only() const override { return target_.defers_when_in_only(); }
-  bool takes_streams() const override { return !reads_body_ && target_.takes_streams(); }
-  Producer& wrapped() const override { return target_; }
+  // The owner of a target opens and closes it.
+  // NOLINTBEGIN(bugprone-parent-virtual-call): the defaults of Producer do nothing
+  async<Result<void>> open() override { return owned_ ? owned_->open() : Producer::open(); }
+  async<> close() override { return owned_ ? owned_->close() : Producer::close(); }
+  // NOLINTEND(bugprone-parent-virtual-call)
+  // The interceptors run around the send of one exchange, and can wait.
+  bool takes_batches() const override { return false; }
+  bool pipelines() const override { return false; }
+  bool takes_streams() const override { return !reads_body_ && inner_->takes_streams(); }
 
   async<> run(Batch& batch, Scope& scope) override {
-    for (Exchange& exchange : batch) co_await run_around(target_, exchange, scope);
+    for (Exchange& exchange : batch) co_await run_around(*inner_, exchange, scope);
   }
   async<> run_around(AsyncProcessor& send, Exchange& exchange, Scope& scope) override {
     const auto own = by_route_.find(scope.route);
@@ -93,7 +93,6 @@ class InterceptedSend final : public InterceptedProducer {
     exchange.sent_to = sent_to;
   }
 
-  Producer& target_;
   std::unique_ptr<Producer> owned_;
   std::string uri_;
   std::map<std::string_view, std::vector<const SendHook*>> by_route_;

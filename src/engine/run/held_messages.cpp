@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "machines/keyed_window.hpp"
-#include "spi/wrapper.hpp"
 
 namespace drom {
 namespace {

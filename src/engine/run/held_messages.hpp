@@ -2,6 +2,7 @@
 // receipts until the groups have left. Owned by the route loop; event loop thread only.
 #pragma once
 
+#include "spi/capabilities.hpp"
 #include "spi/holders.hpp"
 
 namespace drom {

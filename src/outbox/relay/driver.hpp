@@ -19,10 +19,10 @@
 #include "outbox/relay/monitor.hpp"
 #include "outbox/relay/subscriber_feed.hpp"
 #include "rt/failpoint.hpp"
-#include "rt/hold.hpp"
 #include "rt/machine_driver.hpp"
 #include "rt/periodic_task.hpp"
 #include "rt/task_group.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom::outbox {
 

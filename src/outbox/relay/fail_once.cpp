@@ -1,6 +1,6 @@
 #include "outbox/relay/fail_once.hpp"
 
-#include "spi/wrapper.hpp"
+#include "spi/forwarding.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -11,10 +11,10 @@ std::string event_id(const Exchange& exchange) {
 }
 
 // Hands out one event at a time until it has failed, so that none overtakes the duplicate.
-class FailingOnce final : public Consumer, public Wrapper<Consumer> {
+class FailingOnce final : public ForwardingConsumer {
  public:
   FailingOnce(std::unique_ptr<Consumer> relay, std::string uri, BuildContext& context)
-      : relay_(std::move(relay)),
+      : ForwardingConsumer(std::move(relay)),
         uri_(std::move(uri)),
         log_(context.log()),
         progress_(FailOnce::of(context.registry())),
@@ -22,13 +22,8 @@ class FailingOnce final : public Consumer, public Wrapper<Consumer> {
     ++progress_.relays;
   }
 
-  Consumer& wrapped() const override { return *relay_; }
-  ConsumerTraits traits() const override { return relay_->traits(); }
-  bool wants(const Exchange& exchange) const override { return relay_->wants(exchange); }
-  async<Result<void>> open() override { return relay_->open(); }
-  async<> close() override { return relay_->close(); }
   void stop() override {
-    relay_->stop();
+    inner_->stop();
     settled_->ring();
   }
 
@@ -36,7 +31,7 @@ class FailingOnce final : public Consumer, public Wrapper<Consumer> {
     if (state_ == State::sending) co_await settled_->wait(milliseconds::max());
     if (state_ == State::sending) co_return Batch();
     const size_t wanted = state_ == State::armed ? 1 : max;
-    Result<Batch> batch = co_await relay_->poll(wanted);
+    Result<Batch> batch = co_await inner_->poll(wanted);
     if (batch)
       for (const Exchange& exchange : *batch) polled(exchange);
     co_return batch;
@@ -45,7 +40,7 @@ class FailingOnce final : public Consumer, public Wrapper<Consumer> {
   async<Result<void>> settle(std::vector<Receipt> receipts) override {
     for (Receipt& receipt : receipts)
       if (receipt.exchange.delivery == delivery_) ended(receipt);
-    Result<void> settled = co_await relay_->settle(std::move(receipts));
+    Result<void> settled = co_await inner_->settle(std::move(receipts));
     settled_->ring();
     co_return settled;
   }
@@ -80,7 +75,6 @@ class FailingOnce final : public Consumer, public Wrapper<Consumer> {
     }
   }
 
-  std::unique_ptr<Consumer> relay_;
   std::string uri_;
   Log& log_;
   FailOnce& progress_;

@@ -2,8 +2,8 @@
 // it.
 #include "outbox/relay/distributor.hpp"
 #include "outbox/table/subscribers.hpp"
-#include "rt/hold.hpp"
 #include "rt/run_all.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -16,35 +16,27 @@ OutboxOptions for_queue(OutboxOptions options) {
   return options;
 }
 
-class SubscriberConsumer final : public Consumer, public HoldAware {
+class SubscriberConsumer final : public ForwardingConsumer, public HoldAware {
  public:
   SubscriberConsumer(std::unique_ptr<Consumer> queue, std::shared_ptr<Distributor> distributor)
-      : queue_(std::move(queue)), distributor_(std::move(distributor)) {}
+      : ForwardingConsumer(std::move(queue)), distributor_(std::move(distributor)) {}
 
-  ConsumerTraits traits() const override { return queue_->traits(); }
   bool needs_time_limit() const override { return true; }
   async<Result<void>> open() override {
-    Result<void> opened = co_await queue_->open();
+    Result<void> opened = co_await inner_->open();
     if (!opened || joined_) co_return opened;
     opened = co_await distributor_->join();
     joined_ = opened.ok();
     co_return opened;
   }
-  async<Result<Batch>> poll(size_t max) override { return queue_->poll(max); }
-  bool wants(const Exchange& exchange) const override { return queue_->wants(exchange); }
-  async<Result<void>> settle(std::vector<Receipt> receipts) override {
-    return queue_->settle(std::move(receipts));
-  }
-  void stop() override { queue_->stop(); }
   async<> close() override {
     std::vector<async<>> closing;  // concurrently: each can wait for the database
     if (std::exchange(joined_, false)) closing.push_back(distributor_->leave());
-    closing.push_back(queue_->close());
+    closing.push_back(inner_->close());
     co_await run_all(std::move(closing));
   }
 
  private:
-  std::unique_ptr<Consumer> queue_;
   std::shared_ptr<Distributor> distributor_;
   bool joined_ = false;
 };

@@ -10,7 +10,6 @@
 #include "rt/completions.hpp"
 #include "spi/background_work.hpp"
 #include "spi/recall.hpp"
-#include "spi/wrapper.hpp"
 
 namespace drom {
 namespace {

@@ -5,7 +5,7 @@
 #include <list>
 #include <map>
 
-#include "spi/on_demand.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/run_services.hpp"
 
 namespace drom {

@@ -1,7 +1,7 @@
 #include "eip/steps/poll/polled_sources.hpp"
 
 #include "rt/run_all.hpp"
-#include "spi/wrapper.hpp"
+#include "spi/capabilities.hpp"
 
 namespace drom {
 namespace {
