@@ -1,6 +1,5 @@
 #include "expr/outer_values.hpp"
 
-#include "expr/references.hpp"
 #include "expr/text_case.hpp"
 
 namespace drom::expr {
@@ -163,8 +162,6 @@ NodePtr make_file_part(std::string_view part) {
     if (known.part == part) return std::make_unique<File>(known);
   return nullptr;
 }
-
-NodePtr make_response_body() { return make_named(NamedPlace::property, "CamelHttpResponseBody"); }
 
 std::vector<std::string_view> file_parts() {
   std::vector<std::string_view> out;

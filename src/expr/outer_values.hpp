@@ -22,7 +22,5 @@ NodePtr make_system_property(std::string key);
 // `file:name`, `file:onlyname.noext` ...; null when the part is unknown.
 NodePtr make_file_part(std::string_view part);
 std::vector<std::string_view> file_parts();
-// `exception.responseBody`, which the HTTP client keeps in a property.
-NodePtr make_response_body();
 
 }  // namespace drom::expr

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "expr/outer_values.hpp"
 #include "expr/scan.hpp"
 #include "expr/variables.hpp"
 #include "generated/header_names.hpp"
@@ -258,7 +257,8 @@ NodePtr make_all_named(NamedPlace place) { return std::make_unique<AllNamed>(pla
 NodePtr make_exception(std::string_view written) {
   std::string part(written);
   std::erase(part, '?');  // each part may be absent
-  if (part == ".responseBody" || part == ".getResponseBody()") return make_response_body();
+  if (part == ".responseBody" || part == ".getResponseBody()")  // the HTTP client keeps it
+    return std::make_unique<Named>(NamedPlace::property, "CamelHttpResponseBody");
   for (const ErrorPart& known : kErrorParts)
     if (known.name == part) return std::make_unique<Exception>(known.read);
   return nullptr;
