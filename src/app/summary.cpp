@@ -3,19 +3,21 @@
 #include <algorithm>
 #include <array>
 
-#include "engine/stand_ins.hpp"
-
 namespace drom {
 namespace {
 
 constexpr size_t kNeedsPerFile = 4;
 constexpr size_t kNeedsInTotal = 15;
 
-// "component 'nats'" of "the component 'nats' is known in Camel, not supported yet".
+bool is_unsupported(const Diagnostic& problem) {
+  return problem.cause == LoadCause::unsupported || problem.cause == LoadCause::replaceable ||
+         problem.code == "E0104" || problem.code == "E0105";  // anchors and tags of YAML
+}
+
+// The text without its framing words: "component 'nats'" of "the component 'nats' is known in Camel, not supported yet".
 std::string need_of(const Diagnostic& problem) {
-  std::string what(stood_in_for(problem));
-  if (what.empty() && problem.what.find("not supported") == std::string::npos)
-    return "a correction (" + problem.code + ")";
+  std::string what = problem.excused;
+  if (what.empty() && !is_unsupported(problem)) return "a correction (" + problem.code + ")";
   if (what.empty()) what = problem.what;
   for (const std::string_view start : {"there is no ", "unknown ", "the "})
     if (what.starts_with(start)) what.erase(0, start.size());
@@ -31,7 +33,7 @@ void Summary::add(const std::vector<std::string>& files, const Diagnostics& prob
   for (const std::string& file : files) rows_[file];
   for (const Diagnostic& problem : problems.items()) {
     const bool error = problem.severity == Severity::error;
-    if (!error && stood_in_for(problem).empty()) continue;
+    if (!error && problem.excused.empty()) continue;
     const std::string place = problem.where.file ? *problem.where.file : "(properties)";
     Row& row = rows_[files.size() == 1 ? files.front() : place];
     const Verdict verdict = error ? Verdict::does_not_load : Verdict::runs_with_stubs;

@@ -99,7 +99,8 @@ std::optional<Jackson> Jackson::read(const Config& config, BuildContext& context
         for (const Feature& feature : kFeatures)
           if (feature.flag) hint.append(" ").append(feature.name);
         context.diagnostics().error("E0505", config.where(option),
-                                    "the feature '" + written + "' is not supported", hint);
+                                    "the feature '" + written + "' is not supported", hint,
+                                    LoadCause::unsupported);
         return std::nullopt;
       }
       if (found->flag) out.*found->flag = option == "enableFeatures";

@@ -117,7 +117,8 @@ Result<fs::path> find_schema(std::string_view name, const Location& where) {
   for (const fs::path& path : {is_file ? fs::path(name) : beside, beside, fs::path(name)})
     if (fs::is_regular_file(path, missing)) return path;
   return Error(ErrorKind::config, "there is no schema file '" + std::string(name) + "'",
-               "it is looked for beside the route file and in the working directory");
+               "it is looked for beside the route file and in the working directory",
+               LoadCause::absent);
 }
 
 Result<std::string> read_schema(const Result<fs::path>& path) {

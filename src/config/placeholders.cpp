@@ -94,9 +94,10 @@ class Resolver {
 
  private:
   std::nullopt_t fail(std::string_view text, size_t offset, std::string what, std::string hint,
-                      std::string code = "E0210") {
+                      std::string code = "E0210", LoadCause cause = LoadCause::mistake) {
     failed_ = true;
-    diagnostics_.error(std::move(code), locate(text, offset), std::move(what), std::move(hint));
+    diagnostics_.error(std::move(code), locate(text, offset), std::move(what), std::move(hint),
+                       cause);
     return std::nullopt;
   }
   // Only text from the file has a location; a property's value does not.
@@ -135,7 +136,8 @@ class Resolver {
       // Camel's condition would otherwise be taken as the default of a property named `boolean`.
       if (before == "boolean" && inner.find_first_of(" $") != std::string_view::npos)
         return fail(text, at, "the placeholder function 'boolean' is not supported",
-                    "write the condition in `precondition` of a route or a choice", "E0303");
+                    "write the condition in `precondition` of a route or a choice", "E0303",
+                    LoadCause::unsupported);
       if (before == "env" || before == "sys" || is_placeholder_function(before)) {
         function = before;
         inner.remove_prefix(colon + 1);

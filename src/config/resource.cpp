@@ -28,8 +28,10 @@ fs::path find(const std::string& name, const Location& where, bool beside_first)
 std::optional<std::string> read_resource(std::string text, const Location& where,
                                          Diagnostics& diagnostics) {
   if (!text.starts_with(kPrefix)) return text;
-  const auto fail = [&](const std::string& what, std::string hint) {
-    diagnostics.error("E0213", where, "'" + text.substr(0, 100) + "' " + what, std::move(hint));
+  const auto fail = [&](const std::string& what, std::string hint,
+                        LoadCause cause = LoadCause::mistake) {
+    diagnostics.error("E0213", where, "'" + text.substr(0, 100) + "' " + what, std::move(hint),
+                      cause);
     return std::nullopt;
   };
   std::string name = text.substr(kPrefix.size());
@@ -46,7 +48,8 @@ std::optional<std::string> read_resource(std::string text, const Location& where
   if (path.empty())
     return fail("is not there",
                 "a file: is looked for where the program was started, a classpath: beside the "
-                "route file");
+                "route file",
+                LoadCause::absent);
   std::error_code error;
   if (fs::file_size(path, error) > kBytesMax || error)
     return fail("has more than 1 MiB", "an expression is a short text");

@@ -1,3 +1,5 @@
+#include "config/suggest.hpp"
+
 #include <algorithm>
 
 #include "config/option_value.hpp"
@@ -25,7 +27,8 @@ size_t distance(const std::string& a, const std::string& b) {
 
 }  // namespace
 
-std::string did_you_mean(std::string_view wrong, const std::vector<std::string>& candidates) {
+const std::string* near_candidate(std::string_view wrong,
+                                  const std::vector<std::string>& candidates) {
   constexpr size_t kWordMax = 64;
   const std::string word = folded_name(wrong.substr(0, kWordMax));
   // Short words get a lower limit, because they are close to many others.
@@ -38,7 +41,12 @@ std::string did_you_mean(std::string_view wrong, const std::vector<std::string>&
     best = &candidate;
     best_distance = d;
   }
-  if (best) return "did you mean '" + *best + "'?";
+  return best;
+}
+
+std::string did_you_mean(std::string_view wrong, const std::vector<std::string>& candidates) {
+  if (const std::string* const best = near_candidate(wrong, candidates))
+    return "did you mean '" + *best + "'?";
   if (candidates.empty() || candidates.size() > kListMax) return {};
   std::string out = "known: ";
   for (const std::string& candidate : candidates) {

@@ -4,6 +4,7 @@
 #include "config/option_value.hpp"
 #include "config/resource.hpp"
 #include "config/secrets.hpp"
+#include "config/suggest.hpp"
 #include "config/uri_text.hpp"
 #include "drom/base/assert.hpp"
 #include "drom/config/language.hpp"
@@ -280,8 +281,10 @@ class ConfigBuilder {
     const bool elsewhere = spec.text.starts_with("resource:");
     if (elsewhere) error.what = spec.text + ": " + error.what;
     const size_t offset = elsewhere ? 0 : offset_as_written(spec.text, text, error.offset);
+    // A stand-in can replace the step that has such an expression.
+    if (error.cause == LoadCause::unsupported) error.cause = LoadCause::replaceable;
     diagnostics_.add({Severity::error, "E0207", diagnostics_.inside(spec.where, spec.text, offset),
-                      std::move(error.what), std::move(error.hint), option.secret});
+                      std::move(error.what), std::move(error.hint), option.secret, error.cause});
     return nullptr;
   }
 
@@ -330,7 +333,7 @@ class ConfigBuilder {
       diagnostics_.error(
           "E0201", place_of_name(written),
           "the option '" + written.name + "' of Camel's " + spec_.name + " is not supported",
-          foreign.instead);
+          foreign.instead, LoadCause::unsupported);
       return;
     }
     if (is_free(written.name)) {
@@ -352,12 +355,11 @@ class ConfigBuilder {
     if (!spec_.free_parameters || written.name.size() < kTelling) return;
     std::vector<std::string> names;
     for (const OptionSpec& option : spec_.options) names.push_back(option.name);
-    const std::string hint = did_you_mean(written.name, names);
-    if (hint.starts_with("did you mean"))
+    if (near_candidate(written.name, names))
       diagnostics_.warning(
           "E0215", place_of_name(written),
           "'" + written.name + "' is no option of " + spec_.name + ": it is sent as a parameter",
-          hint);
+          did_you_mean(written.name, names));
   }
 
   bool wrong_type(std::string code, const OptionSpec& option, const OptionText& written,
@@ -372,11 +374,11 @@ class ConfigBuilder {
   bool wrong_value(const OptionSpec& option, const OptionText& written, const std::string& text) {
     std::string all;
     for (const std::string& value : option.values) all += (all.empty() ? "" : ", ") + value;
-    const std::string hint = option.secret ? std::string() : did_you_mean(text, option.values);
+    const bool near = !option.secret && near_candidate(text, option.values);
     report("E0205", written,
            "'" + option.name + "' of " + spec_.name + " must be one of " + all +
                shown_wrong(option, written, text),
-           hint.starts_with("did you mean") ? hint : "");
+           near ? did_you_mean(text, option.values) : "");
     return false;
   }
 

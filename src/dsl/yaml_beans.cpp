@@ -69,7 +69,7 @@ void read_bean(const YamlNode& node, ContextSpec& out, YamlContext& context) {
     } else if (std::find(kJavaOnly.begin(), kJavaOnly.end(), entry.name) != kJavaOnly.end()) {
       context.error("E0303", entry.name_where,
                     "'" + entry.name + "' of a bean is known in Camel, not supported",
-                    "beans are made from `properties` and `constructors`");
+                    "beans are made from `properties` and `constructors`", LoadCause::replaceable);
     } else {
       context.error("E0201", entry.name_where, "unknown option '" + entry.name + "' for a bean",
                     did_you_mean(entry.name, {"name", "type", "properties"}));

@@ -11,14 +11,15 @@ const ConfigSpec* YamlContext::step_spec(const std::string& name) {
   return &specs_.emplace(name, registry.step_spec(name)).first->second;
 }
 
-void YamlContext::error(const char* code, const Location& where, std::string what,
-                        std::string hint) {
-  diagnostics.error(code, where, std::move(what), std::move(hint));
+void YamlContext::error(const char* code, const Location& where, std::string what, std::string hint,
+                        LoadCause cause) {
+  diagnostics.error(code, where, std::move(what), std::move(hint), cause);
 }
 
 void YamlContext::not_supported(const Location& where, std::string_view words,
-                                std::string_view name, const std::optional<catalog::Entry>& entry) {
-  error("E0303", where, catalog::not_supported(words, name), catalog::hint(registry, entry));
+                                std::string_view name, const std::optional<catalog::Entry>& entry,
+                                LoadCause cause) {
+  error("E0303", where, catalog::not_supported(words, name), catalog::hint(registry, entry), cause);
 }
 
 void YamlContext::wrong_kind(const YamlNode& node, const std::string& what, const char* wanted,

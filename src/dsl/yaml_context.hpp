@@ -24,10 +24,12 @@ class YamlContext {
   // Null: no such step.
   const ConfigSpec* step_spec(const std::string& name);
 
-  void error(const char* code, const Location& where, std::string what, std::string hint = {});
+  void error(const char* code, const Location& where, std::string what, std::string hint = {},
+             LoadCause cause = LoadCause::mistake);
   // Reports a Camel feature as unsupported. `words` names its kind, such as "the data format".
   void not_supported(const Location& where, std::string_view words, std::string_view name,
-                     const std::optional<catalog::Entry>& entry);
+                     const std::optional<catalog::Entry>& entry,
+                     LoadCause cause = LoadCause::unsupported);
   // "setBody takes a map, not a list".
   void wrong_kind(const YamlNode& node, const std::string& what, const char* wanted,
                   std::string hint = {});

@@ -25,7 +25,7 @@ bool is_remark(std::string_view name) {
 
 void unknown_language(const std::string& name, const Location& where, YamlContext& context) {
   catalog::Report report = catalog::unknown(context.registry, catalog::Kind::language, name);
-  context.error(report.code, where, std::move(report.what), std::move(report.hint));
+  context.error(report.code, where, std::move(report.what), std::move(report.hint), report.cause);
 }
 
 std::vector<std::string> option_names(const ConfigSpec& spec) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/option_value.hpp"
+#include "config/suggest.hpp"
 #include "drom/config/language.hpp"
 #include "drom/spi/route_specs.hpp"
 #include "dsl/yaml_expression.hpp"
@@ -71,28 +72,37 @@ void mark_all_required(const ConfigSpec& spec, StepSpec& out) {
     if (option.required) mark_reported(out, option.name);
 }
 
+// An option that names a Java class needs something from outside the route file.
+LoadCause cause_of_option(std::string_view name) {
+  const bool java = name == "beanType" || name == "schemaResolver";
+  return java ? LoadCause::replaceable : LoadCause::unsupported;
+}
+
 void unknown_name(const ConfigSpec& spec, const YamlEntry& entry, StepSpec& out,
                   YamlContext& context) {
   mark_reported(out, entry.name);
   for (const ForeignOption& foreign : spec.foreign)
     if (same_option(foreign.name, entry.name) || foreign.name == entry.name + ".")
       return context.error("E0303", entry.name_where,
-                           catalog::not_supported("the option", entry.name), foreign.instead);
+                           catalog::not_supported("the option", entry.name), foreign.instead,
+                           cause_of_option(entry.name));
   const StepInfo* const step = context.registry.step(spec.name);
   if (step && step->traits.takes_format)
     if (const auto format = catalog::find(catalog::Kind::format, entry.name))
-      return context.not_supported(entry.name_where, "the data format", entry.name, format);
+      return context.not_supported(entry.name_where, "the data format", entry.name, format,
+                                   LoadCause::replaceable);
   if (const auto option = catalog::find_option(catalog::Kind::option, spec.name, entry.name))
-    return context.not_supported(entry.name_where, "the option", entry.name, option);
+    return context.not_supported(entry.name_where, "the option", entry.name, option,
+                                 cause_of_option(entry.name));
   const std::vector<std::string> names = names_of(spec, context.registry.languages());
   std::string hint = did_you_mean(entry.name, names);
-  if (!hint.starts_with("did you mean") && spec.parameters)
-    hint = "options of the endpoint stand under `parameters:`";
+  const std::string* const meant = near_candidate(entry.name, names);
+  if (!meant && spec.parameters) hint = "options of the endpoint stand under `parameters:`";
   if (entry.name == "steps") hint = spec.name + " holds no steps";
   if (hint.empty() && (step || spec.name == "route")) hint = "see `drom doc " + spec.name + "`";
   if (names.empty()) hint = spec.name + " has no options";
   for (const OptionSpec& option : spec.options)
-    if (hint == "did you mean '" + option.name + "'?") mark_reported(out, option.name);
+    if (meant && *meant == option.name && entry.name != "steps") mark_reported(out, option.name);
   context.error("E0201", entry.name_where, "unknown option '" + entry.name + "' for " + spec.name,
                 std::move(hint));
 }

@@ -55,7 +55,8 @@ void read_source(const YamlNode& source, ContextSpec& out, YamlContext& context)
   if (!yaml || !content.is_scalar()) {
     Trial trial(context.registry, context.diagnostics);
     context.error("E0303", source.where, "the source '" + name + "' is not supported",
-                  "write its routes in YAML, under `flows` or as `content`");
+                  "write its routes in YAML, under `flows` or as `content`",
+                  LoadCause::replaceable);
     trial.excuse(StandIn::nothing);
     return;
   }

@@ -48,7 +48,8 @@ void unknown_step(const YamlEntry& entry, const std::string& name, YamlContext& 
     context.not_supported(entry.name_where, "the item", name, item);
   } else {
     catalog::Report report = catalog::unknown(context.registry, catalog::Kind::step, name);
-    context.error(report.code, entry.name_where, std::move(report.what), std::move(report.hint));
+    context.error(report.code, entry.name_where, std::move(report.what), std::move(report.hint),
+                  report.cause);
   }
   // Check its children too, so that all errors are reported at once.
   if (!entry.value.is_map()) return;

@@ -76,7 +76,7 @@ void EndpointTable::warn_of_stub(const std::string& scheme, const Location& wher
   Trial trial(registry, context_.diagnostics());
   if (!trial.active()) return;
   const catalog::Report report = catalog::unknown(registry, catalog::Kind::component, scheme);
-  context_.diagnostics().error(report.code, where, report.what, report.hint);
+  context_.diagnostics().error(report.code, where, report.what, report.hint, report.cause);
   trial.excuse(StandIn::stub);
 }
 
@@ -91,7 +91,8 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
   if (!info) {
     catalog::Report report =
         catalog::unknown(context_.registry(), catalog::Kind::component, parts.scheme);
-    problems.error(report.code, where, std::move(report.what), std::move(report.hint));
+    problems.error(report.code, where, std::move(report.what), std::move(report.hint),
+                   report.cause);
     return nullptr;
   }
   ConfigSpec spec = info->spec();
@@ -121,7 +122,7 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
     made = guard_endpoint(std::move(*made), common.policy(config), cache_key(uri, parameters),
                           context_);
   if (!made) {
-    problems.error("E0402", where, made.error().what, made.error().hint);
+    problems.error("E0402", where, made.error());
     return nullptr;
   }
   return common.apply(config, std::move(*made));
@@ -242,7 +243,7 @@ void EndpointTable::verify() {
     const Result<void> fine = entry.endpoint->verify();
     if (fine) continue;
     Trial trial(context_.registry(), context_.diagnostics());
-    context_.diagnostics().error("E0407", entry.where, fine.error().what, fine.error().hint);
+    context_.diagnostics().error("E0407", entry.where, fine.error());
     trial.excuse(StandIn::failure);
   }
 }

@@ -296,7 +296,8 @@ Step Planner::build_step(const StepSpec& spec) {
   const StepInfo* info = context_.registry().step(spec.name);
   if (!info) {
     catalog::Report report = catalog::unknown(context_.registry(), catalog::Kind::step, spec.name);
-    problems.error(report.code, spec.where, std::move(report.what), std::move(report.hint));
+    problems.error(report.code, spec.where, std::move(report.what), std::move(report.hint),
+                   report.cause);
     return Step();
   }
   std::string id = name_step(spec);

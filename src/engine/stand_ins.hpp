@@ -37,7 +37,4 @@ class Trial {
 // The URI of the stub for an endpoint, without its options and placeholders.
 std::string stub_for(std::string uri);
 
-// The error that a stand-in's warning replaces; empty for other problems.
-std::string_view stood_in_for(const Diagnostic& problem);
-
 }  // namespace drom

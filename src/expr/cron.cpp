@@ -143,7 +143,8 @@ class CronParser {
 
 Result<Cron> Cron::parse(std::string_view text, std::string_view zone, Weekdays weekdays) {
   Result<std::shared_ptr<const TimeZone>> rules = TimeZone::named(zone);
-  if (!rules) return Error(ErrorKind::config, rules.error().what, rules.error().hint);
+  if (!rules)
+    return Error(ErrorKind::config, rules.error().what, rules.error().hint, rules.error().cause);
   if (text.size() > kTextMax)
     return Error(ErrorKind::config, "the schedule is longer than 1000 bytes", "use ranges: 1-5");
   std::string capitals(text);

@@ -28,10 +28,11 @@ const std::vector<std::string_view> kElvisWords = {"?:"};
 
 }  // namespace
 
-std::nullptr_t Parser::fail(size_t offset, std::string what, std::string hint) {
+std::nullptr_t Parser::fail(size_t offset, std::string what, std::string hint, LoadCause cause) {
   error_.offset = offset;
   error_.what = std::move(what);
   error_.hint = std::move(hint);
+  error_.cause = cause;
   return nullptr;
 }
 

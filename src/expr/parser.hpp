@@ -87,7 +87,8 @@ class Parser {
   NodePtr parse_argument(Piece piece);
   NodePtr with_path(NodePtr base, Piece rest);
 
-  std::nullptr_t fail(size_t offset, std::string what, std::string hint = {});
+  std::nullptr_t fail(size_t offset, std::string what, std::string hint = {},
+                      LoadCause cause = LoadCause::mistake);
   // False, with an error, when texts nest too deeply.
   bool enter(size_t offset);
   struct Depth {

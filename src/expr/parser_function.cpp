@@ -108,10 +108,12 @@ NodePtr Parser::unknown_function(std::string_view name, size_t offset) {
   const std::string quoted = "'" + std::string(name) + "'";
   for (const auto& [known, hint] : kUnsupported)
     if (known == name)
-      return fail(offset, "Camel's function " + quoted + " is not supported", hint);
+      return fail(offset, "Camel's function " + quoted + " is not supported", hint,
+                  LoadCause::unsupported);
   if (name.starts_with("attachment") || name == "setAttachment" || name == "clearAttachments")
     return fail(offset, "Camel's function " + quoted + " is not supported",
-                "a message has no attachments; keep the data in a variable");
+                "a message has no attachments; keep the data in a variable",
+                LoadCause::unsupported);
   return fail(offset, "there is no function " + quoted, suggest(name, function_names()));
 }
 

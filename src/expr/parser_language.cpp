@@ -52,7 +52,8 @@ NodePtr Parser::parse_foreign(std::string_view language, Piece text, NodePtr inp
                 "compute the value with setVariable first");
   ExpressionError problem;
   ExpressionPtr expression = host_->compile(language, text.text, problem);
-  if (!expression) return fail(text.offset, std::move(problem.what), std::move(problem.hint));
+  if (!expression)
+    return fail(text.offset, std::move(problem.what), std::move(problem.hint), problem.cause);
   return std::make_unique<Foreign>(std::move(input), std::move(expression));
 }
 

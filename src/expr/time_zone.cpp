@@ -128,7 +128,7 @@ Result<std::shared_ptr<const TimeZone>> TimeZone::named(std::string_view name) {
     return std::shared_ptr<const TimeZone>(zone);
   }
   const Error unknown(ErrorKind::data, "there is no time zone '" + std::string(name) + "'",
-                      "write it like Europe/Paris, UTC or GMT+8");
+                      "write it like Europe/Paris, UTC or GMT+8", LoadCause::absent);
   constexpr std::string_view kAllowed =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_+-/";
   // No dots: a name cannot leave the folder.

@@ -175,7 +175,7 @@ void check_computed_send(const std::string& scheme, const PolicyChoice& choice,
   Policies& policies = Policies::of(context);
   if (!can_apply(choice, policies) || choice.name.find("${") != std::string::npos) return;
   const auto report = [&](const Error& error) {
-    context.diagnostics().error("E0402", where, error.what, error.hint);
+    context.diagnostics().error("E0402", where, error);
   };
   if (stays_a_parameter(choice.name, where, context)) return;
   const bool remote = can_be_remote(scheme, context);

@@ -80,7 +80,8 @@ Result<std::shared_ptr<Policy>> Policies::named(std::string_view reference) cons
   for (const auto& [known, policy] : named_) names.push_back(known);
   const std::string hint = did_you_mean(name, names);
   return Error(ErrorKind::config, "there is no resilience policy '" + name + "'",
-               hint.empty() ? "declare a bean of the type drom.resilience" : hint);
+               hint.empty() ? "declare a bean of the type drom.resilience" : hint,
+               LoadCause::absent);
 }
 
 std::shared_ptr<Policy> Policies::standard_for(const std::string& service) {

@@ -74,7 +74,7 @@ Result<std::string> choose_bean(const std::vector<std::string>& names, std::stri
     const std::string name(bean_name(reference));
     if (std::ranges::find(names, name) != names.end()) return name;
     return Error(ErrorKind::config, "there is no " + std::string(what) + " '" + name + "'",
-                 did_you_mean(name, names));
+                 did_you_mean(name, names), LoadCause::absent);
   }
   if (names.size() <= 1) return names.empty() ? std::string() : names.front();
   return Error(ErrorKind::config, "there are several " + std::string(what) + "s and none is named",
@@ -87,7 +87,7 @@ ExpressionPtr compile_template(std::string_view text, const Location& where,
   ExpressionPtr out = context.registry().languages().compile(
       {"simple", {}, where, nullptr}, text, ExpressionUse::value, context.properties(),
       context.diagnostics(), error);
-  if (!out) context.diagnostics().error("E0501", where, error.what, error.hint);
+  if (!out) context.diagnostics().error("E0501", where, error.what, error.hint, error.cause);
   return out;
 }
 

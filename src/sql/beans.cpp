@@ -226,7 +226,8 @@ Result<std::shared_ptr<Database>> make_jdbc(const std::string& name, const std::
   // The url may hold a password, so it is not repeated here.
   return Error(ErrorKind::config, "the url of data source '" + name + "' names no known database",
                "write jdbc:postgresql://host:5432/database, jdbc:mariadb://host:3306/database or "
-               "jdbc:sqlite:path");
+               "jdbc:sqlite:path",
+               LoadCause::absent);
 }
 
 // `scheme` is set for a database-specific class. If it is empty, the URL decides.

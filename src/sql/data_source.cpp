@@ -9,7 +9,7 @@ Result<Database*> find_data_source(const Registry& registry, std::string_view re
       named_or_only<Database>(registry, reference, "data source", "dataSource");
   if (!found || *found) return found;
   return Error(ErrorKind::config, "there is no data source",
-               "declare one under beans, for example with the type drom.sqlite");
+               "declare one under beans, for example with the type drom.sqlite", LoadCause::absent);
 }
 
 }  // namespace drom::sql

@@ -16,7 +16,8 @@ inline Error no_sql_server() {
   return Error(
       ErrorKind::config, "SQL Server is not supported yet",
       "PostgreSQL (drom.postgres), MariaDB and MySQL (drom.mysql) and SQLite (drom.sqlite) "
-      "work; Debezium can carry an outbox of SQL Server to a Kafka topic");
+      "work; Debezium can carry an outbox of SQL Server to a Kafka topic",
+      LoadCause::replaceable);
 }
 
 }  // namespace drom::sql

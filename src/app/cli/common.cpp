@@ -8,6 +8,7 @@
 #include <set>
 
 #include "config/properties.hpp"
+#include "config/suggest.hpp"
 #include "engine/catalog/catalog.hpp"
 #include "observe/spd_log.hpp"
 #include "rt/files/text_file.hpp"
@@ -66,10 +67,10 @@ void warn_of_unused(const Defines& defines, const std::set<std::string, std::les
   for (const auto& [name, value] : defines) {
     if (name.starts_with("drom.")) continue;  // of the program itself, which knows them all
     if (asked.contains(name) || texts.find(name) != std::string::npos) continue;
-    const std::string hint = did_you_mean(name, {asked.begin(), asked.end()});
-    std::fprintf(stderr, "warning: -D %s: no file asks for this property%s%s\n", name.c_str(),
-                 hint.starts_with("did you mean") ? "; " : "",
-                 hint.starts_with("did you mean") ? hint.c_str() : "");
+    const std::vector<std::string> known(asked.begin(), asked.end());
+    const std::string hint = near_candidate(name, known) ? "; " + did_you_mean(name, known) : "";
+    std::fprintf(stderr, "warning: -D %s: no file asks for this property%s\n", name.c_str(),
+                 hint.c_str());
   }
 }
 

@@ -90,11 +90,12 @@ Result<void> Compiler::link() {
   return error_ ? *error_ : Result<void>();
 }
 
-void Compiler::fail(const Place& place, const std::string& what, std::string hint) {
+void Compiler::fail(const Place& place, const std::string& what, std::string hint,
+                    LoadCause cause) {
   if (!error_)
     error_.emplace(ErrorKind::config,
                    place.file.filename().string() + "#" + place.pointer + ": " + what,
-                   std::move(hint));
+                   std::move(hint), cause);
 }
 
 void Compiler::load(const fs::path& file, const std::string& uri, const Place& from) {
@@ -117,7 +118,8 @@ void Compiler::load_reference(const std::string& address, const std::string& uri
   const Result<fs::path> file = has_scheme(address) ? codec::find_schema(address, beside)
                                                     : from.file.parent_path() / unescaped(address);
   file ? load(*file, uri, from)
-       : fail(from, file.error().what, "refer to a local file by a relative path");
+       : fail(from, file.error().what, "refer to a local file by a relative path",
+              file.error().cause);
 }
 
 void Compiler::add(const Value& document, Place place) {
@@ -131,7 +133,8 @@ void Compiler::identify(const Value& schema, Place& place) {
   const Object& object = *schema.as_object();
   if (const Value* const uri = object.find("$schema")) place.draft = draft_of(uri->raw());
   if (place.draft == 0)
-    fail(place, "this $schema is not supported", "use draft 4, 6, 7, 2019-09 or 2020-12");
+    fail(place, "this $schema is not supported", "use draft 4, 6, 7, 2019-09 or 2020-12",
+         LoadCause::unsupported);
   const Value* const id = object.find(place.draft == 4 ? "id" : "$id");
   if (id && (place.draft > 7 || place.pointer.empty() || !object.find("$ref"))) {
     const auto [address, anchor] = split_uri(id->to_text());

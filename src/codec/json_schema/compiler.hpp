@@ -78,7 +78,8 @@ class Compiler {
   Result<void> compile(const std::filesystem::path& file);
   Result<void> compile(const Value& document, const Object& references);
   const Node* node(const Value& schema, Place place);
-  void fail(const Place& place, const std::string& what, std::string hint = {});
+  void fail(const Place& place, const std::string& what, std::string hint = {},
+            LoadCause cause = LoadCause::mistake);
 
   const std::shared_ptr<Compiled> out = std::make_shared<Compiled>();
   const std::optional<bool> asserts_formats;

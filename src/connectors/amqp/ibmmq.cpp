@@ -43,6 +43,7 @@ Result<void> check(const EndpointOptions& options) {
     bool broken;
     const char* what;
     const char* hint;
+    LoadCause cause = LoadCause::mistake;
   };
   const Rule rules[] = {
       {options.transacted, "has no transactions",
@@ -52,9 +53,10 @@ Result<void> check(const EndpointOptions& options) {
       {options.mapping.delay.count() > 0, "has no deliveryDelay",
        "use the step `delay`, or an outbox"},
       {!options.source.selector.empty(), "is not supported with a selector",
-       "use the step `choice`, or a queue for each kind of message"},
+       "use the step `choice`, or a queue for each kind of message", LoadCause::unsupported},
       {subscription.durable, "is not supported with a durable subscription",
-       "define it in the queue manager, DEFINE SUB(NAME) TOPICSTR(TOPIC) DEST(QUEUE), and read that queue"},
+       "define it in the queue manager, DEFINE SUB(NAME) TOPICSTR(TOPIC) DEST(QUEUE), and read that queue",
+       LoadCause::unsupported},
       {options.destination.kind == Destination::Kind::temporary_topic, "has no temporary topics",
        "use temp-queue:"},
       {options.destination.kind == Destination::Kind::queue && !is_name(name, kQueueNameMax),
@@ -70,7 +72,8 @@ Result<void> check(const EndpointOptions& options) {
   };
   for (const Rule& rule : rules)
     if (rule.broken)
-      return Error(ErrorKind::config, std::string("IBM MQ's AMQP channel ") + rule.what, rule.hint);
+      return Error(ErrorKind::config, std::string("IBM MQ's AMQP channel ") + rule.what, rule.hint,
+                   rule.cause);
   return {};
 }
 

@@ -147,9 +147,11 @@ Error wrong(std::string what, std::string hint) {
 
 Result<void> read_entity(const Config& config, Options& out) {
   if (config.text("credentialType") != "CONNECTION_STRING")
-    return wrong("logging in with Microsoft Entra ID is not supported yet", kUseKey);
+    return Error(ErrorKind::config, "logging in with Microsoft Entra ID is not supported yet",
+                 kUseKey, LoadCause::unsupported);
   if (config.text("amqpTransportType") != "Amqp")
-    return wrong("AMQP over WebSockets is not supported yet", kUsePort);
+    return Error(ErrorKind::config, "AMQP over WebSockets is not supported yet", kUsePort,
+                 LoadCause::unsupported);
   if (!config.has("connectionString")) return wrong("azure-servicebus needs credentials", kUseKey);
   Result<Access> access = parse_connection_string(config.text("connectionString"));
   if (!access) return access.error();

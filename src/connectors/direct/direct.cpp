@@ -31,7 +31,8 @@ struct DirectOptions {
 Error no_consumer(const DirectChannels& channels, const std::string& uri) {
   std::string hint = did_you_mean(uri, channels.consumers());
   if (hint.empty()) hint = "add a route with `from: " + uri + "`";
-  return Error(ErrorKind::config, "no route starts with '" + uri + "'", std::move(hint));
+  return Error(ErrorKind::config, "no route starts with '" + uri + "'", std::move(hint),
+               LoadCause::absent);
 }
 
 class DirectConsumer final : public InlineConsumer {

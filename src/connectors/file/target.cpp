@@ -16,7 +16,9 @@ std::string without_end_slash(std::string_view text) {
 Result<ExpressionPtr> compiled(std::string_view option, std::string_view text) {
   ExpressionError error;
   ExpressionPtr out = compile_expression("simple", text, ExpressionUse::value, error);
-  if (!out) return Error(ErrorKind::config, std::string(option) + ": " + error.what, error.hint);
+  if (!out)
+    return Error(ErrorKind::config, std::string(option) + ": " + error.what, error.hint,
+                 error.cause);
   return out;
 }
 

@@ -129,8 +129,8 @@ Result<void> read_tls(const Config& config, bool will_start, net::ClientTls& fil
 Result<void> read_jwt(const Config& config, Transport& out) {
   const std::string& type = config.text("authenticationType");
   if (type == "GOOGLE")
-    return wrong("authenticationType=GOOGLE is not supported",
-                 "set the header authorization to a bearer token");
+    return Error(ErrorKind::config, "authenticationType=GOOGLE is not supported",
+                 "set the header authorization to a bearer token", LoadCause::unsupported);
   if ((type == "JWT") == config.text("jwtSecret").empty())
     return wrong("authenticationType=JWT and jwtSecret belong together", "set both or none");
   if (type == "JWT")

@@ -348,7 +348,8 @@ Result<Options> read_options(const Config& config, const ConnectionFactory* fact
   if (r.text("brokers").empty())
     return Error(ErrorKind::config,
                  "kafka:" + config.text("topic") + " does not say where Kafka is",
-                 "add brokers=host:9092, or connectionFactory=NAME of a bean of type drom.kafka");
+                 "add brokers=host:9092, or connectionFactory=NAME of a bean of type drom.kafka",
+                 LoadCause::absent);
   out.uri = "kafka:" + config.text("topic");
   out.pattern = config.flag("topicIsPattern");
   out.topics = split_topics(config.text("topic"), out.pattern);

@@ -36,7 +36,7 @@ Result<ExpressionPtr> compile(const ExpressionSpec& spec, std::string_view text,
   return Error(
       ErrorKind::data,
       "the script is wrong at character " + std::to_string(error.offset + 1) + ": " + error.what,
-      error.hint);
+      error.hint, error.cause);
 }
 
 class LanguageProducer final : public Producer {

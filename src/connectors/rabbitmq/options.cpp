@@ -168,7 +168,8 @@ Result<void> read_producer(const Config& config, const Languages& languages, Pro
   to.routing_key = config.is_data("routingKey")
                        ? compile_expression("constant", key, ExpressionUse::value, problem)
                        : compile_simple(key, languages, config.where(), problem);
-  if (!to.routing_key) return Error(ErrorKind::config, "routingKey: " + problem.what, problem.hint);
+  if (!to.routing_key)
+    return Error(ErrorKind::config, "routingKey: " + problem.what, problem.hint, problem.cause);
   to.message_id = config.expression("messageId");
   to.type = config.expression("type");
   to.content_type = config.expression("contentType");

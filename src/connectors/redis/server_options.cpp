@@ -76,8 +76,9 @@ Result<void> read_serializer(const std::string& reference, const Registry& regis
              registry.find<TextSerializer>(bean_name(reference))) {
     out.serializer = std::max(out.serializer, Serializer::text);
   } else {
-    return wrong("the serializer '" + reference + "' is not supported",
-                 "use string (StringRedisSerializer) or bytes, with `marshal` and `unmarshal`");
+    return Error(ErrorKind::config, "the serializer '" + reference + "' is not supported",
+                 "use string (StringRedisSerializer) or bytes, with `marshal` and `unmarshal`",
+                 LoadCause::unsupported);
   }
   return {};
 }

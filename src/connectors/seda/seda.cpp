@@ -39,7 +39,7 @@ class SedaEndpoint final : public Endpoint, public OnDemand {
                    "set multipleConsumers=true on each of them to give every route a copy");
     if (produces_ && options_.fail_if_no_consumers && queue_.declared() == 0)
       return Error(ErrorKind::config, "no route starts with '" + uri() + "'",
-                   "add a route with `from: " + uri() + "`");
+                   "add a route with `from: " + uri() + "`", LoadCause::absent);
     return {};
   }
 

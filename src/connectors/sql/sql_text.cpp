@@ -171,7 +171,9 @@ class Parser {
     parameter.simple = compile_simple(parameter.name, *options_.languages, options_.where, failure);
     if (!parameter.simple) {
       at_ += failure.offset;
-      return problem(failure.what, failure.hint);
+      Error error = problem(failure.what, failure.hint);
+      error.cause = failure.cause;
+      return error;
     }
     at_ = end + 1;
     return {};

@@ -95,7 +95,7 @@ ExpressionPtr message_of(const Config& config, BuildContext& context) {
   ExpressionPtr out =
       context.registry().languages().compile(written, written.text, ExpressionUse::value,
                                              context.properties(), context.diagnostics(), error);
-  if (!out) context.diagnostics().error("E0501", where, error.what, error.hint);
+  if (!out) context.diagnostics().error("E0501", where, error.what, error.hint, error.cause);
   return out;
 }
 

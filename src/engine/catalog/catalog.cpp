@@ -165,12 +165,15 @@ Report unknown(const Registry& registry, Kind kind, std::string_view name) {
                       : kind == Kind::step    ? Words{"E0406", "step"}
                                               : Words{"E0307", "language"};
   const std::optional<Entry> entry = find(kind, name);
+  const bool replaceable = kind != Kind::step;
   if (entry ? entry->use.starts_with(kOptional)
             : kind == Kind::component && std::ranges::count(kOwnOptional, name) > 0)
-    return {
-        "E0303", "this build was made without the " + words.what + " " + in_quotes(name),
-        "install it, or build with its library; see \"Optional parts\" in the guide Installing"};
-  if (entry) return {"E0303", not_supported("the " + words.what, name), hint(registry, entry)};
+    return {"E0303", "this build was made without the " + words.what + " " + in_quotes(name),
+            "install it, or build with its library; see \"Optional parts\" in the guide Installing",
+            replaceable ? LoadCause::absent : LoadCause::mistake};
+  if (entry)
+    return {"E0303", not_supported("the " + words.what, name), hint(registry, entry),
+            replaceable ? LoadCause::replaceable : LoadCause::unsupported};
   const char* const more = kind == Kind::language ? "expression " : "";
   std::string use = hint(registry, find(Kind::other, name));
   if (use.empty()) use = nearest_name(registry, kind, name);

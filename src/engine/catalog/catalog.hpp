@@ -63,6 +63,7 @@ struct Report {
   const char* code;
   std::string what;
   std::string hint;
+  LoadCause cause = LoadCause::mistake;
 };
 // Explains a component, step or language that is not registered: it is Camel's, another product's,
 // or misspelt.

@@ -121,7 +121,7 @@ class BeanMaker {
     } else if (!has_function(bean.name) || bean.type.starts_with("drom.")) {
       const catalog::Report report = unknown_bean_type(registry_, bean.type);
       context_.diagnostics().error(report.code, bean.type_where.line ? bean.type_where : bean.where,
-                                   report.what, report.hint);
+                                   report.what, report.hint, report.cause);
     }
     trial.excuse(StandIn::nothing);
   }
@@ -153,7 +153,7 @@ class BeanMaker {
     const Result<void> made = info.make(bean.name, config, context_);
     if (!made)
       problems.error("E0409", bean.where, "bean '" + bean.name + "': " + made.error().what,
-                     made.error().hint);
+                     made.error().hint, made.error().cause);
   }
 
   void name_format(BeanSpec bean, const FormatInfo& format) {

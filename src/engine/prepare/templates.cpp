@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/option_value.hpp"
+#include "config/suggest.hpp"
 #include "engine/catalog/catalog.hpp"
 #include "engine/prepare/locals.hpp"
 #include "engine/prepare/walk.hpp"
@@ -86,7 +87,7 @@ void Templates::report_unknown(const TemplateUse& use) {
   std::vector<std::string> names;
   for (const auto& one : spec_.templates) names.push_back(one->id);
   std::string hint = did_you_mean(use.name, names);
-  if (!hint.starts_with("did you mean")) {
+  if (!near_candidate(use.name, names)) {
     const std::string other = alternative(context_.registry(), use.name.substr(0, 100));
     hint = "put " + use.name + ".kamelet.yaml beside this file or into kamelets/" +
            (other.empty() ? "" : ", or " + other);

@@ -42,7 +42,10 @@ struct Lookup {
     const auto found = known.find(name);
     if (found == known.end()) {
       error = {"there is no expression named '" + std::string(name) + "'",
-               did_you_mean(name, names)};
+               did_you_mean(name, names),
+               0,
+               {},
+               LoadCause::absent};
       if (error.hint.empty()) error.hint = "declare a bean of the type drom.expression";
       return nullptr;
     }
@@ -110,7 +113,7 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   };
   ExpressionError error;
   NamedExpression named{compile(ExpressionUse::value, error), nullptr};
-  if (!named.value) return Error(ErrorKind::config, error.what, error.hint);
+  if (!named.value) return Error(ErrorKind::config, error.what, error.hint, error.cause);
   named.predicate = compile(ExpressionUse::predicate, named.why_no_predicate);
   add_name(context.registry(), name, std::move(named));
   return {};

@@ -71,7 +71,11 @@ class XPath final : public SandboxedExpression, public Selection {
                      std::move(namespaces)};
     if (options.text("resultType").starts_with("org.w3c.dom.")) type_ = expr::TypeName::any;
     if (options.flag("saxon"))
-      error = {"Saxon is not supported", "remove `saxon` and use XPath 1.0"};
+      error = {"Saxon is not supported",
+               "remove `saxon` and use XPath 1.0",
+               0,
+               {},
+               LoadCause::unsupported};
     if (const Result<void> loaded = xml::prepare(); !loaded)
       error = {loaded.error().what, loaded.error().hint};
     compile_arguments(":simple", error);
