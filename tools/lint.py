@@ -8,6 +8,7 @@ import subprocess
 import sys
 from pathlib import Path
 
+import lint_architecture
 import lint_coroutines
 from lint_layers import LAYERS, check_plugin_names, connector_names, forbidden, layer_of
 from lint_text import blank, line_of
@@ -212,6 +213,8 @@ def lint(files):
     problems = list(check_cycles(files))
     codes = {path: blank(text) for path, text in files.items() if path.endswith((".hpp", ".cpp"))}
     problems += [Problem(path, line, "private-name", text) for path, line, text in check_private_names(codes)]
+    product = {path: code for path, code in codes.items() if layer_of(path) and not is_test(path)}
+    problems += [Problem(path, *finding) for path, finding in lint_architecture.check_repository(files, product)]
     connectors = connector_names(files)
     for path, text in sorted(files.items()):
         if path.startswith(("tests/fuzz/corpus/", "tests/golden/")) or path == "LICENSE":
@@ -223,6 +226,8 @@ def lint(files):
             found += check_cpp(path, text, codes[path], files)
             if not is_test(path):
                 found += check_plugin_names(path, text, connectors)
+        if path in product:
+            found += lint_architecture.check_source(path, product[path])
         lines = text.split("\n")
         for line, rule, message in found:
             excuse = ALLOWED.search(lines[line - 1]) or ALLOWED.search(lines[max(line - 2, 0)])

@@ -8,6 +8,8 @@ import unittest
 from pathlib import Path
 
 import lint
+import lint_architecture
+from lint_text import blank
 
 HEADER = "// What it is for.\n#pragma once\n"
 # The headers that the samples include.
@@ -48,6 +50,18 @@ BAD = [
     ("layer", "src/eip/steps/choice.cpp", '#include "support/harness.hpp"\n'),
     ("layer", "src/eip/steps/choice.cpp", '#include "eip/eip_fixture.hpp"\n'),
     ("layer", "src/attic/old.cpp", "int main_room();\n"),
+    ("error-wording", "src/engine/a.cpp", 'f(problem.what.find("is not there"));\n'),
+    ("error-wording", "src/dsl/a.cpp", 'f(hint.starts_with("did you mean"));\n'),
+    ("error-wording", "src/eip/steps/a.cpp", 'f(error->what == "full");\n'),
+    ("forwarding", "src/eip/a.cpp", "class A final : public Producer {\n  std::unique_ptr<Producer> inner_;\n};\n"),
+    ("forwarding", "src/eip/a.cpp", "class A final : public Consumer, public B {\n  Consumer& inner_;\n};\n"),
+    ("architecture", "src/eip/a.cpp", "f(dynamic_cast<const sql::Pausable*>(&a));\n"),
+    ("architecture", "src/eip/a.cpp", "f(interface_of<Pausable>(a));\n"),
+    ("architecture", "src/eip/a.cpp", "f(attached<Note>(exchange));\n"),
+    ("architecture", "src/eip/a.cpp", "attach_lasting(*exchange,\n typeid(Note), note);\n"),
+    ("architecture", "docs/architecture.md", "## Attachments\n\n| `Gone` | a step |\n"),
+    ("architecture", "docs/architecture.md", "## Optional interfaces\n\n| `Gone` | a step |\n"),
+    ("architecture", "docs/architecture.md", "See `engine/gone.hpp`.\n"),
     ("unknown-include", "src/base/b.cpp", '#include "drom/base/nowhere.hpp"\n'),
     ("include-cycle", "include/drom/base/a.hpp", HEADER + '#include "drom/base/a.hpp"\n'),
     ("public-include", "include/drom/base/a.hpp", HEADER + "#include <sqlite3.h>\n"),
@@ -175,13 +189,38 @@ class LintTest(unittest.TestCase):
                  "include/drom/base/b.hpp": HEADER + '#include "drom/base/a.hpp"\n'}
         self.assertEqual([p.rule for p in lint.lint(files)], ["include-cycle"])
 
+    def test_a_type_must_stand_in_the_first_column_of_its_own_table(self):
+        for page, rules in (("## Attachments\n| `Note` | a step |\n", []),
+                            ("## Attachments\n| a step | `Note` |\n", ["architecture"]),
+                            ("## Attachments\n## Other\n| `Note` | a step |\n", ["architecture"])):
+            files = {"src/eip/a.cpp": "f(attached<Note>(exchange));\n", "docs/architecture.md": page}
+            self.assertEqual([p.rule for p in lint.lint(files)], rules)
+
+    def test_a_virtual_function_that_is_not_forwarded_is_found(self):
+        root = Path(__file__).resolve().parent.parent
+        real = {path: blank((root / path).read_text(encoding="utf-8"))
+                for path in (lint_architecture.BASES, *lint_architecture.CONTRACTS)}
+
+        def found(old, new):
+            planted = {path: code.replace(old, new) for path, code in real.items()}
+            return [finding[2] for _, finding in lint_architecture.check_forwarding(planted)]
+
+        self.assertEqual(found("", ""), [])
+        for base, interfaces in lint_architecture.FORWARDED.items():
+            for head in ("class Producer : public AsyncProcessor {" if one == "Producer" else f"class {one} {{"
+                         for one in interfaces):
+                self.assertEqual(found(head, head + " virtual Result<void> pause() { return {}; }"),
+                                 [f"{base} does not forward pause()"])
+        self.assertEqual(found("inner_->pipelines()", "inner_->takes_batches()"),
+                         ["ForwardingProducer does not forward pipelines()"])
+
     def test_problems_name_the_line(self):
         found = self.problems("src/eip/a.cpp", "int f();\n\n/* x\n */ int g() { return rand(); }\n")
         self.assertEqual([str(p).split(" ", 2)[:2] for p in found], [["src/eip/a.cpp:4:", "[random]"]])
 
     def test_each_rule_has_a_bad_sample(self):
         source = "".join((Path(__file__).parent / name).read_text(encoding="utf-8")
-                         for name in ("lint.py", "lint_coroutines.py", "lint_layers.py"))
+                         for name in ("lint.py", "lint_coroutines.py", "lint_layers.py", "lint_architecture.py"))
         rules = set(lint.BANNED) | set(re.findall(r'(?:yield \w[^"\n]*, |yield \(|Problem\([^"\n]*, )"([a-z-]+)"', source))
         self.assertGreater(len(rules), 18)
         self.assertEqual(rules - {rule for rule, _, _ in BAD}, set())

@@ -20,8 +20,10 @@ std::string need_of(const Diagnostic& problem) {
   if (what.empty() && !is_unsupported(problem)) return "a correction (" + problem.code + ")";
   if (what.empty()) what = problem.what;
   for (const std::string_view start : {"there is no ", "unknown ", "the "})
+    // lint: allow(error-wording) only shortens what is printed
     if (what.starts_with(start)) what.erase(0, start.size());
   for (const char* const end : {" is known", " is not", " has no value"})
+    // lint: allow(error-wording) the same
     what.resize(std::min(what.find(end), what.size()));
   std::ranges::replace_if(what, [](unsigned char c) { return c < ' '; }, '?');
   return what;

@@ -269,6 +269,7 @@ class TestRun {
       problem("expected an error of kind " + error->text + ", got " +
               std::string(to_string(reply.error->kind)) + ": " + reply.error->message());
     const YamlNode* message = expected->find("message");
+    // lint: allow(error-wording) the test states the text that it expects
     if (message && (!reply.failed() || reply.error->what.find(message->text) == std::string::npos))
       problem("expected an error with the text '" + message->text + "'" +
               (reply.failed() ? ", got: " + reply.error->what : ", the exchange ended well"));

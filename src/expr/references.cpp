@@ -257,7 +257,8 @@ NodePtr make_all_named(NamedPlace place) { return std::make_unique<AllNamed>(pla
 NodePtr make_exception(std::string_view written) {
   std::string part(written);
   std::erase(part, '?');  // each part may be absent
-  if (part == ".responseBody" || part == ".getResponseBody()")  // the HTTP client keeps it
+  if (part == ".responseBody" || part == ".getResponseBody()")
+    // lint: allow(plugin-name) Camel's ${exception.responseBody} belongs to the simple language
     return std::make_unique<Named>(NamedPlace::property, "CamelHttpResponseBody");
   for (const ErrorPart& known : kErrorParts)
     if (known.name == part) return std::make_unique<Exception>(known.read);

@@ -73,6 +73,12 @@ class SharedConnectors(unittest.TestCase):
         self.routes.write_text(ROUTES + "- beans: [{name: b, type: drom.amqp, constructors: {0: 'amqp://127.0.0.1:1'}}]")
         subprocess.run([CORE, "validate", self.routes, "-D", "source=jms:a", "-D", "target=amqp:a"], check=True)
 
+    def test_a_broker_is_known_as_a_source_of_stored_messages(self):
+        self.routes.write_text("- from: {uri: 'rabbitmq:a?queues=b', steps: [{to: 'http://127.0.0.1:1/a?b=c'}, {log: d}]}")
+        for program in (STATIC, CORE):
+            done = subprocess.run([program, "validate", self.routes], capture_output=True, text=True, check=True)
+            self.assertIn("the body of a stored message is not sent", done.stdout + done.stderr)
+
     def test_a_missing_connector_is_named(self):
         self.assertRegex(self.refusal(None), "this build was made without the component 'rabbitmq'")
 

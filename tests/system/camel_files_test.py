@@ -142,6 +142,19 @@ class Stubs(Folder):
         for text in (route("{to: 'log:a?levl=INFO'}"), route("{setBody: {groovy: a, typo: b}}"), "- beans: [{name: a, type: drom.sqlit}]"):
             self.validate(78, text, "--stub", "*")
 
+    def test_each_kind_of_absent_thing_gets_a_stand_in(self):
+        for step in ("{to: 'kafka:a'}", "{to: 'log:a?resilience=none1'}", "{to: 'sql:SELECT 1?dataSource=a'}",
+                     "{to: 'json-validator:a.json'}", "{to: 'seda:a?failIfNoConsumers=true'}", "{marshal: {jaxb: {}}}",
+                     "{bean: {beanType: a.B}}", "{setBody: {ref: a}}", "{setBody: {simple: '${setAttachment(a)}'}}",
+                     "{setBody: {simple: 'resource:file:a.txt'}}"):
+            self.validate(78, route(step))
+            self.assertIn("1 warning", self.validate(0, route(step), "--stub", "*"))
+
+    def test_the_words_in_a_mistake_do_not_make_it_a_stand_in(self):
+        for text in (route("{to: 'language:simple:${nope}'}"), route("{setBody: {simple: 'resource:is not there:a'}}"),
+                     "- beans: [{name: a, type: 'drom.Java class'}]"):
+            self.validate(78, text, "--stub", "*")
+
     def test_a_file_behind_schemes_is_a_file(self):
         self.assertEqual(self.validate(0, route("{to: 'nats:a'}, {to: 'kafka:a'}"), "--stub", "kafka", "nats"), "OK\n")
 

@@ -104,6 +104,7 @@ class ConvertNamed final : public Processor {
     if (!o_.mandatory && (o_.type == BodyType::object || o_.type == BodyType::list)) return Value();
     std::string& what = out.error().what;
     constexpr std::string_view kBody = "a body";
+    // lint: allow(error-wording) only puts the name into the sentence
     what = "'" + name + (what.starts_with(kBody) ? "'" + what.substr(kBody.size()) : "': " + what);
     return out;
   }
