@@ -30,7 +30,7 @@ ConfigSpec mysql_spec() {
               "names time zones; without it, the zone that the server gives its clients.",
        .example = "+02:00"},
   };
-  net::add_tls_options(spec.options, kMysqlTlsNames);
+  net::add_tls_options(bean.own, kMysqlTlsNames);
   add_server_options(spec, bean);
   return spec;
 }
