@@ -74,7 +74,7 @@ class SharedConnectors(unittest.TestCase):
         subprocess.run([CORE, "validate", self.routes, "-D", "source=jms:a", "-D", "target=amqp:a"], check=True)
 
     def test_a_broker_is_known_as_a_source_of_stored_messages(self):
-        self.routes.write_text("- from: {uri: 'rabbitmq:a?queues=b', steps: [{to: 'http://127.0.0.1:1/a?b=c'}, {log: d}]}")
+        self.routes.write_text("- from: {uri: 'rabbitmq:a?queues=b', steps: [{to: 'http://127.0.0.1:1/a?b=c'}, {to: 'seda:d'}]}")
         for program in (STATIC, CORE):
             done = subprocess.run([program, "validate", self.routes], capture_output=True, text=True, check=True)
             self.assertIn("the body of a stored message is not sent", done.stdout + done.stderr)
