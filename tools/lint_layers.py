@@ -1,7 +1,7 @@
 """The rules of the architecture: which layer can include which, and that the middle names no plugin."""
 
 import re
-from collections.abc import Collection, Iterator
+from collections.abc import Collection, Iterator, Mapping
 
 from lint_text import LITERAL, line_of
 
@@ -21,6 +21,9 @@ OWN_NAMES = {"net": {"http", "amqp"}, "sql": {"sql"}, "outbox": {"outbox"}, "sag
 COMMON_WORDS = {"bean", "language", "scheduler"}
 NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language",
                 "src/eip/steps/transform_data_type.cpp": "Camel's data type http:application-cloudevents"}
+# These layers ask a step's traits or the route graph, and never compare or write its name.
+WITHOUT_STEP_NAMES = {"engine", "spi"}
+STEP_NAMING_FILES = {"src/engine/catalog/catalog_names.cpp": "data: Camel's names, and what to use for each"}
 
 
 def layer_of(path: str) -> str | None:
@@ -53,6 +56,22 @@ def forbidden(path: str, target: str) -> str | None:
 
 def connector_names(files: Collection[str]) -> set[str]:
     return {match[1].replace("_", "-") for path in files if (match := re.match(r"src/connectors/(\w+)/", path))}
+
+
+def step_names(files: Mapping[str, str]) -> set[str]:
+    return {name for path, text in files.items() if path.startswith("src/") and not path.endswith("_test.cpp")
+            for name in re.findall(r'StepInfo\{\s*(?:\.name = )?"(\w+)"', text)}
+
+
+def check_step_names(path: str, text: str, steps: set[str]) -> Iterator[tuple[int, str, str]]:
+    """Literals in the engine that are the name of a step."""
+    layer = layer_of(path)
+    if layer not in WITHOUT_STEP_NAMES or path in STEP_NAMING_FILES:
+        return
+    for literal in LITERAL.finditer(text):
+        if literal[0].startswith('"') and literal[0][1:-1] in steps:
+            yield (line_of(text, literal.start()), "plugin-name",
+                   f"{layer} names a step ({literal[0]}): ask StepTraits or the route graph")
 
 
 def check_plugin_names(path: str, text: str, connectors: set[str]) -> Iterator[tuple[int, str, str]]:

@@ -21,6 +21,7 @@ TREE = {
     "src/eip/steps.hpp": HEADER,
     "src/eip/first.cpp": "namespace {\nint width(long) { return depth(1); }\n}  // namespace\n",
     "src/base/depth.hpp": HEADER + "int depth(long);\n",
+    "src/eip/steps/split.cpp": '  registry.add(StepInfo{\n      "split", split_spec, make_split});\n',
     "src/connectors/http/http.hpp": HEADER,
     "include/drom/connectors/http.hpp": HEADER,
     "src/eip/eip_fixture.hpp": HEADER + '#include "support/harness.hpp"\n',
@@ -35,6 +36,8 @@ def coroutine(statements: str) -> str:
 BAD = [
     ("private-name", "src/eip/a.cpp", "namespace drom {\nnamespace {\nint depth(int);\n}  // namespace\n}  // namespace drom\n"),
     ("private-name", "src/eip/steps/a.cpp", "namespace {\nstd::vector<int> width(int) {}\n}  // namespace\n"),
+    ("plugin-name", "src/engine/a.cpp", '  if (spec.name == "split") f();\n'),
+    ("plugin-name", "src/spi/a.hpp", HEADER + '  f(steps, "split");\n'),
     ("plugin-name", "src/engine/a.cpp", 'f("http:");\n'),
     ("plugin-name", "src/sql/a.cpp", 'f("http.status");\n'),
     ("plugin-name", "src/eip/steps/a.cpp", 'f("CamelHttpPath");\n'),
@@ -133,6 +136,9 @@ BAD = [
 ]
 
 GOOD = [
+    ("src/engine/a.cpp", '  f("split the file");  // "split"\n'),
+    ("src/engine/catalog/catalog_names.cpp", '  f("split");\n'),
+    ("src/dsl/a.cpp", '  f("split");\n'),
     ("src/eip/test/a_test.py", "pass\n"),
     ("tests/routes/http_and_engine_test.yaml", "tests: []\n"),
     ("src/eip/a.cpp", '  spec.example = "http://host";  // "http:"\n'),

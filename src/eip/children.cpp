@@ -1,18 +1,9 @@
 #include "eip/children.hpp"
 
-#include <algorithm>
+#include "spi/deliveries.hpp"
 
 namespace drom {
 namespace {
-
-bool all_pure(const std::vector<StepSpec>& specs, const Registry& registry) {
-  const auto holds_pure = [&](const StepSpec& node) { return all_pure(node.steps, registry); };
-  return std::ranges::all_of(specs, [&](const StepSpec& spec) {
-    const StepInfo* const info = registry.step(spec.name);
-    return info && info->traits.pure && holds_pure(spec) &&
-           std::ranges::all_of(spec.clauses, holds_pure);
-  });
-}
 
 class PlainGroup final : public Processor {
  public:
@@ -27,7 +18,7 @@ class PlainGroup final : public Processor {
 
 bool may_be_plain(const Pipeline& children, const std::vector<StepSpec>& specs,
                   const Registry& registry) {
-  return children.plain() && all_pure(specs, registry);
+  return children.plain() && Deliveries::only_rewrite(specs, registry);
 }
 
 Step step_of(std::unique_ptr<Pipeline> children, const std::vector<StepSpec>& specs,

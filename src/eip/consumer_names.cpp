@@ -49,26 +49,26 @@ ConsumerNames& ConsumerNames::of(BuildContext& context) {
 }
 
 ConsumerNames::ConsumerNames(BuildContext& context)
-    : origins_(RouteOrigins::of(context)), log_(context.log()) {
+    : graph_(RouteGraph::of(context)), log_(context.log()) {
   context.on_start("idempotent consumers", [this] { return start(); });
 }
 
-ConsumerName& ConsumerNames::add(IdempotentRepository& repository, std::string_view route,
+ConsumerName& ConsumerNames::add(IdempotentRepository& repository, const RouteGraph::Route& route,
                                  std::string given) {
   auto* const own = dynamic_cast<StoredKeys*>(&repository);
   StoredKeys& stored = own ? *own : unknown_;
-  ConsumerName consumer{repository, stored, std::string(route), "", std::move(given)};
-  const RouteOrigins::Route* const origin = origins_.find(route);
-  if (!origin || !stored.depends_on_names()) return others_.emplace_back(std::move(consumer));
-  consumer.step = origin->step;
-  consumer.derived = consumer.name.empty() && !origin->has_own_id;
+  ConsumerName consumer{repository, stored, route.id, "", std::move(given)};
+  if (!route.endpoint || !stored.depends_on_names())
+    return others_.emplace_back(std::move(consumer));
+  consumer.step = route.step;
+  consumer.derived = consumer.name.empty() && !route.has_own_id;
   consumer.settled = !consumer.derived;
   if (consumer.name.empty() && !consumer.derived) consumer.name = position_of(consumer);
   return consumers_.emplace_back(std::move(consumer));
 }
 
 Names ConsumerNames::derived_names(const ConsumerName& consumer) const {
-  Names names = origins_.names_of(consumer.route);
+  Names names = graph_.origin_names(consumer.route);
   for (std::string& name : names) name = shortened(name.append("/").append(consumer.step));
   return names;
 }
@@ -169,7 +169,7 @@ async<Result<Names>> ConsumerNames::former_names(const ConsumerName& consumer) {
 // them too.
 async<> ConsumerNames::report_stranded(const ConsumerName& consumer) {
   StoredKeys& stored = consumer.stored;
-  const std::string source = shortened(origins_.names_of(consumer.route).front());
+  const std::string source = shortened(graph_.origin_names(consumer.route).front());
   Names suspects = co_await stored.consumers_of(source, consumer.name);
   if (!consumer.former.empty()) co_return;
   const Result<std::optional<bool>> own = co_await stored.has_keys(consumer.name);

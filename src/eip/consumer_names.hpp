@@ -7,7 +7,7 @@
 #include <list>
 #include <string>
 
-#include "spi/route_origins.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/stored_keys.hpp"
 
 namespace drom {
@@ -30,7 +30,8 @@ class ConsumerNames {
 
   // For the step that is being made. `given` is its option `name`. The result lives as long as the
   // engine.
-  ConsumerName& add(IdempotentRepository& repository, std::string_view route, std::string given);
+  ConsumerName& add(IdempotentRepository& repository, const RouteGraph::Route& route,
+                    std::string given);
   // Finds the former names. Fails while the repository cannot be reached.
   async<Result<void>> settle(ConsumerName& consumer);
 
@@ -42,7 +43,7 @@ class ConsumerNames {
   async<> report_stranded(const ConsumerName& consumer);
   bool is_used(const IdempotentRepository& repository, const std::string& name) const;
 
-  RouteOrigins& origins_;
+  const RouteGraph& graph_;
   Log& log_;
   StoredKeys unknown_;  // for a repository without that interface
   std::list<ConsumerName> consumers_;

@@ -53,7 +53,7 @@ HoldingStep::HoldingStep(HolderFacts facts, size_t workers_max, const StepSpec& 
                          BuildContext& context)
     : shard_(context.shard()),
       holders_(Holders::of(context)),
-      route_(Holders::current_route(context)),
+      route_(RouteGraph::current(context)),
       background_(BackgroundWork::of(context)),
       board_(SampleBoard::of(context)),
       facts_(std::move(facts)),

@@ -101,7 +101,7 @@ class HoldingStep : public AsyncProcessor, public Holder {
 
   Shard shard_;
   Holders& holders_;
-  const Holders::Route& route_;
+  const RouteGraph::Route& route_;
   BackgroundWork& background_;
   SampleBoard& board_;
   HolderFacts facts_;

@@ -2,66 +2,58 @@
 
 #include <algorithm>
 
-#include "spi/route_origins.hpp"
-
 namespace drom {
 
 InboxChecks& InboxChecks::of(BuildContext& context) {
   return context.shared<InboxChecks>([] { return std::make_shared<InboxChecks>(); });
 }
 
-void InboxChecks::begin_inbox(Inbox inbox, const BuildContext& context) {
+void InboxChecks::add(Inbox inbox, size_t first_call, BuildContext& context) {
   inbox.in_unit = context.in_unit();
-  open_.push_back(&routes_[std::string(context.route_id())].inboxes.emplace_back(std::move(inbox)));
-}
-
-void InboxChecks::add_send(const Endpoint& target, bool waits, const BuildContext& context) {
-  const Inbox* const inbox = open_.empty() ? nullptr : open_.back();
-  routes_[std::string(context.route_id())].sends.push_back(
-      {target.uri(), target.source(), waits, context.in_unit(), inbox});
-}
-
-void InboxChecks::add_dynamic_send(std::string_view uri, const BuildContext& context) {
-  routes_[std::string(context.route_id())].sends.push_back(
-      {"", std::string(uri), false, context.in_unit(), open_.empty() ? nullptr : open_.back()});
+  inbox.route = &RouteGraph::current(context);
+  inbox.calls = {first_call, RouteGraph::of(context).next_call()};
+  inboxes_.push_back(std::move(inbox));
 }
 
 void InboxChecks::report(BuildContext& context) {
-  std::vector<Visit> visits;
-  std::map<std::string, const Route*> called;  // by channel; they run in their caller's transaction
+  if (inboxes_.empty()) return;
+  const RouteGraph& graph = RouteGraph::of(context);
   std::set<std::string> named;
-  for (const auto& [id, route] : routes_) {
-    for (const Send& send : route.sends) named.insert(send.channel);
-    const RouteOrigins::Route* const origin = RouteOrigins::of(context).find(id);
-    if (!origin) continue;
-    const std::string& channel = origin->sends->channel;
-    if (!channel.empty()) called.emplace(channel, &route);
+  for (const RouteGraph::Call& call : graph.calls())
+    if (call.joins) named.insert(call.source);
+  std::vector<Visit> visits;
+  std::vector<const RouteGraph::Route*> unnamed;  // what a computed URI may lead to
+  for (const auto& [id, route] : graph.routes()) {
     // Only a caller tells whether a called route has a transaction.
-    visits.push_back({&route, false, nullptr, channel.empty()});
+    if (route.endpoint) visits.push_back({&route, false, nullptr, !route.is_inline});
+    if (!named.contains(route.source)) unnamed.push_back(&route);
   }
   for (size_t i = 0; i < visits.size(); ++i) {
     const Visit visit = visits[i];
     if (visit.has_source && !visit.in_unit) warn_of_eager_keys(visit, context.diagnostics());
-    for (const Send& send : visit.route->sends) {
-      const bool in_unit = visit.in_unit || send.in_unit;
+    for (size_t at = visit.route->calls.begin; at < visit.route->calls.end; ++at) {
+      const RouteGraph::Call& call = graph.calls()[at];
+      if (!call.joins) continue;
+      const bool in_unit = visit.in_unit || call.in_unit;
+      const auto own =
+          std::ranges::find_if(inboxes_, [at](const Inbox& one) { return one.calls.contains(at); });
       const Inbox* inbox = visit.inbox;
-      if (send.inbox && (visit.in_unit || send.inbox->in_unit)) inbox = send.inbox;
-      if (inbox && in_unit && send.waits) warn_of_send(*inbox, send, context.diagnostics());
-      const bool computed = send.uri.empty() && send.channel.empty();
-      auto callees =
-          computed ? std::pair(called.begin(), called.end()) : called.equal_range(send.channel);
-      for (const auto& [channel, callee] : std::ranges::subrange(callees.first, callees.second)) {
-        if (computed && named.contains(channel)) continue;
-        const Visit next{callee, in_unit, in_unit ? inbox : nullptr, visit.has_source};
-        if (std::ranges::count(visits, next) == 0) visits.push_back(next);
+      if (own != inboxes_.end() && (visit.in_unit || own->in_unit)) inbox = &*own;
+      if (inbox && in_unit && !call.deferred.empty())
+        warn_of_send(*inbox, call.deferred, context.diagnostics());
+      for (const auto* const called :
+           call.source.empty() ? unnamed : graph.consumers(call.source)) {
+        const Visit next{called, in_unit, in_unit ? inbox : nullptr, visit.has_source};
+        if (called->is_inline && std::ranges::count(visits, next) == 0) visits.push_back(next);
       }
     }
   }
 }
 
 void InboxChecks::warn_of_eager_keys(const Visit& visit, Diagnostics& diagnostics) {
-  for (const Inbox& inbox : visit.route->inboxes) {
-    if (inbox.in_unit || !inbox.eager_by_default || !reported_.insert(&inbox).second) continue;
+  for (const Inbox& inbox : inboxes_) {
+    if (inbox.route != visit.route || inbox.in_unit || !inbox.eager_by_default) continue;
+    if (!reported_.insert(&inbox).second) continue;
     diagnostics.warning(
         "E0512", inbox.where,
         "outside a transaction the key is stored before the steps run: if the process dies in "
@@ -71,11 +63,12 @@ void InboxChecks::warn_of_eager_keys(const Visit& visit, Diagnostics& diagnostic
   }
 }
 
-void InboxChecks::warn_of_send(const Inbox& inbox, const Send& send, Diagnostics& diagnostics) {
+void InboxChecks::warn_of_send(const Inbox& inbox, const std::string& uri,
+                               Diagnostics& diagnostics) {
   if (inbox.captures_sends || !reported_.insert(&inbox).second) return;
   diagnostics.warning(
       "E0513", inbox.where,
-      "the send to '" + send.uri +
+      "the send to '" + uri +
           "' happens after the key has committed: if it fails or the process dies, the redelivery "
           "is skipped and the send is lost",
       "give data source '" + inbox.data_source +

@@ -1,15 +1,13 @@
-// Warns at load time about an SQL inbox that can skip a message whose work has not happened. Steps
+// Warns at load time about an SQL inbox that can skip a message whose work has not happened. Inboxes
 // record themselves while they are made; the planner asks for the report after the last route.
 #pragma once
 
 #include <list>
-#include <map>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "drom/spi/build_context.hpp"
-#include "drom/spi/endpoint.hpp"
+#include "spi/route_graph.hpp"
 
 namespace drom {
 
@@ -20,35 +18,22 @@ class InboxChecks {
     std::string data_source;
     bool captures_sends = false;
     bool eager_by_default = false;
+    // Set by add().
     bool in_unit = false;
+    const RouteGraph::Route* route = nullptr;
+    RouteGraph::Range calls = {};
   };
 
   static InboxChecks& of(BuildContext& context);
 
-  // The sends that are made until end_inbox() are the steps of this inbox.
-  void begin_inbox(Inbox inbox, const BuildContext& context);
-  void end_inbox() { open_.pop_back(); }
-  // `waits`: in a transaction, the send happens after the commit.
-  void add_send(const Endpoint& target, bool waits, const BuildContext& context);
-  // `uri` has no options. Empty: it is computed, and may lead to any route that no send names.
-  void add_dynamic_send(std::string_view uri, const BuildContext& context);
+  // Call it after the steps of the inbox are built; `first_call` is the first of theirs.
+  void add(Inbox inbox, size_t first_call, BuildContext& context);
   void report(BuildContext& context);
 
  private:
-  struct Send {
-    std::string uri;
-    std::string channel;
-    bool waits = false;
-    bool in_unit = false;
-    const Inbox* inbox = nullptr;  // the innermost one in the same route
-  };
-  struct Route {
-    std::list<Inbox> inboxes;
-    std::vector<Send> sends;
-  };
   // A route with what its caller has opened.
   struct Visit {
-    const Route* route;
+    const RouteGraph::Route* route;
     bool in_unit;
     const Inbox* inbox;  // whose key is in the open transaction
     bool has_source = true;
@@ -56,10 +41,9 @@ class InboxChecks {
   };
 
   void warn_of_eager_keys(const Visit& visit, Diagnostics& diagnostics);
-  void warn_of_send(const Inbox& inbox, const Send& send, Diagnostics& diagnostics);
+  void warn_of_send(const Inbox& inbox, const std::string& uri, Diagnostics& diagnostics);
 
-  std::map<std::string, Route> routes_;
-  std::vector<const Inbox*> open_;
+  std::list<Inbox> inboxes_;  // inner ones first
   std::set<const Inbox*> reported_;
 };
 

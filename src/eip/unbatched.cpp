@@ -30,10 +30,13 @@ bool names_shared_variable(const StepSpec& spec) {
 
 }  // namespace
 
+Step unbatched(Step step) {
+  if (step.plain) step.waiting = std::make_unique<Unbatched>(std::move(step.plain));
+  return step;
+}
+
 Step unbatched_if_sharing(const StepSpec& spec, Step step) {
-  // A script can compute the names that it writes.
-  if (step.plain && (spec.name == "script" || names_shared_variable(spec)))
-    step.waiting = std::make_unique<Unbatched>(std::move(step.plain));
+  if (step.plain && names_shared_variable(spec)) return unbatched(std::move(step));
   return step;
 }
 

@@ -7,7 +7,9 @@
 
 namespace drom {
 
-// Makes such a step a waiting one, so that its route runs message by message.
+// Makes a plain step a waiting one, so that its route runs message by message.
+Step unbatched(Step step);
+// Does so if an option of the step names a shared variable.
 Step unbatched_if_sharing(const StepSpec& spec, Step step);
 
 }  // namespace drom

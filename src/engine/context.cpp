@@ -3,7 +3,6 @@
 #include "engine/around/arounds.hpp"
 #include "resilience/guarded_endpoint.hpp"
 #include "spi/call_sites.hpp"
-#include "spi/deliveries.hpp"
 #include "spi/run_services.hpp"
 
 namespace drom {
@@ -44,12 +43,12 @@ Producer* EngineContext::producer(const std::string& uri, const std::vector<Opti
   joins(found->data_source(), where);
   std::optional<CallSites::Uncertain> can_be_refused;
   if (note_guarded_send(*found, where, *this)) can_be_refused.emplace(*this);
-  Holders::current_route(*this).calls.insert(endpoint(uri, parameters, where)->source());
   Producer* const wrapped = arounds_->wrap(*found, uri, parameters);
-  if (route_id().empty()) return wrapped;
-  const Endpoint& target = *endpoint(uri, parameters, where);
-  CallSites::of(*this).add_send(*wrapped, target);
-  Deliveries::of(*this).add_call(target);
+  CallSites& sites = CallSites::of(*this);
+  const size_t call = sites.next();
+  RouteGraph::add_call(*this,
+                       {.source = endpoint(uri, parameters, where)->source(), .producer = wrapped});
+  if (!route_id().empty()) sites.add_block(*wrapped, call);
   return wrapped;
 }
 

@@ -12,6 +12,7 @@
 #include "engine/stand_ins.hpp"
 #include "engine/uri.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom {
 namespace {
@@ -222,7 +223,8 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
 // `toD: nats:${header.queue}` would fail at the first message.
 void EndpointTable::check_dynamic_scheme(const StepSpec& spec) {
   const OptionText* const uri = spec.find("uri");
-  if (uri && spec.name == "toD" && !stubbed(split_uri(uri->text).scheme))
+  const StepTraits traits = traits_of(spec, context_.registry());
+  if (uri && traits.only_sends && traits.computes_uri && !stubbed(split_uri(uri->text).scheme))
     check_computed_send(split_uri(uri->text).scheme,
                         written_policy(*uri, spec.parameters, context_.properties()), uri->where,
                         context_);

@@ -86,6 +86,7 @@ std::optional<Result<std::string>> EngineProperties::call(std::string_view funct
                                                           std::string_view argument) const {
   std::optional<Result<std::string>> value = given_->call(function, argument);
   const std::string name(argument);
+  // lint: allow(plugin-name) a function of placeholders
   if (function == "bean") return value ? *value : bean_value(name);
   if (is_service_function(function)) return value ? *value : service(function, name);
   const std::lock_guard lock(mutex_);

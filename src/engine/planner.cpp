@@ -13,15 +13,12 @@
 #include "engine/context.hpp"
 #include "engine/engine_env.hpp"
 #include "engine/stand_ins.hpp"
-#include "engine/units.hpp"
 #include "expr/host.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
-#include "spi/route_origins.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
-#include "spi/streaming.hpp"
 #include "spi/trail.hpp"
-#include "spi/unit_routes.hpp"
 
 namespace drom {
 namespace {
@@ -38,7 +35,7 @@ void keep_originals(const std::vector<BuiltRoute>& routes, BuildContext& context
   const auto uses = [&](const auto& reached) { return users.contains(reached.first); };
   for (const BuiltRoute& route : routes) {
     const std::string& id = route.runner->id();
-    if (users.contains(id) || std::ranges::any_of(Holders::of(context).reach(id, true), uses))
+    if (users.contains(id) || std::ranges::any_of(RouteGraph::of(context).reach(id, true), uses))
       route.runner->keep_original();
   }
 }
@@ -57,13 +54,13 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
   for (const RouteSpec& route : added_routes_) {
     const std::string uri(route.from.text("uri"));
     const Endpoint* const source = context_.endpoint(uri, route.from.parameters, route.where);
-    const auto same = [&](const BuiltRoute& other) { return other.source == source->source(); };
-    if (source && std::ranges::none_of(routes, same))
+    if (source && RouteGraph::of(context_).consumers(source->source()).empty())
       routes.push_back(build_route(route, ContextSpec()));
   }
+  RouteGraph::of(context_).finish();
   keep_originals(routes, context_);
   InboxChecks::of(context_).report(context_);
-  Deliveries::of(context_).finish(context_.diagnostics());
+  Deliveries::of(context_).finish(context_);
   for (const BuiltRoute& route : routes)
     route.runner->set_origins(CallOrigins::of_route(route.runner->id(), route.uri, context_));
   return routes;
@@ -95,41 +92,39 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
   out.uri = from.text("uri");
   if (const auto* const env = dynamic_cast<const EngineEnv*>(&context_.env()))
     env->route_groups.set(id, options.text("group"));
-  const auto make = [] { return std::make_shared<UnitRoutes>(); };
-  if (has_unit(spec, context, context_.registry()))
-    context_.shared<UnitRoutes>(make).ids.insert(id);
-  if (splits_streams(spec, context, context_.registry()))
-    StreamingRoutes::of(context_).ids.insert(id);
   Endpoint* source = out.uri.empty()
                          ? nullptr
                          : context_.endpoint(out.uri, spec.from.parameters, from.where("uri"));
   if (source) {
     out.uri = source->uri();
-    out.source = source->source();
     out.inline_consumer = source->make_inline_consumer();
-    if (out.inline_consumer) Holders::current_route(context_).channel = out.source;
-    RouteOrigins::add(context_, *source, !spec.id.empty());
-    if (!out.inline_consumer) {
-      Result<std::unique_ptr<Consumer>> consumer = source->make_consumer();
-      if (consumer) {
-        out.consumer = std::move(*consumer);
-      } else {
-        problems.error("E0403", from.where("uri"), consumer.error().what,
-                       catalog::direction_hint(context_.registry(), catalog::Kind::source, out.uri,
-                                               consumer.error()));
-      }
+  }
+  RouteGraph& graph = RouteGraph::of(context_);
+  RouteGraph::Route& node =
+      graph.add_route({.id = id,
+                       .has_own_id = !spec.id.empty(),
+                       .endpoint = source,
+                       .component = source ? context_.registry().component_of(out.uri) : nullptr,
+                       .is_inline = out.inline_consumer != nullptr,
+                       .only_rewrites = Deliveries::only_rewrite(spec.steps, context_.registry())});
+  if (source && !out.inline_consumer) {
+    Result<std::unique_ptr<Consumer>> consumer = source->make_consumer();
+    if (consumer) {
+      out.consumer = std::move(*consumer);
+    } else {
+      problems.error("E0403", from.where("uri"), consumer.error().what,
+                     catalog::direction_hint(context_.registry(), catalog::Kind::source, out.uri,
+                                             consumer.error()));
     }
   }
-  CallSites::of(context_).begin_route(id, source, out.inline_consumer != nullptr);
-  Deliveries::of(context_).begin_route(spec, source, context_.registry());
   // Error handlers and interceptors run beside the route's own sends.
   const Deliveries::At beside(context_, {.first = false, .last = false});
   const Configurations configurations = configurations_of(spec, context);
   Arounds& arounds = context_.arounds();
   arounds.begin_route(spec, from.text("uri"), context, configurations);
   std::unique_ptr<RoutePolicy> policy = build_policy(spec, context, configurations, counters);
-  Holders::current_route(context_).errors = policy.get();
-  CallSites::of(context_).begin_body();
+  node.errors = policy.get();
+  graph.begin_body(node);
   const auto build_steps = [&] {
     const Deliveries::At body(context_, {});
     std::unique_ptr<Pipeline> steps = arounds.build_body(spec.steps);
@@ -258,11 +253,11 @@ std::unique_ptr<Pipeline> Planner::build_pipeline(const std::vector<StepSpec>& s
   std::vector<Step> steps;
   for (size_t i = 0; i < specs.size(); ++i) {
     if (disabled(specs[i])) continue;
-    Deliveries::Position position = deliveries.position();
+    StepPosition position = RouteGraph::current(context_).position;
     position.first = position.first && deliveries.sends() == sends_before;
     // `- transacted: {}` without steps takes all that follows, as in Camel.
-    const StepInfo* const info = context_.registry().step(specs[i].name);
-    if (info && info->traits.takes_rest && !specs[i].has_steps && i + 1 < specs.size()) {
+    if (traits_of(specs[i], context_.registry()).takes_rest && !specs[i].has_steps &&
+        i + 1 < specs.size()) {
       StepSpec whole = specs[i];
       whole.steps.assign(specs.begin() + static_cast<std::ptrdiff_t>(i) + 1, specs.end());
       whole.has_steps = true;
@@ -301,8 +296,11 @@ Step Planner::build_step(const StepSpec& spec) {
     return Step();
   }
   std::string id = name_step(spec);
-  CallSites::of(context_).begin_step(id);
-  if (spec.name == "split") Holders::current_route(context_).upstream.splits = true;
+  RouteGraph::Route& route = RouteGraph::current(context_);
+  route.step = id;
+  CallSites::of(context_).begin_step(route);
+  if (info->traits.opens_unit) route.downstream.opens_unit = true;
+  if (info->traits.streams && info->traits.streams(spec)) route.downstream.splits_stream = true;
   const size_t before = problems.items().size();
   const Config config = clause_config(info->spec(), spec, context_);
   bool wrong = std::any_of(spec.options.begin(), spec.options.end(),
@@ -313,7 +311,6 @@ Step Planner::build_step(const StepSpec& spec) {
     build_children_for_errors(spec);
     return Step();
   }
-  if (auto* const route = RouteOrigins::of(context_).find(context_.route_id())) route->step = id;
   Step step = unbatched_if_sharing(spec, info->make(spec, config, context_));
   if (problems.items().size() == before) context_.endpoints().check_dynamic_scheme(spec);
   step.id = std::move(id);

@@ -16,7 +16,6 @@ struct BuiltRoute {
   std::unique_ptr<Consumer> consumer;
   std::unique_ptr<InlineConsumer> inline_consumer;
   std::string uri;
-  std::string source;
   bool auto_startup = true;
 };
 

@@ -1,7 +1,7 @@
 #include "resilience/policies.hpp"
 
 #include "resilience/policy.hpp"
-#include "spi/holders.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -100,8 +100,9 @@ std::shared_ptr<Policy> Policies::standard_for(const std::string& service) {
 }
 
 void Policies::note_use(Policy& policy, Use use, const Location& where) {
-  Holders::Route& route = Holders::current_route(context_);
-  if (policy.fallback().route) route.calls.insert(policy.fallback().source);
+  const RouteGraph::Route& route = RouteGraph::current(context_);
+  if (policy.fallback().route)
+    RouteGraph::add_call(context_, {RouteGraph::Call::Kind::fallback, policy.fallback().source});
   const PolicyOptions& options = policy.options();
   const bool retries = options.retry.retries_max > 0 && (use.remote || options.repeatable);
   if (retries && use.redelivered && route.errors && route.errors->redelivers())

@@ -46,7 +46,7 @@ Policy::Policy(std::string name, PolicyOptions options, BuildContext& context)
       options_(std::move(options)),
       clock_(context.clock()),
       log_(context.log()),
-      deliveries_(Deliveries::of(context)),
+      graph_(RouteGraph::of(context)),
       last_good_(options_.last_good_age, options_.last_good_bytes),
       running_(clock_, options_.concurrent_max, milliseconds(0)),
       rate_(clock_, options_.rate_max, options_.rate_period),
@@ -102,7 +102,8 @@ async<bool> Policy::degrade(const std::string& key, Exchange& exchange, Scope& s
   if (!fallback_.route || InPolicy::any(exchange, own)) co_return false;
   ++fallbacks_;
   std::optional<std::pair<Message, Error>> undelivered;
-  if (delivers && deliveries_.only_answers(fallback_.source))
+  const auto routes = graph_.consumers(fallback_.source);
+  if (delivers && !routes.empty() && routes.front()->only_rewrites)
     undelivered.emplace(exchange.message, *exchange.error);
   exchange.catch_error();
   note_failure(exchange, scope.route);

@@ -79,7 +79,7 @@ class Policy {
   PolicyOptions options_;
   Clock& clock_;
   Log& log_;
-  const Deliveries& deliveries_;
+  const RouteGraph& graph_;
   Fallback fallback_;
   LastGood last_good_;
   Gate running_, rate_;

@@ -213,17 +213,16 @@ Step make_named_saga(const StepSpec& spec, const Config& config, OptionExpressio
   }
   context.joins((*node)->store.database().name(), config.where());
   Holders& holders = Holders::of(context);
-  std::set<std::string>& calls = Holders::current_route(context).calls;
-  std::set<std::string> earlier_calls = std::exchange(calls, {});
+  const size_t first_call = RouteGraph::of(context).next_call();
   const size_t earlier_holders = holders.steps.size();
   Plan plan = make_plan(**node, spec, config, context);
   const bool holds = std::ranges::any_of(holders.steps | std::views::drop(earlier_holders),
                                          [](const Holder* step) { return !step->facts().durable; });
-  context.on_start(
-      "saga", [&holders, holds, own = calls, name = config.text("name"), &log = context.log()] {
-        return warn_of_holders(holds || holders.any_behind(own), name, log);
-      });
-  calls.merge(earlier_calls);
+  const RouteGraph::Range calls{first_call, RouteGraph::of(context).next_call()};
+  context.on_start("saga",
+                   [&holders, holds, calls, name = config.text("name"), &log = context.log()] {
+                     return warn_of_holders(holds || holders.any_behind(calls), name, log);
+                   });
   return Step(std::make_unique<NamedSaga>(**node, config, std::move(options), std::move(plan)));
 }
 

@@ -17,7 +17,7 @@ Node::Node(Options given, sql::Database& database, BuildContext& context)
       engine(RunServices::of(context)),
       store(database, shard.clock),
       targets(context),
-      ownership(RouteOrigins::of(context)),
+      ownership(RouteGraph::of(context)),
       owner(database, shard, {.resource = resource_of(options.service), .lease = options.lease}),
       suspects(context.shared<SuspectTurn>([] { return std::make_shared<SuspectTurn>(); })) {}
 

@@ -22,7 +22,7 @@ void Ownership::add(const SagaStep& block) {
 
 void Ownership::resolve() {
   for (const std::string& route : block_routes_) {
-    const std::vector<std::string> sources = origins_.names_of(route);
+    const std::vector<std::string> sources = graph_.origin_names(route);
     block_sources_.insert(sources.begin(), sources.end());
     if (sources.empty() || !is_numbered(route)) continue;
     Exchange carrier;

@@ -6,14 +6,14 @@
 #include <set>
 
 #include "saga/store.hpp"
-#include "spi/route_origins.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/saga_service.hpp"
 
 namespace drom::saga {
 
 class Ownership {
  public:
-  explicit Ownership(const RouteOrigins& origins) : origins_(origins) {}
+  explicit Ownership(const RouteGraph& graph) : graph_(graph) {}
 
   // The name of a saga, or a retired one.
   void add(const std::string& name) { names_.insert(name); }
@@ -37,7 +37,7 @@ class Ownership {
   std::string fingerprint() const;
 
  private:
-  const RouteOrigins& origins_;
+  const RouteGraph& graph_;
   std::set<std::string> names_;
   std::set<std::string> block_routes_, block_keys_, block_sources_;
   std::map<std::string, Value> marks_;  // by numbered route

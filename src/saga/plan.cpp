@@ -3,9 +3,9 @@
 #include "saga/call_target.hpp"
 #include "saga/named.hpp"
 #include "saga/node.hpp"
-#include "spi/call_sites.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/final_unit.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::saga {
@@ -209,8 +209,8 @@ Step misplaced(const StepSpec& spec, const Config&, BuildContext& context) {
 }  // namespace
 
 Plan make_plan(Node& node, const StepSpec& saga, const Config& config, BuildContext& context) {
-  const Deliveries::At stored(context, {.block = Deliveries::Position::Block::saga});
-  CallSites::of(context).run_as(config.text("name"));
+  const Deliveries::At stored(context, {.block = StepPosition::Block::saga});
+  RouteGraph::current(context).alias = config.text("name");
   return Reader(node, config.text("name"), context).read(saga, config);
 }
 

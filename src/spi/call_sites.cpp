@@ -36,56 +36,35 @@ uint64_t header_key(std::string_view name) {
 }
 
 CallSites::Uncertain::~Uncertain() {
-  for (size_t i = begin_; i < sites_.next(); ++i)
-    if (sites_.sends_[i].uncertain_end == 0) sites_.sends_[i].uncertain_end = sites_.next();
+  for (RouteGraph::Call& call : sites_.graph_.calls().subspan(begin_))
+    if (call.uncertain_end == 0) call.uncertain_end = sites_.next();
 }
 
 CallSites& CallSites::of(BuildContext& context) {
-  return context.shared<CallSites>(std::make_shared<CallSites>);
+  RouteGraph& graph = RouteGraph::of(context);
+  return context.shared<CallSites>([&] { return std::make_shared<CallSites>(graph); });
 }
 
 uint64_t CallSites::step_key(std::string_view route, std::string_view step) {
   return call_hash(call_hash(0, route), step);
 }
 
-void CallSites::begin_route(const std::string& id, const Endpoint* source, bool is_inline) {
-  routes_.push_back(
-      {id, source ? source->source() : "", source ? source->uri() : "", is_inline, next(), next()});
-  alias_.clear();
+void CallSites::begin_step(const RouteGraph::Route& route) {
+  const Earlier earlier{{route.body, next()}, excluded_};
+  steps_[step_key(route.id, route.step)] = earlier;
+  if (!route.alias.empty()) steps_[step_key(route.alias, route.step)] = earlier;
 }
 
-void CallSites::begin_body() { routes_.back().body = next(); }
-
-void CallSites::begin_step(const std::string& id) {
-  if (routes_.empty()) return;
-  const Earlier earlier{{routes_.back().body, next()}, excluded_};
-  steps_[step_key(routes_.back().id, id)] = earlier;
-  if (!alias_.empty()) steps_[step_key(alias_, id)] = earlier;
-}
-
-void CallSites::add_send(Producer& producer, const Endpoint& endpoint) {
-  sends_.push_back({&producer, endpoint.source()});
-  add_block(producer, next() - 1);
-}
-
-void CallSites::add_computed_send() { sends_.push_back({nullptr, {}}); }
-
-void CallSites::add_header(std::string_view name) {
-  if (!routes_.empty()) routes_.back().headers.insert(header_key(name));
-}
-
-CallSites::Range CallSites::range_of(size_t route) const {
-  return {routes_[route].begin, route + 1 < routes_.size() ? routes_[route + 1].begin : next()};
+void CallSites::add_header(std::string_view route, std::string_view name) {
+  set_headers_[std::string(route)].insert(header_key(name));
 }
 
 // NOLINTNEXTLINE(misc-no-recursion): each send is visited twice at most
 void CallSites::follow(size_t send, bool all, Reach& out, Visited& visited) const {
   if (!visited.emplace(send, all).second) return;
-  const Send& one = sends_[send];
-  if (!one.producer) {
-    out.computed = true;
-    return;
-  }
+  const RouteGraph::Call& one = graph_.calls()[send];
+  if (one.kind == RouteGraph::Call::Kind::computed) out.computed = true;
+  if (!one.producer) return;
   if (const auto* const receiver = interface_of<Receiver>(*one.producer)) {
     if (!all) return;
     out.message_ids = out.message_ids || receiver->traits_.message_ids;
@@ -94,12 +73,10 @@ void CallSites::follow(size_t send, bool all, Reach& out, Visited& visited) cons
     if (!receiver->traits_.service.empty()) out.targets.insert(receiver->service_);
     if (!receiver->traits_.stores || !receiver->traits_.message_ids || out.ends_at_stores) return;
   }
-  for (size_t route = 0; route < routes_.size(); ++route) {
-    if (routes_[route].source != one.source) continue;
-    const Range range = range_of(route);
+  for (const RouteGraph::Route* const route : graph_.consumers(one.source)) {
     // A route behind a queue runs beside its sender.
-    for (size_t i = all ? range.begin : routes_[route].body; i < range.end; ++i)
-      follow(i, all || !routes_[route].is_inline || sends_[i].uncertain_end > 0, out, visited);
+    for (size_t i = all ? route->calls.begin : route->body; i < route->calls.end; ++i)
+      follow(i, all || !route->is_inline || graph_.calls()[i].uncertain_end > 0, out, visited);
   }
 }
 
@@ -113,9 +90,7 @@ CallSites::Reach CallSites::reach(Range range, bool ends_at_stores) const {
 }
 
 CallSites::Reach CallSites::of_route(const std::string& id) const {
-  const auto route = std::ranges::find(routes_, id, &Route::id);
-  return route == routes_.end() ? Reach()
-                                : reach(range_of(static_cast<size_t>(route - routes_.begin())));
+  return reach(graph_.routes().at(id).calls);
 }
 
 const CallSites::Targets& CallSites::of_block(const AsyncProcessor* block) {
@@ -132,11 +107,10 @@ const CallSites::Targets& CallSites::behind(const std::string& queue) {
   Targets& out = at->second;
   if (!is_new) return out;
   bool read = false;
-  for (size_t route = 0; route < routes_.size(); ++route) {
-    const std::string& uri = routes_[route].uri;
-    if (uri.substr(0, uri.find('?')) != queue) continue;
+  for (const auto& [id, route] : graph_.routes()) {
+    if (route.uri.substr(0, route.uri.find('?')) != queue) continue;
     read = true;
-    out.merge(reach(range_of(route)).targets);
+    out.merge(reach(route.calls).targets);
   }
   // The readers of two queues in another program can call the same receiver.
   if (!read) out = {endpoint_target("another program"), service_target("another program")};
@@ -151,9 +125,9 @@ const CallSites::Targets& CallSites::before(uint64_t step_key) {
   Reach out;
   Visited visited;
   for (size_t i = earlier.begin; i < earlier.end; ++i) {
-    const auto holds = [i](Range other) { return other.begin <= i && i < other.end; };
+    const auto holds = [i](Range other) { return other.contains(i); };
     if (std::ranges::any_of(steps_[step_key].excluded, holds)) continue;
-    const size_t end = sends_[i].uncertain_end;
+    const size_t end = graph_.calls()[i].uncertain_end;
     follow(i, end > 0 && end <= earlier.end, out, visited);
   }
   return at->second = std::move(out.targets);
@@ -162,9 +136,9 @@ const CallSites::Targets& CallSites::before(uint64_t step_key) {
 bool CallSites::sets_header(uint64_t endpoint, std::string_view name) {
   if (headers_.empty()) {
     std::set<uint64_t>& computed = headers_[0];
-    for (size_t route = 0; route < routes_.size(); ++route) {
-      const std::set<uint64_t>& names = routes_[route].headers;
-      const Reach reached = reach(range_of(route), true);
+    for (const auto& [id, route] : graph_.routes()) {
+      const std::set<uint64_t>& names = set_headers_[id];
+      const Reach reached = reach(route.calls, true);
       if (reached.computed) computed.insert(names.begin(), names.end());
       for (const uint64_t target : reached.targets)
         headers_[target].insert(names.begin(), names.end());

@@ -1,12 +1,12 @@
-// Which receivers of ids the routes and their steps can reach. The planner fills it at load time;
-// call_id.hpp reads it on the event loop thread.
+// Which receivers of ids the routes and their steps can reach. The planner marks the steps
+// and blocks in the route graph at load time; call_id.hpp asks on the event loop thread.
 #pragma once
 
 #include <map>
 #include <set>
 #include <unordered_map>
 
-#include "drom/spi/build_context.hpp"
+#include "spi/route_graph.hpp"
 
 namespace drom {
 
@@ -60,17 +60,12 @@ class CallSites {
   };
 
   static CallSites& of(BuildContext& context);
+  explicit CallSites(RouteGraph& graph) : graph_(graph) {}
   static uint64_t step_key(std::string_view route, std::string_view step);
 
-  void begin_route(const std::string& id, const Endpoint* source, bool is_inline);
-  void begin_body();  // after the route's error handlers and interceptors
-  void begin_step(const std::string& id);
-  // The steps from here on also run under this name, as those of a saga do.
-  void run_as(std::string name) { alias_ = std::move(name); }
-  void add_send(Producer& producer, const Endpoint& endpoint);
-  void add_computed_send();
-  void add_header(std::string_view name);  // that a step sets
-  size_t next() const { return sends_.size(); }
+  void begin_step(const RouteGraph::Route& route);
+  void add_header(std::string_view route, std::string_view name);  // that a step sets
+  size_t next() const { return graph_.next_call(); }
   // The sends since `begin` are those of `block`.
   void add_block(const AsyncProcessor& block, size_t begin) { blocks_[&block] = {begin, next()}; }
 
@@ -85,34 +80,19 @@ class CallSites {
   bool sets_header(uint64_t endpoint, std::string_view name);
 
  private:
-  struct Range {
-    size_t begin = 0, end = 0;
-  };
+  using Range = RouteGraph::Range;
   struct Earlier {
     Range sends;                  // from the route's body to the step
     std::vector<Range> excluded;  // those of other alternatives
   };
-  struct Send {
-    Producer* producer;  // null: computed
-    std::string source;
-    size_t uncertain_end = 0;  // the end of the innermost uncertain block around it; 0: none
-  };
-  struct Route {
-    std::string id, source, uri;
-    bool is_inline;
-    size_t begin, body;
-    std::set<uint64_t> headers = {};
-  };
   using Visited = std::set<std::pair<size_t, bool>>;
 
-  Range range_of(size_t route) const;
   // Without `all`, only uncertain sends count.
   void follow(size_t send, bool all, Reach& out, Visited& visited) const;
   Reach reach(Range range, bool ends_at_stores = false) const;
 
-  std::vector<Send> sends_;
-  std::vector<Route> routes_;
-  std::string alias_;
+  RouteGraph& graph_;
+  std::map<std::string, std::set<uint64_t>> set_headers_;  // by route
   std::vector<Range> excluded_;
   std::unordered_map<uint64_t, Earlier> steps_;
   std::map<const AsyncProcessor*, Range> blocks_;

@@ -15,6 +15,11 @@ struct Mark {
   Delivering what;
 };
 
+bool reads_store(const RouteGraph::Route& route) {
+  return (route.component && !route.component->message_id_headers.empty()) ||
+         (route.endpoint && interface_of<StoredSource>(*route.endpoint));
+}
+
 }  // namespace
 
 void mark_delivery(Exchange& exchange, const Scope& scope, Delivering what) {
@@ -44,35 +49,24 @@ bool Deliveries::only_rewrite(std::span<const StepSpec> steps, const Registry& r
   return true;
 }
 
-void Deliveries::begin_route(const RouteSpec& spec, Endpoint* source, const Registry& registry) {
-  const ComponentInfo* const component = source ? registry.component_of(source->uri()) : nullptr;
-  const bool stored = (component && !component->message_id_headers.empty()) ||
-                      (source && interface_of<StoredSource>(*source));
-  routes_.push_back({source ? source->source() : "", stored, only_rewrite(spec.steps, registry)});
-}
-
-void Deliveries::add_call(const Endpoint& target) {
-  if (!routes_.empty()) calls_.emplace(target.source(), Place{routes_.size() - 1, position_});
-}
-
-std::shared_ptr<const Delivering> Deliveries::add_send(Written written) {
-  if (routes_.empty()) return nullptr;
-  sends_.push_back(
-      {{routes_.size() - 1, position_}, std::move(written), std::make_shared<Delivering>()});
-  return sends_.back().result;
+std::shared_ptr<const Delivering> Deliveries::add_send(BuildContext& context, Written written) {
+  const RouteGraph::Route& route = RouteGraph::current(context);
+  auto result = std::make_shared<Delivering>();
+  of(context).sends_.push_back({{&route, route.position}, std::move(written), result});
+  return result;
 }
 
 // NOLINTNEXTLINE(misc-no-recursion): `open` ends a cycle of routes
-Deliveries::Ways Deliveries::ways_to(const Place& place, std::vector<size_t>& open) const {
-  const Position& at = place.position;
-  const Route& route = routes_[place.route];
-  Ways out{.stored = route.stored || at.block != Position::Block::route,
-           .in_saga = at.block == Position::Block::saga};
+Deliveries::Ways Deliveries::ways_to(const RouteGraph& graph, const Place& place,
+                                     std::vector<const RouteGraph::Route*>& open) {
+  const StepPosition& at = place.position;
+  Ways out{.stored = reads_store(*place.route) || at.block != StepPosition::Block::route,
+           .in_saga = at.block == StepPosition::Block::saga};
   if (!out.stored && std::ranges::count(open, place.route) == 0) {
     open.push_back(place.route);
-    const auto [begin, end] = calls_.equal_range(route.source);
-    for (auto call = begin; call != end; ++call) {
-      const Ways outer = ways_to(call->second, open);
+    for (const RouteGraph::Call& call : graph.calls()) {
+      if (!call.producer || call.source != place.route->source) continue;
+      const Ways outer = ways_to(graph, {call.caller, call.position}, open);
       out = {out.stored || outer.stored, out.sole && outer.sole, out.last && outer.last,
              out.in_saga || outer.in_saga};
     }
@@ -83,27 +77,22 @@ Deliveries::Ways Deliveries::ways_to(const Place& place, std::vector<size_t>& op
   return out;
 }
 
-void Deliveries::finish(Diagnostics& diagnostics) {
+void Deliveries::finish(BuildContext& context) {
   for (const Send& send : sends_) {
     if (!send.written.asks) continue;
-    std::vector<size_t> open;
-    const Ways ways = ways_to(send.place, open);
+    std::vector<const RouteGraph::Route*> open;
+    const Ways ways = ways_to(RouteGraph::of(context), send.place, open);
     const Written& written = send.written;
     send.result->carries_body = ways.sole && !written.computed_query;
     // The answer of a saga's action is the input of its next step.
     send.result->ends_message = !ways.in_saga && (ways.last || (ways.stored && written.no_reply));
     if (ways.stored && written.leaves_body && !send.result->carries_body)
-      diagnostics.warning(
+      context.diagnostics().warning(
           "E0511", written.where,
           "this URL has a query, so the method is GET: the body of a stored message "
           "is not sent, and the message still counts as done",
           "write httpMethod=POST to send the body, or httpMethod=GET for a look-up");
   }
-}
-
-bool Deliveries::only_answers(const std::string& source) const {
-  const auto route = std::ranges::find(routes_, source, &Route::source);
-  return route != routes_.end() && route->only_answers;
 }
 
 }  // namespace drom

@@ -3,10 +3,9 @@
 // then event loop thread.
 #pragma once
 
-#include <map>
 #include <span>
 
-#include "drom/spi/build_context.hpp"
+#include "spi/route_graph.hpp"
 
 namespace drom {
 
@@ -27,25 +26,18 @@ struct LeavesBody {
 
 class Deliveries {
  public:
-  // Where the step that is being built stands.
-  struct Position {
-    enum class Block : uint8_t { route, group, saga };  // the last two read a table
-    Block block = Block::route;
-    bool first = true;  // no send before it
-    bool last = true;   // only steps without an effect follow
-  };
-  // Replaces the position while it lives.
+  // Replaces the position of the step that is being built while it lives.
   class At {
    public:
-    At(BuildContext& context, Position position)
-        : all_(of(context)), outer_(std::exchange(all_.position_, position)) {}
+    At(BuildContext& context, StepPosition position)
+        : route_(RouteGraph::current(context)), outer_(std::exchange(route_.position, position)) {}
     At(const At&) = delete;
     At& operator=(const At&) = delete;
-    ~At() { all_.position_ = outer_; }
+    ~At() { route_.position = outer_; }
 
    private:
-    Deliveries& all_;
-    Position outer_;
+    RouteGraph::Route& route_;
+    StepPosition outer_;
   };
   struct Written {
     Location where = {};
@@ -59,26 +51,16 @@ class Deliveries {
   // True if none of these steps has an effect outside the exchange.
   static bool only_rewrite(std::span<const StepSpec> steps, const Registry& registry);
 
-  void begin_route(const RouteSpec& spec, Endpoint* source, const Registry& registry);
-  Position position() const { return position_; }
   size_t sends() const { return sends_.size(); }
-  void add_call(const Endpoint& target);
   // finish() fills the result.
-  std::shared_ptr<const Delivering> add_send(Written written);
+  static std::shared_ptr<const Delivering> add_send(BuildContext& context, Written written);
   // Warns of each send that leaves a stored body behind and may or may not be its delivery.
-  void finish(Diagnostics& diagnostics);
-
-  // True for a route that can neither store nor send what it gets.
-  bool only_answers(const std::string& source) const;
+  void finish(BuildContext& context);
 
  private:
-  struct Route {
-    std::string source;
-    bool stored, only_answers;
-  };
   struct Place {
-    size_t route;
-    Position position;
+    const RouteGraph::Route* route;
+    StepPosition position;
   };
   struct Send {
     Place place;
@@ -92,11 +74,9 @@ class Deliveries {
     bool last = true;     // all do, and then end their message
     bool in_saga = false;
   };
-  Ways ways_to(const Place& place, std::vector<size_t>& open) const;
+  static Ways ways_to(const RouteGraph& graph, const Place& place,
+                      std::vector<const RouteGraph::Route*>& open);
 
-  Position position_;
-  std::vector<Route> routes_;
-  std::multimap<std::string, Place> calls_;  // by the source of the target
   std::vector<Send> sends_;
 };
 

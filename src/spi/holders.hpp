@@ -3,21 +3,13 @@
 // Event loop thread only.
 #pragma once
 
-#include <map>
-#include <set>
-
 #include "drom/spi/build_context.hpp"
 #include "rt/hold.hpp"
 #include "rt/task_group.hpp"
 #include "rt/wait_list.hpp"
+#include "spi/route_graph.hpp"
 
 namespace drom {
-
-// Steps that run before a holder and affect what it can promise.
-struct Upstream {
-  bool splits = false;       // one message can fill a group
-  bool stores_keys = false;  // a redelivery after a crash is skipped as a duplicate
-};
 
 struct HolderFacts {
   std::string name = {};  // "aggregate"
@@ -26,7 +18,8 @@ struct HolderFacts {
   bool timed = false;  // groups end by time, and a full source waits for that
   std::string route = {};
   Upstream upstream = {};
-  bool durable = false;  // it stores messages, so no source waits for it
+  bool durable = false;        // it stores messages, so no source waits for it
+  std::string_view cure = {};  // for warnings: how its groups can survive a crash
 };
 
 // In each function, `source` selects the groups with a message from it; null selects all.
@@ -47,25 +40,13 @@ class Holder {
 
 class Holders {
  public:
-  // Recorded while the route is built.
-  struct Route {
-    std::string channel;          // by which other routes call it; empty for a polled source
-    std::set<std::string> calls;  // Endpoint::source() of its targets
-    bool calls_any = false;       // it computes targets
-    Upstream upstream;
-    ErrorPolicy* errors = nullptr;
-  };
-
   static Holders& of(BuildContext& context);
-  static Route& current_route(BuildContext& context);
-  explicit Holders(const Shard& shard)
-      : timers(shard.io, shard.clock, shard.log), clock_(shard.clock) {}
+  Holders(const Shard& shard, const RouteGraph& graph)
+      : timers(shard.io, shard.clock, shard.log), clock_(shard.clock), graph_(graph) {}
 
-  // The route and those that it calls, each with the steps of its callers.
-  std::map<std::string, Upstream> reach(const std::string& route, bool computed) const;
   // The holders that messages of the route reach; with `computed`, those that they might reach.
   std::vector<HolderFacts> behind(const std::string& route, bool computed) const;
-  bool any_behind(const std::set<std::string>& channels) const;
+  bool any_behind(RouteGraph::Range calls) const;
   // Returns all stale groups, including those that become stale in consequence.
   void return_stale();
   // Flushes the holders, upstream first, and waits for their groups. False: the deadline passed.
@@ -81,7 +62,7 @@ class Holders {
 
  private:
   Clock& clock_;
-  std::map<std::string, Route> routes_;
+  const RouteGraph& graph_;
 };
 
 }  // namespace drom

@@ -34,7 +34,7 @@ void PollOptions::declare(std::vector<OptionSpec>& options) {
        .doc = "Time from the start to the first poll.",
        .fallback = "1000",
        .minimum = 0},
-      {.name = "delay",
+      {.name = "delay",  // lint: allow(plugin-name) an option
        .type = duration,
        .doc = "Time between two polls.",
        .fallback = "500",
@@ -103,7 +103,7 @@ void PollOptions::declare(std::vector<OptionSpec>& options) {
 Result<PollOptions> PollOptions::read(const Config& config) {
   PollOptions out;
   out.initial_delay = read_delay(config, "initialDelay");
-  out.delay = read_delay(config, "delay");
+  out.delay = read_delay(config, "delay");  // lint: allow(plugin-name) an option
   out.fixed_delay = config.flag("useFixedDelay");
   out.greedy = config.flag("greedy");
   out.message_when_idle = config.flag("sendEmptyMessageWhenIdle");

@@ -2,8 +2,7 @@
 
 #include "rt/run_all.hpp"
 #include "rt/wait_list.hpp"
-#include "spi/call_sites.hpp"
-#include "spi/holders.hpp"
+#include "spi/route_graph.hpp"
 
 namespace drom {
 
@@ -18,8 +17,7 @@ struct ProducerCache::Entry {
 
 ProducerCache::ProducerCache(BuildContext& context, UriAuthor author, size_t size)
     : context_(context), author_(author), size_(size) {
-  Holders::current_route(context).calls_any = true;
-  if (!context.route_id().empty()) CallSites::of(context).add_computed_send();
+  RouteGraph::add_call(context, {RouteGraph::Call::Kind::computed});
 }
 
 async<Result<ProducerLease>> ProducerCache::get(const std::string& uri) {

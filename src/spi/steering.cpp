@@ -40,7 +40,7 @@ void check_steering(BuildContext& context, const std::string& name, const Locati
       return;
     }
   }
-  CallSites::of(context).add_header(name);
+  CallSites::of(context).add_header(context.route_id(), name);
   Seen& seen = Seen::of(context);
   seen.set.try_emplace(name, where);
   for (const auto& [prefix, header] : seen.refused)

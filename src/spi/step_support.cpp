@@ -62,6 +62,18 @@ bool is_disabled(const StepSpec& clause, BuildContext& context) {
   return text == "true";
 }
 
+StepTraits traits_of(const StepSpec& node, const Registry& registry) {
+  const StepInfo* const info = registry.step(node.name);
+  return info ? info->traits : StepTraits();
+}
+
+bool has_streaming_split(const StepSpec& step, const Registry& registry) {
+  const auto streams = traits_of(step, registry).streams;
+  const auto has = [&](const StepSpec& child) { return has_streaming_split(child, registry); };
+  return (streams && streams(step)) || std::ranges::any_of(step.steps, has) ||
+         std::ranges::any_of(step.clauses, has);
+}
+
 std::string_view bean_name(std::string_view reference) {
   if (reference.substr(0, 6) == "#bean:") return reference.substr(6);
   if (reference.substr(0, 1) == "#") return reference.substr(1);

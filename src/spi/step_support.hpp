@@ -26,6 +26,10 @@ Config node_config(const ConfigSpec& spec, const std::vector<OptionText>& option
                    const Location& where, BuildContext& context);
 // `disabled: true` on a clause, placeholders resolved.
 bool is_disabled(const StepSpec& clause, BuildContext& context);
+// A clause or an unknown step has the defaults.
+StepTraits traits_of(const StepSpec& node, const Registry& registry);
+// A block around a streaming split must pass the stream on.
+bool has_streaming_split(const StepSpec& step, const Registry& registry);
 
 // "#name" and "#bean:name" mean the bean `name`.
 std::string_view bean_name(std::string_view reference);

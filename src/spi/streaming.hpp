@@ -2,9 +2,6 @@
 // Event loop thread.
 #pragma once
 
-#include <algorithm>
-#include <set>
-
 #include "drom/spi/build_context.hpp"
 #include "model/text_cutter.hpp"
 
@@ -25,24 +22,6 @@ class CuttingFormat {
   virtual ~CuttingFormat() = default;
   // Null, on every call, if the rows are to be read at once.
   virtual std::unique_ptr<TextCutter> cutter() const = 0;
-};
-
-inline bool is_streaming_split(const StepSpec& step) {
-  return step.name == "split" && step.find("streaming") && step.text("streaming") != "false";
-}
-
-// A block around a streaming split must pass the stream on.
-inline bool has_streaming_split(const StepSpec& step) {
-  return is_streaming_split(step) || std::ranges::any_of(step.steps, has_streaming_split) ||
-         std::ranges::any_of(step.clauses, has_streaming_split);
-}
-
-// The routes that lead to a streaming split. A route is listed before its consumer is made.
-struct StreamingRoutes {
-  static StreamingRoutes& of(BuildContext& context) {
-    return context.shared<StreamingRoutes>([] { return std::make_shared<StreamingRoutes>(); });
-  }
-  std::set<std::string, std::less<>> ids;
 };
 
 }  // namespace drom

@@ -5,19 +5,10 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/streaming.hpp"
+#include "spi/route_graph.hpp"
 
 namespace drom {
 namespace {
-
-// The routes whose source is a folder.
-struct ReadingRoutes {
-  std::set<std::string, std::less<>> ids;
-
-  static ReadingRoutes& of(BuildContext& context) {
-    return context.shared<ReadingRoutes>([] { return std::make_shared<ReadingRoutes>(); });
-  }
-};
 
 class FileEndpoint final : public Endpoint, public OnDemand {
  public:
@@ -31,8 +22,7 @@ class FileEndpoint final : public Endpoint, public OnDemand {
 
   std::string uri() const override { return consumer_.uri; }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
-    consumer_.streams = StreamingRoutes::of(context_).ids.contains(context_.route_id());
-    ReadingRoutes::of(context_).ids.emplace(context_.route_id());
+    consumer_.route = &RouteGraph::current(context_).downstream;
     return file::make_consumer(consumer_, services_);
   }
   bool only_reads() const override {
@@ -43,7 +33,7 @@ class FileEndpoint final : public Endpoint, public OnDemand {
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     if (producer_.reads) return file::make_reader(producer_, lane_);
-    if (unnamed && ReadingRoutes::of(context_).ids.contains(context_.route_id()))
+    if (unnamed && RouteGraph::current(context_).uri.starts_with("file:"))
       context_.diagnostics().warning(
           "E0511", *unnamed,
           "this target writes under the name that the source has read, so a later file of that "

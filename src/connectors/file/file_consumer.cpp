@@ -278,7 +278,7 @@ async<Result<Batch>> FileConsumer::take(std::vector<InFlight> files) {
     job.lock = o_.lock;
     job.body_max = o_.body_max;
     job.charset = o_.charset;
-    job.streams = o_.streams;
+    job.streams = o_.route && o_.route->splits_stream;
     jobs.push_back(std::move(job));
     wanted.push_back(std::move(file));
   }

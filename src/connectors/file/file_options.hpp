@@ -10,6 +10,7 @@
 #include "drom/config/config.hpp"
 #include "drom/spi/idempotent_repository.hpp"
 #include "spi/poll_schedule.hpp"
+#include "spi/route_graph.hpp"
 
 namespace drom {
 class BuildContext;
@@ -32,7 +33,7 @@ struct ConsumerOptions : CommonOptions {
   ScanRules scan;
   ExpressionPtr file_name;  // only this file
   size_t body_max = 0;
-  bool streams = false;  // the route leads to a streaming split
+  const Downstream* route = nullptr;  // what the route leads to; known after the build
   bool noop = false;
   bool remove = false;
   Target move;

@@ -6,7 +6,6 @@
 #include "drom/spi/registry.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/step_support.hpp"
-#include "spi/unit_routes.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom {
@@ -47,12 +46,9 @@ class KafkaEndpoint final : public Endpoint, public NamedSource {
     if (context_.will_start()) fit = settings->check(RD_KAFKA_CONSUMER, uri_);
     if (!fit) return fit.error();
     warn_source(config_, context_.diagnostics());
-    // A route with a unit of work always commits offsets.
-    const auto make = [] { return std::make_shared<UnitRoutes>(); };
-    if (context_.shared<UnitRoutes>(make).ids.contains(context_.route_id()))
-      options->commits = true;
     return kafka::make_consumer(context_.shard(), *options, std::move(*settings),
-                                shared_.transactions, shared_.board);
+                                shared_.transactions, shared_.board,
+                                RouteGraph::current(context_).downstream);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     return with_call_ids(make_sender(), context_, {.endpoint = uri_, .message_ids = false});

@@ -34,12 +34,14 @@ Fate fate_of(Outcome outcome) {
 class KafkaConsumer final : public Consumer, public HoldAware {
  public:
   KafkaConsumer(const Shard& services, const Options& options, ClientSettings settings,
-                std::shared_ptr<Transactions> transactions, SampleBoard& board)
+                std::shared_ptr<Transactions> transactions, SampleBoard& board,
+                const Downstream& route)
       : s_(services),
         options_(options),
         news_(s_.clock.make_alarm()),
         transactions_(std::move(transactions)),
         board_(board),
+        route_(route),
         failures_(s_.clock, s_.rng),
         subscription_(s_, options_, std::move(settings), [this] { news_->ring(); }) {}
   ~KafkaConsumer() override { transactions_->closed(subscription_); }
@@ -65,6 +67,7 @@ class KafkaConsumer final : public Consumer, public HoldAware {
   async<Result<void>> open() override {
     stopped_ = false;
     options_ = sized();
+    if (route_.opens_unit) options_.commits = true;  // whatever enableAutoCommit says
     if (!options_.commits && !std::exchange(warned_, true)) s_.log.warn(options_.uri, unkept());
     transactions_->end_left_open(options_.consumers);
     Result<void> opened = co_await subscription_.open();
@@ -292,6 +295,7 @@ class KafkaConsumer final : public Consumer, public HoldAware {
   std::unique_ptr<Alarm> news_;
   std::shared_ptr<Transactions> transactions_;
   SampleBoard& board_;
+  const Downstream& route_;
   SourceFailures failures_;
   std::vector<PartitionWindow::Taken> taken_;  // scratch
   std::unordered_map<uint64_t, std::vector<uint64_t>> batches_;
@@ -306,9 +310,9 @@ class KafkaConsumer final : public Consumer, public HoldAware {
 std::unique_ptr<Consumer> make_consumer(const Shard& services, const Options& options,
                                         ClientSettings settings,
                                         std::shared_ptr<Transactions> transactions,
-                                        SampleBoard& board) {
+                                        SampleBoard& board, const Downstream& route) {
   return std::make_unique<KafkaConsumer>(services, options, std::move(settings),
-                                         std::move(transactions), board);
+                                         std::move(transactions), board, route);
 }
 
 }  // namespace drom::kafka

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "connectors/kafka/test/kafka_fixture.hpp"
+#include "spi/route_graph.hpp"
 
 namespace drom {
 namespace {
@@ -97,6 +98,17 @@ TEST_F(KafkaRecovery, WithoutCommitsAPartitionThatComesBackGoesOnWhereItWas) {
   settle(from, std::move(*next(from)));
   rebalance(topic);
   EXPECT_EQ(finish(from, 2), (Values{"1", "2"}));
+}
+
+TEST_F(KafkaRecovery, ARouteWithAUnitCommitsWithoutAutoCommit) {
+  const std::string topic = make_topic();
+  write(topic, {{"", "1"}});
+  RouteGraph::current(harness).downstream.opens_unit = true;
+  Consumer& from = consumer(topic, member({{"enableAutoCommit", "false"}}));
+  EXPECT_EQ(finish(from, 1), Values{"1"});
+  close(from);
+  EXPECT_EQ(committed(name, topic), 1);
+  EXPECT_EQ(logged("nothing commits the offsets"), 0u);
 }
 
 TEST_F(KafkaRecovery, WithoutCommitsARestartPassesOverNothing) {

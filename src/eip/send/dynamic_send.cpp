@@ -5,6 +5,7 @@
 #include "eip/send/java_options.hpp"
 #include "observe/counters.hpp"
 #include "observe/timed_producer.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trail.hpp"
 
@@ -156,6 +157,9 @@ Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions s
                                config.flag("ignoreInvalidEndpoint"), std::move(send)};
   auto producers =
       std::make_shared<ProducerCache>(context, UriAuthor::message, cache_size_of(config));
+  RouteGraph::Call* const call = RouteGraph::last_call(context);
+  if (call && !has_computed_uri(spec, config))
+    call->source = config.text("uri").substr(0, config.text("uri").find('?'));
   context.on_stop(spec.name, [producers] { return producers->close(); });
   Durations& took = Counters::of(context).sends(options.uri.text());
   return Step(std::make_unique<DynamicSend>(std::move(options), std::move(producers), took));

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "eip/inbox_checks.hpp"
 #include "eip/send/dynamic_send.hpp"
 #include "eip/send/written_targets.hpp"
 #include "observe/counters.hpp"
 #include "observe/timed_producer.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -40,8 +40,9 @@ std::shared_ptr<DynamicTargets> DynamicTargets::make(const StepSpec& spec, const
   auto out = std::make_shared<DynamicTargets>(spec, config, std::move(options), context);
   if (!out->read_sources(spec, config, context)) return nullptr;
   for (const Source& source : out->sources_)
-    InboxChecks::of(context).add_dynamic_send(source.fixed.substr(0, source.fixed.find('?')),
-                                              context);
+    RouteGraph::add_call(context, {.kind = RouteGraph::Call::Kind::listed,
+                                   .source = source.fixed.substr(0, source.fixed.find('?')),
+                                   .joins = true});
   context.on_stop(spec.name, [out] { return out->written_.close(); });
   context.on_stop(spec.name, [out] { return out->computed_.close(); });
   return out;

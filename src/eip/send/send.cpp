@@ -2,7 +2,6 @@
 
 #include "drom/rt/body_stream.hpp"
 #include "drom/rt/unit_of_work.hpp"
-#include "eip/inbox_checks.hpp"
 #include "expr/variables.hpp"
 #include "model/attachment.hpp"
 #include "model/header_nature.hpp"
@@ -10,6 +9,7 @@
 #include "spi/caller.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/final_unit.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/send_targets.hpp"
 #include "spi/step_support.hpp"
 
@@ -114,10 +114,10 @@ void note_written_send(Producer& producer, const Location& where, SendOptions& o
   const bool captured =
       context.in_unit() && may_wait(producer, options) && SendTargets::of(context).keeps_sends();
   options.delivering =
-      Deliveries::of(context).add_send({.where = where,
-                                        .asks = aware != nullptr,
-                                        .leaves_body = aware && aware->leaves_body() && !captured,
-                                        .no_reply = may_wait(producer, options)});
+      Deliveries::add_send(context, {.where = where,
+                                     .asks = aware != nullptr,
+                                     .leaves_body = aware && aware->leaves_body() && !captured,
+                                     .no_reply = may_wait(producer, options)});
 }
 
 void note_computed_send(const std::string& uri, const std::vector<OptionText>& parameters,
@@ -125,7 +125,7 @@ void note_computed_send(const std::string& uri, const std::vector<OptionText>& p
   const Registry& registry = context.registry();
   const ComponentInfo* const component = registry.component_of(uri);
   if (!component || component->stays_in_process())
-    InboxChecks::of(context).add_dynamic_send("", context);
+    RouteGraph::add_call(context, {.kind = RouteGraph::Call::Kind::listed, .joins = true});
   if (!options.variable_receive.empty()) return;
   std::string query = uri.substr(std::min(uri.find('?'), uri.size()));
   for (const OptionText& parameter : parameters)
@@ -135,9 +135,9 @@ void note_computed_send(const std::string& uri, const std::vector<OptionText>& p
     names.push_back(query.substr(at + 1, query.find_first_of("=&", at + 1) - at - 1));
   const auto* const rule = component ? registry.find<LeavesBody>(component->scheme) : nullptr;
   options.delivering =
-      Deliveries::of(context).add_send({.where = where,
-                                        .leaves_body = rule && rule->with_options(names),
-                                        .computed_query = query.find("${") != std::string::npos});
+      Deliveries::add_send(context, {.where = where,
+                                     .leaves_body = rule && rule->with_options(names),
+                                     .computed_query = query.find("${") != std::string::npos});
 }
 
 bool needs_nothing(const Batch& batch, const Producer& producer, const SendOptions& options) {

@@ -288,13 +288,16 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
         "with this strategy, the predicate sees the body of the first message only",
         "set eagerCheckCompletion for the arriving message, or read the collected bodies from ${exchangeProperty.CamelGroupedExchange}");
   // A group leaves by the steps of this block alone.
-  const Deliveries::At group(context, {.block = stored ? Deliveries::Position::Block::group
-                                                       : Deliveries::of(context).position().block});
+  const Deliveries::At group(
+      context,
+      {.block = stored ? StepPosition::Block::group : RouteGraph::current(context).position.block});
   if (stored) return make_durable(std::move(o), *stored, spec, config, context);
   const bool constant = spec.find("correlationExpression")->expression.language == "constant";
-  HolderFacts facts{.size = o.size ? 0 : rules.size,
-                    .one_group = constant || rules.on_new_group,
-                    .timed = timed && config.text("whenSourceIsFull") == "wait"};
+  HolderFacts facts{
+      .size = o.size ? 0 : rules.size,
+      .one_group = constant || rules.on_new_group,
+      .timed = timed && config.text("whenSourceIsFull") == "wait",
+      .cure = "an aggregationRepository of type drom.sqlAggregationRepository keeps them"};
   return Step(std::make_unique<Aggregate>(std::move(o), std::move(facts), spec, context));
 }
 

@@ -6,7 +6,6 @@
 #include "spi/exception_match.hpp"
 #include "spi/recall.hpp"
 #include "spi/step_support.hpp"
-#include "spi/streaming.hpp"
 #include "spi/trail.hpp"
 
 namespace drom {
@@ -171,14 +170,15 @@ Step make_do_try(const StepSpec& spec, const Config&, BuildContext& context) {
                                 "add `doCatch:` with the exceptions to take");
   if (!complete) return Step();
   const auto reads_body = [](const Catch& one) { return one.when && one.when->reads_body(); };
-  parts.streams = has_streaming_split(spec) && std::ranges::none_of(parts.catches, reads_body);
+  parts.streams = has_streaming_split(spec, context.registry()) &&
+                  std::ranges::none_of(parts.catches, reads_body);
   return Step(std::make_unique<DoTry>(std::move(parts)));
 }
 
 }  // namespace
 
 void register_do_try_step(Registry& registry) {
-  registry.add(StepInfo{"doTry", do_try_spec, make_do_try});
+  registry.add(StepInfo{"doTry", do_try_spec, make_do_try, {.transparent = true}});
 }
 
 }  // namespace drom

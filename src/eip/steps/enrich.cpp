@@ -110,7 +110,7 @@ Step make_enrich(const StepSpec& spec, const Config& config, BuildContext& conte
 }  // namespace
 
 void register_enrich_step(Registry& registry) {
-  registry.add(StepInfo{"enrich", enrich_spec, make_enrich});
+  registry.add(StepInfo{"enrich", enrich_spec, make_enrich, {.lists_targets = true}});
 }
 
 }  // namespace drom

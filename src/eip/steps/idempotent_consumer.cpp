@@ -17,10 +17,10 @@
 #include "observe/counters.hpp"
 #include "rt/completions.hpp"
 #include "rt/failpoint.hpp"
+#include "rt/hold.hpp"
 #include "spi/call_sites.hpp"
-#include "spi/holders.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
-#include "spi/streaming.hpp"
 
 namespace drom {
 namespace {
@@ -321,7 +321,7 @@ Step make_idempotent_consumer(const StepSpec& spec, const Config& config, BuildC
   options.skip_duplicate = config.flag("skipDuplicate");
   options.remove_on_failure = config.flag("removeOnFailure");
   options.completion_eager = config.flag("completionEager");
-  options.streams = has_streaming_split(spec);
+  options.streams = has_streaming_split(spec, context.registry());
 
   const std::string_view name = bean_name(config.text("idempotentRepository"));
   auto* const repository = context.registry().find<IdempotentRepository>(name);
@@ -333,21 +333,20 @@ Step make_idempotent_consumer(const StepSpec& spec, const Config& config, BuildC
   if (repository && repository->transactional())
     context.joins(repository->data_source(), config.where("idempotentRepository"));
   if (repository && (repository->transactional() || context.in_unit()))
-    Holders::current_route(context).upstream.stores_keys = true;
+    RouteGraph::current(context).upstream.stores_keys = true;
   const CallSites::Uncertain skipped_when_repeated(context);
   ConsumerNames& names = ConsumerNames::of(context);
   ConsumerName* const consumer =
-      repository ? &names.add(*repository, context.route_id(), config.text("name")) : nullptr;
-  const bool is_inbox = consumer && repository->transactional() && options.skip_duplicate;
-  InboxChecks& checks = InboxChecks::of(context);
-  if (is_inbox)
-    checks.begin_inbox({.where = spec.where,
-                        .data_source = repository->data_source(),
-                        .captures_sends = consumer->stored.captures_sends(),
-                        .eager_by_default = !config.given("eager")},
-                       context);
+      repository ? &names.add(*repository, RouteGraph::current(context), config.text("name"))
+                 : nullptr;
+  const size_t first_call = RouteGraph::of(context).next_call();
   std::unique_ptr<Pipeline> children = context.build_pipeline(spec.steps);
-  if (is_inbox) checks.end_inbox();
+  if (consumer && repository->transactional() && options.skip_duplicate)
+    InboxChecks::of(context).add({.where = spec.where,
+                                  .data_source = repository->data_source(),
+                                  .captures_sends = consumer->stored.captures_sends(),
+                                  .eager_by_default = !config.given("eager")},
+                                 first_call, context);
   if (!consumer || !children || !options.key) return Step();
   uint64_t& skipped =
       Counters::of(context).duplicates(std::string(name), std::string(context.route_id()));

@@ -61,7 +61,10 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config&, BuildContext&) {
 }  // namespace
 
 void register_kamelet_step(Registry& registry) {
-  registry.add(StepInfo{"kamelet", kamelet_step_spec, make_kamelet_step, {.takes_rest = true}});
+  registry.add(StepInfo{"kamelet",
+                        kamelet_step_spec,
+                        make_kamelet_step,
+                        {.takes_rest = true, .calls_template = true}});
   registry.add(ComponentInfo{"kamelet", endpoint_spec, make_endpoint});
 }
 

@@ -38,7 +38,8 @@ Step make_group(const StepSpec& spec, const Config&, BuildContext& context) {
 }  // namespace
 
 void register_pipeline_step(Registry& registry) {
-  registry.add(StepInfo{"pipeline", pipeline_spec, make_group, {.pure = true}});
+  registry.add(
+      StepInfo{"pipeline", pipeline_spec, make_group, {.pure = true, .transparent = true}});
   registry.add(StepInfo{"step", step_spec, make_group, {.pure = true}});
 }
 

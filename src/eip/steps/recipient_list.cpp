@@ -21,7 +21,7 @@ using Recipients = std::vector<std::shared_ptr<Recipient>>;
 class SendToRecipient final : public AsyncProcessor {
  public:
   explicit SendToRecipient(BuildContext& context) {
-    options_.delivering = Deliveries::of(context).add_send({});
+    options_.delivering = Deliveries::add_send(context, {});
   }
 
   async<> run(Batch& batch, Scope& scope) override {
@@ -151,7 +151,10 @@ Step make_recipient_list(const StepSpec& spec, const Config& config, BuildContex
 }  // namespace
 
 void register_recipient_list_step(Registry& registry) {
-  registry.add(StepInfo{"recipientList", recipient_list_spec, make_recipient_list});
+  registry.add(StepInfo{"recipientList",
+                        recipient_list_spec,
+                        make_recipient_list,
+                        {.lists_targets = true, .delimiter_option = "delimiter"}});
 }
 
 }  // namespace drom

@@ -256,6 +256,9 @@ AsyncProcessor* target_of(const StepSpec& spec, const Config& config, std::strin
   return target;
 }
 
+// A block directly in a route lasts until the route ends, as in Camel, also if it has `steps`.
+bool is_saga_block(const StepSpec& spec) { return !spec.find("name"); }
+
 Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context) {
   Parts parts;
   for (const StepSpec& clause : spec.clauses) {
@@ -300,7 +303,8 @@ Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context
 }  // namespace
 
 void register_saga_step(Registry& registry) {
-  registry.add(StepInfo{"saga", saga_spec, make_saga, {.takes_rest = true}});
+  registry.add(StepInfo{
+      "saga", saga_spec, make_saga, {.takes_rest = true, .takes_rest_of_route = is_saga_block}});
   registry.add(memory_saga_service_bean());
   registry.add(saga::sql_service_bean());
   saga::register_plan_steps(registry);

@@ -1,5 +1,6 @@
 // script: evaluates an expression for its effects and drops its value. Plain.
 #include "drom/spi/build_context.hpp"
+#include "eip/unbatched.hpp"
 #include "expr/abilities.hpp"
 
 namespace drom {
@@ -44,7 +45,8 @@ ConfigSpec script_spec() {
 }
 
 Step make_script(const StepSpec&, const Config& config, BuildContext&) {
-  return Step(std::make_unique<RunScript>(config.expression("expression")));
+  // A script can compute the names of the variables that it writes.
+  return unbatched(Step(std::make_unique<RunScript>(config.expression("expression"))));
 }
 
 }  // namespace

@@ -17,6 +17,7 @@
 #include "model/part_bytes.hpp"
 #include "model/polled_row.hpp"
 #include "spi/call_id.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -260,7 +261,12 @@ bool reads_entries(const StepSpec& spec) {
          std::ranges::any_of(spec.clauses, reads_entries);
 }
 
+bool is_streaming(const StepSpec& spec) {
+  return spec.find("streaming") && spec.text("streaming") != "false";
+}
+
 Step make_split(const StepSpec& spec, const Config& config, BuildContext& context) {
+  RouteGraph::current(context).upstream.splits = true;
   SplitOptions options;
   options.expression = config.expression("expression");
   const std::optional<std::string> text = simple_text(spec, context);
@@ -283,7 +289,7 @@ Step make_split(const StepSpec& spec, const Config& config, BuildContext& contex
 }  // namespace
 
 void register_split_step(Registry& registry) {
-  registry.add(StepInfo{"split", split_spec, make_split});
+  registry.add(StepInfo{"split", split_spec, make_split, {.streams = is_streaming}});
 }
 
 }  // namespace drom

@@ -1,8 +1,8 @@
 // Message Endpoint: `to` sends to a fixed endpoint; the reply, if there is one, becomes the
 // message. Inside `transacted`, sends to the outside wait for the commit (send.hpp).
-#include "eip/inbox_checks.hpp"
 #include "eip/send/send.hpp"
 #include "spi/final_unit.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/send_targets.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trail.hpp"
@@ -70,7 +70,6 @@ Step make_to(const StepSpec& spec, const Config& config, BuildContext& context) 
   SendOptions options = read_send_options(config);
   note_written_send(*producer, where, options, context);
   Endpoint* const endpoint = context.endpoint(uri, spec.parameters, where);
-  if (endpoint) InboxChecks::of(context).add_send(*endpoint, may_wait(*producer, options), context);
   if (endpoint && may_wait(*producer, options)) {
     options.target = endpoint->uri();
     SendTargets::of(context).add(options.target, *producer, where, context.diagnostics());
@@ -79,12 +78,18 @@ Step make_to(const StepSpec& spec, const Config& config, BuildContext& context) 
     if (!safe && context.in_unit())
       context.diagnostics().error("E0505", where, safe.error().what, safe.error().hint);
   }
+  if (RouteGraph::Call* const call = RouteGraph::last_call(context)) {
+    call->joins = true;
+    call->deferred = options.target;
+  }
   return Step(std::make_unique<To>(*producer, endpoint ? camel_uri(endpoint->uri()) : std::string(),
                                    std::move(options), context.in_unit()));
 }
 
 }  // namespace
 
-void register_to_step(Registry& registry) { registry.add(StepInfo{"to", to_spec, make_to}); }
+void register_to_step(Registry& registry) {
+  registry.add(StepInfo{"to", to_spec, make_to, {.only_sends = true}});
+}
 
 }  // namespace drom

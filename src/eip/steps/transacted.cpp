@@ -19,7 +19,6 @@
 #include "spi/held_permits.hpp"
 #include "spi/recall.hpp"
 #include "spi/step_support.hpp"
-#include "spi/streaming.hpp"
 
 namespace drom {
 namespace {
@@ -319,7 +318,7 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
     const Transacted::Options options{.propagation = entry.propagation,
                                       .isolation = isolation_of(config.text("isolation")),
                                       .batch_max = batch,
-                                      .streams = has_streaming_split(spec)};
+                                      .streams = has_streaming_split(spec, context.registry())};
     return Step(std::make_unique<Transacted>(
         options, with_deadline(std::move(children), config.duration("timeout")),
         RouteUnits::of(context.io())));

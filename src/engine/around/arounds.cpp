@@ -2,21 +2,24 @@
 
 #include <algorithm>
 
+#include "eip/step_nodes.hpp"
 #include "spi/specs/around_specs.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
 namespace {
 
-// A saga directly in a route lasts until the route ends, as in Camel, also if it has `steps`.
-std::vector<StepSpec> with_whole_saga(std::vector<StepSpec> steps, BuildContext& context) {
-  const auto saga = std::ranges::find_if(steps, [&](const StepSpec& step) {
-    return step.name == "saga" && !step.find("name") && !is_disabled(step, context);
+// nullopt unless a step takes the rest of the route.
+std::optional<std::vector<StepSpec>> with_rest_taken(const std::vector<StepSpec>& steps,
+                                                     BuildContext& context) {
+  const auto taker = std::ranges::find_if(steps, [&](const StepSpec& step) {
+    const auto takes = traits_of(step, context.registry()).takes_rest_of_route;
+    return takes && takes(step) && !is_disabled(step, context);
   });
-  if (saga == steps.end()) return steps;
-  std::move(saga + 1, steps.end(), std::back_inserter(saga->steps));
-  steps.erase(saga + 1, steps.end());
-  return steps;
+  if (taker == steps.end()) return std::nullopt;
+  std::vector<StepSpec> out(steps.begin(), taker + 1);
+  out.back().steps.insert(out.back().steps.end(), taker + 1, steps.end());
+  return out;
 }
 
 }  // namespace
@@ -82,10 +85,9 @@ void Arounds::build(const Written& written) {
   } else {
     Hook* after = nullptr;
     if (config.has("afterUri")) {
-      StepSpec send;
-      send.name = "to";
-      send.where = config.where("afterUri");
-      send.options.emplace_back(*spec.find("afterUri")).name = "uri";
+      StepSpec send = send_node({}, config.where("afterUri"));
+      send.options[0] = *spec.find("afterUri");
+      send.options[0].name = "uri";
       after = &make_hook(written.mark, {send});
     }
     send_hooks_.push_back({hook, after, UriPattern(config.text("uri"), context_),
@@ -96,10 +98,8 @@ void Arounds::build(const Written& written) {
 
 std::unique_ptr<Pipeline> Arounds::build_body(const std::vector<StepSpec>& steps) {
   wraps_steps_ = true;
-  const bool has_saga = std::ranges::count(steps, "saga", &StepSpec::name) > 0;
-  std::unique_ptr<Pipeline> body = has_saga
-                                       ? context_.build_pipeline(with_whole_saga(steps, context_))
-                                       : context_.build_pipeline(steps);
+  const std::optional<std::vector<StepSpec>> nested = with_rest_taken(steps, context_);
+  std::unique_ptr<Pipeline> body = context_.build_pipeline(nested ? *nested : steps);
   wraps_steps_ = false;
   if (route_.at_entry.empty()) return body;
   std::vector<Step> all = std::move(body->steps());
@@ -109,8 +109,7 @@ std::unique_ptr<Pipeline> Arounds::build_body(const std::vector<StepSpec>& steps
 
 Step Arounds::wrap(Step step, const StepSpec& spec) const {
   if (!wraps_steps_ || route_.at_steps.empty() || (!step.plain && !step.waiting)) return step;
-  // Camel intercepts only the children of these.
-  if (spec.name == "doTry" || spec.name == "pipeline") return step;
+  if (traits_of(spec, context_.registry()).transparent) return step;
   return intercepted_step(std::move(step), route_.at_steps);
 }
 

@@ -162,8 +162,9 @@ Report unknown(const Registry& registry, Kind kind, std::string_view name) {
     std::string what;
   };
   const Words words = kind == Kind::component ? Words{"E0401", "component"}
-                      : kind == Kind::step    ? Words{"E0406", "step"}
-                                              : Words{"E0307", "language"};
+                      // lint: allow(plugin-name) the word, not the step of that name
+                      : kind == Kind::step ? Words{"E0406", "step"}
+                                           : Words{"E0307", "language"};
   const std::optional<Entry> entry = find(kind, name);
   const bool replaceable = kind != Kind::step;
   if (entry ? entry->use.starts_with(kOptional)

@@ -6,8 +6,6 @@
 namespace drom {
 namespace {
 
-constexpr std::string_view kScheme = "kamelet";
-
 // Removes and returns the text up to the first `sign` outside of braces.
 std::string_view take_until(std::string_view& text, char sign) {
   size_t at = 0;
@@ -44,7 +42,7 @@ std::optional<TemplateUse> read_kamelet_uri(std::string uri,
   if (uri.starts_with("{{")) uri = resolved(uri, context);
   std::string_view query = trimmed(uri);
   std::string_view path = take_until(query, '?');
-  if (take_until(path, ':') != kScheme) return std::nullopt;
+  if (take_until(path, ':') != kKameletScheme) return std::nullopt;
   if (path.starts_with("//")) path.remove_prefix(2);
   TemplateUse use;
   use.where = where;

@@ -5,6 +5,9 @@
 
 namespace drom {
 
+// lint: allow(plugin-name) the scheme of URIs
+constexpr std::string_view kKameletScheme = "kamelet";
+
 // nullopt: `uri` is no kamelet endpoint. Placeholders in the values stay unresolved.
 std::optional<TemplateUse> read_kamelet_uri(std::string uri,
                                             const std::vector<OptionText>& parameters,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "eip/send/written_targets.hpp"
+#include "eip/step_nodes.hpp"
 #include "engine/context.hpp"
 #include "engine/prepare/kamelet_uri.hpp"
 #include "engine/prepare/walk.hpp"
@@ -16,23 +17,6 @@ using StepList = std::vector<StepSpec>;
 
 constexpr size_t kDepthMax = 200;  // of steps in steps, which bounds the stack
 constexpr size_t kNestingMax = 16;
-
-StepSpec group(StepList steps, const Location& where) {
-  StepSpec out;
-  out.name = "pipeline";
-  out.where = where;
-  out.steps = std::move(steps);
-  out.has_steps = true;
-  return out;
-}
-
-StepSpec endpoint_node(std::string name, std::string uri, const Location& where) {
-  StepSpec out;
-  out.name = std::move(name);
-  out.where = where;
-  out.set("uri", std::move(uri));
-  return out;
-}
 
 void append(StepList& to, StepList more) { std::ranges::move(more, std::back_inserter(to)); }
 
@@ -51,12 +35,10 @@ void inherit_error_handling(RouteSpec& route, const RouteSpec& other) {
 }
 
 // The text of `option` if it names fixed endpoints that `node` sends to.
-std::string* target_text(const StepSpec& node, OptionText& option) {
+std::string* target_text(const StepSpec& node, const StepTraits& traits, OptionText& option) {
   if (option.is_expression) {
     std::string& text = option.expression.text;
-    const bool sends =
-        node.name == "enrich" || node.name == "recipientList" || node.name == "routingSlip";
-    return sends && text.find('$') == std::string::npos ? &text : nullptr;
+    return traits.lists_targets && text.find('$') == std::string::npos ? &text : nullptr;
   }
   const bool is_pattern = node.name.starts_with("intercept");
   const bool sends = (option.name == "uri" && !is_pattern) || option.name.ends_with("Uri") ||
@@ -65,10 +47,9 @@ std::string* target_text(const StepSpec& node, OptionText& option) {
 }
 
 // Empty if `node` sends to a single endpoint.
-std::string_view delimiter_of(const StepSpec& node) {
-  if (node.name != "recipientList" && node.name != "routingSlip") return {};
-  const OptionText* const given =
-      node.find(node.name == "routingSlip" ? "uriDelimiter" : "delimiter");
+std::string_view delimiter_of(const StepSpec& node, const StepTraits& traits) {
+  if (traits.delimiter_option.empty()) return {};
+  const OptionText* const given = node.find(traits.delimiter_option);
   if (!given) return ",";
   return given->text == "false" ? std::string_view() : given->text;
 }
@@ -96,8 +77,7 @@ class Expansion {
     expand_source(route);
     caller_ = nullptr;
     // The engine overlaps sends only if the send itself is the last step.
-    while (!uses_.empty() && !route.steps.empty() && route.steps.back().name == "pipeline" &&
-           route.steps.back().options.empty()) {
+    while (!uses_.empty() && !route.steps.empty() && is_bare_group(route.steps.back())) {
       StepList last = std::move(route.steps.back().steps);
       route.steps.pop_back();
       append(route.steps, std::move(last));
@@ -146,7 +126,7 @@ class Expansion {
     ++depth_;
     for (auto step = steps.begin(); step != steps.end(); ++step) {
       if (is_disabled(*step, context_)) continue;
-      if (step->name == "kamelet" && step->steps.empty()) {
+      if (traits(*step).calls_template && step->steps.empty()) {
         std::move(step + 1, steps.end(), std::back_inserter(step->steps));
         steps.erase(step + 1, steps.end());
       }
@@ -158,16 +138,16 @@ class Expansion {
   void expand_node(StepSpec& node) {
     expand(node.steps);
     expand(node.clauses);
-    const bool only_sends = std::ranges::all_of(node.options, [](const OptionText& option) {
+    const StepTraits own = traits(node);
+    const bool plain = std::ranges::all_of(node.options, [](const OptionText& option) {
       return option.name != "pattern" && !option.name.starts_with("variable");
     });
-    if (node.name == "kamelet" || ((node.name == "to" || node.name == "toD") && only_sends))
-      return replace(node);
+    if (own.calls_template || (own.only_sends && plain)) return replace(node);
     for (OptionText& option : node.options) {
-      std::string* const text = target_text(node, option);
+      std::string* const text = target_text(node, own, option);
       if (!text) continue;
       const std::string written = *text;
-      for (const std::string_view uri : cut_uris(written, delimiter_of(node))) {
+      for (const std::string_view uri : cut_uris(written, delimiter_of(node, own))) {
         const auto use =
             read_kamelet_uri(std::string(uri), node.parameters, option.where, context_);
         if (!use) continue;
@@ -183,8 +163,8 @@ class Expansion {
     const std::optional<TemplateUse> use = use_of(node);
     if (!use) return;
     RouteSpec body = target(*use, node, std::move(node.steps));
-    StepSpec out = has_handlers(body) ? endpoint_node("to", add_route(body, *use), node.where)
-                                      : group(std::move(body.steps), node.where);
+    StepSpec out = has_handlers(body) ? send_node(add_route(body, *use), node.where)
+                                      : group_node(std::move(body.steps), node.where);
     if (const OptionText* const id = node.find("id")) out.options.push_back(*id);
     node = std::move(out);
   }
@@ -192,9 +172,9 @@ class Expansion {
   // The steps of an action or a sink, with `next` at its sink.
   RouteSpec target(TemplateUse use, const StepSpec& node, StepList next) {
     StepList steps;
-    if (node.name == "toD" || node.name == "wireTap") steps = evaluate_values(use);
+    if (traits(node).computes_uri) steps = evaluate_values(use);
     std::optional<RouteSpec> body = instantiate(use, Role::target);
-    if (!body) body.emplace().steps = {endpoint_node("to", stub_uri(use), use.where)};
+    if (!body) body.emplace().steps = {send_node(stub_uri(use), use.where)};
     open_.push_back(use.name);
     connect(*body, std::move(next), use);
     open_.pop_back();
@@ -208,10 +188,7 @@ class Expansion {
     for (OptionText& value : use.values) {
       if (value.text.find("${") == std::string::npos) continue;
       const std::string name = "CamelKameletParameter" + std::to_string(++values_);
-      StepSpec& step = out.emplace_back();
-      step.name = "setProperty";
-      step.where = value.where;
-      step.set("name", name).set("expression", {"simple", value.text, value.where, nullptr});
+      out.push_back(property_node(name, value));
       value.text = "${exchangeProperty." + name + "}";
       use.per_message.insert(value.text);
     }
@@ -222,15 +199,15 @@ class Expansion {
   void connect(RouteSpec& body, StepList next, const TemplateUse& use) {
     std::vector<StepSpec*> sinks;
     walk(body, [&](StepSpec& node) {
-      if ((node.name == "to" || node.name == "toD") && names(node, "sink")) sinks.push_back(&node);
+      if (traits(node).only_sends && names(node, "sink")) sinks.push_back(&node);
     });
     if (sinks.size() > 1 && !next.empty()) {  // copies of the steps would not share their state
       RouteSpec shared;
       shared.steps = std::move(next);
-      next = {endpoint_node("to", add_route(std::move(shared), use), use.where)};
+      next = {send_node(add_route(std::move(shared), use), use.where)};
     }
     for (StepSpec* const sink : sinks)
-      if (!is_disabled(*sink, context_)) *sink = group(next, sink->where);
+      if (!is_disabled(*sink, context_)) *sink = group_node(next, sink->where);
     if (sinks.empty()) append(body.steps, std::move(next));
     expand(body.steps);
     expand_handlers(body);
@@ -238,7 +215,8 @@ class Expansion {
 
   // nullopt: a stub takes its place, by request or after a report.
   std::optional<RouteSpec> instantiate(const TemplateUse& use, Role role) {
-    if (context_.endpoints().stubbed("kamelet") || !check_name(use)) return std::nullopt;
+    if (context_.endpoints().stubbed(std::string(kKameletScheme)) || !check_name(use))
+      return std::nullopt;
     templates_.find(use);  // outside of the trial, which would drop the text of a file
     Trial trial(context_.registry(), context_.diagnostics());
     std::optional<RouteSpec> body = templates_.instantiate(use);
@@ -293,12 +271,14 @@ class Expansion {
   }
 
   std::optional<TemplateUse> use_of(const StepSpec& node) {
-    const OptionText* const option = node.find(node.name == "kamelet" ? "name" : "uri");
+    const OptionText* const option = node.find(traits(node).calls_template ? "name" : "uri");
     if (!option || option->reported) return std::nullopt;
-    const bool bare = node.name == "kamelet" && !option->text.starts_with("kamelet:");
+    const bool bare = traits(node).calls_template && !option->text.starts_with("kamelet:");
     return read_kamelet_uri((bare ? "kamelet:" : "") + option->text, node.parameters, option->where,
                             context_);
   }
+
+  StepTraits traits(const StepSpec& node) const { return traits_of(node, context_.registry()); }
 
   bool names(const StepSpec& node, std::string_view end) {
     const std::optional<TemplateUse> use = use_of(node);

@@ -6,6 +6,7 @@
 #include "config/placeholder_functions.hpp"
 #include "config/secrets.hpp"
 #include "engine/prepare/walk.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom {
 namespace {
@@ -48,9 +49,11 @@ void Locals::apply(RouteSpec& route, std::vector<BeanSpec>& beans) {
 
 void Locals::fill(StepSpec& node) {
   bytes_ += sizeof(node);
+  const StepTraits traits = traits_of(node, registry_);
+  const bool computed = traits.only_sends && traits.computes_uri;
   for (OptionText& option : node.options)
-    fill(option, option.name == "message" || (node.name == "toD" && option.name == "uri"));
-  for (OptionText& option : node.parameters) fill(option, node.name == "toD");
+    fill(option, option.name == "message" || (computed && option.name == "uri"));
+  for (OptionText& option : node.parameters) fill(option, computed);
   if (node.text("precondition") != "true") return;
   for (StepSpec& clause : node.clauses)
     for (OptionText& option : clause.options) fill_precondition(option.expression.text);

@@ -10,8 +10,12 @@ namespace drom {
 class Locals {
  public:
   // `prefix` makes the names of the properties unique.
-  Locals(std::string prefix, EngineProperties& properties, Diagnostics& diagnostics)
-      : prefix_(std::move(prefix)), properties_(properties), diagnostics_(diagnostics) {}
+  Locals(std::string prefix, EngineProperties& properties, const Registry& registry,
+         Diagnostics& diagnostics)
+      : prefix_(std::move(prefix)),
+        properties_(properties),
+        registry_(registry),
+        diagnostics_(diagnostics) {}
 
   enum class Kind : uint8_t {
     given,
@@ -41,6 +45,7 @@ class Locals {
 
   std::string prefix_;
   EngineProperties& properties_;
+  const Registry& registry_;
   Diagnostics& diagnostics_;
   std::map<std::string, Local, std::less<>> locals_;
   std::set<std::string> used_;

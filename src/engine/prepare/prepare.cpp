@@ -60,7 +60,8 @@ void resolve_common_options(StepSpec& node, BuildContext& context) {
 }
 
 void stub_unresolved_uri(StepSpec& node, BuildContext& context) {
-  const bool endpoint = node.name == "from" || node.name == "to";
+  const StepTraits traits = traits_of(node, context.registry());
+  const bool endpoint = node.name == "from" || (traits.only_sends && !traits.computes_uri);
   OptionText* const uri = find_text(node.options, endpoint ? "uri" : "deadLetterUri");
   if (!uri || node.text("disabled") == "true") return;
   Trial trial(context.registry(), context.diagnostics());

@@ -134,7 +134,8 @@ std::optional<RouteSpec> Templates::instantiate(TemplateUse use) {
   if (!source || !complete(*source, use)) return std::nullopt;
 
   const std::string number = "-" + std::to_string(uses_);
-  Locals locals("template" + number + ".", properties_, context_.diagnostics());
+  Locals locals("template" + number + ".", properties_, context_.registry(),
+                context_.diagnostics());
   for (const OptionText& value : use.values)
     locals.add(
         value.name, joined_text(value),

@@ -36,10 +36,7 @@ std::unique_ptr<HeldMessages> HeldMessages::make(Services services) {
   const std::vector<HolderFacts> steps = services.holders.behind(services.route, window > 0);
   bool holds = !steps.empty();
   for (const HolderFacts& step : steps) {
-    const char* const cure =
-        step.name == "aggregate"
-            ? "; an aggregationRepository of type drom.sqlAggregationRepository keeps them"
-            : "";
+    const std::string cure = step.cure.empty() ? "" : "; " + std::string(step.cure);
     const auto warn = [&](const std::string& why) {
       services.log.warn(services.route, "a crash loses the open groups of " + step.name +
                                             " in route '" + step.route + "'" + why + cure);

@@ -159,7 +159,7 @@ ConfigSpec security_definitions_spec() {
 
 ConfigSpec verb_spec(const std::string& name) {
   ConfigSpec to;
-  to.name = "to";
+  to.name = "to";  // lint: allow(plugin-name) a clause of a verb
   to.doc = "The endpoint that answers, mostly `direct:name`.";
   // lint: allow(plugin-name) an example
   to.options = {required(example(text_option("uri", "The endpoint."), "direct:orders"))};

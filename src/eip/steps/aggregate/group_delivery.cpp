@@ -34,7 +34,7 @@ Courier::Courier(const Options& options, const durable::AggregationRepository& r
       scope_(scope),
       route_id_(scope.route),
       holders_(Holders::of(context)),
-      route_(Holders::current_route(context)),
+      route_(RouteGraph::current(context)),
       woken_(std::move(woken)),
       dispatcher_(store_, recovery_, context.shared<SuspectTurn>(std::make_shared<SuspectTurn>),
                   context.shard(), !options.parallel),

@@ -48,7 +48,7 @@ class Courier {
   Scope scope_;
   std::string route_id_;
   Holders& holders_;
-  const Holders::Route& route_;
+  const RouteGraph::Route& route_;
   std::function<void()> woken_;
   std::unique_ptr<Pipeline> children_;
   Producer* dead_letters_ = nullptr;

@@ -1,0 +1,125 @@
+// Which route calls which. The planner adds the routes, and steps and endpoints add their calls and
+// facts while they are made. Questions about other routes need all routes. Event loop thread.
+#pragma once
+
+#include <map>
+#include <set>
+#include <span>
+
+#include "drom/spi/build_context.hpp"
+
+namespace drom {
+
+// Facts that also hold in the routes that a route calls.
+struct Upstream {
+  bool splits = false;       // one message can fill a group
+  bool stores_keys = false;  // a redelivery after a crash is skipped as a duplicate
+
+  Upstream operator|(Upstream other) const {
+    return {splits || other.splits, stores_keys || other.stores_keys};
+  }
+};
+
+// Facts that also hold for the callers of a route. Error handlers and interceptors do not count.
+struct Downstream {
+  bool opens_unit = false;
+  bool splits_stream = false;
+
+  Downstream operator|(Downstream other) const {
+    return {opens_unit || other.opens_unit, splits_stream || other.splits_stream};
+  }
+  bool operator==(const Downstream&) const = default;
+};
+
+// Where a step stands among the sends of its route.
+struct StepPosition {
+  enum class Block : uint8_t { route, group, saga };  // the last two read a table
+  Block block = Block::route;
+  bool first = true;  // no send before it
+  bool last = true;   // only steps without an effect follow
+};
+
+class RouteGraph {
+ public:
+  // Indexes of calls(). Those of a route or a block are consecutive.
+  struct Range {
+    size_t begin = 0, end = 0;
+    bool contains(size_t call) const { return begin <= call && call < end; }
+  };
+  struct Route {
+    std::string id = {};
+    bool has_own_id = false;
+    Endpoint* endpoint = nullptr;              // its source; null after an error
+    const ComponentInfo* component = nullptr;  // of the endpoint
+    std::string source = {}, uri = {};         // of the endpoint
+    bool is_inline = false;                    // it runs inside its caller, without a queue
+    bool only_rewrites = false;                // no step has an effect outside the exchange
+    bool computes_targets = false;
+    Range calls = {};
+    size_t body = 0;  // its first call after those of error handlers and interceptors
+    Upstream upstream = {};
+    Downstream downstream = {};  // after finish(), also of the routes that it calls
+    ErrorPolicy* errors = nullptr;
+    std::string step = {};       // the id of the step that is being made
+    StepPosition position = {};  // of that step
+    std::string alias = {};      // the steps from here on also run under this name, as in a saga
+  };
+  struct Call {
+    enum class Kind : uint8_t {
+      written,   // by a producer that is made at load time
+      fallback,  // of a resilience policy
+      computed,  // the URI is evaluated for each message
+      listed,    // a possible target of a computed call
+    };
+    Kind kind = Kind::written;
+    std::string source = {};  // Endpoint::source() of the target; empty if a message decides
+    Producer* producer = nullptr;
+    bool joins = false;         // a called route runs in the transaction of the step
+    std::string deferred = {};  // the URI of a send that waits for the commit
+    size_t uncertain_end = 0;   // the end of the innermost CallSites::Uncertain around it; 0: none
+    // Set by add_call().
+    const Route* caller = nullptr;
+    StepPosition position = {};
+    bool in_unit = false;
+
+    // True if it makes its target a route that a step names.
+    bool is_fixed() const { return kind == Kind::written || kind == Kind::fallback; }
+  };
+
+  static RouteGraph& of(BuildContext& context);
+  // The route that is being built. Parts outside of routes share the one with an empty id.
+  static Route& current(BuildContext& context);
+  static void add_call(BuildContext& context, Call call);
+  // Null if the current route has made none. Valid until the next call is added.
+  static Call* last_call(BuildContext& context);
+
+  // The result lives as long as the graph.
+  Route& add_route(Route route);
+  void begin_body(Route& route) const;
+  // Passes the downstream facts on to the callers.
+  void finish();
+
+  const std::map<std::string, Route, std::less<>>& routes() const { return routes_; }
+  std::span<Call> calls() { return calls_; }
+  std::span<const Call> calls() const { return calls_; }
+  size_t next_call() const { return calls_.size(); }
+  // The routes that consume `source`, inline or from a queue.
+  std::span<const Route* const> consumers(std::string_view source) const;
+  // True if a fixed call in `range` sends to the source of `target`.
+  bool sends_to(Range range, const Route& target) const;
+  // The route and those that it calls inline, each with the facts of its callers. A computed call
+  // reaches the routes that no step names, and with `computed` all.
+  std::map<std::string, Upstream> reach(const std::string& route, bool computed) const;
+  // Names a route by where its messages come from, for stored state that must keep its owner when
+  // routes are reordered or move to another host. The best name is first. A called route has one
+  // for each source that leads to it, so a further caller leaves the earlier names in the list.
+  std::vector<std::string> origin_names(const std::string& route) const;
+
+ private:
+  std::map<std::string, Route, std::less<>> routes_;
+  std::map<std::string, std::vector<const Route*>, std::less<>> consumers_;
+  std::vector<Call> calls_;
+  std::set<std::string> named_;  // the sources of all fixed calls
+};
+
+}  // namespace drom
