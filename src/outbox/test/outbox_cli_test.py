@@ -1,6 +1,7 @@
 """`drom outbox ...` as operators use it. Argument: the program `drom`. Every case works on an SQLite file of its own, on the
 PostgreSQL server in DROM_TEST_POSTGRES and on a database of its own of the MariaDB server in DROM_TEST_MARIADB, when there are
 such."""
+import concurrent.futures
 import json
 import os
 import re
@@ -328,8 +329,9 @@ class PostgresCli(Cli):
     def test_verbs_that_read_name_the_holder_of_a_lock_and_end(self):
         self.fill()
         self.in_transaction("LOCK TABLE outbox_orders")
-        for verb in "status", "list", "verify":
-            self.assertRegex(self.call(verb, code=1).stderr, r"^error: table outbox_orders is locked: process \d+")
+        with concurrent.futures.ThreadPoolExecutor() as pool:  # each waits for its lock timeout
+            for done in pool.map(lambda verb: self.call(verb, code=1), ("status", "list", "verify")):
+                self.assertRegex(done.stderr, r"^error: table outbox_orders is locked: process \d+")
 
     def test_a_subscriber_without_a_grant_loses_no_event(self):
         self.psql("DROP ROLE IF EXISTS drom_billing; CREATE ROLE drom_billing LOGIN")
