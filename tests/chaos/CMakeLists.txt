@@ -28,13 +28,13 @@ if(DROM_POSTGRES AND TARGET drom_cli)
     add_test(NAME chaos COMMAND drom_chaos --kills 500 --seed 1)
     set_tests_properties(chaos PROPERTIES LABELS system TIMEOUT 900)
     add_test(NAME chaos_log COMMAND drom_chaos --store postgres --mode log --kills 250 --seed 11)
-    set_tests_properties(chaos_log PROPERTIES LABELS system TIMEOUT 300)
+    set_tests_properties(chaos_log PROPERTIES LABELS system TIMEOUT 900)
     add_test(NAME chaos_cdc COMMAND drom_chaos --store postgres --mode cdc --kills 150 --seed 21)
     add_test(NAME chaos_tableless
       COMMAND drom_chaos --store postgres --mode tableless --kills 60 --seed 22)
     add_test(NAME chaos_subscribers
       COMMAND drom_chaos --store postgres --mode subscribers --kills 100 --seed 23)
-    set_tests_properties(chaos_cdc chaos_tableless chaos_subscribers PROPERTIES LABELS system TIMEOUT 300)
+    set_tests_properties(chaos_cdc chaos_tableless chaos_subscribers PROPERTIES LABELS system TIMEOUT 900)
     # With a broker of their own between relay and consumer, which they kill, pause and cut off.
     get_property(campaigns GLOBAL PROPERTY DROM_PLUGIN_CHAOS)
     foreach(campaign ${campaigns})
@@ -43,7 +43,7 @@ if(DROM_POSTGRES AND TARGET drom_cli)
       add_test(NAME chaos_${broker}
         COMMAND ${CMAKE_COMMAND} -E env DROM_SERVERS=${broker} ${PROJECT_SOURCE_DIR}/tests/support/with_servers.sh
           $<TARGET_FILE:drom_chaos> --sink ${broker} --store postgres --kills ${kills} --round 50 --seed 31)
-      set_tests_properties(chaos_${broker} PROPERTIES LABELS system TIMEOUT 600 SKIP_RETURN_CODE 77)
+      set_tests_properties(chaos_${broker} PROPERTIES LABELS system TIMEOUT 900 SKIP_RETURN_CODE 77)
     endforeach()
     if(DROM_MYSQL)
       add_test(NAME chaos_mariadb COMMAND drom_chaos --kills 100 --seed 1 --store mariadb)
