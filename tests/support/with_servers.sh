@@ -84,7 +84,7 @@ if [[ ${1:-} == --keep ]]; then
   folder=$2 kept=$2/$3
   # shellcheck source=/dev/null
   . "$src"/*/*/test/"$3.sh"
-  trap 'trap "" TERM HUP; server_stop "$kept"; exit' TERM HUP
+  trap 'trap "" INT TERM HUP; server_stop "$kept"; exit' INT TERM HUP
   mkdir "$kept"
   before=$(export -p)
   server_start "$kept" || touch "$kept.failed"
@@ -121,7 +121,7 @@ for name in $names; do
   unset $(compgen -v "DROM_TEST_${name^^}")
 done
 for name in $names; do
-  setpriv --pdeathsig TERM -- "$BASH" "$0" --keep "$folder" "$name" &
+  (trap - INT QUIT && exec setpriv --pdeathsig TERM -- "$BASH" "$0" --keep "$folder" "$name") &
   keepers[$name]=$!
 done
 for name in $names; do
