@@ -179,8 +179,12 @@ Result<Rows> MysqlConnection::read(Statement& statement) {
     return out;
   }
   MysqlColumns columns(metadata.get(), zone());
-  if (mysql_stmt_bind_result(handle, columns.binds()) != 0 || mysql_stmt_store_result(handle) != 0)
+  if (mysql_stmt_bind_result(handle, columns.binds()) != 0) return failure(handle);
+  if (mysql_stmt_store_result(handle) != 0) {
+    // The error has ended the rows, but libmariadb would wait for more when it frees them.
+    handle->state = MYSQL_STMT_FETCH_DONE;
     return failure(handle);
+  }
   out.columns = columns.names();
   out.rows.reserve(mysql_stmt_num_rows(handle));
   while (true) {

@@ -153,6 +153,16 @@ TEST_F(MysqlTest, KeepsTextWithNulAndRefusesWhatIsNoNumber) {
   EXPECT_EQ(error.what.find("hunter2"), std::string::npos) << error.what;
 }
 
+TEST_F(MysqlTest, AnErrorAmongTheRowsLeavesSessionAndStatementUsable) {
+  run("CREATE TABLE t (n INT PRIMARY KEY)");
+  run("INSERT INTO t VALUES (1), (2), (3)");
+  const Value session = one("SELECT connection_id()");
+  const std::string query = "SELECT (SELECT b.n FROM t b WHERE b.n < a.n) FROM t a WHERE a.n <= $1";
+  EXPECT_NE(fail(query, values(3)).what.find("more than 1 row"), std::string::npos);
+  EXPECT_EQ(run(query, values(2)).rows.size(), 2u);
+  EXPECT_EQ(one("SELECT connection_id()"), session);
+}
+
 TEST_F(MysqlTest, SessionsAreStrictInUtcAndReadCommitted) {
   const MysqlOptions options = schema->options();
   schema->admin("SET GLOBAL time_zone = '+05:00'");
