@@ -110,6 +110,8 @@ def main() -> int:
     parser.add_argument("--costs", type=Path, default=schedule.ROOT / "tests/costs.tsv")
     parser.add_argument("--rules", type=Path, default=schedule.ROOT / "tests/schedule.toml")
     args = parser.parse_args()
+    if args.write_costs and (args.quick or args.cases):
+        parser.error("--write-costs needs all cases of a test: leave out --quick and --cases")
 
     rules, costs = tomllib.loads(args.rules.read_text()), schedule.read_costs(args.costs.read_text())
     listed = json.loads(subprocess.check_output(["ctest", "--show-only=json-v1"], cwd=args.build))["tests"]
