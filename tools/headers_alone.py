@@ -32,7 +32,7 @@ def record_line(root: Path, file: str) -> str:
 def compiles(commands: Commands, file: str) -> bool:
     include = f'#include "{commands.root / file}"\n'
     text = include * 2 if file.endswith(".hpp") else include  # twice shows a missing `#pragma once`
-    result = subprocess.run([*commands.of(file) or [], "-fsyntax-only", "-w", "-xc++", "-"], input=text, cwd=commands.build,
+    result = subprocess.run([*(commands.of(file) or []), "-fsyntax-only", "-w", "-xc++", "-"], input=text, cwd=commands.build,
                             capture_output=True, text=True, check=False)
     if result.returncode != 0:
         print(f"{file} does not compile by itself:\n{result.stderr}", flush=True)

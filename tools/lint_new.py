@@ -55,7 +55,7 @@ def tidy(build: Path, files: list[str]) -> bool:
     database = build / "alone/compile_commands.json"
     database.parent.mkdir(exist_ok=True)
     database.write_text(json.dumps([
-        {"directory": str(build), "file": str(ROOT / file), "arguments": [*commands.of(file) or [], "-xc++", str(ROOT / file)]}
+        {"directory": str(build), "file": str(ROOT / file), "arguments": [*(commands.of(file) or []), "-xc++", str(ROOT / file)]}
         for file in files]))
     texts = {file: Path(file).read_text() for file in files}
     includes = {file: [header for header in texts if f'"{header.partition("/")[2]}"' in text] for file, text in texts.items()}
