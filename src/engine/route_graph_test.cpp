@@ -46,10 +46,12 @@ TEST_F(RouteGraphTest, FindsUnitsHoweverTheCallIsWritten) {
   route("d", "seda:d", "{toD: 'direct:unit'}");
   route("e", "seda:e", "{toD: 'direct:${body}'}");
   route("f", "seda:f", "{wireTap: 'direct:unit'}");
+  route("g", "seda:g", "{toD: 'direct://unit'}");
+  route("h", "seda:h", "{toD: {uri: direct, parameters: {name: unit}}}");
   route("other", "direct:other", "{log: x}");
   route("unit", "direct://unit", unit);
   ASSERT_EQ(build(), "");
-  EXPECT_EQ(routes_with(&Downstream::opens_unit), "a c d f unit ");
+  EXPECT_EQ(routes_with(&Downstream::opens_unit), "a c d f g h unit ");
 }
 
 TEST_F(RouteGraphTest, LeavesOutTheUnitsOfErrorHandlers) {

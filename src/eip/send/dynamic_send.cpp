@@ -74,6 +74,20 @@ bool check_path(const UriTemplate& uri, const Location& where, BuildContext& con
   return true;
 }
 
+// "scheme:path" of an endpoint that calls a route, however it is written; else empty.
+std::string called_source(std::string_view uri, const std::vector<OptionText>& parameters,
+                          const Registry& registry) {
+  uri = uri.substr(0, uri.find('?'));
+  const ComponentInfo* const component = registry.component_of(uri);
+  if (!component || !component->calls_route) return {};
+  std::string_view path = uri.substr(std::min(uri.find(':'), uri.size() - 1) + 1);
+  if (path.starts_with("//")) path.remove_prefix(2);
+  for (const OptionSpec& option : component->spec().options)
+    for (const OptionText& parameter : parameters)
+      if (option.path && parameter.name == option.name) path = parameter.text;
+  return component->scheme + ':' + std::string(path);
+}
+
 }  // namespace
 
 bool check_schemes(const std::vector<std::string>& schemes, const Location& where,
@@ -159,7 +173,7 @@ Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions s
       std::make_shared<ProducerCache>(context, UriAuthor::message, cache_size_of(config));
   RouteGraph::Call* const call = RouteGraph::last_call(context);
   if (call && !has_computed_uri(spec, config))
-    call->source = config.text("uri").substr(0, config.text("uri").find('?'));
+    call->source = called_source(config.text("uri"), spec.parameters, context.registry());
   context.on_stop(spec.name, [producers] { return producers->close(); });
   Durations& took = Counters::of(context).sends(options.uri.text());
   return Step(std::make_unique<DynamicSend>(std::move(options), std::move(producers), took));
