@@ -21,6 +21,7 @@ ROOT = Path(__file__).resolve().parent.parent
 PYTHON_TOOLS = ROOT / "build/linters/bin"  # installed by ./dev
 LAST_UNCHECKED = "d7cdb36ad867d28abf13ca082f495156900dd3b3"
 RECORD = ROOT / "tools/tidy_passed.txt"
+NOT_OF_THE_BUILD = ("cmake/", "tools/tidy_scope.cpp")  # precompiled headers; a plugin that needs the headers of clang
 SKIPPED = 77
 
 
@@ -95,7 +96,7 @@ def main() -> int:
         return 1 if os.environ.get("DROM_CI") else SKIPPED
     added = git("diff", "--name-only", "--diff-filter=A", "--find-renames", "-l0", LAST_UNCHECKED)
     new = sorted({*added, *git("ls-files", "--others", "--exclude-standard"), *sys.argv[2:]})
-    cpp = [file for file in new if file.endswith((".cpp", ".hpp")) and not file.startswith("cmake/")]
+    cpp = [file for file in new if file.endswith((".cpp", ".hpp")) and not file.startswith(NOT_OF_THE_BUILD)]
     python = [file for file in new if file.endswith(".py")]
     programs = [file for file in python if file.startswith("tools/") and not file.endswith("_test.py")]
     results = [

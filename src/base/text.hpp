@@ -14,7 +14,6 @@ inline std::string_view trim(std::string_view text) {
   return text;
 }
 
-
 // -1 for any other character.
 inline int hex_digit(char c) {
   if (c >= '0' && c <= '9') return c - '0';

@@ -75,11 +75,10 @@ History take_shaky(History& all, std::vector<Truth> truth) {
   History out = apart(all, kShaky);
   out.intents = all.intents;
   out.truth = std::move(truth);
-  const auto theirs =
-      std::stable_partition(all.delivered.begin(), all.delivered.end(),
-                            [](const Delivered& one) { return one.destination != kShaky; });
-  out.delivered.assign(theirs, all.delivered.end());
-  all.delivered.erase(theirs, all.delivered.end());
+  const auto theirs = std::ranges::stable_partition(
+      all.delivered, [](const Delivered& one) { return one.destination != kShaky; });
+  out.delivered.assign(theirs.begin(), theirs.end());
+  all.delivered.erase(theirs.begin(), theirs.end());
   return out;
 }
 

@@ -20,7 +20,8 @@ class ShareLimit {
       patience_ = std::min(patience_ * 2, kMax);
       return;
     }
-    if (alone_ > 0 && --alone_ > 0) return;
+    if (alone_ > 0) --alone_;
+    if (alone_ > 0) return;
     max_ = std::min(max_ * 2, kMax);
     if (max_ == kMax) patience_ = 1;
   }

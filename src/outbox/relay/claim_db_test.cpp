@@ -688,7 +688,7 @@ TEST_P(OutboxServerDb, ADeadOwnersLeaseRunsOut) {
   start();
   ASSERT_TRUE(wait_for(1));
   EXPECT_GE(clock->steady() - before, milliseconds(250));
-  EXPECT_EQ(number("SELECT min(token) FROM drom_lease WHERE bucket >= 0"), 42);
+  EXPECT_EQ(number("SELECT min(token) FROM drom_lease WHERE resource = 'outbox_x'"), 42);
 }
 
 TEST_P(OutboxFileDb, OnSqliteAFreedLockIsEnoughToTakeOverAtOnce) {
