@@ -90,7 +90,7 @@ if [[ ${1:-} == --keep ]]; then
   server_start "$kept" || touch "$kept.failed"
   export -p | grep -E '^declare -x (DROM_TEST_\w+|PATH)=' | grep -vxFf <(echo "$before") >"$kept.new"
   mv "$kept.new" "$kept.env"
-  setpriv --pdeathsig KILL -- sleep infinity &
+  tail --pid=$$ -f /dev/null >/dev/null 2>&1 &  # unlike a trap's kill, this also works when TERM comes at once
   wait $!
   exit
 fi
