@@ -89,7 +89,8 @@ async<> CrashGuard::arm() {
   }
   rows_left_ = kRowsMax;
   alone_left_ = suspects_.size() + kOthersAloneMax;
-  until_ = clock_.steady() + kArmedFor;
+  armed_at_ = clock_.steady();
+  until_ = armed_at_ + kArmedFor;
   co_await erase_notes(std::move(expired));
 }
 
@@ -122,19 +123,26 @@ std::string CrashGuard::set_aside(const Batch& batch) {
   return crash_reason(crashes);
 }
 
-async<> CrashGuard::begin(const Batch& batch, const bool& stopped) {
+async<bool> CrashGuard::admit(const Batch& batch, std::function<bool()> gives_way) {
+  const int64_t row = row_of(batch.front());
+  while (suspects_.contains(row)) {
+    if (clock_.steady() >= armed_at_ + calm_time(crashes_of(row))) {
+      if (turns_ && !turn_) turn_ = turns_->take();
+      if (turn_ || !turns_) break;
+    }
+    if (gives_way()) co_return false;
+    co_await clock_.sleep(kTurnPoll);
+  }
+  co_return true;
+}
+
+async<> CrashGuard::begin(const Batch& batch) {
   alone_ = !suspects_.empty();
   if (alone_)
     --alone_left_;
   else
     rows_left_ -= std::min(rows_left_, batch.size());
   const bool suspect = suspects_.erase(row_of(batch.front())) > 0;
-  const SteadyTime calm = clock_.steady() + calm_time(crashes_of(row_of(batch.front())));
-  while (suspect && !stopped && clock_.steady() < calm) co_await clock_.sleep(kTurnPoll);
-  while (suspect && turns_ && !stopped && !turn_) {
-    turn_ = turns_->take();
-    if (!turn_) co_await clock_.sleep(kTurnPoll);
-  }
   std::map<int64_t, std::vector<int64_t>> by_crashes;
   for (const Exchange& exchange : batch) {
     const int64_t row = row_of(exchange);

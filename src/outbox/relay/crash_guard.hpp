@@ -6,6 +6,7 @@
 // The notes are a best effort: if the database fails, delivery continues without them.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
@@ -32,8 +33,11 @@ class CrashGuard {
   bool armed() const { return rows_left_ > 0; }
   // The reason if the rows just taken are one that must be set aside, else "".
   std::string set_aside(const Batch& batch);
-  // Writes the notes of the rows just taken. A suspect first waits for its time and turn, until `stopped`.
-  async<> begin(const Batch& batch, const bool& stopped);
+  // Waits until the rows just taken may start: a suspect needs its time and the turn. False as soon
+  // as `gives_way` is true, since the holder of the turn may depend on the caller.
+  async<bool> admit(const Batch& batch, std::function<bool()> gives_way);
+  // Writes the notes of admitted rows.
+  async<> begin(const Batch& batch);
 
   bool has_running() const { return !running_.empty(); }
   // Deletes the notes of rows that have an outcome; other deliveries are ignored.
@@ -57,6 +61,7 @@ class CrashGuard {
   SuspectTurn::Held turn_;
   size_t rows_left_ = 0;
   size_t alone_left_ = 0;
+  SteadyTime armed_at_{};
   SteadyTime until_{};
   bool alone_ = false;  // rows start one at a time
 };

@@ -91,5 +91,37 @@ TEST_P(CrashGuardDb, NothingIsWrittenBeforeASendUnlessTheLastRelayHasCrashed) {
 
 INSTANTIATE_TEST_SUITE_P(Places, CrashGuardDb, ::testing::ValuesIn(places()), place_name);
 
+class CrashGuardLogDb : public LogModeDb {
+ protected:
+  SuspectTurn turns;
+};
+
+// The held row gets the turn first, and reaches the route only through the relay of the log.
+TEST_P(CrashGuardLogDb, ASuspectOfTheLogDoesNotKeepAHeldSuspectFromItsTurn) {
+  start();
+  send("0", "a");
+  ASSERT_TRUE(wait_for(1));
+  ASSERT_TRUE(drained());
+  stop_all();
+  run("INSERT INTO outbox_x (key, payload) VALUES ('held', '1')");
+  send("2", "logged");
+  run("UPDATE drom_lease SET owner = 'killed' WHERE bucket >= 0");
+  run("INSERT INTO drom_lease SELECT 'outbox_x:started', id, '', 2, 'infinity' FROM outbox_x");
+  run("INSERT INTO drom_lease SELECT 'outbox_x_log:started', id, '', 4, 'infinity' FROM "
+      "outbox_x_log WHERE payload = '2'");
+  OutboxServices sharing = services(*database);
+  sharing.turns = &turns;
+  Pump& pump = *pumps.emplace_back(std::make_unique<Pump>());
+  pump.seen = &seen;
+  pump.start(harness, make_consumer(sharing, options));
+  ASSERT_TRUE(wait_for(3));
+  EXPECT_TRUE(drained());
+  EXPECT_EQ(seen.size(), 3u);
+  EXPECT_EQ(distinct(), (std::set<std::string>{"0", "1", "2"}));
+}
+
+INSTANTIATE_TEST_SUITE_P(Modes, CrashGuardLogDb, ::testing::Values(Mode::log, Mode::cdc),
+                         mode_name);
+
 }  // namespace
 }  // namespace drom::outbox

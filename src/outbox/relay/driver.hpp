@@ -263,8 +263,8 @@ class RelayDriver final : public Consumer, public HoldAware {
     return !rows.empty();
   }
 
-  // Empties `batch` if its rows must not run: one has killed the process too often, or the lease
-  // has ended while their notes were written.
+  // Empties `batch` if its rows must not run: one has killed the process too often, a suspect must
+  // let held rows pass, or the lease has ended while their notes were written.
   async<> guard(Batch& batch) {
     relay::SettledAll back;
     std::vector<uint64_t> deliveries;
@@ -279,8 +279,10 @@ class RelayDriver final : public Consumer, public HoldAware {
       row.error = std::move(reason);
       row.event = batch.front().message.headers.text("outbox.eventId");
     } else {
-      co_await r_.crashes.begin(batch, r_.stopped);
-      if (!r_.stopped && work_.leased()) co_return;
+      const auto gives_way = [this] { return r_.stopped || (held_ && held_->has_rows()); };
+      const bool admitted = co_await r_.crashes.admit(batch, gives_way);
+      if (admitted) co_await r_.crashes.begin(batch);
+      if (admitted && !r_.stopped && work_.leased()) co_return;
       co_await r_.crashes.end(std::move(deliveries));
     }
     batch.clear();

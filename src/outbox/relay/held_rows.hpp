@@ -22,6 +22,7 @@ class HeldRows {
   // Returns at most `max` rows. Later rows of a key wait until the earlier ones are settled, so
   // that they cannot overtake a row that fails.
   Batch some(size_t max);
+  bool has_rows() const { return !batch_.empty(); }
   async<Result<void>> settle(std::vector<Receipt> receipts);
   // The relay of the held rows cannot see by itself that the target takes other rows.
   void log_row_settled(bool sent) { target_works_ = sent; }
