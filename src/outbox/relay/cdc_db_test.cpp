@@ -176,6 +176,30 @@ TEST_P(CdcModeDb, AStreamThatIsCutGoesOnWhereItWasAlsoInsideATransaction) {
   expect_key_order();
 }
 
+// As on a server that cannot save the slot, or decode what comes next.
+TEST_P(CdcModeDb, WhileEachStreamOpensAndBreaksAtOnceTheTablesAreRead) {
+  size_t events = 1'000'000;
+  unsure = std::make_unique<UnsureDatabase>(connect(), *clock);
+  unsure->wrap_stream = [&](std::unique_ptr<sql::ReplicationStream> inner) {
+    return std::make_unique<CutStream>(std::move(inner), events, cuts);
+  };
+  start({}, unsure.get());
+  ASSERT_TRUE(streams());
+  events = 0;
+  end_session_of_slot();
+  ASSERT_TRUE(until([&] { return cuts > 0; }));
+  for (int i = 1; i <= 20; ++i) send(std::to_string(i), "k");
+  ASSERT_TRUE(wait_for(20));
+  EXPECT_GE(logged("until there is a replication stream: the stream was cut"), 1);
+  events = 1'000'000;
+  ASSERT_TRUE(until([&] { return streaming(); }, seconds(30)));
+  send("21", "k");
+  ASSERT_TRUE(wait_for(21));
+  EXPECT_TRUE(drained());
+  EXPECT_EQ(seen.size(), 21u);
+  expect_key_order();
+}
+
 TEST_P(CdcModeDb, ASlotThatHoldsBackTooMuchIsDroppedAndTheTablesAreRead) {
   options.cdc.slot_lag_max = 1;  // always too much
   options.cdc.heartbeat = milliseconds(300);

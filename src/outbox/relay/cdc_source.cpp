@@ -130,7 +130,7 @@ class CdcSource final : public LogSource {
     stream_.reset();
     rows_.reset();
     phase_ = Phase::connecting;
-    caught_up_ = slot_ready_ = fresh_batch_ = false;
+    caught_up_ = slot_ready_ = fresh_batch_ = proven_ = false;
     begun_before_.reset();
     connecting_since_ = connect_at_ = clock_.steady();
     failures_ = 0;
@@ -147,9 +147,11 @@ class CdcSource final : public LogSource {
     begun_before_.reset();
     beat_snapshot_.reset();
     const SteadyTime now = clock_.steady();
-    if (phase_ == Phase::streaming) {
-      phase_ = Phase::connecting;
+    if (phase_ == Phase::streaming) phase_ = Phase::connecting;
+    // A stream that has only opened does not end an outage: the next one may break there too.
+    if (std::exchange(proven_, false)) {
       connecting_since_ = now;
+      failures_ = 0;
     }
     if (now - connecting_since_ >= kPatience) poll(error.message());
     if (error.type == kUndefinedObject && slot_ready_before) {
@@ -212,7 +214,6 @@ class CdcSource final : public LogSource {
     }
     stream_ = std::move(*stream);
     slot_ready_ = true;
-    failures_ = 0;
   }
 
   // True if the slot can be read; false: call again. Rows that the slot misses must be read from
@@ -333,6 +334,7 @@ class CdcSource final : public LogSource {
       if (text == beat_text_) came_back(lsn);
     const bool found = !taken.rows.rows.empty();
     news_ = news_ || found;
+    proven_ = proven_ || found;
     // Checkpoint a position without rows only occasionally; it just advances the slot.
     if (!found && now - place_at_ < kPlaceEvery) taken.rows.end.reset();
     if (taken.rows.end) place_at_ = now;
@@ -365,6 +367,7 @@ class CdcSource final : public LogSource {
 
   void came_back(sql::Lsn lsn) {
     beat_lsn_ = lsn;
+    proven_ = true;
     if (!beat_snapshot_) return;  // the statement has not answered yet
     tables_.synchronized({epoch_, lsn}, std::move(*beat_snapshot_));
     beat_snapshot_.reset();
@@ -409,6 +412,7 @@ class CdcSource final : public LogSource {
   std::optional<uint64_t> begun_before_;  // transactions below are waited for
   bool reading_ = false;                  // a table read is running
   bool drop_ = false;
+  bool proven_ = false;  // this stream has brought a row or a heartbeat
   SteadyTime connecting_since_{};
   SteadyTime connect_at_{};
   int failures_ = 0;
