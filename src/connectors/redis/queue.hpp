@@ -19,6 +19,7 @@ struct SourceState {
   uint64_t last_number = 0;
   TargetWatch target;
   SuspectTurn* suspect_turn = nullptr;  // of the engine
+  SteadyTime started{};                 // all suspects count their calm_time() from here
   std::optional<int64_t> ran_alone;     // the last suspect that this process has begun
   bool was_open = false;
   bool warned = false;

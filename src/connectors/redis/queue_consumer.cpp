@@ -166,7 +166,7 @@ class Session : public std::enable_shared_from_this<Session> {
     const Entry& first = *items_.at(taken.numbers.front()).entry;
     if (!is_suspect(first)) return taken;
     suspect_ = Suspect{taken.numbers.front()};
-    suspect_from_ = now + calm_time(first.crashes);
+    suspect_from_ = state_->started + calm_time(first.crashes);
     return admit_suspect();
   }
 
@@ -425,6 +425,7 @@ class QueueConsumer final : public Consumer, public HoldAware {
   }
   async<Result<void>> open() override {
     stopped_ = false;
+    if (!state_->was_open) state_->started = shard_.clock.steady();
     board_.add(state_.get(), samples_of(options_, state_));
     session_->abandon();
     SourceOptions options = options_;

@@ -17,6 +17,10 @@ from service import PATIENCE_S, Service, data_folder, free_port
 PROGRAM = os.path.abspath(sys.argv[1])
 
 
+def fails(body, kind):
+    return {"filter": {"simple": f"${{body}} == '{body}'", "steps": [{"throwException": {"exceptionType": kind, "message": "no"}}]}}
+
+
 class Refused(Exception):
     pass
 
