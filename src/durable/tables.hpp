@@ -3,6 +3,7 @@
 // compare without a function. Event loop thread.
 #pragma once
 
+#include "sql/column.hpp"
 #include "sql/dialect/syntax.hpp"
 
 namespace drom::durable {
@@ -41,7 +42,7 @@ std::string ddl(const sql::Syntax& syntax, const std::vector<Table>& tables);
 async<Result<void>> prepare(sql::Database& database, std::vector<Table> tables, bool create,
                             std::string command);
 
-inline int64_t integer(const Value& column) { return column.to_int().value_or(0); }
+using sql::integer;
 inline Value blob(std::string bytes) { return Bytes(std::move(bytes)); }
 
 }  // namespace drom::durable

@@ -1,6 +1,7 @@
 #include "engine/endpoint_options.hpp"
 
 #include <algorithm>
+#include <array>
 
 #include "config/option_value.hpp"
 #include "config/uri_text.hpp"
@@ -34,7 +35,9 @@ void add_component_options(const std::string& component, const ConfigSpec& spec,
     // Camel's components have both brokerUrl and brokerURL.
     const std::string capital =
         name.ends_with("Url") ? name.substr(0, name.size() - 2) + "RL" : name;
-    for (const std::string& spelling : {name, dashed(name), capital}) {
+    const std::array spellings{name, dashed(name), capital};
+    for (const std::string& spelling : spellings) {
+      if (&spelling != spellings.data() && spelling == name) continue;
       std::optional<std::string> text =
           properties.property("camel.component." + component + "." + spelling);
       if (!text) continue;
