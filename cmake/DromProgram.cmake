@@ -4,13 +4,14 @@
 
 string(COMPARE EQUAL "${CMAKE_SYSTEM_PROCESSOR}" x86_64 DROM_LAZY)  # the trampolines are assembly
 
-# drom_load_lazily(TARGET CALLERS PART=PATH...): TARGET defines the functions that the static library
-# CALLERS uses of these libraries, so the linker drops them as not needed.
+# drom_load_lazily(TARGET CALLERS PART=PATH...): TARGET defines the functions that the static libraries
+# CALLERS use of these libraries, so the linker drops them as not needed.
 function(drom_load_lazily target callers)
+  list(TRANSFORM callers REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE archives)
   set(source ${PROJECT_BINARY_DIR}/generated/${target}_libraries.cpp)
   set(script ${PROJECT_SOURCE_DIR}/cmake/write_lazy_libraries.cmake)
   add_custom_command(OUTPUT ${source}
-    COMMAND ${CMAKE_COMMAND} -DOUTPUT=${source} -DCALLERS=$<TARGET_FILE:${callers}> "-DLIBRARIES=${ARGN}"
+    COMMAND ${CMAKE_COMMAND} -DOUTPUT=${source} "-DCALLERS=${archives}" "-DLIBRARIES=${ARGN}"
       -DNM=${CMAKE_NM} -DOBJDUMP=${CMAKE_OBJDUMP} -P ${script}
     DEPENDS ${callers} ${script} ${PROJECT_SOURCE_DIR}/cmake/lazy_libraries.cpp.in VERBATIM)
   target_sources(${target} PRIVATE ${source})

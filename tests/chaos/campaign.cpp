@@ -15,6 +15,7 @@
 #include "chaos/judgement.hpp"
 #include "chaos/plans.hpp"
 #include "chaos/routes.hpp"
+#include "machines/crash_verdict.hpp"
 
 namespace drom::chaos {
 namespace {
@@ -29,7 +30,8 @@ constexpr milliseconds kCalm{1000};     // between the last fault and the end of
 constexpr milliseconds kUnderWay{250};  // until the sink has taken what a fault left in a socket
 
 constexpr milliseconds kStartWait{1500};
-constexpr milliseconds kCountEvery{200};  // a count reads whole tables
+constexpr milliseconds kStandstill{1000};  // without a delivery; then the kills pause
+constexpr milliseconds kCountEvery{200};   // a count reads whole tables
 // Beyond this backlog the writers slow down. Otherwise they would outrun the relays on a busy
 // machine, and the campaign would need the more time the less it gets.
 constexpr int64_t kBacklogMax = 400;
@@ -48,7 +50,6 @@ class Campaign {
   bool on_server() const { return options_.place.on_server(); }
   uint64_t dice(uint64_t sides) { return roll(dice_, sides); }
   void prepare();
-  void write_routes() const;
   WriterOptions writer_options();
 
   void start(Slot& slot, bool planned);
@@ -64,6 +65,7 @@ class Campaign {
     });
   }
   void drain_engine(Slot& slot);
+  void await_delivery();
   void disturb();
   void calm();
   void count();
@@ -97,7 +99,8 @@ class Campaign {
   std::unique_ptr<Store> store_;
   Progress progress_;  // at the last count
   int64_t count_ns_ = 0;
-  bool healed_ = false;                                     // no more faults until the next round
+  int64_t delivered_ns_ = 0;  // when a count last found more events sent
+  bool healed_ = false;       // no more faults until the next round
   int64_t whole_ns_ = std::numeric_limits<int64_t>::max();  // since when the database is
 };
 
@@ -109,13 +112,6 @@ Campaign::Campaign(const CampaignOptions& options)
   report_.name = options.name;
 }
 
-void Campaign::write_routes() const {
-  std::ofstream file(options_.folder + "/routes.yaml");
-  const auto [type, properties] = data_source(options_.place);
-  file << route_file(type, properties, drom::to_string(kLease), options_.place.mode,
-                     options_.broker);
-}
-
 WriterOptions Campaign::writer_options() {
   WriterOptions out;
   out.prefix = options_.name + "-";
@@ -124,7 +120,7 @@ WriterOptions Campaign::writer_options() {
   out.seed = options_.seed;
   if (options_.broker) {
     out.poison_percent = 0;
-    out.pause *= 3;  // as the kills are further apart
+    out.pause *= 5;  // as the kills are that much further apart
   }
   return out;
 }
@@ -135,11 +131,11 @@ void Campaign::prepare() {
     options_.place.file = (options_.disk ? options_.disk->folder() : options_.folder) + "/chaos.db";
   store_ = open_store(options_.place);
   store_->create_schema();
-  write_routes();
   EngineOptions engine;
   engine.program = options_.program;
   engine.folder = options_.folder;
   engine.routes = options_.folder + "/routes.yaml";
+  std::ofstream(engine.routes) << route_file(options_.place, options_.broker);
   engine.defines = {"sink=" + std::to_string(sink_.port())};
   database_ = std::make_unique<DatabaseFaults>(on_server() ? options_.place.server_port() : 0,
                                                options_.server, options_.disk, faults_);
@@ -203,7 +199,8 @@ void Campaign::look_after() {
 
 void Campaign::count() {
   const int64_t asked = now_ns();
-  progress_ = store_->progress();
+  const Progress before = std::exchange(progress_, store_->progress());
+  if (before.known && progress_.sent > before.sent) delivered_ns_ = asked;
   if (healed_) stalls_.ended(asked);
   count_ns_ = in(kCountEvery);
   // Failpoints of the write route need requests.
@@ -268,6 +265,15 @@ void Campaign::strike(Slot& slot) {
     if (slot.starts != starts) return;
   }
   kill(slot);
+}
+
+// An event that was in flight at several kills holds up its relay until the engine has lived for
+// some time. The rest of the round would else kill relays that do not send.
+void Campaign::await_delivery() {
+  const auto stands = [this] { return now_ns() - delivered_ns_ > ns(kStandstill); };
+  const int64_t limit = in(calm_time(kCrashesToSetAside - 1) + kStandstill);
+  while (stands() && now_ns() < limit) wait_a_little();
+  if (stands()) delivered_ns_ = now_ns();
 }
 
 // SIGTERM: must finish what is in flight and end with 0.
@@ -347,6 +353,7 @@ void Campaign::round(size_t kills) {
       broker_->kill();
       broker_limit = in(Broker::kStartLimit);
     }
+    if (!on_server()) await_delivery();  // elsewhere three engines share the kills
     if (dice(100) < 30) disturb();
     // Killing engines that cannot send proves little.
     if (!broker_ || !broker_->gone()) strike(*engines_->slots()[dice(engines_->slots().size())]);
@@ -435,8 +442,6 @@ void Campaign::stop_engines() {
     slot->child.end();
   }
 }
-
-// --- judgement ---
 
 void Campaign::judge() {
   History history;

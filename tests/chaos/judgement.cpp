@@ -75,10 +75,10 @@ History take_shaky(History& all, std::vector<Truth> truth) {
   History out = apart(all, kShaky);
   out.intents = all.intents;
   out.truth = std::move(truth);
-  const auto theirs = std::ranges::stable_partition(
-      all.delivered, [](const Delivered& one) { return one.destination != kShaky; });
-  out.delivered.assign(theirs.begin(), theirs.end());
-  all.delivered.erase(theirs.begin(), theirs.end());
+  const auto theirs = [](const Delivered& one) { return one.destination == kShaky; };
+  out.delivered.clear();
+  std::ranges::copy_if(all.delivered, std::back_inserter(out.delivered), theirs);
+  std::erase_if(all.delivered, theirs);
   return out;
 }
 

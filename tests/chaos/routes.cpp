@@ -1,5 +1,7 @@
 #include "chaos/routes.hpp"
 
+#include "chaos/fault_log.hpp"
+
 namespace drom::chaos {
 namespace {
 
@@ -53,7 +55,7 @@ constexpr const char* kRoutes = R"yaml(
     id: sends
     from:
       uri: outbox:sends
-      parameters: { lease: {lease}, maximumAttempts: 0, initialDelay: 20ms, maxDelay: 200ms, maxPollDelay: 50ms }
+      parameters: { lease: {lease}, maximumAttempts: 0, initialDelay: 20ms, maxDelay: 200ms, maxPollDelay: 200ms }
       steps:
         - sendCaptured: {}
 - route:
@@ -92,7 +94,7 @@ constexpr const char* kShakySubscriber = R"yaml(- route:
     id: shaky
     from:
       uri: outbox:chaos
-      parameters: { subscriber: shaky, lease: {lease}, maximumAttempts: 0, initialDelay: 20ms, maxDelay: 200ms, maxPollDelay: 50ms }
+      parameters: { subscriber: shaky, lease: {lease}, maximumAttempts: 0, initialDelay: 20ms, maxDelay: 200ms, maxPollDelay: 200ms }
       steps:
         - to:
             uri: http://127.0.0.1:{{sink}}/shaky
@@ -115,8 +117,9 @@ void put(std::string& text, const std::string& mark, const std::string& value) {
 
 }  // namespace
 
-std::string route_file(const std::string& bean_type, const std::string& properties,
-                       const std::string& lease, const std::string& mode, const Broker* broker) {
+std::string route_file(const Place& place, const Broker* broker) {
+  const auto [bean_type, properties] = data_source(place);
+  const std::string& mode = place.mode;
   const bool subscribers = mode == "subscribers";
   std::string out = std::string(kRoutes) + (subscribers ? kShakySubscriber : "");
   put(out, "{relay}", broker ? kToBroker : kToHttp);
@@ -133,7 +136,7 @@ std::string route_file(const std::string& bean_type, const std::string& properti
   put(out, "{key}", mariadb ? "`key`" : "key");
   put(out, "{type}", bean_type);
   put(out, "{properties}", properties);
-  put(out, "{lease}", lease);
+  put(out, "{lease}", drom::to_string(kLease));
   const bool tableless = mode == "tableless";
   const std::string plain = subscribers ? "claim" : mode;
   put(out, "{subscriber}", subscribers ? "subscriber: steady, " : "");

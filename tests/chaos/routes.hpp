@@ -5,12 +5,11 @@
 #include <string>
 
 #include "chaos/broker.hpp"
+#include "chaos/place.hpp"
 
 namespace drom::chaos {
 
-// `properties` is the YAML of the properties of the bean `db`. With a broker, the relay delivers to
-// it and the consumer takes from it.
-std::string route_file(const std::string& bean_type, const std::string& properties,
-                       const std::string& lease, const std::string& mode, const Broker* broker);
+// With a broker, the relay delivers to it and the consumer takes from it.
+std::string route_file(const Place& place, const Broker* broker);
 
 }  // namespace drom::chaos

@@ -68,11 +68,11 @@ class Rabbit final : public Broker {
     const Connection connection(port_);
     if (!connection.fine()) throw std::runtime_error("the broker does not answer");
     amqp_exchange_declare(connection.get(), 1, bytes(kExchange), bytes("fanout"), 0, 1, 0, 0,
-                          amqp_empty_table);
+                          amqp_table_t{});
     for (const char* const queue : {kQueue, kAudit}) {
-      amqp_queue_declare(connection.get(), 1, bytes(queue), 0, 1, 0, 0, amqp_empty_table);
+      amqp_queue_declare(connection.get(), 1, bytes(queue), 0, 1, 0, 0, amqp_table_t{});
       amqp_queue_bind(connection.get(), 1, bytes(queue), bytes(kExchange), bytes(""),
-                      amqp_empty_table);
+                      amqp_table_t{});
     }
     if (!connection.well()) throw std::runtime_error("the queues could not be made");
     watcher_ = std::thread([this] { watch(); });
@@ -134,7 +134,7 @@ class Rabbit final : public Broker {
       while (connection.fine()) {
         const bool last = stopping_;  // once more after the last message
         const amqp_queue_declare_ok_t* const queue =
-            amqp_queue_declare(connection.get(), 1, bytes(kAudit), 1, 1, 0, 0, amqp_empty_table);
+            amqp_queue_declare(connection.get(), 1, bytes(kAudit), 1, 1, 0, 0, amqp_table_t{});
         if (!queue) break;
         // Fewer than before: a crash has taken what it had not confirmed.
         arrivals_.resize(queue->message_count, now_ns());
