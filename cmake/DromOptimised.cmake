@@ -23,6 +23,21 @@ function(drom_optimised name)
   endforeach()
 endfunction()
 
+# A program without optimisation spends half of its time in the templates of the standard library and Asio, so our
+# programs link an optimised copy of the code of the precompiled header first.
+if(DROM_OPTIMISED_COPIES AND DROM_TESTS AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  add_library(drom_templates OBJECT ${PROJECT_SOURCE_DIR}/cmake/templates.cpp)
+  target_link_libraries(drom_templates PRIVATE drom_options)
+  target_precompile_headers(drom_templates REUSE_FROM drom_pch_asio)
+  set(optimise -O1 -Xclang=-fno-validate-pch)  # the validation would object to the -O1
+  target_compile_options(drom_templates PRIVATE ${optimise} -Xclang=-building-pch-with-obj)
+  set_property(SOURCE ${PROJECT_SOURCE_DIR}/src/rt/asio_impl.cpp APPEND PROPERTY COMPILE_OPTIONS ${optimise})
+  add_dependencies(drom drom_templates)
+  set(templates $<BUILD_INTERFACE:$<TARGET_OBJECTS:drom_templates>>)
+  target_link_options(drom INTERFACE ${templates})  # options precede a program's own objects
+  set_property(TARGET drom APPEND PROPERTY INTERFACE_LINK_DEPENDS ${templates})
+endif()
+
 # The simulations of the relays spend as much time in their own code, so drom_folder leaves these tests out.
 if(DROM_OPTIMISED_COPIES AND DROM_TESTS)
   file(GLOB DROM_OPTIMISED_TESTS CONFIGURE_DEPENDS ${PROJECT_SOURCE_DIR}/src/outbox/machine/*_sim_test.cpp)

@@ -51,7 +51,7 @@ keep_running() {
 # system gives to outgoing connections: a server that is restarted finds it free again. A folder
 # reserves it against all servers of all with_servers.sh, which bind their ports seconds later.
 free_port() {
-  python3 -IS -c 'import errno, glob, os, random, socket, sys
+  /usr/bin/python3 -IS -c 'import errno, glob, os, random, socket, sys
 while True:
     port = random.randrange(20000, 32000)
     with socket.socket() as s, socket.socket(type=socket.SOCK_DGRAM) as claim:

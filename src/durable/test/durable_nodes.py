@@ -33,7 +33,7 @@ class Cluster(contextlib.ExitStack):
                 admin, self.client = (["psql", "-XAtq", "-F\t", "-d", url, "-c"] for url in (server, self.url))
             else:
                 self.url = f"{server}{name}?sslmode=disable"  # TLS would dominate the cost of a start
-                base = ["mariadb", "--no-defaults", "-NB", "-uroot", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"]]
+                base = ["mariadb", "--no-defaults", "--skip-ssl", "-NB", "-uroot", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"]]
                 admin, self.client = [*base, "-e"], [*base, name, "-e"]
             subprocess.run([*admin, f"CREATE DATABASE {name}"], check=True)
             self.callback(subprocess.run, [*admin, f"DROP DATABASE {name}" + " WITH (FORCE)" * (kind == "postgres")])

@@ -4,7 +4,7 @@
 mock_start() {
   local port
   port=$(free_port)
-  keep_running "$1" "$(id -un)" env "PYTHONPATH=$(dirname "${BASH_SOURCE[0]}")/.." python3 -B "$3" "$port" "$1" >"$1/log" 2>&1 &
+  keep_running "$1" "$(id -un)" env "PYTHONPATH=$(dirname "${BASH_SOURCE[0]}")/.." /usr/bin/python3 -B "$3" "$port" "$1" >"$1/log" 2>&1 &
   wait_until 60 bash -c ": </dev/tcp/127.0.0.1/$port" || return 1
   export "$2=127.0.0.1:$port" "$2_PID=$1/pid"
 }

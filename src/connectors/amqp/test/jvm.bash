@@ -9,7 +9,7 @@ jvm_start() {
   jars=$("$here/../../../../tests/support/maven_jars.sh" $3 2>>"$dir/log") || return 1
   shift 3
   javac -J-XX:TieredStopAtLevel=1 -proc:none -cp "$jars/*" -d "$dir" "$here/$class.java" 2>>"$dir/log" || return 1
-  (cd "$dir" && keep_running "$dir" root java -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 \
+  (cd "$dir" && keep_running "$dir" root java -Xmx1g -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -noverify \
     -cp "$jars/*:$dir" "$class" "$@") >>"$dir/log" 2>&1 </dev/null &
   wait_until 240 test -e "$dir/ready"
 }

@@ -92,7 +92,7 @@ class Postgres(Sqlite):
 class MariaDb(Sqlite):
     def setUp(self):
         url = self.server("DROM_TEST_MARIADB")
-        self.fresh_database("mariadb", "--no-defaults", "-uroot", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"], "-e")
+        self.fresh_database("mariadb", "--no-defaults", "--skip-ssl", "-uroot", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"], "-e")
         self.bean = f'type: drom.mysql, properties: {{url: "{url}drom_cron"}}'
 
 

@@ -50,7 +50,7 @@ class Database(contextlib.AbstractContextManager):
         if self.store == "postgres":
             client = ["psql", "-XqtA", "-F", "\t", "-d", self.url if inside else self.server, "-c"]
         else:
-            client = ["mariadb", "--no-defaults", "-uroot", "-BN", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"],
+            client = ["mariadb", "--no-defaults", "--skip-ssl", "-uroot", "-BN", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"],
                       *[self.name] * inside, "-e"]
         done = subprocess.run([*client, text], check=True, capture_output=True, text=True)
         return [line.split("\t") for line in done.stdout.splitlines()]
