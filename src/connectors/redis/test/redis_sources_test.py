@@ -103,18 +103,6 @@ class Queue:
         self.assertIn("the process ended 6 times in a row", drom.log())
         self.assertEqual(self.redis("KEYS", "*crashes"), [])
 
-    def test_many_suspects_do_not_wait_one_after_the_other(self):
-        bodies = [str(n) for n in range(500)]  # 0.25 s for each would outlast the patience of `until`
-        self.add(*bodies)
-        for _ in range(2):
-            begun = len(self.redis.list("begun"))
-            drom = self.start(route(self.source(prefetchCount=500), *GATE, OUT))
-            self.until(lambda begun=begun: len(self.redis.list("begun")) > begun)
-            self.until(self.unacknowledged, 500)
-            drom.kill()
-        self.start(route(self.source(prefetchCount=500), OUT))
-        self.until_list("out", bodies)
-
     def test_a_second_process_on_the_host_leaves_the_messages_of_the_first(self):
         self.add("a", "b")
         first = self.start(route(self.source(claimIdle="1h", prefetchCount=2), *GATE, OUT))
@@ -225,6 +213,14 @@ class Streams(Queue, Case):
     def leave_pending(self, name, count):
         self.redis("XGROUP", "CREATE", "in", "g", 0)
         self.redis("XREADGROUP", "GROUP", "g", name, "COUNT", count, "STREAMS", "in", ">")
+
+    def test_many_suspects_do_not_wait_one_after_the_other(self):
+        bodies = [str(n) for n in range(500)]  # 0.25 s for each would outlast the patience of `until`
+        ids = self.add(*bodies)
+        self.leave_pending("gone", 500)
+        self.redis("XCLAIM", "in", "g", "gone", 0, *ids, "RETRYCOUNT", 2, "JUSTID")
+        self.start(route(self.source(consumerName="gone"), OUT))
+        self.until_list("out", bodies)
 
     def test_new_entries_of_a_key_wait_for_those_of_another_name(self):
         ada, bob = self.add("1", "2", key="ada"), self.add("x", key="bob")
