@@ -40,7 +40,7 @@ bool MariadbServer::start(const std::string& folder) {
   }
   fs::create_directories(folder_);
   const ChildOptions install =
-      as_server({kInstall, "--no-defaults", "--datadir=" + folder_ + "/data",
+      as_server({kInstall, "--no-defaults", "--datadir=" + folder_ + "/data", "--tmpdir=" + folder_,
                  "--auth-root-authentication-method=normal", "--skip-test-db"});
   if (install.user && ::chown(folder_.c_str(), *install.user, *install.group) != 0) {
     trouble_ = "cannot hand over " + folder_;
@@ -67,11 +67,11 @@ bool MariadbServer::answers() const {
 
 bool MariadbServer::launch() {
   process_.start(as_server({kServer, "--no-defaults", "--datadir=" + folder_ + "/data",
-                            "--bind-address=127.0.0.1", "--port=" + std::to_string(port_),
-                            "--socket=" + folder_ + "/socket", "--pid-file=" + folder_ + "/pid",
-                            "--max-connections=200", "--skip-name-resolve",
-                            "--innodb-flush-log-at-trx-commit=1", "--character-set-server=utf8mb4",
-                            "--collation-server=utf8mb4_bin"}));
+                            "--tmpdir=" + folder_, "--bind-address=127.0.0.1",
+                            "--port=" + std::to_string(port_), "--socket=" + folder_ + "/socket",
+                            "--pid-file=" + folder_ + "/pid", "--max-connections=200",
+                            "--skip-name-resolve", "--innodb-flush-log-at-trx-commit=1",
+                            "--character-set-server=utf8mb4", "--collation-server=utf8mb4_bin"}));
   for (int i = 0; i < 3000; ++i) {
     if (answers()) return true;
     if (process_.ended()) break;

@@ -14,11 +14,12 @@ server_start() {
     -addext subjectAltName=DNS:localhost -keyout "$dir/key.pem" -out "$dir/cert.pem" 2>"$dir/log" || return 1
   # The server refuses to run as root.
   if [[ $EUID -eq 0 ]]; then chown -R mysql: "$dir"; fi
-  run_as mysql mariadb-install-db --no-defaults --datadir="$dir/data" \
+  # A server that starts deletes the temporary tables in its tmpdir, also those of other servers.
+  run_as mysql mariadb-install-db --no-defaults --datadir="$dir/data" --tmpdir="$dir" \
     --auth-root-authentication-method=normal --skip-test-db >>"$dir/log" 2>&1 || return 1
   port=$(free_port) || return 1
   (as_child mysql setpriv --pdeathsig TERM -- /usr/sbin/mariadbd --no-defaults --datadir="$dir/data" --bind-address=127.0.0.1 \
-    --port="$port" --socket="$dir/socket" --pid-file="$dir/server.pid" --max-connections=400 \
+    --tmpdir="$dir" --port="$port" --socket="$dir/socket" --pid-file="$dir/server.pid" --max-connections=400 \
     --skip-name-resolve --max-allowed-packet=64M --innodb-flush-log-at-trx-commit=1 --log-bin="$dir/data/binlog" \
     --binlog-format=ROW --server-id=1 --ssl-cert="$dir/cert.pem" --ssl-key="$dir/key.pem" \
     >>"$dir/log" 2>&1) &
