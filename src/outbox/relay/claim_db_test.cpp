@@ -765,11 +765,13 @@ TEST_P(OutboxDb, NothingPassesARowWhoseTimeComesWhileTheTableIsRead) {
         "END, i FROM n");
     run("UPDATE outbox_x SET next_attempt_at = strftime('%Y-%m-%dT%H:%M:%fZ', 'now', '+0.040 "
         "seconds') WHERE payload = '1'");
-    const sql::Rows rows = run(statements.read_all, List{"[]", "[]", 50'000});
-    ASSERT_FALSE(rows.rows.empty() && ordering == Ordering::key);
+    // In total order all rows count as of one key, and each that is read looks at those before it.
+    const bool total = ordering == Ordering::total;
+    const sql::Rows rows = run(statements.read_all, List{"[]", "[]", total ? 10 : 50'000});
+    ASSERT_TRUE(total || !rows.rows.empty());
     std::vector<std::string> of_key;
     for (const List& row : rows.rows)
-      if (row[kColKey].raw() == "k") of_key.push_back(row[kColPayload].to_text());
+      if (total || row[kColKey].raw() == "k") of_key.push_back(row[kColPayload].to_text());
     if (!of_key.empty()) EXPECT_EQ(of_key.front(), "1");
   }
 }
