@@ -22,6 +22,12 @@ void* operator new(size_t size) {
   if (void* memory = std::malloc(size)) return memory;
   throw std::bad_alloc();
 }
+// Asio's way to a coroutine frame that it has not recycled.
+extern "C" void* aligned_alloc(size_t alignment, size_t size) noexcept {
+  allocations.fetch_add(1, std::memory_order_relaxed);
+  void* memory = nullptr;
+  return posix_memalign(&memory, alignment, size) == 0 ? memory : nullptr;
+}
 void operator delete(void* memory) noexcept { std::free(memory); }
 void operator delete(void* memory, size_t) noexcept { std::free(memory); }
 

@@ -67,17 +67,23 @@ void fail_by_exception(Exchange& exchange) {
   }
 }
 
+// Call it in a catch clause. Inlined, its Error would enlarge the frame of run_steps() beyond the
+// 1,020 bytes that Asio recycles.
+[[gnu::noinline]] void fail_running(Batch& batch) {
+  // Of several exchanges any can be the cause, so each deserves another try.
+  const Error error(batch.size() == 1 ? ErrorKind::bug : ErrorKind::transient,
+                    "the step threw: " + exception_text(std::current_exception()));
+  for (Exchange& exchange : batch)
+    if (exchange.running()) exchange.fail(error);
+}
+
 // An exception, mostly for lack of memory, fails the exchanges and leaves the route running. A step
 // that waits can hold connections and permits, so its exception ends the task (rt/task_failures.hpp).
 void run_caught(Processor& step, Batch& batch, Scope& scope) {
   try {
     step.run(batch, scope);
   } catch (...) {
-    // Of several exchanges any can be the cause, so each deserves another try.
-    const Error error(batch.size() == 1 ? ErrorKind::bug : ErrorKind::transient,
-                      "the step threw: " + exception_text(std::current_exception()));
-    for (Exchange& exchange : batch)
-      if (exchange.running()) exchange.fail(error);
+    fail_running(batch);
   }
 }
 
