@@ -207,7 +207,7 @@ class Server(Case):
         _, idle = self.stream(stub.Both, "a")
         next(idle)
         slow = stub.One.future(Order(item="slow"))
-        self.logged("slow")
+        self.logged('seen onNext {"item":"slow"')
         self.drom.process.terminate()
         self.assertEqual(next(watch).status, NOT_SERVING)
         self.fails(Code.UNAVAILABLE, next, idle)
