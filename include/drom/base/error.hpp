@@ -4,11 +4,12 @@
 
 #include <chrono>
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
-#include <variant>
 
 #include "drom/base/assert.hpp"
 
@@ -74,26 +75,42 @@ struct Error {
 };
 
 // A value or an Error. Check before use: accessing the wrong alternative aborts.
+// It is a plain union because a std::variant for each T is slow to compile.
 template <class T>
 class [[nodiscard]] Result {
  public:
-  Result(T value) : state_(std::in_place_index<0>, std::move(value)) {}      // NOLINT: implicit
-  Result(Error error) : state_(std::in_place_index<1>, std::move(error)) {}  // NOLINT: implicit
+  Result(T value) : value_(std::move(value)), ok_(true) {}       // NOLINT: implicit
+  Result(Error error) : error_(std::move(error)), ok_(false) {}  // NOLINT: implicit
+  Result(const Result& other)
+    requires std::is_copy_constructible_v<T>
+  {
+    construct(other);
+  }
+  Result(Result&& other) noexcept(std::is_nothrow_move_constructible_v<T>) {
+    construct(std::move(other));
+  }
+  // By value, so `other` may be a part of what it replaces.
+  Result& operator=(Result other) noexcept {
+    destroy();
+    construct(std::move(other));
+    return *this;
+  }
+  ~Result() { destroy(); }
 
-  bool ok() const { return state_.index() == 0; }
+  bool ok() const { return ok_; }
   explicit operator bool() const { return ok(); }
 
   T& value() & {
     DROM_ASSERT(ok());
-    return *std::get_if<0>(&state_);
+    return value_;
   }
   const T& value() const& {
     DROM_ASSERT(ok());
-    return *std::get_if<0>(&state_);
+    return value_;
   }
   T&& value() && {
     DROM_ASSERT(ok());
-    return std::move(*std::get_if<0>(&state_));
+    return std::move(value_);
   }
   T& operator*() & { return value(); }
   const T& operator*() const& { return value(); }
@@ -103,15 +120,34 @@ class [[nodiscard]] Result {
 
   Error& error() {
     DROM_ASSERT(!ok());
-    return *std::get_if<1>(&state_);
+    return error_;
   }
   const Error& error() const {
     DROM_ASSERT(!ok());
-    return *std::get_if<1>(&state_);
+    return error_;
   }
 
  private:
-  std::variant<T, Error> state_;
+  template <class Other>
+  void construct(Other&& other) {
+    ok_ = other.ok_;
+    if (ok_)
+      std::construct_at(std::addressof(value_), std::forward<Other>(other).value_);
+    else
+      std::construct_at(&error_, std::forward<Other>(other).error_);
+  }
+  void destroy() {
+    if (ok_)
+      value_.~T();
+    else
+      error_.~Error();
+  }
+
+  union {
+    T value_;
+    Error error_;
+  };
+  bool ok_;
 };
 
 template <>
