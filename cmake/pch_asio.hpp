@@ -13,8 +13,6 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/sql/database.hpp"
 
-// Never called. These functions make the compiler instantiate the templates that most files use
-// here, once.
 namespace drom::precompiled {
 
 template <class T>
@@ -22,32 +20,50 @@ async<T> pass_on(async<T> work) {
   co_return co_await std::move(work);
 }
 
+template <class... T>
+async<> await_all(async<T>... work) {
+  (static_cast<void>(co_await pass_on(std::move(work))), ...);
+}
+
 inline void instantiate(boost::asio::io_context& io) {
-  boost::asio::co_spawn(io, pass_on(async<>()), boost::asio::detached);
-  static_cast<void>(pass_on(async<bool>()));
-  static_cast<void>(pass_on(async<Result<void>>()));
-  static_cast<void>(pass_on(async<Result<sql::Rows>>()));
+  boost::asio::co_spawn(
+      io,
+      await_all<void, bool, Result<void>, Result<bool>, Result<std::string>, Result<sql::Rows>,
+                Result<std::vector<sql::Rows>>, Result<Batch>>({}, {}, {}, {}, {}, {}, {}, {}),
+      boost::asio::detached);
+}
+
+inline void instantiate(StepSpec& step, RouteSpec& route, ContextSpec& context, Batch& batch,
+                        std::vector<Receipt>& receipts, std::vector<sql::Command>& commands,
+                        std::vector<sql::Rows>& rows) {
+  use_all(step.options, step.steps, route, context, batch, receipts, commands, rows);
+}
+
+inline void instantiate(ComponentInfo& component, StepInfo& step, FormatInfo& format,
+                        BeanInfo& bean) {
+  use_all(component, step, format, bean);
+  const Registry registry;
+  const Diagnostics diagnostics;
+}
+
+inline void instantiate(
+    std::map<std::pair<std::type_index, std::string>, std::shared_ptr<void>>& map) {
+  map[{typeid(int), ""}] = map.find({typeid(int), ""})->second;
 }
 
 template <class T>
-void copy_and_move(std::vector<T>& items) {
-  std::vector<T> copy = items;
-  copy.push_back(items.front());
-  copy.push_back(std::move(items.front()));
-  copy = {items.front()};
-  items = copy;
-  items = std::move(copy);
+void use_made(Result<std::unique_ptr<T>>& made) {
+  use_all(made, *made);
 }
 
-inline void instantiate(ConfigSpec& spec, StepSpec& step, std::vector<std::string>& texts,
-                        std::vector<Value>& values, Batch& batch) {
-  copy_and_move(spec.options);
-  copy_and_move(spec.clauses);
-  copy_and_move(step.options);
-  copy_and_move(step.steps);
-  copy_and_move(texts);
-  copy_and_move(values);
-  batch.push_back(Exchange());
+inline void instantiate(Result<std::unique_ptr<Endpoint>>& endpoint,
+                        Result<std::unique_ptr<Producer>>& producer,
+                        Result<std::unique_ptr<Consumer>>& consumer, std::unique_ptr<Alarm>& alarm,
+                        std::unique_ptr<Pipeline>& pipeline) {
+  use_made(endpoint);
+  use_made(producer);
+  use_made(consumer);
+  use_all(alarm, pipeline);
 }
 
 }  // namespace drom::precompiled
