@@ -21,7 +21,11 @@ endfunction()
 
 # The archives of the C++ libraries, from the folders of their shared forms. Empty if one is missing:
 # a shared one would bring a second C++ runtime.
-function(_drom_cpp_archives out)
+function(drom_cpp_archives out)
+  set(${out} "" PARENT_SCOPE)
+  if(DROM_SANITIZE)  # sanitizers intercept functions of the shared C++ runtime
+    return()
+  endif()
   set(yaml yaml-cpp)
   if(TARGET yaml-cpp::yaml-cpp)
     set(yaml yaml-cpp::yaml-cpp)
@@ -58,10 +62,7 @@ function(drom_program)
   if(TARGET cli_test)
     target_link_libraries(cli_test PRIVATE drom_cli)
   endif()
-  set(archives)
-  if(NOT DROM_SANITIZE)  # sanitizers intercept functions of the shared C++ runtime
-    _drom_cpp_archives(archives)
-  endif()
+  drom_cpp_archives(archives)
   set(programs drom_exe drom_eager)
   set(shared)
   if(DROM_CONNECTORS STREQUAL "shared")

@@ -25,8 +25,9 @@ if(DROM_POSTGRES AND TARGET drom_cli)
   add_executable(drom_chaos)
   drom_register(drom_chaos drom::chaos brokers Brokers ${brokers})
   set_target_properties(drom_chaos PROPERTIES OUTPUT_NAME drom-chaos)
-  target_link_libraries(drom_chaos PRIVATE drom_campaign drom_cli)
-  if(DROM_LAZY)  # a campaign starts it hundreds of times
+  drom_cpp_archives(archives)  # a campaign starts it hundreds of times
+  target_link_libraries(drom_chaos PRIVATE drom_campaign drom_cli drom ${archives})
+  if(DROM_LAZY)
     get_property(libraries GLOBAL PROPERTY DROM_LAZY_LIBRARIES)
     drom_load_lazily(drom_chaos "drom;drom_campaign" ${libraries})
   endif()

@@ -37,7 +37,7 @@ run(${PYTHON} -B ${tests}/docs/pages.py ${source}/docs/guide/cpp.md ${work}/page
 file(COPY ${tests}/install/CMakeLists.txt DESTINATION ${work}/pages/readme)
 
 set(ours -DCMAKE_CXX_COMPILER=${CXX} -DCMAKE_EXE_LINKER_FLAGS=${LINKER_FLAGS})
-set(theirs -DCMAKE_CXX_COMPILER=g++)
+set(theirs -DCMAKE_CXX_COMPILER=g++ -DCMAKE_EXE_LINKER_FLAGS=${LINKER_FLAGS})
 if(SANITIZE)
   list(APPEND ours -DCMAKE_CXX_FLAGS=-fsanitize=${SANITIZE})
   set(theirs ${ours})
@@ -45,3 +45,6 @@ endif()
 consumer(quickstart_cpp ${source}/examples/quickstart_cpp ${ours})
 consumer(readme ${work}/pages/readme ${ours})
 consumer(guide ${work}/pages/guide ${theirs})
+# The default linker needs ten seconds for a program, so it links one: that which docs_cpp runs.
+run(${CMAKE_COMMAND} ${work}/guide -DCMAKE_EXE_LINKER_FLAGS=)
+run(${CMAKE_COMMAND} --build ${work}/guide --target shop)
