@@ -37,7 +37,9 @@ run(${PYTHON} -B ${tests}/docs/pages.py ${source}/docs/guide/cpp.md ${work}/page
 file(COPY ${tests}/install/CMakeLists.txt DESTINATION ${work}/pages/readme)
 
 set(ours -DCMAKE_CXX_COMPILER=${CXX} -DCMAKE_EXE_LINKER_FLAGS=${LINKER_FLAGS})
-set(theirs -DCMAKE_CXX_COMPILER=g++ -DCMAKE_EXE_LINKER_FLAGS=${LINKER_FLAGS})
+file(REAL_PATH ${CXX} compiler)
+cmake_path(GET compiler PARENT_PATH tools)  # where g++ finds lld
+set(theirs -DCMAKE_CXX_COMPILER=g++ "-DCMAKE_EXE_LINKER_FLAGS=${LINKER_FLAGS} -B${tools}")
 if(SANITIZE)
   list(APPEND ours -DCMAKE_CXX_FLAGS=-fsanitize=${SANITIZE})
   set(theirs ${ours})
