@@ -60,9 +60,9 @@ const Names* find_setting(std::string_view name) {
   return nullptr;
 }
 
-using Texts = std::map<std::string, std::string>;
+using FormatSettings = std::map<std::string, std::string>;
 
-void translate(const std::string& option, std::string value, Texts& out) {
+void translate(const std::string& option, std::string value, FormatSettings& out) {
   const size_t colon = value.find(':');
   if (option == "username" && colon != std::string::npos) {
     out["password"] = value.substr(colon + 1);
@@ -77,11 +77,12 @@ void translate(const std::string& option, std::string value, Texts& out) {
 }
 
 // `part` is "key" or "value".
-Texts format_options(const Config& config, const Options& options, const std::string& part) {
-  Texts out = {{"url", config.text("schemaRegistryURL")},
-               {"schema", config.text(part + "Schema")},
-               {"isKey", part == "key" ? "true" : "false"},
-               {"validate", "false"}};  // the default of the Java classes
+FormatSettings format_options(const Config& config, const Options& options,
+                              const std::string& part) {
+  FormatSettings out = {{"url", config.text("schemaRegistryURL")},
+                        {"schema", config.text(part + "Schema")},
+                        {"isKey", part == "key" ? "true" : "false"},
+                        {"validate", "false"}};  // the default of the Java classes
   if (options.topics.size() == 1 && !options.pattern) out["topic"] = options.topics.front();
   for (const auto& [name, value] : options.serde_settings) {
     const char* const option = find_setting(name)->second;
@@ -91,8 +92,8 @@ Texts format_options(const Config& config, const Options& options, const std::st
   return out;
 }
 
-Result<std::shared_ptr<FetchingFormat>> make_format(const Texts& texts, const Location& where,
-                                                    BuildContext& context) {
+Result<std::shared_ptr<FetchingFormat>> make_format(const FormatSettings& texts,
+                                                    const Location& where, BuildContext& context) {
   const FormatInfo* const info = context.registry().format("schemaRegistry");
   if (!info)
     return Error(ErrorKind::config, "this build was made without the format schemaRegistry",
@@ -132,7 +133,7 @@ Result<std::shared_ptr<Serde>> Serde::make(const Config& config, const Options& 
       return Error(ErrorKind::config, part + "Schema has no effect",
                    "set " + option + " to one of Confluent's classes");
     }
-    Texts texts = format_options(config, options, part);
+    FormatSettings texts = format_options(config, options, part);
     texts["schemaType"] = type->second;
     auto format = make_format(texts, config.where(), context);
     const Result<void> fit = format ? (*format)->check(conversion) : format.error();

@@ -167,7 +167,7 @@ Value plain(const Reply& reply) {
 }
 
 // An infinite score stays text, because JSON has no such number.
-Value number(const Reply& reply) {
+Value as_number(const Reply& reply) {
   const Value text = plain(reply);
   const std::optional<double> out = text.to_double();
   return out && !reply.text.ends_with("inf") ? Value(*out) : text;
@@ -180,7 +180,8 @@ Value record(std::initializer_list<Object::Entry> entries) {
 }
 
 Value point(const Reply& reply) {
-  return reply.is_nil() ? Value() : record({{"x", number(reply[0])}, {"y", number(reply[1])}});
+  return reply.is_nil() ? Value()
+                        : record({{"x", as_number(reply[0])}, {"y", as_number(reply[1])}});
 }
 
 Value shaped(Reply& reply, Shape shape) {
@@ -188,7 +189,7 @@ Value shaped(Reply& reply, Shape shape) {
   Object map;
   switch (shape) {
     case Shape::flag: return reply.integer != 0;
-    case Shape::number: return number(reply);
+    case Shape::number: return as_number(reply);
     case Shape::popped: return plain(reply[1]);
     case Shape::upper:
       std::ranges::transform(reply.text, reply.text.begin(), capital);
@@ -199,15 +200,16 @@ Value shaped(Reply& reply, Shape shape) {
       return map;
     case Shape::scored:
       for (size_t i = 0; i < reply.items.size(); i += 2)
-        list.push_back(record({{"value", plain(reply[i])}, {"score", number(reply[i + 1])}}));
+        list.push_back(record({{"value", plain(reply[i])}, {"score", as_number(reply[i + 1])}}));
       return list;
     case Shape::points:
       for (const Reply& item : reply.items) list.push_back(point(item));
       return list;
     case Shape::places:
       for (const Reply& item : reply.items)
-        list.push_back(record(
-            {{"name", plain(item[0])}, {"distance", number(item[1])}, {"point", point(item[2])}}));
+        list.push_back(record({{"name", plain(item[0])},
+                               {"distance", as_number(item[1])},
+                               {"point", point(item[2])}}));
       return list;
     default: return plain(reply);
   }
