@@ -62,16 +62,22 @@ def tidy(build: Path, files: list[str]) -> bool:
     includes = {file: [header for header in texts if f'"{header.partition("/")[2]}"' in text] for file, text in texts.items()}
     included = {header for headers in includes.values() for header in headers}
     command = ["clang-tidy-19", "-p", str(database.parent), "--quiet", "--line-filter=" + json.dumps([{"name": file} for file in files])]
-    command += scope_plugin(build)
     passed = RECORD.read_text().splitlines(keepends=True)
 
     def content(file: str) -> str:
         return texts[file] + "".join(map(content, includes[file]))
 
+    def line_of(file: str) -> str:
+        digest = hashlib.sha256((Path(".clang-tidy").read_text() + content(file)).encode()).hexdigest()
+        return f"{digest[:16]} {file}\n"
+
+    wanted = {file: line_of(file) for file in sorted(texts.keys() - included)}
+    if not set(wanted.values()) <= set(passed):
+        command += scope_plugin(build)
+
     def check(file: str) -> str:
         """The line of the record; empty if the file has problems."""
-        digest = hashlib.sha256((Path(".clang-tidy").read_text() + content(file)).encode()).hexdigest()
-        line = f"{digest[:16]} {file}\n"
+        line = wanted[file]
         if line not in passed:
             if not passes(command, [file]):
                 return ""
@@ -80,7 +86,7 @@ def tidy(build: Path, files: list[str]) -> bool:
         return line
 
     with ThreadPoolExecutor(int(os.environ.get("DROM_JOBS", os.cpu_count() or 1))) as pool:
-        lines = list(pool.map(check, sorted(texts.keys() - included)))
+        lines = list(pool.map(check, wanted))
     RECORD.write_text("".join(lines))
     return all(lines)
 
