@@ -20,7 +20,8 @@ TREE = {
     "src/engine/plan.hpp": HEADER,
     "src/eip/steps.hpp": HEADER,
     "src/eip/first.cpp": "namespace {\nint width(long) { return depth(1); }\n}  // namespace\n",
-    "src/base/depth.hpp": HEADER + "int depth(long);\n",
+    "src/eip/second.cpp": "namespace {\nusing Row = int;\nusing enum Shape;\n}  // namespace\nRows rows();\n",
+    "src/base/depth.hpp": HEADER + "int depth(long);\nusing Rows = long;\nenum class Shape : char { flag, number = 3 };\n",
     "src/eip/steps/split.cpp": '  registry.add(StepInfo{\n      "split", split_spec, make_split});\n',
     "src/connectors/http/http.hpp": HEADER,
     "include/drom/connectors/http.hpp": HEADER,
@@ -36,6 +37,9 @@ def coroutine(statements: str) -> str:
 BAD = [
     ("private-name", "src/eip/a.cpp", "namespace drom {\nnamespace {\nint depth(int);\n}  // namespace\n}  // namespace drom\n"),
     ("private-name", "src/eip/steps/a.cpp", "namespace {\nstd::vector<int> width(int) {}\n}  // namespace\n"),
+    ("private-name", "src/eip/a.cpp", "namespace {\nusing Row = long;\n}  // namespace\n"),
+    ("private-name", "src/eip/a.cpp", "namespace {\nusing Rows = int;\n}  // namespace\n"),
+    ("private-name", "src/eip/a.cpp", "namespace {\nint number(int);\n}  // namespace\n"),
     ("plugin-name", "src/engine/a.cpp", '  if (spec.name == "split") f();\n'),
     ("plugin-name", "src/spi/a.hpp", HEADER + '  f(steps, "split");\n'),
     ("plugin-name", "src/engine/a.cpp", 'f("http:");\n'),
@@ -136,6 +140,7 @@ BAD = [
 ]
 
 GOOD = [
+    ("src/eip/a.cpp", "namespace {\nusing Row = int;\nusing enum Shape;\n}  // namespace\n"),
     ("src/engine/a.cpp", '  f("split the file");  // "split"\n'),
     ("src/engine/catalog/catalog_names.cpp", '  f("split");\n'),
     ("src/dsl/a.cpp", '  f("split");\n'),

@@ -17,7 +17,7 @@ namespace {
 
 using amqp::Data;
 using amqp::State;
-using Kind = State::Kind;
+using Kind = amqp::State::Kind;
 
 constexpr const char* kSessionFilter = "com.microsoft:session-filter";
 constexpr const char* kDeliveryCount = "amqp.servicebus.deliveryCount";

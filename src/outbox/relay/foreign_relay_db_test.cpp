@@ -8,7 +8,7 @@
 namespace drom::outbox {
 namespace {
 
-using Names = BodyList;
+using Names = std::vector<std::string>;
 
 class ForeignRelayDb : public ForeignDb {};
 class ForeignServerDb : public ForeignDb {};  // several relays, several writers

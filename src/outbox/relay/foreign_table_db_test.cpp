@@ -5,7 +5,7 @@
 namespace drom::outbox {
 namespace {
 
-using Names = BodyList;
+using Names = std::vector<std::string>;
 
 TEST_P(ForeignDb, RelaysDebeziumsTableInTheOrderOfItsSequence) {
   create_debezium();

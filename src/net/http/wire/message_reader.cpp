@@ -11,7 +11,7 @@ namespace drom::http {
 namespace {
 
 namespace beast = boost::beast::http;
-using ErrorCode = boost::beast::error_code;
+using ErrorCode = boost::system::error_code;
 using Text = boost::beast::string_view;
 
 constexpr size_t kHeadersMax = 100;
