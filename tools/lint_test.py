@@ -22,6 +22,7 @@ TREE = {
     "src/eip/first.cpp": "namespace {\nint width(long) { return depth(1); }\n}  // namespace\n",
     "src/eip/second.cpp": "namespace {\nusing Row = int;\nusing enum Shape;\n}  // namespace\nRows rows();\n",
     "src/base/depth.hpp": HEADER + "int depth(long);\nusing Rows = long;\nenum class Shape : char { flag, number = 3 };\n",
+    "src/base/shape.hpp": HEADER + "namespace other {\nenum class Shape { round };\n}  // namespace other\n",
     "src/eip/steps/split.cpp": '  registry.add(StepInfo{\n      "split", split_spec, make_split});\n',
     "src/connectors/http/http.hpp": HEADER,
     "include/drom/connectors/http.hpp": HEADER,

@@ -52,7 +52,9 @@ def declarations(code: str, enumerators: Mapping[str, list[str]]) -> Iterator[De
 def check_private_names(codes: Mapping[str, str]) -> Iterator[tuple[str, int, str]]:
     """File, line and message of each clash. `codes` has all C++ files, blanked."""
     headers = {path: code for path, code in codes.items() if path.endswith(".hpp")}
-    enumerators = {name: re.findall(r"(?:^|,)\s*(\w+)", body) for code in headers.values() for name, body in ENUM.findall(code)}
+    enumerators: dict[str, list[str]] = defaultdict(list)  # enums of one name count as one
+    for name, body in ENUM.findall("\n".join(headers.values())):
+        enumerators[name] += re.findall(r"(?:^|,)\s*(\w+)", body)
     public = {found.name: path for path, code in headers.items() for found in declarations(code, enumerators)}
     targets = defaultdict(list)
     for path in sorted(codes):
