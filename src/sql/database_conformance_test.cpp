@@ -31,6 +31,9 @@ TEST_P(DatabaseConformance, FindsAColumnInAnyLetters) {
 }
 
 TEST_P(DatabaseConformance, ReturnsRowsOfAWrite) {
+  if (database->dialect() == Dialect::mysql &&
+      count("(SELECT 1) AS t WHERE version() LIKE '%MariaDB%'") == 0)
+    GTEST_SKIP() << "MySQL has no RETURNING";
   run(kItems);
   const Rows rows = run("INSERT INTO items (id, name) VALUES (5, 'five') RETURNING id");
   ASSERT_EQ(rows.rows.size(), 1U);
@@ -63,7 +66,7 @@ TEST_P(DatabaseConformance, TellsWrongSqlFromABrokenConstraint) {
   EXPECT_EQ(fail("SELEKT 1").kind, ErrorKind::rejected);
   EXPECT_EQ(fail("SELECT * FROM nowhere").kind, ErrorKind::denied);
   run(kItems);
-  run("CREATE TABLE parts (item BIGINT REFERENCES items (id), n INT CHECK (n > 0))");
+  run("CREATE TABLE parts (item BIGINT, n INT CHECK (n > 0), FOREIGN KEY (item) REFERENCES items (id))");
   run("INSERT INTO items (id, name) VALUES (1, 'one')");
   const auto expect = [&](const std::string& sql, const char* in_sqlite, const char* in_postgres) {
     const Error error = fail(sql);
@@ -204,7 +207,7 @@ TEST_P(DatabaseConformance, TakesBytesWhereTextIsWanted) {
 TEST_P(DatabaseConformance, RunsAScriptAsAWhole) {
   const Result<void> done =
       harness.run(database->script("CREATE TABLE a (x INT); -- a comment; with a semicolon\nCREATE "
-                                   "TABLE b (y TEXT DEFAULT ';');\n"
+                                   "TABLE b (y VARCHAR(1) DEFAULT ';');\n"
                                    "INSERT INTO a (x) VALUES (1);"));
   ASSERT_TRUE(done) << done.error().message();
   EXPECT_EQ(count("a"), 1);

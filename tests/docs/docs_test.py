@@ -248,7 +248,7 @@ class Docs(unittest.TestCase):
             return subprocess.run(["mariadb", "--no-defaults", "-h127.0.0.1", "-P", port, "-u", user, "--skip-ssl", database],
                                   input=text, text=True, capture_output=True, timeout=60)
 
-        self.succeeds(client("CREATE OR REPLACE DATABASE drom_docs CHARACTER SET utf8mb4", database="mysql"))
+        self.succeeds(client("DROP DATABASE IF EXISTS drom_docs; CREATE DATABASE drom_docs CHARACTER SET utf8mb4", database="mysql"))
         try:
             yield server + "drom_docs", client
         finally:

@@ -66,6 +66,12 @@ class SqlFixture : public ::testing::Test {
   bool mysql() const { return dialect_ == sql::Dialect::mysql; }
   bool sqlite() const { return dialect_ == sql::Dialect::sqlite; }
 
+  // A table of MariaDB and MySQL whose column `seq` counts from 1.
+  static std::string series(int count) {
+    return "JSON_TABLE(concat('[', repeat('0,', " + std::to_string(count - 1) +
+           "), '0]'), '$[*]' COLUMNS (seq FOR ORDINALITY)) AS n";
+  }
+
   // Another data source over the same data, as another process would have it.
   std::shared_ptr<sql::Database> connect() {
     std::shared_ptr<sql::Database> made;
@@ -74,7 +80,9 @@ class SqlFixture : public ::testing::Test {
       sql::PostgresOptions options;
       options.name = "db";
       options.url = std::getenv("DROM_TEST_POSTGRES");
-      options.keywords.emplace_back("options", "-c search_path=" + schema_);
+      options.keywords.emplace_back(
+          "options", "-c search_path=" + schema_ +
+                         (clients_zone.empty() ? "" : " -c TimeZone=" + clients_zone));
       options.init = "CREATE SCHEMA IF NOT EXISTS " + schema_;
       made = sql::make_postgres(std::move(options), harness.io(), *clock, harness.captured);
 #endif
@@ -89,6 +97,7 @@ class SqlFixture : public ::testing::Test {
       EXPECT_TRUE(harness.run(server->open()).ok());
       harness.run(server->close());
       options.database = schema_;
+      options.time_zone = clients_zone;
       made = sql::make_mysql(std::move(options), harness.io(), *clock, harness.captured);
 #endif
     } else {
@@ -126,6 +135,7 @@ class SqlFixture : public ::testing::Test {
   }
   void let_pass(milliseconds duration) { harness.run(clock->sleep(duration)); }
 
+  std::string clients_zone;  // of the data sources that connect() makes; empty: the server's
   Harness harness;
   std::unique_ptr<Clock> clock;
   std::filesystem::path folder;

@@ -5,6 +5,7 @@
 
 #include "outbox/operate/admin.hpp"
 #include "outbox/table/check.hpp"
+#include "outbox/table/local_times.hpp"
 #include "outbox/table/sql.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "outbox/table/view.hpp"
@@ -42,6 +43,8 @@ class Verifier {
     }
     shape_ = std::move(*shape);
     add(Level::ok, "table", "table " + shape_.table + " has the columns that are needed");
+    const std::optional<Error> zone = co_await zone_warning(database_, shape_);
+    if (zone) add(Level::warning, "table", zone->what, zone->hint);
     for (auto check : {&Verifier::indexes, &Verifier::leases, &Verifier::states, &Verifier::lag,
                        &Verifier::disk}) {
       Result<void> done = co_await (this->*check)();

@@ -281,8 +281,8 @@ TEST_P(OutboxDb, AWriterWakesTheRelayAtOnce) {
 }
 
 TEST_P(OutboxDb, ALargeBacklogInOneBatchNeverBlocksItsOwnMarks) {  // C02
-  run(mysql()      ? "INSERT INTO outbox_x (`key`, payload) SELECT concat('k', seq % 50), 'p' FROM "
-                     "seq_1_to_2000"
+  run(mysql() ? "INSERT INTO outbox_x (`key`, payload) SELECT concat('k', seq % 50), 'p' FROM " +
+                    series(2000)
       : postgres() ? "INSERT INTO outbox_x (key, payload) SELECT 'k' || i % 50, 'p' FROM "
                      "generate_series(1, 2000) AS i"
                    : "INSERT INTO outbox_x (key, payload) WITH RECURSIVE n(i) AS (SELECT 1 UNION "
@@ -679,8 +679,9 @@ TEST_P(OutboxServerDb, AFrozenRelayIsReplacedAfterItsLeaseAndRefusedWhenItWakes)
 
 TEST_P(OutboxServerDb, ADeadOwnersLeaseRunsOut) {
   run(mysql()
-          ? "INSERT INTO drom_lease SELECT 'outbox_x', seq, 'dead', 41, utc_timestamp(3) + "
-            "INTERVAL 400000 MICROSECOND FROM seq_0_to_63"
+          ? "INSERT INTO drom_lease SELECT 'outbox_x', seq - 1, 'dead', 41, utc_timestamp(3) + "
+            "INTERVAL 400000 MICROSECOND FROM " +
+                series(64)
           : "INSERT INTO drom_lease SELECT 'outbox_x', b, 'dead', 41, now() + interval '400 ms' "
             "FROM generate_series(0, 63) AS b");
   send("x", "k");
@@ -787,8 +788,8 @@ TEST_P(OutboxServerDb, BlockersAreLookedUpByTheirIndex) {
     TableShape shape = own_shape(options.table);
     shape.ordering = ordering;
     const Statements statements = make_statements(database->dialect(), shape, SentPolicy::mark);
-    const Result<sql::Rows> plan =
-        harness.run(database->execute("EXPLAIN " + statements.read_all, List{"[]", "[]", 512}));
+    const Result<sql::Rows> plan = harness.run(database->execute(
+        "EXPLAIN FORMAT=TRADITIONAL " + statements.read_all, List{"[]", "[]", 512}));
     ASSERT_TRUE(plan.ok()) << plan.error().message();
     std::string way;
     for (size_t i = 0; i < plan->rows.size(); ++i) {

@@ -5,6 +5,7 @@
 #include "outbox/relay/sql_store.hpp"
 #include "outbox/relay/stranded.hpp"
 #include "outbox/table/check.hpp"
+#include "outbox/table/local_times.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -34,8 +35,13 @@ class ClaimWork {
                                                       r_.options.sent, r_.options.create_table);
     if (!shape) co_return std::move(shape.error());
     shape_ = std::move(*shape);
-    if (!r_.options.foreign && !r_.options.is_queue && !std::exchange(opened_before_, true))
+    const bool first = !std::exchange(opened_before_, true);
+    if (first && r_.options.foreign) {
+      const std::optional<Error> warning = co_await zone_warning(r_.database, shape_);
+      if (warning) r_.log.warn(r_.options.uri, warning->message());
+    } else if (first && !r_.options.is_queue) {
       unread_ = co_await unread_tables(r_, r_.options.table);
+    }
     StoreOptions store;
     store.shape = shape_;
     store.owner = owner_ = r_.rng.uuid();

@@ -84,8 +84,8 @@ TEST_P(ForeignServerDb, TwoRelaysShareTheKeysAndSendEachRowOnce) {
       becomes("SELECT min(n) FROM (SELECT count(*) AS n FROM drom_lease WHERE bucket >= 0 "
               "AND owner <> '' GROUP BY owner HAVING count(*) < 64) AS c",
               32));
-  run(mysql() ? "INSERT INTO events (key, payload) SELECT concat('k', seq % 40), seq FROM "
-                "seq_1_to_400"
+  run(mysql() ? "INSERT INTO events (key, payload) SELECT concat('k', seq % 40), seq FROM " +
+                    series(400)
               : "INSERT INTO events (key, payload) SELECT 'k' || i % 40, i FROM "
                 "generate_series(1, 400) AS i");
   ASSERT_TRUE(wait_for(400));

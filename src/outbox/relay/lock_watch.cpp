@@ -21,7 +21,8 @@ WHERE a.datname = current_database() AND a.wait_event_type = 'Lock'
 ORDER BY b.xact_start LIMIT 1)";
 constexpr const char* kMysql =
     R"(SELECT b.trx_mysql_thread_id, timestampdiff(SECOND, b.trx_started, now()) * 1000, 'in a transaction', left(coalesce(b.trx_query, ''), 200)
-FROM information_schema.innodb_lock_waits AS w
+FROM /*M! information_schema.innodb_lock_waits */ /*!80001 (SELECT requesting_engine_transaction_id AS requesting_trx_id,
+  blocking_engine_transaction_id AS blocking_trx_id FROM performance_schema.data_lock_waits) */ AS w
   JOIN information_schema.innodb_trx AS a ON a.trx_id = w.requesting_trx_id
   JOIN information_schema.innodb_trx AS b ON b.trx_id = w.blocking_trx_id
 WHERE locate($1, a.trx_query) > 0 ORDER BY b.trx_started LIMIT 1)";

@@ -7,7 +7,8 @@ namespace {
 
 // Whether the time in the column is more than $3 milliseconds ago.
 std::string aged(const Syntax& syntax, const Column& column) {
-  return syntax.older_than_ms(column_sql(syntax, column, ""), column.kind, "$3");
+  return syntax.older_than_ms(time_sql(syntax, column, ""),
+                              column.zone.empty() ? column.kind : ColumnKind::instant, "$3");
 }
 
 Column own(const char* name) { return Column{name, ColumnKind::instant}; }

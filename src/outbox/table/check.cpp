@@ -2,6 +2,7 @@
 
 #include <optional>
 
+#include "outbox/table/local_times.hpp"
 #include "outbox/table/prepare.hpp"
 #include "outbox/table/sql.hpp"
 #include "sql/dialect/catalog.hpp"
@@ -151,6 +152,16 @@ Error no_table(const std::string& table) {
                "the application that writes its rows creates it; check the option `table`");
 }
 
+// Gives the zone of the shape to its columns of local times.
+void assign_zone(const Syntax& syntax, TableShape& shape, const CatalogTable& table) {
+  if (shape.time_zone == "UTC") return;
+  for (Column* column : {&shape.created, &shape.available, &shape.sent})
+    if (is_local_time(syntax, *column)) column->zone = shape.time_zone;
+  for (Column& column : shape.extras)
+    if (column.kind == ColumnKind::local_time && table.find(column.name)->type != "date")
+      column.zone = shape.time_zone;
+}
+
 // The shape with real names and kinds. An error names every missing column, with DDL in its hint.
 Result<TableShape> resolve(const Syntax& syntax, TableShape shape, const CatalogTable& table) {
   shape.all_columns.clear();
@@ -176,6 +187,7 @@ Result<TableShape> resolve(const Syntax& syntax, TableShape shape, const Catalog
   for (Column& column : shape.extras) resolver.take(column, "text", "TEXT", "longtext");
   if (std::optional<Error> error = resolver.error()) return std::move(*error);
   if (std::optional<Error> error = resolver.take_sequence(shape)) return std::move(*error);
+  assign_zone(syntax, shape, table);
   if (shape.status.kind == ColumnKind::integer || shape.status.kind == ColumnKind::boolean) {
     std::vector<std::string> values = shape.due_values;
     values.push_back(shape.sent_value);
@@ -202,6 +214,9 @@ std::string archive_ddl(const Syntax& syntax, const CatalogTable& table) {
     case Dialect::mysql: out += "timestamp(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3)"; break;
     case Dialect::sqlite: out += "TEXT NOT NULL DEFAULT (" + syntax.now() + ")"; break;
   }
+  // Managed MySQL servers often require a primary key.
+  if (syntax.mysql())
+    out += "\n  /*!80023 , drom_archive_id bigint NOT NULL AUTO_INCREMENT INVISIBLE PRIMARY KEY */";
   return out + (syntax.mysql() ? "\n) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;\n"
                                : "\n);\n");
 }
@@ -295,6 +310,8 @@ async<Result<TableShape>> prepare_shape(sql::Database& database, TableShape shap
   Result<TableShape> resolved = resolve(Syntax::of(database.dialect()), std::move(shape), *table);
   if (!resolved) co_return resolved;
   if (resolved->foreign()) {
+    Result<void> zoned = co_await require_zone(database, *resolved);
+    if (!zoned) co_return std::move(zoned.error());
     Result<void> companions = co_await prepare_companions(database, create);
     if (!companions) co_return std::move(companions.error());
     Result<void> probed = co_await probe(database, *resolved, sent);

@@ -2,6 +2,7 @@
 #include <array>
 
 #include "outbox/table/foreign_table.hpp"
+#include "outbox/table/local_times.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -78,6 +79,13 @@ void read_common(const Config& config, Reader& reader, TableShape& shape) {
   for (const std::string& value : shape.due_values)
     if (!is_value(value)) reader.fail(bad_value("dueValues", value));
   shape.sent_value = reader.value("sentValue");
+  if (config.given("timeZone")) {
+    Result<std::string> zone = checked_zone(config.text("timeZone"));
+    if (zone)
+      shape.time_zone = std::move(*zone);
+    else
+      reader.fail(std::move(zone.error()));
+  }
   if (shape.status && shape.sent_value.empty())
     reader.fail(Error(ErrorKind::config, "statusColumn needs sentValue",
                       "sentValue is what the column holds when the row has been sent"));
@@ -194,8 +202,9 @@ std::optional<Error> stray_option(const Config& config, const std::string& forma
                                             std::string(suits) + ", and the format is " + format);
     return std::nullopt;
   };
-  constexpr std::array<std::string_view, 6> kBoth = {
-      "sequenceColumn", "availableColumn", "sentColumn", "statusColumn", "dueValues", "sentValue"};
+  constexpr std::array<std::string_view, 7> kBoth = {
+      "sequenceColumn", "availableColumn", "sentColumn", "statusColumn",
+      "dueValues",      "sentValue",       "timeZone"};
   std::vector<OptionSpec> mapping = mapping_options();
   if (format == "debezium")
     std::erase_if(mapping, [&](const OptionSpec& option) {
@@ -264,6 +273,10 @@ std::vector<OptionSpec> mapping_options() {
              "Status"),
       due,
       column("sentValue", "With statusColumn: its value when the row has been sent.", "", "SENT"),
+      column("timeZone",
+             "With another format than drom: the zone of the table's times that name none, as UTC, "
+             "a name or an offset. Without it they count as UTC.",
+             "", "Europe/Berlin"),
   };
 }
 

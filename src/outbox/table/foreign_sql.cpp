@@ -64,8 +64,7 @@ WHERE {unsent}{buckets}
       AND w.row_id < {id} AND NOT {blocker_past}{fence})
 ORDER BY {id} LIMIT $3{bigint})";
   std::string extras;
-  for (const Column& column : shape.extras)
-    extras += ", " + (column ? column_sql(syntax, column, "t") : std::string("NULL"));
+  for (const Column& column : shape.extras) extras += ", " + time_sql(syntax, column, "t");
   const std::string id = column_sql(syntax, shape.sequence, "t");
   return syntax.fill(
       text, {{"with", now.with()},
@@ -76,7 +75,7 @@ ORDER BY {id} LIMIT $3{bigint})";
              {"type", text_sql(syntax, shape.type, "t")},
              {"payload", payload_sql(syntax, shape.payload)},
              {"headers", text_sql(syntax, shape.headers, "t")},
-             {"created", shape.created ? column_sql(syntax, shape.created, "t") : "NULL"},
+             {"created", time_sql(syntax, shape.created, "t")},
              {"extras", extras},
              {"table", shape.sql_table},
              {"resource", resource_literal(shape)},

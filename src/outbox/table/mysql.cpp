@@ -92,8 +92,7 @@ ORDER BY t.id LIMIT $3)",
 std::string foreign_read_statement(const TableShape& shape, Reading reading) {
   const std::string id = column_sql(kMysql, shape.sequence, "t");
   std::string extras;
-  for (const Column& column : shape.extras)
-    extras += ", " + (column ? column_sql(kMysql, column, "t") : std::string("NULL"));
+  for (const Column& column : shape.extras) extras += ", " + time_sql(kMysql, column, "t");
   return fill(
       R"(SELECT {id}, {bucket}, {event_id}, {key}, {type}, {payload}, NULL, {headers},
   coalesce(x.attempts, 0), {created}, NULL{extras}
@@ -113,7 +112,7 @@ ORDER BY {id} LIMIT $3)",
                        ? column_sql(kMysql, shape.payload, "t")
                        : text_sql(kMysql, shape.payload, "t")},  // JSON as it is written
        {"headers", text_sql(kMysql, shape.headers, "t")},
-       {"created", shape.created ? column_sql(kMysql, shape.created, "t") : "NULL"},
+       {"created", time_sql(kMysql, shape.created, "t")},
        {"extras", extras},
        {"table", shape.sql_table},
        {"resource", shape.table},
@@ -169,7 +168,8 @@ void add_mark_sent(const TableShape& shape, SentPolicy sent, Statements& out) {
   if (sent == SentPolicy::remove) return;
   // Lock the rows until they are deleted, so that both statements affect the same ones.
   const auto [insert, values] = archive_insert(kMysql, shape, "t");
-  out.copy_sent = insert + " SELECT " + values + " FROM " + rows + due + " FOR UPDATE";
+  out.copy_sent =
+      insert + " SELECT " + values + " FROM " + rows + due + std::string(kMysqlLockLeasedRows);
 }
 
 std::string next_attempt() {
@@ -188,7 +188,7 @@ std::string mysql_mark_failed(const TableShape& shape) {
   return fill(
       R"(INSERT INTO drom_trouble (resource, row_id, `key`, status, attempts, next_attempt_at, last_error)
 SELECT '{resource}', m.id, {key}, m.status, m.attempts, {next}, m.error
-FROM {rows} WHERE {unsent} LOCK IN SHARE MODE
+FROM {rows} WHERE {unsent} /*M! LOCK IN SHARE MODE */ /*!80001 FOR SHARE OF t, l */
 ON DUPLICATE KEY UPDATE `key` = if(drom_trouble.status = 'due', VALUES(`key`), drom_trouble.`key`),
   attempts = if(drom_trouble.status = 'due', VALUES(attempts), drom_trouble.attempts),
   next_attempt_at = if(drom_trouble.status = 'due', VALUES(next_attempt_at), drom_trouble.next_attempt_at),

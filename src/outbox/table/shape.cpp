@@ -20,6 +20,11 @@ std::string literal(const Column& column, const std::string& value) {
   return "'" + value + "'";
 }
 
+std::string now_sql(const Syntax& syntax, const Column& column) {
+  return column.zone.empty() ? syntax.now_for(column.kind)
+                             : syntax.now_in_zone(syntax.zone(column.zone));
+}
+
 // The value of a column in a sent row; the column itself if sending does not change it.
 std::string sent_value(const Syntax& syntax, const TableShape& shape, const Column& of,
                        std::string_view alias) {
@@ -29,7 +34,7 @@ std::string sent_value(const Syntax& syntax, const TableShape& shape, const Colu
     if (column == "sent_at") return syntax.now();
     if (column == "next_attempt_at") return "NULL";
   } else if (shape.sent && column == shape.sent.name) {
-    return syntax.now_for(shape.sent.kind);
+    return now_sql(syntax, shape.sent);
   } else if (shape.status && column == shape.status.name) {
     return literal(shape.status, shape.sent_value);
   }
@@ -71,11 +76,22 @@ std::string text_sql(const Syntax& syntax, const Column& column, std::string_vie
   return binary_id ? "lower(hex(" + name + "))" : syntax.as_text(name);
 }
 
-std::string past_sql(const Syntax& syntax, const Column& column, std::string_view alias) {
+bool is_local_time(const Syntax& syntax, const Column& column) {
+  if (!syntax.sqlite()) return column.kind == ColumnKind::local_time;
+  return column && (column.kind == ColumnKind::instant || column.kind == ColumnKind::unknown);
+}
+
+std::string time_sql(const Syntax& syntax, const Column& column, std::string_view alias) {
+  if (!column) return "NULL";
   const std::string name = column_sql(syntax, column, alias);
-  if (column.kind == ColumnKind::integer || syntax.postgres())
-    return "(" + name + " <= " + syntax.now_for(column.kind) + ")";
-  return syntax.is_past(name);
+  return column.zone.empty() ? name : syntax.from_zone(name, syntax.zone(column.zone));
+}
+
+std::string past_sql(const Syntax& syntax, const Column& column, std::string_view alias) {
+  // The servers compare local times, because they take a time that occurs twice for the later one.
+  if (column.kind == ColumnKind::integer || !syntax.sqlite())
+    return "(" + column_sql(syntax, column, alias) + " <= " + now_sql(syntax, column) + ")";
+  return syntax.is_past(time_sql(syntax, column, alias));
 }
 
 std::string unsent_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {

@@ -30,6 +30,7 @@ struct Column {
   std::string name;  // empty: the table has no such column
   ColumnKind kind = ColumnKind::unknown;
   bool optional = false;  // a default: when the table lacks it, it is dropped from the shape
+  std::string zone = {};  // of its local times; empty for UTC and for other columns
   explicit operator bool() const { return !name.empty(); }
 };
 
@@ -53,6 +54,7 @@ struct TableShape {
   Column status;
   std::vector<std::string> due_values;
   std::string sent_value;
+  std::string time_zone;  // as configured, checked; empty if it is not
   // Read as well, after the columns of RowColumn, in this order.
   std::vector<Column> extras;
   // The table's own columns, for the archive; generated ones are not among them.
@@ -71,6 +73,10 @@ Result<std::string> checked_column(std::string_view option, const std::string& n
 std::string column_sql(const Syntax& syntax, const Column& column, std::string_view alias);
 // The column as a text that compares byte by byte; NULL when there is no such column.
 std::string text_sql(const Syntax& syntax, const Column& column, std::string_view alias);
+// Whether a column that holds times can have some without a zone. In SQLite any text can.
+bool is_local_time(const Syntax& syntax, const Column& column);
+// The column, with its local times as moments; NULL when there is no such column.
+std::string time_sql(const Syntax& syntax, const Column& column, std::string_view alias);
 // True for rows that have not been sent yet; our own table has `status`.
 std::string unsent_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 std::string bucket_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);

@@ -143,8 +143,8 @@ async<Result<std::vector<std::string>>> subscriber_tables(sql::Database& databas
 std::string copy_statement(const Syntax& syntax, const TableShape& from, const std::string& to) {
   // Lock the rows until they are marked, so that both statements affect the same ones.
   if (syntax.mysql())
-    return insert(syntax, to) + mysql_leased_rows(from) +
-           " WHERE t.status = 'due' ORDER BY t.id FOR UPDATE";
+    return insert(syntax, to) + mysql_leased_rows(from) + " WHERE t.status = 'due' ORDER BY t.id" +
+           std::string(kMysqlLockLeasedRows);
   return insert(syntax, to) + from.sql_table + " AS t WHERE " + syntax.in_ids("t.id", "$1") +
          " AND t.status = 'due' AND " + is_leased(syntax, "t.bucket") + " ORDER BY t.id";
 }

@@ -24,7 +24,8 @@ std::string own_view(const Syntax& syntax, const TableShape& shape, const std::s
 std::string instant(const Syntax& syntax, const Column& column) {
   const std::string none = syntax.postgres() ? "NULL::timestamptz" : "NULL";
   if (!column) return none;
-  const std::string name = column_sql(syntax, column, "t");
+  const std::string name = time_sql(syntax, column, "t");
+  if (!column.zone.empty()) return name;
   switch (column.kind) {
     case ColumnKind::instant: return name;
     case ColumnKind::local_time: return syntax.mysql() ? name : "(" + name + " AT TIME ZONE 'UTC')";

@@ -433,7 +433,7 @@ class MariadbCli(Cli):
         self.port = re.search(r":(\d+)/", server)[1]
         self.url = server + "drom_cli"
         self.where = ["--name", "orders", "--url", self.url]
-        self.client("CREATE OR REPLACE DATABASE drom_cli CHARACTER SET utf8mb4", database=None)
+        self.client("DROP DATABASE IF EXISTS drom_cli; CREATE DATABASE drom_cli CHARACTER SET utf8mb4", database=None)
         self.addCleanup(self.client, "DROP DATABASE drom_cli", database=None)
 
     def client(self, text, database="drom_cli"):
@@ -449,7 +449,8 @@ class MariadbCli(Cli):
             text = text.replace("?", "NULL" if value is None else f"'{value}'", 1)
         for ours, theirs in ((r"strftime\([^)]*\)", "utc_timestamp(3)"), (r"\bkey\b", "`key`"),
                              ("WITH RECURSIVE n.*SELECT 'sent'", "SELECT 'sent'"),
-                             ("'2026-01-01T00:00:00Z' FROM n", "'2026-01-01T00:00:00Z' FROM seq_1_to_12000"),
+                             ("'2026-01-01T00:00:00Z' FROM n", "'2026-01-01T00:00:00Z' FROM JSON_TABLE("
+                              "concat('[', repeat('0,', 11999), '0]'), '$[*]' COLUMNS (seq FOR ORDINALITY)) AS n"),
                              (r"(\d\d)T(\d\d:\d\d:\d\d(\.\d+)?)Z", r"\1 \2"),
                              ("Id INTEGER PRIMARY KEY", "Id bigint AUTO_INCREMENT PRIMARY KEY"),
                              ("TEXT DEFAULT CURRENT_TIMESTAMP", "datetime(3) DEFAULT CURRENT_TIMESTAMP(3)"),
@@ -458,7 +459,7 @@ class MariadbCli(Cli):
         return self.client(text)
 
     def test_a_subscriber_without_a_grant_loses_no_event(self):
-        self.client("CREATE OR REPLACE USER drom_billing@'127.0.0.1'")
+        self.client("DROP USER IF EXISTS drom_billing@'127.0.0.1'; CREATE USER drom_billing@'127.0.0.1'")
         self.check_that_a_missing_grant_costs_no_event(
             lambda table: self.client(f"GRANT SELECT, INSERT, UPDATE, DELETE ON {table} TO drom_billing@'127.0.0.1'"),
             f"mysql://drom_billing@127.0.0.1:{self.port}/drom_cli")

@@ -26,6 +26,8 @@ constexpr Syntax kSqlite = {
     .one_moment = {"WITH moment(now) AS MATERIALIZED (SELECT "
                    "(CAST(round((julianday('now') - 2440587.5) * 86400000) AS INTEGER) * 1000))\n",
                    "moment CROSS JOIN ", "(coalesce(drom_time({0}), 0) <= moment.now)"},
+    .from_zone = "drom_utc({0}, {1})",
+    .now_in_zone = "strftime('%Y-%m-%dT%H:%M:%fZ', 'now')",  // a text can name its zone
     .uuid =
         "lower(hex(randomblob(4))) || '-' || lower(hex(randomblob(2))) || '-4' || "
         "substr(lower(hex(randomblob(2))), 2) || '-' || substr('89ab', (random() & 3) + 1, 1) || "
@@ -52,6 +54,8 @@ constexpr Syntax kPostgres = {
         "WHEN {0} < now() THEN 0 END)",
     .age_ms = "(CASE WHEN isfinite({0}) THEN (extract(epoch FROM now() - {0}) * 1000)::bigint END)",
     .one_moment = {"", "", "({0} <= now())"},
+    .from_zone = "({0} AT TIME ZONE {1})",
+    .now_in_zone = "(now() AT TIME ZONE {0})",
     .uuid = "gen_random_uuid()::text",
     .as_text = "{0}::text",
     .in_ids = "({0} = ANY({1}::text::bigint[]))",
@@ -72,6 +76,8 @@ constexpr Syntax kMysql = {
     .ms_until = "(timestampdiff(MICROSECOND, utc_timestamp(3), {0}) DIV 1000)",
     .age_ms = "(timestampdiff(MICROSECOND, {0}, utc_timestamp(3)) DIV 1000)",
     .one_moment = {"", "", "({0} <= utc_timestamp(3))"},
+    .from_zone = "convert_tz({0}, {1}, '+00:00')",
+    .now_in_zone = "convert_tz(utc_timestamp(3), '+00:00', {0})",
     .uuid = "CAST(uuid() AS CHAR)",
     .as_text = "(CONVERT({0} USING utf8mb4) COLLATE utf8mb4_bin)",
     .in_ids = "({0} IN (SELECT j.x FROM JSON_TABLE({1}, '$[*]' COLUMNS (x bigint PATH '$')) AS j))",
@@ -109,6 +115,12 @@ std::string Syntax::fill(std::string text, Words words) const {
   for (const char* type : {"text", "integer", "bigint", "bytea"})
     text = sql::fill(std::move(text), {{type, cast("", type)}});
   return sql::fill(std::move(text), words);
+}
+
+std::string Syntax::zone(const std::string& name) const {
+  // As a text, PostgreSQL would take +02:00 for two hours west of Greenwich.
+  const bool offset = name.starts_with('+') || name.starts_with('-');
+  return (postgres() && offset ? "INTERVAL '" : "'") + name + "'";
 }
 
 std::string Syntax::now_for(ColumnKind kind) const {

@@ -19,7 +19,7 @@ enum class ColumnKind : uint8_t {
   boolean,
   bytes,
   instant,     // a time with its zone
-  local_time,  // a time without one: UTC is meant
+  local_time,  // a time without one: UTC is meant, unless a zone is named
 };
 
 using Words = std::initializer_list<std::pair<std::string_view, std::string>>;
@@ -64,6 +64,8 @@ struct Syntax {
   std::string cast(std::string_view parameter, std::string_view type) const;
   // sql::fill(), with casts written as $1{text}, {integer}, {bigint} or {bytea}.
   std::string fill(std::string text, Words words = {}) const;
+  // A checked name or offset of a time zone, as an argument of from_zone and now_in_zone.
+  std::string zone(const std::string& name) const;
   // The current time as a value for a column; true for a boolean column.
   std::string now_for(ColumnKind kind) const;
   std::string older_than_ms(const std::string& column, ColumnKind kind,
@@ -82,6 +84,8 @@ struct Syntax {
   Piece<1> ms_until;  // null for a time that is null or infinitely far ahead
   Piece<1> age_ms;    // null for a time that is null or infinite
   OneMoment one_moment;
+  Piece<2> from_zone;  // the moment of the local time {0} in the zone {1}; null in an unknown zone
+  Piece<1> now_in_zone;  // as a value for a column of local times
 
   Piece<0> uuid;         // a new one, as a text
   Piece<1> as_text;      // compares byte by byte

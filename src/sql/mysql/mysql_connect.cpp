@@ -145,6 +145,11 @@ Result<void> MysqlConnection::set_up() {
       "NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION', "
       "innodb_lock_wait_timeout = " +
       std::to_string(lock_wait_s);
+  // The collation of literals and casts. The client library asks for utf8mb4_general_ci, which
+  // clashes with columns of a newer server's default. That one suits all other databases.
+  settings +=
+      ", collation_connection = if(@@collation_database = 'utf8mb4_general_ci', "
+      "'utf8mb4_general_ci', collation(_utf8mb4''))";
   // MySQL limits only SELECT. The lock wait and client timeouts bound its other statements.
   if (mariadb_)
     settings += ", max_statement_time = " +

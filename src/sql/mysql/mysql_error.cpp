@@ -152,12 +152,20 @@ bool is_unpreparable(unsigned code) { return code == 1295; }
 
 Error mysql_error(unsigned code, std::string_view sqlstate, std::string_view message,
                   std::string_view server) {
-  const Meaning meaning = mysql_meaning(code);
+  // The client library ends the session when a statement is prepared that has such a column.
+  const bool unknown_type = message.find("unsupported field type") != std::string_view::npos;
+  const Meaning meaning =
+      unknown_type && ends_session(code)
+          ? Meaning{ErrorKind::rejected,
+                    "the client library cannot read a column of the result; for a VECTOR (242) "
+                    "select VECTOR_TO_STRING(column)"}
+          : mysql_meaning(code);
   Error error(meaning.kind,
               std::string(server) + ": " +
                   (tells_value(code) ? without_value(message) : std::string(message)),
               std::string(meaning.hint));
-  error.type = std::string(sqlstate);
+  constexpr unsigned kCheckViolated = 3819;  // MySQL gives it HY000, unlike other constraints
+  error.type = code == kCheckViolated ? "23000" : std::string(sqlstate);
   if (is_read_only(code, message) || is_out_of_space(code)) error.blame = Blame::nobody;
   if (code == 1292 && message.starts_with("Incorrect date"))
     error.hint =

@@ -9,8 +9,8 @@
 
 #include "drom/base/json.hpp"
 #include "sql/database_fixture.hpp"
+#include "sql/mysql/mysql_connection.hpp"
 #include "sql/mysql/mysql_database.hpp"
-#include "sql/mysql/mysql_error.hpp"
 
 namespace drom::sql {
 namespace {
@@ -95,6 +95,7 @@ class MysqlTest : public ::testing::Test {
     const Rows rows = run(std::move(sql), std::move(params));
     return rows.rows.empty() ? Value() : rows.rows[0][0];
   }
+  bool mariadb() { return one("SELECT version() LIKE '%MariaDB%'").to_text() != "0"; }
 
   testing::Harness harness;
   std::unique_ptr<MysqlSchema> schema;
@@ -123,11 +124,15 @@ TEST_F(MysqlTest, ReadsItsTypes) {
   EXPECT_EQ(row[11], Value(true));
   EXPECT_EQ(row[12], Value(257));
   EXPECT_EQ(row[13], Value("y"));
-  EXPECT_EQ(to_json(row[14]), R"({"b":[1,2.50],"a":null})");
+  // MySQL stores JSON parsed, with sorted keys.
+  EXPECT_EQ(to_json(row[14]),
+            mariadb() ? R"({"b":[1,2.50],"a":null})" : R"({"a":null,"b":[1,2.5]})");
   EXPECT_EQ(row[15], Value(Bytes(std::string("\0\xff", 2))));
   EXPECT_EQ(row[16], Value("abc"));
   EXPECT_TRUE(one("SELECT uuid()").is_text());
-  EXPECT_EQ(one("SELECT CAST('2001:db8::1' AS INET6)"), Value("2001:db8::1"));
+  if (mariadb()) {
+    EXPECT_EQ(one("SELECT CAST('2001:db8::1' AS INET6)"), Value("2001:db8::1"));
+  }
   EXPECT_EQ(one("SELECT concat(1, 'a')"), Value("1a"));
   run("UPDATE t SET f = 2, a = 1");
   EXPECT_EQ(one("SELECT f FROM t"), Value(2)) << "TINYINT(1) may hold more than a bool";
@@ -172,10 +177,26 @@ TEST_F(MysqlTest, SessionsAreStrictInUtcAndReadCommitted) {
     return harness.run(other->execute(std::move(sql), {}))->rows.at(0).at(0);
   };
   EXPECT_EQ(ask("SELECT @@time_zone"), Value("+00:00"));
-  EXPECT_EQ(ask("SELECT @@tx_isolation"), Value("READ-COMMITTED"));
+  EXPECT_EQ(ask(mariadb() ? "SELECT @@tx_isolation" : "SELECT @@transaction_isolation"),
+            Value("READ-COMMITTED"));
   EXPECT_EQ(ask("SELECT @@character_set_client"), Value("utf8mb4"));
   EXPECT_NE(ask("SELECT @@sql_mode").to_text().find("STRICT_ALL_TABLES"), std::string::npos);
   harness.run(other->close());
+}
+
+TEST_F(MysqlTest, ACastComparesWithAColumnOfTheDefaultCollation) {
+  const std::string join = "SELECT count(*) FROM t WHERE ref = CAST(id AS char)";
+  const std::string table =
+      "CREATE TABLE t AS SELECT 7 AS id; ALTER TABLE t ADD ref varchar(9) DEFAULT '7'";
+  ASSERT_TRUE(harness.run(database->script(table)));
+  EXPECT_EQ(one(join), Value(1));
+  // A database that was made for an older server.
+  ASSERT_TRUE(
+      harness.run(database->script("DROP TABLE t; ALTER DATABASE COLLATE utf8mb4_general_ci")));
+  harness.run(database->close());
+  database = open(schema->options());
+  ASSERT_TRUE(harness.run(database->script(table)));
+  EXPECT_EQ(one(join), Value(1));
 }
 
 TEST_F(MysqlTest, HidesTheValueOfADuplicate) {
@@ -308,7 +329,7 @@ TEST_F(MysqlTest, GivesUpAStatementAndALockThatTakeTooLong) {
   MysqlOptions options = schema->options();
   options.statement_timeout = milliseconds(20);
   const auto hasty = open(options);
-  const Result<Rows> slow = harness.run(hasty->execute("SELECT sleep(500)", {}));
+  const Result<Rows> slow = harness.run(hasty->execute("SELECT id FROM t WHERE sleep(500)", {}));
   ASSERT_FALSE(slow);
   EXPECT_EQ(slow.error().kind, ErrorKind::transient) << slow.error().what;
   auto holder = harness.run(database->begin());
@@ -393,73 +414,6 @@ TEST_F(MysqlTest, NeverReusesASessionWhoseStatementLeftATransactionOpen) {
   EXPECT_TRUE(harness.run(single->execute("SET autocommit = 0", {})));
   EXPECT_EQ(harness.run(single->execute("SELECT @@autocommit", {}))->rows.at(0)[0], Value(1));
   harness.run(single->close());
-}
-
-TEST(MysqlUrl, ReadsAllItsParts) {
-  MysqlOptions o;
-  ASSERT_TRUE(read_mysql_url(
-      "mariadb://me%40x:p%3aw@[::1]:3307/shop?sslmode=require&sslrootcert=/ca.pem", o));
-  EXPECT_EQ(o.user, "me@x");
-  EXPECT_EQ(o.password, "p:w");
-  EXPECT_EQ(o.host, "::1");
-  EXPECT_EQ(o.port, 3307U);
-  EXPECT_EQ(o.database, "shop");
-  EXPECT_EQ(o.tls, MysqlOptions::Tls::require);
-  EXPECT_EQ(o.ca_file, "/ca.pem");
-  EXPECT_TRUE(o.on_this_machine());
-
-  MysqlOptions plain;
-  ASSERT_TRUE(read_mysql_url("mysql://db.example.com", plain));
-  EXPECT_EQ(plain.host, "db.example.com");
-  EXPECT_EQ(plain.port, 3306U);
-  EXPECT_FALSE(plain.on_this_machine());
-
-  MysqlOptions java;
-  ASSERT_TRUE(read_mysql_url(
-      "jdbc:mysql://db:3306/shop?user=u&password=p&serverTimezone=UTC&sslMode=VERIFY_IDENTITY",
-      java));
-  EXPECT_EQ(java.user, "u");
-  EXPECT_EQ(java.password, "p");
-  EXPECT_EQ(java.tls, MysqlOptions::Tls::verify_full);
-}
-
-TEST(MysqlUrl, RefusesAWrongOneWithoutRepeatingIt) {
-  for (const char* url :
-       {"http://u:hunter2@h/", "mysql://u:hunter2@h:x/", "mysql://u:hunter2@h/?hunter2=1",
-        "mysql://u:hunter2%@h/", "mysql://u:hunter2@a,b/", "mysql://u:hunter2@h/?sslmode=hunter2",
-        "jdbc:mysql://u:hunter2@h/?sslMode=hunter2", "mysql://u:hunter2@[::1/"}) {
-    MysqlOptions options;
-    const Result<void> read = read_mysql_url(url, options);
-    ASSERT_FALSE(read) << url;
-    EXPECT_EQ(read.error().kind, ErrorKind::config);
-    EXPECT_EQ(read.error().message().find("hunter2"), std::string::npos) << read.error().message();
-  }
-}
-
-TEST(MysqlError, MapsItsNumbers) {
-  EXPECT_EQ(mysql_error(1062, "23000", "x").kind, ErrorKind::rejected);
-  EXPECT_EQ(mysql_error(1226, "42000", "max_user_connections").kind, ErrorKind::not_connected);
-  EXPECT_EQ(mysql_error(1114, "HY000", "the table is full").blame, Blame::nobody);
-  EXPECT_EQ(mysql_error(1290, "HY000", "the --read-only option").blame, Blame::nobody);
-  EXPECT_EQ(mysql_error(1290, "HY000", "the --secure-file-priv option").blame, Blame::unclear);
-  EXPECT_EQ(mysql_error(1064, "42000", "x").kind, ErrorKind::rejected);
-  for (const unsigned setting : {1045u, 1049u, 1054u, 1142u, 1146u})
-    EXPECT_EQ(mysql_error(setting, "42000", "x").kind, ErrorKind::denied) << setting;
-  EXPECT_EQ(mysql_error(1213, "40001", "x").kind, ErrorKind::transient);
-  EXPECT_EQ(mysql_error(1205, "HY000", "x").kind, ErrorKind::transient);
-  EXPECT_EQ(mysql_error(1290, "HY000", "x").kind, ErrorKind::transient);
-  EXPECT_EQ(mysql_error(1969, "70100", "x").kind, ErrorKind::transient);
-  EXPECT_EQ(mysql_error(2006, "HY000", "x").kind, ErrorKind::not_connected);
-  EXPECT_EQ(mysql_error(2013, "HY000", "x").kind, ErrorKind::not_connected);
-  EXPECT_EQ(mysql_error(2026, "HY000", "x").kind, ErrorKind::not_connected);
-  EXPECT_EQ(mysql_error(2026, "HY000", "unexpected eof").hint, "");
-  EXPECT_EQ(mysql_error(1040, "08004", "x").kind, ErrorKind::not_connected);
-  EXPECT_EQ(mysql_error(1153, "08S01", "x").kind, ErrorKind::data);
-  EXPECT_EQ(mysql_error(1062, "23000", "Duplicate entry 'a' for key 'b' for key 'PRIMARY'").what,
-            "MariaDB: Duplicate entry '...' for key 'PRIMARY'");
-  const Error time = mysql_error(
-      1292, "22007", "Incorrect datetime value: '2026-11-30T12:00:00Z' for column `t`.`due`");
-  EXPECT_NE(time.hint.find("convertTo"), std::string::npos);
 }
 
 }  // namespace

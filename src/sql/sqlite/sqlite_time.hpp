@@ -1,6 +1,7 @@
 // SQLite has no type for times; programs store texts in several formats, or numbers. The SQL
 // function drom_time(x) makes them comparable: it returns microseconds since 1970, or null for
-// other values.
+// other values. drom_utc(x, zone) turns a text without an offset into UTC and leaves other values
+// as they are; it is null for an unknown zone.
 #pragma once
 
 #include <cstdint>

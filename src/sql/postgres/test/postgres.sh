@@ -1,7 +1,7 @@
 # PostgreSQL 15 for tests: a fresh cluster with fsync on, reachable by a unix socket and 127.0.0.1.
 # Exports DROM_TEST_POSTGRES (a libpq conninfo). Where PgBouncer is installed it stands before the
-# server, in transaction mode and with few sessions: DROM_TEST_POSTGRES_POOLER. The contract is in
-# with_servers.sh.
+# server, in transaction mode and with few sessions: DROM_TEST_POSTGRES_POOLER. With DROM_PREFIX_POSTGRES
+# it is the PostgreSQL that is installed there. The contract is in with_servers.sh.
 
 server_packages() {
   echo postgresql pgbouncer
@@ -35,6 +35,7 @@ server_start() {
   local dir=$1 bin port
   bin=$(printf '%s\n' /usr/lib/postgresql/*/bin/postgres | sort -V | tail -1)
   bin=${bin%/*}
+  [[ -z ${DROM_PREFIX_POSTGRES:-} ]] || bin=$DROM_PREFIX_POSTGRES/bin
   [[ -x $bin/postgres ]] || { echo "postgres: postgresql is not installed" >&2; return 1; }
   # The server refuses to run as root.
   if [[ $EUID -eq 0 ]]; then chown postgres: "$dir"; fi
