@@ -106,6 +106,7 @@ def main() -> int:
     parser.add_argument("--cases", help="GoogleTest filter")
     parser.add_argument("--label", help="regular expression of ctest labels")
     parser.add_argument("--quick", action="store_true", help="only unit and text tests, without servers; build quick_tests for it")
+    parser.add_argument("--sanitized", action="store_true", help="the tests for a sanitizer build; a report of any process is a failure")
     parser.add_argument("--write-costs", action="store_true", help="record the times of the tests that pass")
     parser.add_argument("--costs", type=Path, default=schedule.ROOT / "tests/costs.tsv")
     parser.add_argument("--rules", type=Path, default=schedule.ROOT / "tests/schedule.toml")
@@ -121,7 +122,8 @@ def main() -> int:
     selected = [test for test in tests
                 if any(re.search(args.tests, name) for name in (test.name, test.whole))
                 and (not args.label or any(re.search(args.label, label) for label in test.properties.get("LABELS", [])))
-                and (not args.quick or schedule.is_quick(test, rules))]
+                and (not args.quick or schedule.is_quick(test, rules))
+                and (not args.sanitized or schedule.is_sanitized(test, rules))]
 
     reports = args.build.resolve() / "test-results"
     shutil.rmtree(reports, ignore_errors=True)
@@ -138,6 +140,10 @@ def main() -> int:
         environment["GTEST_FILTER"] = args.cases
     if args.quick:
         environment = {name: value for name, value in environment.items() if not name.startswith(("DROM_TEST_", "DROM_CI"))}
+    if args.sanitized:
+        # A test that kills the program, or expects it to fail, would hide a report on stderr.
+        for name in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS"):
+            environment[name] = f"{environment.get(name, '')} log_path={reports}/sanitizer"
     began = time.monotonic()
     status = subprocess.run(command, cwd=reports, env=environment, check=False).returncode
     if not junit.exists():
@@ -150,6 +156,9 @@ def main() -> int:
         costs |= {name: times[name] for name in passed}
         args.costs.write_text(schedule.costs_text({test.name: costs[test.name] for test in tests if test.name in costs}))
     results = summarize(junit, reports, environment.get("DROM_SERVERS_FAILED", "").split(), bool(environment.get("DROM_CI")))
+    for file in sorted(reports.glob("sanitizer.*")):
+        print(file.read_text(errors="replace"))
+        results.append((f"sanitizer report {file}", "failed"))
     return report(results, name_skipped=not args.quick)
 
 

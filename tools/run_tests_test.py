@@ -136,6 +136,7 @@ add_test(skips sh -c "exit 77")
 add_test(unbuilt /no/such/program)
 add_test(orphan sh -c [[(sh burn &) | cat]])
 add_test(fuzz.nice sh -c [[test $(nice) -ge 15]])
+add_test(hides sh -c [[echo leak > "${ASAN_OPTIONS##*log_path=}.7"]])
 set_tests_properties(setup PROPERTIES FIXTURES_SETUP f)
 set_tests_properties(unit.a PROPERTIES FIXTURES_REQUIRED f LABELS unit)
 set_tests_properties(fuzz.nice PROPERTIES LABELS unit)
@@ -145,6 +146,7 @@ set_tests_properties(skips PROPERTIES SKIP_RETURN_CODE 77 LABELS unit)
 background = ['fuzz.*']
 sensitive = []
 quick = { also = [], except = ['fuzz.*'] }
+sanitized.also = ['hides']
 parts.cut = { one = { arguments = "good" }, two = { arguments = "bad" } }
 """
 
@@ -167,6 +169,11 @@ parts.cut = { one = { arguments = "good" }, two = { arguments = "bad" } }
 
     def test_a_background_test_has_low_priority(self):
         self.assertEqual(self.run_tests("--tests", "fuzz")[0], ["1 passed, 0 failed"])
+
+    def test_a_sanitizer_report_fails_the_run_though_its_test_passed(self):
+        lines = self.run_tests("--sanitized", "--tests", "hides|crash")[0]
+        self.assertEqual(lines[0], "1 passed, 1 failed")
+        self.assertRegex(lines[1], r"^failed: sanitizer report .*/sanitizer\.7$")
 
     def test_quick_runs_unit_tests_and_only_counts_what_is_skipped(self):
         self.assertEqual(self.run_tests("--quick")[0], ["2 passed, 0 failed, 1 skipped"])

@@ -76,6 +76,10 @@ def is_quick(test: Test, rules: Rules) -> bool:
     return wanted and not test.servers and not matches(test, rules["quick"]["except"])
 
 
+def is_sanitized(test: Test, rules: Rules) -> bool:
+    return "unit" in test.properties.get("LABELS", []) or matches(test, rules["sanitized"]["also"])
+
+
 def slots(cores: int) -> int:
     """One more for each core's background test."""
     return cores * (SLOTS_OF_A_CORE + 1)

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <cstdlib>
 #include <filesystem>
 
 #include "chaos/http_io.hpp"
@@ -15,6 +16,12 @@ namespace {
 
 constexpr const char* kServer = "/usr/sbin/mariadbd";
 constexpr const char* kInstall = "/usr/bin/mariadb-install-db";
+
+// The program of MySQL if DROM_PREFIX_MARIADB names an installation of it, else empty.
+std::string mysqld() {
+  const char* const prefix = std::getenv("DROM_PREFIX_MARIADB");
+  return prefix ? std::string(prefix) + "/bin/mysqld" : std::string();
+}
 
 }  // namespace
 
@@ -34,14 +41,19 @@ ChildOptions MariadbServer::as_server(std::vector<std::string> arguments) const 
 
 bool MariadbServer::start(const std::string& folder) {
   folder_ = folder;
-  if (!fs::exists(kServer) || !fs::exists(kInstall)) {
+  const bool mysql = !mysqld().empty();
+  if (mysql ? !fs::exists(mysqld()) : !fs::exists(kServer) || !fs::exists(kInstall)) {
     trouble_ = "the programs of a MariaDB server are not installed";
     return false;
   }
   fs::create_directories(folder_);
-  const ChildOptions install =
-      as_server({kInstall, "--no-defaults", "--datadir=" + folder_ + "/data", "--tmpdir=" + folder_,
-                 "--auth-root-authentication-method=normal", "--skip-test-db"});
+  ChildOptions install = as_server({mysql ? mysqld() : kInstall, "--no-defaults",
+                                    "--datadir=" + folder_ + "/data", "--tmpdir=" + folder_});
+  if (mysql)
+    install.arguments.emplace_back("--initialize-insecure");
+  else
+    install.arguments.insert(install.arguments.end(),
+                             {"--auth-root-authentication-method=normal", "--skip-test-db"});
   if (install.user && ::chown(folder_.c_str(), *install.user, *install.group) != 0) {
     trouble_ = "cannot hand over " + folder_;
     return false;
@@ -50,7 +62,7 @@ bool MariadbServer::start(const std::string& folder) {
   child.start(install);
   const auto status = child.wait(milliseconds(120'000));
   if (!status || *status != 0) {
-    trouble_ = "mariadb-install-db failed, see " + folder_ + "/log";
+    trouble_ = install.arguments[0] + " failed, see " + folder_ + "/log";
     return false;
   }
   port_ = free_port();
@@ -66,12 +78,14 @@ bool MariadbServer::answers() const {
 }
 
 bool MariadbServer::launch() {
-  process_.start(as_server({kServer, "--no-defaults", "--datadir=" + folder_ + "/data",
-                            "--tmpdir=" + folder_, "--bind-address=127.0.0.1",
-                            "--port=" + std::to_string(port_), "--socket=" + folder_ + "/socket",
-                            "--pid-file=" + folder_ + "/pid", "--max-connections=200",
-                            "--skip-name-resolve", "--innodb-flush-log-at-trx-commit=1",
-                            "--character-set-server=utf8mb4", "--collation-server=utf8mb4_bin"}));
+  const bool mysql = !mysqld().empty();
+  // MySQL's root exists only for the name localhost.
+  process_.start(as_server(
+      {mysql ? mysqld() : kServer, "--no-defaults", "--datadir=" + folder_ + "/data",
+       "--tmpdir=" + folder_, "--bind-address=127.0.0.1", "--port=" + std::to_string(port_),
+       "--socket=" + folder_ + "/socket", "--pid-file=" + folder_ + "/pid", "--max-connections=200",
+       mysql ? "--mysqlx=OFF" : "--skip-name-resolve", "--innodb-flush-log-at-trx-commit=1",
+       "--character-set-server=utf8mb4", "--collation-server=utf8mb4_bin"}));
   for (int i = 0; i < 3000; ++i) {
     if (answers()) return true;
     if (process_.ended()) break;

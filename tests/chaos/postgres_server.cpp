@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <csignal>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 
@@ -34,6 +35,7 @@ bool PostgresServer::start(const std::string& folder, const std::string& data) {
   std::error_code ec;
   for (const auto& entry : fs::directory_iterator("/usr/lib/postgresql", ec))
     if (fs::exists(entry.path() / "bin/initdb")) bin_ = entry.path() / "bin";
+  if (const char* prefix = std::getenv("DROM_PREFIX_POSTGRES")) bin_ = fs::path(prefix) / "bin";
   if (bin_.empty()) {
     trouble_ = "the programs of a PostgreSQL server are not installed";
     return false;

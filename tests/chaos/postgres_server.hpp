@@ -1,5 +1,6 @@
 // A PostgreSQL of our own: a fresh cluster with fsync on in a private folder, which may be crashed
-// and started again. Needs the server's programs (Debian: /usr/lib/postgresql/*/bin).
+// and started again. Needs the server's programs (/usr/lib/postgresql/*/bin, or
+// $DROM_PREFIX_POSTGRES/bin).
 #pragma once
 
 #include <string>

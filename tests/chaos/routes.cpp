@@ -24,7 +24,7 @@ constexpr const char* kRoutes = R"yaml(
         - unmarshal: { json: {} }
         - transacted:
             steps:
-              - to: "sql:{count} RETURNING n?outputType=SelectOne&outputHeader=seq"
+              - to: "sql:{count}?outputType=SelectOne&outputHeader=seq"
               - to: "sql:INSERT INTO ledger (event, tx, {key}, seq, hash, poison) VALUES (:#event, :#tx, :#key, :#${header.seq}, :#hash, :#poison)"
               - to: "outbox:chaos?mode={writes}&type=routed&key=${body[key]}&eventId=${body[event]}"
               - to:                    # kept in outbox_sends
@@ -129,10 +129,11 @@ std::string route_file(const Place& place, const Broker* broker) {
   }
   const bool mariadb = bean_type == "drom.mysql";
   put(out, "{count}",
-      mariadb
-          ? "INSERT INTO accounts (`key`, n) VALUES (:#key, 1) ON DUPLICATE KEY UPDATE n = n + 1"
+      mariadb  // two steps, because MySQL has no RETURNING
+          ? "INSERT INTO accounts (`key`, n) VALUES (:#key, 1) ON DUPLICATE KEY UPDATE n = n + 1\"\n"
+            "              - to: \"sql:SELECT n FROM accounts WHERE `key` = :#key"
           : "INSERT INTO accounts AS a (key, n) VALUES (:#key, 1) ON CONFLICT (key) DO UPDATE "
-            "SET n = a.n + 1");
+            "SET n = a.n + 1 RETURNING n");
   put(out, "{key}", mariadb ? "`key`" : "key");
   put(out, "{type}", bean_type);
   put(out, "{properties}", properties);
