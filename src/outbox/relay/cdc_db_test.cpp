@@ -249,7 +249,37 @@ TEST_P(CdcModeDb, ASlotThatHasLostItsLogIsMadeAnewAndLosesNoRow) {
   expect_key_order();
 }
 
-TEST_P(CdcModeDb, APublicationThatWasDroppedComesBackWithANewSlot) {
+TEST_P(CdcModeDb, RowsThatAChangedPublicationOmitsAreReadFromTheTables) {
+  options.cdc.heartbeat = milliseconds(300);
+  const std::string alter = "ALTER PUBLICATION " + options.cdc.publication;
+  const std::string table = " TABLE " + log_table(options.table);
+  int sent = 0;
+  const auto send_some = [&] {
+    for (int i = 0; i < 5; ++i) send(std::to_string(++sent), "k");
+  };
+  const auto all_arrive = [&] { return until([&] { return std::ssize(distinct()) == sent; }); };
+  start();
+  ASSERT_TRUE(streams());
+  run(alter + " DROP" + table);
+  send_some();
+  ASSERT_TRUE(all_arrive());
+  EXPECT_TRUE(until([&] { return logged("does not tell what is inserted") >= 1; }));
+  run(alter + " ADD" + table);
+  ASSERT_TRUE(streams());
+  // The same while no relay runs.
+  stop_all();
+  run(alter + " DROP" + table);
+  send_some();
+  run(alter + " ADD" + table);
+  send_some();
+  start();
+  ASSERT_TRUE(all_arrive());
+  ASSERT_TRUE(streams());
+  expect_key_order();
+}
+
+TEST_P(CdcModeDb, APublicationThatWasDroppedComesBack) {
+  options.cdc.heartbeat = milliseconds(500);
   start();
   ASSERT_TRUE(streams());
   run("DROP PUBLICATION " + options.cdc.publication);

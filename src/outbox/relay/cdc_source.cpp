@@ -6,13 +6,14 @@
 // Streaming and polling share one checkpoint: a snapshot (rows visible in it are delivered) and a
 // log position (earlier commits are delivered). A heartbeat links the two. The statement that
 // writes it returns its snapshot, so when the heartbeat arrives in the stream, all rows visible in
-// that snapshot have arrived.
+// that snapshot have arrived, unless the publication has changed since the snapshot before.
 #include <algorithm>
 
 #include "machines/backoff.hpp"
 #include "outbox/relay/cdc_rows.hpp"
 #include "outbox/relay/log_tables.hpp"
 #include "outbox/table/cdc_slot.hpp"
+#include "outbox/table/log_sql.hpp"
 #include "rt/failpoint.hpp"
 
 namespace drom::outbox {
@@ -101,6 +102,10 @@ class CdcSource final : public LogSource {
       broken(Error(ErrorKind::rejected, "the slot is to be dropped"));
       poll("replication slot " + cdc_.slot + " is made anew");
     }
+    if (phase_ == Phase::streaming && has_gap_) {
+      found_gap();
+      broken(Error(ErrorKind::rejected, "the publication has changed"));
+    }
     if (!stream_) {
       co_await connect();
     } else if (phase_ != Phase::streaming) {
@@ -130,7 +135,7 @@ class CdcSource final : public LogSource {
     stream_.reset();
     rows_.reset();
     phase_ = Phase::connecting;
-    caught_up_ = slot_ready_ = fresh_batch_ = proven_ = false;
+    caught_up_ = slot_ready_ = fresh_batch_ = proven_ = has_gap_ = false;
     begun_before_.reset();
     connecting_since_ = connect_at_ = clock_.steady();
     failures_ = 0;
@@ -254,7 +259,9 @@ class CdcSource final : public LogSource {
     }
     const sql::Lsn delivered = tables_.mark().place.lsn;
     if (slot.confirmed <= delivered) {
-      caught_up_ = true;
+      Result<void> checked = co_await check_publication();
+      if (!checked) co_return std::move(checked.error());
+      caught_up_ = !has_gap_;
       co_return true;
     }
     if (delivered != 0)
@@ -265,6 +272,32 @@ class CdcSource final : public LogSource {
                      "(pg_logical_emit_message) in between are lost");
     poll("replication slot " + cdc_.slot + " does not tell of the rows so far");
     co_return true;
+  }
+
+  List publication_facts() const {
+    return {cdc_.publication, log_table(options_.table), tables_.read_to()};
+  }
+
+  // The slot stays, because it has the events without a row.
+  void found_gap() {
+    has_gap_ = true;
+    poll("replication slot " + cdc_.slot +
+         " is older than its publication's last change, and can miss rows");
+  }
+
+  async<Result<void>> check_publication() {
+    List params = publication_facts();
+    std::string text = "SELECT " + publication_held_sql();
+    Result<sql::Rows> held = co_await database_.execute(std::move(text), std::move(params));
+    if (!held) co_return std::move(held.error());
+    if (held->rows.at(0).at(0) == Value(true)) co_return Result<void>();
+    found_gap();
+    Result<void> made = co_await prepare_cdc(database_, options_.table, cdc_.publication,
+                                             &cdc_.slot, options_.create_table);
+    if (!made && made.error().kind == ErrorKind::config &&
+        !std::exchange(told_of_publication_, true))
+      log_.error(options_.uri, made.error().message());
+    co_return made;
   }
 
   // Creating a slot waits for open transactions, so the tables are polled meanwhile.
@@ -304,6 +337,7 @@ class CdcSource final : public LogSource {
     tables_.synchronized({epoch_, 0}, tables_.read_to());
     if (phase_ == Phase::polling) log_.info(options_.uri, "the replication stream is read");
     phase_ = Phase::streaming;
+    has_gap_ = told_of_publication_ = false;
     heard_at_ = beat_at_ = clock_.steady();
     place_at_ = {};
     news_ = true;
@@ -352,15 +386,19 @@ class CdcSource final : public LogSource {
     beat_text_ = options_.owner + "/" + std::to_string(++beats_);
     beat_snapshot_.reset();
     beat_lsn_ = 0;
-    List params;
+    List params = publication_facts();
     params.push_back(std::string(kHeartbeatPrefix));
     params.push_back(beat_text_);
-    Result<sql::Rows> rows = co_await database_.execute(
-        "SELECT pg_current_snapshot()::text, pg_logical_emit_message(false, $1::text, "
-        "$2::text)::text",
-        std::move(params));
+    std::string text = "SELECT pg_current_snapshot()::text, " + publication_held_sql() +
+                       ", pg_logical_emit_message(false, $4::text, $5::text)::text";
+    Result<sql::Rows> rows = co_await database_.execute(std::move(text), std::move(params));
     if (!rows) log_.debug(options_.uri, "heartbeat: " + rows.error().message());
     if (!rows || generation != generation_ || phase_ != Phase::streaming) co_return;
+    if (rows->rows.at(0).at(1) != Value(true)) {
+      has_gap_ = true;  // for next(), which may be reading the stream
+      interrupt();
+      co_return;
+    }
     beat_snapshot_ = rows->rows.at(0).at(0).to_text();
     if (beat_lsn_ != 0) came_back(beat_lsn_);
   }
@@ -412,6 +450,8 @@ class CdcSource final : public LogSource {
   std::optional<uint64_t> begun_before_;  // transactions below are waited for
   bool reading_ = false;                  // a table read is running
   bool drop_ = false;
+  bool has_gap_ = false;  // the publication has changed, and the tables have not been read since
+  bool told_of_publication_ = false;
   bool proven_ = false;  // this stream has brought a row or a heartbeat
   SteadyTime connecting_since_{};
   SteadyTime connect_at_{};

@@ -73,6 +73,19 @@ std::string cdc_ddl(std::string_view table, std::string_view publication) {
          " WITH (publish = 'insert', publish_via_partition_root = true);\n";
 }
 
+std::string publication_held_sql() {
+  // A row's xmin has only the low 32 bits of its transaction id.
+  const auto unchanged = [](const std::string& row) {
+    return "pg_visible_in_snapshot(greatest(1, n.xid - ((n.xid - " + row +
+           ".xmin::text::bigint) & 4294967295))::text::xid8, nullif($3::text, '')::pg_snapshot)";
+  };
+  return "EXISTS (SELECT 1 FROM (SELECT pg_snapshot_xmax(pg_current_snapshot())::text::bigint AS "
+         "xid) AS n, pg_publication AS p LEFT JOIN pg_publication_rel AS r ON r.prpubid = p.oid "
+         "AND r.prrelid = to_regclass($2::text) WHERE p.pubname = $1::text AND p.pubinsert AND "
+         "p.pubviaroot AND " +
+         unchanged("p") + " AND (p.puballtables OR r.oid IS NOT NULL AND " + unchanged("r") + "))";
+}
+
 async<Result<void>> prepare_cdc(sql::Database& database, std::string table, std::string publication,
                                 std::string* slot, bool create) {
   Result<sql::Rows> server = co_await database.execute(kServer, List());

@@ -27,6 +27,11 @@ std::string cdc_ddl(std::string_view table, std::string_view publication);
 async<Result<void>> prepare_cdc(sql::Database& database, std::string table, std::string publication,
                                 std::string* slot, bool create);
 
+// A condition: the publication $1 has told of all inserts into the table $2 since the snapshot $3.
+// Otherwise the stream omits rows without an error: on every version if the publication lacks the
+// table, and from PostgreSQL 18 on also if there is no publication.
+std::string publication_held_sql();
+
 // Checks `facts`: wal_level, database, whether it is a standby, whether the user can replicate, the
 // user, the version as a number.
 Result<void> check_cdc_server(const List& facts);
