@@ -15,6 +15,8 @@ import unittest
 from service import PATIENCE_S, Service, data_folder, free_port
 
 PROGRAM = os.path.abspath(sys.argv[1])
+PREFIX = os.environ.get("DROM_PREFIX_REDIS")  # a conda prefix with Redis or Valkey, instead of Debian's package
+SERVER = shutil.which("redis-server", path=PREFIX and PREFIX + "/bin") or (PREFIX and shutil.which(PREFIX + "/bin/valkey-server"))
 
 
 def fails(body, kind):
@@ -54,7 +56,7 @@ class Redis:
         folder = case.new_folder()
         lines = ["bind 127.0.0.1", f"port {self.port}", f"dir {folder}", 'save ""', "repl-diskless-sync-delay 0"]
         (folder / "conf").write_text("\n".join([*lines, *settings]))
-        self.command = ["setpriv", "--pdeathsig", "KILL", "redis-server", folder / "conf", *["--sentinel"] * sentinel]
+        self.command = ["setpriv", "--pdeathsig", "KILL", SERVER, folder / "conf", *["--sentinel"] * sentinel]
         case.addCleanup(self.kill)
         self.start()
 
@@ -176,7 +178,7 @@ class Case(unittest.TestCase):
 
 
 def main():
-    if not shutil.which("redis-server"):
+    if not SERVER:
         print("redis-server is not installed")
         sys.exit(1 if os.environ.get("DROM_CI") else 77)
     unittest.main(argv=[sys.argv[0], *sys.argv[2:]])
