@@ -115,12 +115,12 @@ TEST_F(RabbitBadInputTest, TheNextAddressIsTriedWhenOneIsAway) {
 
 TEST_F(RabbitBadInputTest, AnotherDeclarationIsRefusedForGood) {
   const std::string queue = fresh("q");
-  peer->queue(queue, {}, false);
-  const auto from = endpoint("default", {{"queues", queue}});
+  peer->queue(queue);
+  const auto from = endpoint("default", {{"queues", queue}, {"arg.queue.autoDelete", "true"}});
   Result<std::unique_ptr<Consumer>> made = from->make_consumer();
   const Result<void> opened = harness.run((*made)->open());
   ASSERT_FALSE(opened.ok());
-  expect(opened.error(), ErrorKind::denied, {"rabbitmq:default", queue, "406", "durable"});
+  expect(opened.error(), ErrorKind::denied, {"rabbitmq:default", queue, "406", "auto_delete"});
   harness.run((*made)->close());
   peer->remove(queue);
 }

@@ -3,9 +3,10 @@
 #include <algorithm>
 
 #include "base/moment.hpp"
-#include "base/utf8.hpp"
+#include "connectors/rabbitmq/field.hpp"
 #include "drom/base/json.hpp"
 #include "model/typed_body.hpp"
+#include "spi/header_types.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::rabbitmq {
@@ -82,6 +83,7 @@ Result<void> take_headers(const Headers& from, Headers& out) {
                    "remove the large ones, or put them into the body");
     out.append(entry.first, entry.second);
   }
+  if (const Value* const types = from.find(kHeaderTypes)) out.set(kHeaderTypes, *types);
   return {};
 }
 
@@ -93,61 +95,6 @@ std::string_view take_body(const Value& body, Value& out) {
     case Value::Kind::list:
     case Value::Kind::object: out = Value(to_json(body)); return "application/json";
     default: out = Value(body.to_text()); return "text/plain; charset=utf-8";
-  }
-}
-
-Value text_or_bytes(std::string_view text) {
-  return find_invalid_utf8(text) == std::string_view::npos ? Value(text)
-                                                           : Value(Bytes(std::string(text)));
-}
-
-WallTime at_second(uint64_t seconds) {
-  // Clamps to the year 9999; larger values come from senders that use milliseconds.
-  const uint64_t bounded = std::min<uint64_t>(seconds, 253402300799ULL);
-  return WallTime(std::chrono::seconds(static_cast<int64_t>(bounded)));
-}
-
-Value from_field(const amqp_field_value_t& field) {
-  switch (field.kind) {
-    case AMQP_FIELD_KIND_BOOLEAN: return Value(field.value.boolean != 0);
-    case AMQP_FIELD_KIND_I8: return Value(int64_t{field.value.i8});
-    case AMQP_FIELD_KIND_U8: return Value(int64_t{field.value.u8});
-    case AMQP_FIELD_KIND_I16: return Value(int64_t{field.value.i16});
-    case AMQP_FIELD_KIND_U16: return Value(int64_t{field.value.u16});
-    case AMQP_FIELD_KIND_I32: return Value(int64_t{field.value.i32});
-    case AMQP_FIELD_KIND_U32: return Value(int64_t{field.value.u32});
-    case AMQP_FIELD_KIND_I64: return Value(int64_t{field.value.i64});
-    case AMQP_FIELD_KIND_U64:
-      if (field.value.u64 > INT64_MAX) return Value(Decimal{std::to_string(field.value.u64)});
-      return Value(static_cast<int64_t>(field.value.u64));
-    case AMQP_FIELD_KIND_F32: return Value(static_cast<double>(field.value.f32));
-    case AMQP_FIELD_KIND_F64: return Value(field.value.f64);
-    case AMQP_FIELD_KIND_DECIMAL: {
-      std::string digits = std::to_string(field.value.decimal.value);
-      const size_t places = field.value.decimal.decimals;
-      if (places == 0) return Value(Decimal{digits});
-      if (digits.size() <= places) digits.insert(0, places + 1 - digits.size(), '0');
-      digits.insert(digits.size() - places, ".");
-      return Value(Decimal{digits});
-    }
-    case AMQP_FIELD_KIND_UTF8: return text_or_bytes(view(field.value.bytes));
-    case AMQP_FIELD_KIND_BYTES: return Value(Bytes(std::string(view(field.value.bytes))));
-    case AMQP_FIELD_KIND_TIMESTAMP: return Value(at_second(field.value.u64));
-    case AMQP_FIELD_KIND_ARRAY: {
-      List out;
-      for (int i = 0; i < field.value.array.num_entries; ++i)
-        out.push_back(from_field(field.value.array.entries[i]));
-      return Value(std::move(out));
-    }
-    case AMQP_FIELD_KIND_TABLE: {
-      Object out;
-      for (int i = 0; i < field.value.table.num_entries; ++i) {
-        const amqp_table_entry_t& entry = field.value.table.entries[i];
-        out.set(view(entry.key), from_field(entry.value));
-      }
-      return Value(std::move(out));
-    }
-    default: return Value();
   }
 }
 
@@ -233,67 +180,36 @@ Result<Outgoing> to_wire(const Exchange& exchange, const ProducerOptions& option
 
 Table::Table(const Headers& headers) {
   std::vector<amqp_table_entry_t> entries;
-  for (const Headers::Entry& entry : headers)
-    entries.push_back({bytes(entry.first), field(entry.second)});
+  const HeaderTypes types(headers);
+  for (const auto& [name, value] : headers) {
+    std::string_view own = types.of(name);
+    if (name != kHeaderTypes) entries.push_back({bytes(name), field(value, own)});
+  }
   entries_.push_back(std::move(entries));
   table_.num_entries = static_cast<int>(entries_.back().size());
   table_.entries = entries_.back().data();
 }
 
-amqp_field_value_t Table::field(const Value& value) {
+amqp_field_value_t Table::field(const Value& value, std::string_view& types) {
   amqp_field_value_t out{};
-  switch (value.kind()) {
-    case Value::Kind::null: out.kind = AMQP_FIELD_KIND_VOID; break;
-    case Value::Kind::boolean:
-      out.kind = AMQP_FIELD_KIND_BOOLEAN;
-      out.value.boolean = *value.as_bool() ? 1 : 0;
-      break;
-    case Value::Kind::integer:
-      out.kind = AMQP_FIELD_KIND_I64;
-      out.value.i64 = *value.as_int();
-      break;
-    case Value::Kind::real:
-      out.kind = AMQP_FIELD_KIND_F64;
-      out.value.f64 = *value.as_real();
-      break;
-    case Value::Kind::bytes: {
-      const bool text = value.is_readable();  // a body that a step has put into a header
-      out.kind = text ? AMQP_FIELD_KIND_UTF8 : AMQP_FIELD_KIND_BYTES;
-      out.value.bytes = bytes(text ? value.letters() : value.raw());
-      break;
-    }
-    case Value::Kind::time:
-      out.kind = AMQP_FIELD_KIND_TIMESTAMP;
-      out.value.u64 = static_cast<uint64_t>(
-          std::chrono::floor<std::chrono::seconds>(value.as_time()->time_since_epoch()).count());
-      break;
-    case Value::Kind::text:
-      out.kind = AMQP_FIELD_KIND_UTF8;
-      out.value.bytes = bytes(*value.as_text());
-      break;
-    case Value::Kind::decimal:
-      out.kind = AMQP_FIELD_KIND_UTF8;  // its digits: AMQP's own decimals are 32 bits
-      out.value.bytes = bytes(value.as_decimal()->digits);
-      break;
-    case Value::Kind::list: {
-      std::vector<amqp_field_value_t> items;
-      for (const Value& item : *value.as_list()) items.push_back(field(item));
-      lists_.push_back(std::move(items));
-      out.kind = AMQP_FIELD_KIND_ARRAY;
-      out.value.array.num_entries = static_cast<int>(lists_.back().size());
-      out.value.array.entries = lists_.back().data();
-      break;
-    }
-    case Value::Kind::object: {
-      std::vector<amqp_table_entry_t> items;
-      for (const auto& [name, item] : *value.as_object())
-        items.push_back({bytes(name), field(item)});
-      entries_.push_back(std::move(items));
-      out.kind = AMQP_FIELD_KIND_TABLE;
-      out.value.table.num_entries = static_cast<int>(entries_.back().size());
-      out.value.table.entries = entries_.back().data();
-      break;
-    }
+  if (const List* const list = value.as_list()) {
+    std::vector<amqp_field_value_t> items;
+    for (const Value& item : *list) items.push_back(field(item, types));
+    lists_.push_back(std::move(items));
+    out.kind = AMQP_FIELD_KIND_ARRAY;
+    out.value.array.num_entries = static_cast<int>(lists_.back().size());
+    out.value.array.entries = lists_.back().data();
+  } else if (const Object* const object = value.as_object()) {
+    std::vector<amqp_table_entry_t> items;
+    for (const auto& [name, item] : *object) items.push_back({bytes(name), field(item, types)});
+    entries_.push_back(std::move(items));
+    out.kind = AMQP_FIELD_KIND_TABLE;
+    out.value.table.num_entries = static_cast<int>(entries_.back().size());
+    out.value.table.entries = entries_.back().data();
+  } else {
+    const std::string_view type = types.substr(0, types.find(','));
+    types.remove_prefix(std::min(types.size(), type.size() + 1));
+    out = to_field(value, type);
   }
   return out;
 }
@@ -336,11 +252,16 @@ amqp_basic_properties_t to_properties(const Outgoing& message, Table& table) {
 
 Headers from_table(const amqp_table_t& table) {
   Headers out;
+  HeaderTypes types;
   for (int i = 0; i < table.num_entries; ++i) {
     const std::string_view name = view(table.entries[i].key);
     if (is_engine_header(name)) continue;
-    out.set(name, from_field(table.entries[i].value), received_origin(name));
+    std::string own;
+    out.set(name, from_field(table.entries[i].value, own), received_origin(name));
+    own.erase(own.find_last_not_of(',') + 1);
+    if (text_or_bytes(name).is_text()) types.note(name, own);
   }
+  types.write(out);
   return out;
 }
 
@@ -382,9 +303,11 @@ size_t count_differences(const Outgoing& message, std::string_view routing_key,
   for (const auto& [name, value] : own) {
     const Value* const other = properties.find(name);
     if (other) ++equal_names;
-    if (!other || !(*other == value)) ++out;
+    if (name != kHeaderTypes && (!other || !(*other == value))) ++out;
   }
-  return out + properties.size() - equal_names;
+  const bool own_notes = own.find(kHeaderTypes) != nullptr;
+  const size_t further_notes = !own_notes && properties.find(kHeaderTypes) ? 1 : 0;
+  return out + properties.size() - equal_names - further_notes;
 }
 
 }  // namespace drom::rabbitmq

@@ -45,7 +45,7 @@ struct Outgoing {
 Result<Outgoing> to_wire(const Exchange& exchange, const ProducerOptions& options,
                          const EvalScope& scope, WallTime now);
 
-// The AMQP form of a header list; refers to it.
+// The AMQP form of a header list, in the types that it notes; refers to it.
 class Table {
  public:
   explicit Table(const Headers& headers);
@@ -54,7 +54,8 @@ class Table {
   std::string encoded();  // wire format
 
  private:
-  amqp_field_value_t field(const Value& value);
+  // Takes the words for its simple values from the front of `types`.
+  amqp_field_value_t field(const Value& value, std::string_view& types);
   amqp_table_t table_{};
   std::deque<std::vector<amqp_table_entry_t>> entries_;
   std::deque<std::vector<amqp_field_value_t>> lists_;

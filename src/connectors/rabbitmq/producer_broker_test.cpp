@@ -288,6 +288,25 @@ TEST_F(RabbitProducerTest, ABrokerThatConfirmsNothingIsATimeoutAndTheConnectionI
   close(*to);
 }
 
+TEST_F(RabbitProducerTest, RequestsThatTimeOutEndASilentConnection) {
+  peer->bind(queue_, exchange_, "#");
+  FaultProxy proxy(place.port);
+  const auto to = producer(exchange_, {{"routingKey", "k"},
+                                       {"replyTimeout", "400ms"},
+                                       {"confirmTimeout", "10m"},
+                                       {"heartbeat", "10m"},
+                                       {"addresses", address_of(proxy)}});
+  proxy.set({ProxyMode::mute});
+  for (int i = 0; i < 10 && !harness.captured.contains("listening for replies"); ++i) {
+    Exchange request = exchange_of(Value("?"));
+    request.pattern = ExchangePattern::in_out;
+    EXPECT_TRUE(sent(*to, std::move(request)).failed());
+  }
+  EXPECT_TRUE(until([&] { return harness.captured.contains("listening for replies"); }));
+  proxy.heal();
+  close(*to);
+}
+
 TEST_F(RabbitProducerTest, DeclaresItsExchangeAtEveryConnect) {
   const std::string own = fresh("own");
   FaultProxy proxy(place.port);

@@ -197,6 +197,37 @@ TEST(RabbitMessage, AReturnedMessageIsTheOneThatDiffersLeast) {
   EXPECT_EQ(differences("k", "body"), 2U);
 }
 
+TEST(RabbitMessage, AHeaderTableIsWrittenAsItWasRead) {
+  using namespace std::string_literals;
+  const std::string entries =
+      "\1ab\xff"
+      "\1bs\0\2"
+      "\1cI\0\0\0\3"
+      "\1dl\0\0\0\0\0\0\0\4"
+      "\1ef\x3d\xcc\xcc\xcd"
+      "\1fD\2\xff\xff\xff\x6a"
+      "\1gT\0\0\1\x90\0\0\0\0"
+      "\1hS\0\0\0\1\xff"
+      "\1iA\0\0\0\22"
+      "t\1"
+      "I\0\0\0\5"
+      "F\0\0\0\4\1jB\6"
+      "b\7"s;
+  const std::string wire = "\0\0\0"s + static_cast<char>(entries.size()) + entries;
+  amqp_pool_t pool;
+  init_amqp_pool(&pool, 4096);
+  amqp_table_t table{};
+  size_t offset = 0;
+  EXPECT_EQ(amqp_decode_table(rabbitmq::bytes(wire), &pool, &table, &offset), AMQP_STATUS_OK);
+  Headers headers = rabbitmq::from_table(table);
+  empty_amqp_pool(&pool);
+  ASSERT_TRUE(headers.find("f"));
+  EXPECT_EQ(headers.find("f")->to_text(), "-1.50");
+  EXPECT_EQ(rabbitmq::Table(headers).encoded(), wire);
+  headers.set("a", 300);
+  EXPECT_EQ(rabbitmq::Table(headers).get()->entries[0].value.kind, AMQP_FIELD_KIND_I64);
+}
+
 TEST(RabbitUnroutable, TheBrokersRefusalTellsTheTypeOfAnExchange) {
   const std::string start = "406 PRECONDITION_FAILED - inequivalent arg ";
   using rabbitmq::type_in_refusal;

@@ -2,6 +2,7 @@
 
 #include "connectors/rabbitmq/message.hpp"
 #include "machines/backoff.hpp"
+#include "spi/header_types.hpp"
 
 namespace drom::rabbitmq {
 namespace {
@@ -12,8 +13,11 @@ constexpr Backoff kConnectRetry{milliseconds(100), 2, milliseconds(1000)};
 void take_reply(Exchange& exchange, Message reply) {
   exchange.message.body = std::move(reply.body);
   exchange.message.answer = true;
+  HeaderTypes types(exchange.message.headers);
+  types.read(reply.headers);
   for (const Headers::Entry& entry : reply.headers)
     exchange.message.headers.set(entry.first, entry.second, entry.origin);
+  types.write(exchange.message.headers);
 }
 
 }  // namespace
@@ -141,9 +145,14 @@ void Sender::refuse_waiting() {
 void Sender::take_answers() {
   std::vector<Answer> answers = link_.take();
   for (Answer& answer : answers) take(answer);
-  if (!answers.empty()) ++answers_;
+  if (!answers.empty()) note_answer();
   note_state();
   hand_over();
+}
+
+void Sender::note_answer() {
+  ++answers_;
+  silence_.heard(clock_.steady());
 }
 
 void Sender::take(Answer& answer) {
@@ -170,7 +179,7 @@ void Sender::note_state() {
   const LinkState state = link_.state();
   if (state.blocked != blocked_) {
     blocked_ = state.blocked;
-    ++answers_;  // time spent blocked is not silence
+    note_answer();  // time spent blocked is not silence
     if (blocked_.empty())
       log_.info("rabbitmq", options_.uri + ": the broker takes messages again");
     else
@@ -200,7 +209,10 @@ void Sender::time_out(Flight& flight) {
     finish(slot);
   }
   // A silent broker that is not blocking indicates a dead connection.
-  if (blocked_.empty() && is_silent(flight) && now >= flight.confirm_due) link_.reset();
+  if (!blocked_.empty() || unconfirmed_ == 0) return;
+  const SteadyTime began = flight.confirm_due - flight.options.confirm_timeout;
+  if ((is_silent(flight) && now >= flight.confirm_due) || silence_.means_death(began, now))
+    link_.reset();
 }
 
 bool Sender::is_silent(const Flight& flight) const {

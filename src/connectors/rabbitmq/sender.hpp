@@ -11,6 +11,7 @@
 
 #include "connectors/rabbitmq/producer_link.hpp"
 #include "drom/spi/build_context.hpp"
+#include "machines/silence.hpp"
 #include "rt/outside.hpp"
 
 namespace drom::rabbitmq {
@@ -40,6 +41,7 @@ class Sender {
   void hand_over();
   void refuse_waiting();
   void take_answers();
+  void note_answer();
   void take(Answer& answer);
   static void finish(const Slot& slot);
   void note_state();
@@ -63,6 +65,7 @@ class Sender {
   std::unordered_map<uint64_t, Slot> slots_;  // waiters by send id
   size_t unconfirmed_ = 0;                    // passed to the link
   uint64_t answers_ = 0;
+  Silence silence_;
   std::string blocked_;
   uint64_t losses_ = 0;
   int failures_ = 0;  // consecutive connection losses

@@ -2,6 +2,7 @@
 // removeVariable. Plain steps; removing what is not there is fine.
 #include "eip/name_pattern.hpp"
 #include "expr/variables.hpp"
+#include "spi/header_types.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -57,8 +58,11 @@ class RemoveHeaders final : public Processor {
   explicit RemoveHeaders(PatternPair names) : names_(std::move(names)) {}
   void run(Batch& batch, Scope&) override {
     for (Exchange& exchange : batch)
-      exchange.message.headers.erase_if(
-          [this](const Headers::Entry& header) { return names_.removes(header.first); });
+      exchange.message.headers.erase_if([this](const Headers::Entry& header) {
+        // The headers that are spared keep their types.
+        return names_.removes(header.first) &&
+               (names_.except.empty() || header.first != kHeaderTypes);
+      });
   }
   bool takes_streams() const override { return true; }
 

@@ -126,6 +126,16 @@ class RabbitMq(BatchEvents, unittest.TestCase):
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
 
+    def test_a_route_passes_headers_on_and_not_the_notes_of_their_types(self):
+        for name in "in", "out":
+            self.broker.queue(self.name + name)
+            self.addCleanup(self.broker.remove, self.name + name)
+        headers = {"n": 1, "share": 1.5, "deep": {"list": [2, "x"]}}
+        self.broker.publish(self.name + "in", "x", {"headers": headers})
+        self.start_routes('- from: {uri: "rabbitmq:default?queues=NAMEin", steps: [to: "rabbitmq:default?routingKey=NAMEout"]}\n')
+        (got,) = until(lambda: self.broker.take(self.name + "out"), "the message")
+        self.assertEqual(got["properties"]["headers"], headers)
+
     def test_the_example(self):
         for queue in ("orders.new", "orders.dead"):
             self.broker.remove(queue)
