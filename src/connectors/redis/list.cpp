@@ -32,13 +32,25 @@ local function give_back(list)
   return count
 end
 )";
+// The reply has at most ARGV[5] bytes, and each element costs ARGV[6] more. One that cannot fit
+// stays the last of the working list, and the reply gets a third item.
 constexpr std::string_view kTake = R"(
 local out, counts, any = {}, {}, redis.call('EXISTS', crashes) == 1
+local room = tonumber(ARGV[5])
 for i = 1, math.min(length, tonumber(ARGV[3])) do
-  out[i] = redis.call('LMOVE', queue, working, side, 'RIGHT')
+  local element = redis.call('LMOVE', queue, working, side, 'RIGHT')
+  room = room - #element - ARGV[6]
+  if room < 0 and i == 1 then return {out, counts, 1} end
+  if room < 0 then
+    redis.call('LMOVE', working, queue, 'RIGHT', side)
+    break
+  end
+  out[i] = element
   if any then counts[i] = tonumber(redis.call('HGET', crashes, redis.sha1hex(out[i])) or 0) end
 end
 return {out, counts})";
+constexpr std::string_view kMoveLast =
+    "return redis.call('LMOVE', KEYS[1], KEYS[2], 'RIGHT', 'RIGHT') and 1 or 0";
 // Returns the working lists whose names begin with ARGV[3].
 constexpr std::string_view kGiveBack = R"(
 for _, list in ipairs(redis.call('ZRANGE', workers, 0, -1)) do
@@ -87,7 +99,9 @@ class ListQueue final : public Queue {
   async<Result<Entries>> fetch(size_t count) override {
     const std::string most = std::to_string(count);
     Result<Reply> reply = co_await s_.reader.ask(call(kTake, most));
+    if (reply && !(*reply)[2].is_nil()) co_return co_await move_oversize();
     if (reply && (*reply)[0].items.empty()) reply = co_await s_.reader.ask(arrival());
+    if (!reply && is_oversize(reply.error())) co_return Entries();  // the next fetch moves it
     if (!reply) co_return reply.error();
     Entries out;
     for (size_t i = 0; i < (*reply)[0].items.size(); ++i) {
@@ -132,7 +146,17 @@ class ListQueue final : public Queue {
   CallPtr call(std::string_view code, std::string_view argument) const {
     return make_call(o_.key, {"EVAL", std::string(kPrelude).append(code), "4", o_.key, workers_,
                               working_, crashes_, o_.side, std::to_string(o_.claim_idle.count()),
-                              argument, std::to_string(kCrashesToRunAlone)});
+                              argument, std::to_string(kCrashesToRunAlone),
+                              std::to_string(o_.access.server.reply_bytes_max - 3 * sizeof(Reply)),
+                              std::to_string(2 * sizeof(Reply))});
+  }
+
+  async<Result<Entries>> move_oversize() {
+    const Command move{"EVAL", kMoveLast, "2", working_, s_.oversize_key()};
+    const Result<Reply> moved = co_await s_.reader.ask(make_write(o_.key, move));
+    const Result<void> noted = s_.note_oversize("an element", moved);
+    if (!noted) co_return noted.error();
+    co_return Entries();
   }
 
   // Waits for an element and leaves it in its place.

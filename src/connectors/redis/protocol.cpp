@@ -13,6 +13,7 @@ constexpr int kDepthMax = 7;
 constexpr size_t kLineMax = size_t{64} * 1024;
 constexpr size_t kReservedMax = 64;  // the announced length of an array is not trusted
 constexpr size_t kErrorMax = 300;
+constexpr std::string_view kRaiseLimit = "raise maxReplySize";
 
 void write_length(std::string& out, char mark, size_t length) {
   char line[24] = {mark};
@@ -150,13 +151,17 @@ Result<void> ReplyReader::feed(std::string_view bytes, std::vector<Reply>& out) 
   if (builder_->bytes + rest.size() > builder_->bytes_max)
     return Error(ErrorKind::rejected,
                  "a reply is larger than " + std::to_string(builder_->bytes_max) + " bytes",
-                 "raise maxReplySize");
+                 std::string(kRaiseLimit));
   // hiredis scans an unfinished line again at every call.
   const bool endless = rest.size() > kLineMax && rest.find("\r\n") > kLineMax;
   if (reader_->err != 0 || endless)
     return Error(ErrorKind::not_connected, "the reply is not in the Redis protocol",
                  "check the port and the option ssl");
   return {};
+}
+
+bool is_oversize(const Error& error) {
+  return error.kind == ErrorKind::rejected && error.hint == kRaiseLimit;
 }
 
 Command& Command::add(std::string_view word) {

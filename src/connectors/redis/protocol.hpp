@@ -42,6 +42,9 @@ class ReplyReader {
   redisReader* reader_;
 };
 
+// True if the reply was above the reader's limit. Its command has run.
+bool is_oversize(const Error& error);
+
 // The words of one command.
 class Command {
  public:

@@ -33,6 +33,29 @@ struct QueueServices {
   Client& reader;  // only for open() and fetch()
   Client& writer;
   std::function<Entries()> unacknowledged;
+
+  // Where a script moves what is above maxReplySize. In a cluster it reaches only its own slot.
+  std::string oversize_key() const {
+    const Server& server = options.access.server;
+    const std::string& dead = options.dead_letter_key;
+    const bool near = server.topology != Topology::cluster || slot_of(dead) == slot_of(options.key);
+    return !dead.empty() && near ? dead : prefix_beside(options.key, server) + "dead";
+  }
+  std::string oversize_reason() const {
+    return "it is larger than maxReplySize, " +
+           std::to_string(options.access.server.reply_bytes_max) + " bytes";
+  }
+  // Reports the outcome of that script, which returns how many messages it has moved.
+  Result<void> note_oversize(const std::string& what, const Result<Reply>& moved) const {
+    const std::string where = " to '" + oversize_key() + "', since " + oversize_reason();
+    if (!moved)
+      return Error(moved.error().kind, "cannot move " + what + where + ": " + moved.error().what,
+                   moved.error().hint);
+    if (moved->integer == 0) return {};
+    ++state.dead;
+    shard.log.warn("redis", options.uri + ": " + what + " moves" + where);
+    return {};
+  }
 };
 
 // fetch() can overlap with the later functions. After an error only leave() and writes follow.

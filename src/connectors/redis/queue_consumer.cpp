@@ -394,7 +394,7 @@ SampleSource samples_of(const SourceOptions& options, std::shared_ptr<SourceStat
     out.add(labels,
             {{"drom_redis_claimed_total", "Messages that another consumer had abandoned.",
               state->claimed},
-             {"drom_redis_lost_total", "Pending entries that were deleted from the stream.",
+             {"drom_redis_lost_total", "Entries that were deleted before they were acknowledged.",
               state->lost},
              {"drom_redis_dead_letters_total", "Messages moved to deadLetterKey.", state->dead}});
     labels.insert(labels.end(), {{"topic", key}, {"partition", "0"}});

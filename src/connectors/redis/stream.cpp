@@ -18,6 +18,46 @@ for _, c in ipairs(redis.call('XINFO', 'CONSUMERS', KEYS[1], ARGV[1])) do
   end
 end)";
 
+// Moves the entry ARGV[2] of the group ARGV[1] to KEYS[2]. Lua passes at most 8000 arguments.
+constexpr std::string_view kMoveEntry = R"(
+local entry = redis.call('XRANGE', KEYS[1], ARGV[2], ARGV[2])[1]
+if entry then
+  local fields = #entry[2] > 7000 and {'deadLetterFields', cjson.encode(entry[2])} or entry[2]
+  for _, word in ipairs({'deadLetterId', ARGV[2], 'deadLetterReason', ARGV[3]}) do
+    fields[#fields + 1] = word
+  end
+  redis.call('XADD', KEYS[2], '*', unpack(fields))
+end
+redis.call('XACK', KEYS[1], ARGV[1], ARGV[2])
+return entry and 1 or 0)";
+
+// Returns how many more entries the stream has lost than the group ARGV[1] has read, and counts them
+// as read, so that one consumer reports them once. The counters are those of Redis 7, where a group
+// has none before its first read. XINFO STREAM has whole entries in its reply.
+constexpr std::string_view kCountUnread = R"(
+local function map(list)
+  local out = {}
+  for i = 1, #list, 2 do out[list[i]] = list[i + 1] end
+  return out
+end
+for _, list in ipairs(redis.call('XINFO', 'GROUPS', KEYS[1])) do
+  local group, length = map(list), redis.call('XLEN', KEYS[1])
+  local read, last = group['entries-read'], group['last-delivered-id']
+  if group.name == ARGV[1] and (read == false or read and (group.lag or length) >= length) then
+    local stream = map(redis.call('XINFO', 'STREAM', KEYS[1]))
+    local function count(number)
+      redis.call('XGROUP', 'SETID', KEYS[1], ARGV[1], last, 'ENTRIESREAD', string.format('%d', number))
+    end
+    if not read and last == stream['last-generated-id'] then count(stream['entries-added']) return 0 end
+    if not read and last == '0-0' then read = 0 end
+    local gone = stream['entries-added'] - length
+    if read and gone > read then count(gone) return gone - read end
+  end
+end
+return 0)";
+// A read erases the evidence, so the count precedes a read, but not each of a busy source.
+constexpr milliseconds kCountPeriod{100};
+
 // An entry has no place for data but its delivery count. That rises with each claim, whether the
 // entry then runs or not. Crashes during a run alone are therefore stored as multiples of this.
 constexpr int64_t kCrashUnit = 1'000'000;
@@ -52,6 +92,8 @@ class Stream final : public Queue {
       const char* const start = o_.from_start || s_.state.was_open ? "0" : "$";
       reply = co_await s_.reader.command(o_.key, "XGROUP", "CREATE", o_.key, o_.group, start,
                                          "MKSTREAM");
+      // What was deleted before the group existed is no loss.
+      if (reply) count_unread();
       if (reply && s_.state.was_open)
         warn("the group was gone and is created again; Redis can have lost entries");
     }
@@ -134,10 +176,49 @@ class Stream final : public Queue {
       co_await pause_->wait(block_time());
       co_return Entries();
     }
+    const CallPtr unread = count_unread();
     Result<Reply> reply = co_await s_.reader.ask(read(count));
+    if (unread) note_unread(*unread);
+    if (!reply && is_oversize(reply.error())) co_return claim_singly();
     if (!reply) co_return reply.error();
     if ((*reply)[0][1].is_nil()) co_return Entries();
     co_return entries_of(reply->items[0].items[1]);
+  }
+
+  // Null if it is not the time for it.
+  CallPtr count_unread() {
+    const SteadyTime now = s_.shard.clock.steady();
+    if (now < count_at_) return nullptr;
+    count_at_ = now + kCountPeriod;
+    CallPtr out = make_call(o_.key, script(kCountUnread, o_.key).add(o_.group));
+    s_.reader.send(out);
+    return out;
+  }
+
+  // A user without the right to run scripts can still read.
+  void note_unread(const Call& call) {
+    if (call.error && call.error->kind == ErrorKind::denied) count_at_ = SteadyTime::max();
+    if (call.error || call.reply.integer <= 0) return;
+    s_.state.lost += static_cast<uint64_t>(call.reply.integer);
+    warn(std::to_string(call.reply.integer) + " entries were deleted before they were read; " +
+         "use trim=true instead of MAXLEN");
+  }
+
+  // The entries of a reply that was too large are pending for this consumer.
+  Entries claim_singly() {
+    singly_ = first_round_ = true;
+    cursor_ = "-";
+    claim_at_ = {};
+    return {};
+  }
+
+  async<Result<Entries>> move_oversize(std::string id) {
+    Command move{"EVAL", kMoveEntry, "2", o_.key, s_.oversize_key(), o_.group};
+    move.add(id).add(s_.oversize_reason());
+    const Result<Reply> moved = co_await s_.reader.ask(make_write(o_.key, move));
+    const Result<void> noted = s_.note_oversize("the entry " + id, moved);
+    if (!noted) co_return noted.error();
+    co_return Entries();
   }
 
   CallPtr read(size_t count) const {
@@ -169,6 +250,13 @@ class Stream final : public Queue {
           calls.push_back(make_call(o_.key, {"XRANGE", o_.key, item[0].text, item[0].text}));
       co_await s_.reader.run(calls);
       for (const CallPtr& call : calls) {
+        // A reply that is too large also fails the calls behind it.
+        if (call->error && !is_oversize(*call->error)) {
+          call->error.reset();
+          const Result<Reply> again = co_await s_.reader.ask(call);
+          if (again) call->reply = *again;
+        }
+        if (call->error && is_oversize(*call->error)) continue;
         if (call->error) co_return *call->error;
         const Reply& entry = call->reply[0];
         if (const std::string& key = entry[1].field(o_.key_field).text; !key.empty())
@@ -231,16 +319,20 @@ class Stream final : public Queue {
     if (own) list.add(o_.consumer);
     const Result<Reply> page = co_await s_.reader.ask(make_call(o_.key, list));
     if (!page) co_return page.error();
-    turn_page(*page, count);
     std::map<std::string, int64_t> wanted;
     for (const Reply& item : page->items) wanted[item[0].text] = item[3].integer;
     for (const EntryPtr& entry : have) wanted.erase(entry->id);
+    turn_page(*page, count, wanted);
     if (wanted.empty()) co_return Entries();
 
     Command take{"XCLAIM", o_.key, o_.group, o_.consumer, idle};
     for (const Reply& item : page->items)
       if (wanted.contains(item[0].text)) take.add(item[0].text);
     Result<Reply> taken = co_await s_.reader.ask(make_call(o_.key, take));
+    if (!taken && is_oversize(taken.error())) {
+      if (wanted.size() > 1) co_return claim_singly();
+      co_return co_await move_oversize(wanted.begin()->first);
+    }
     if (!taken) co_return taken.error();
     Entries out = entries_of(*taken);
     for (const EntryPtr& entry : out) {
@@ -254,12 +346,21 @@ class Stream final : public Queue {
     co_return out;
   }
 
-  void turn_page(const Reply& page, size_t count) {
+  // Can leave a part of `wanted` to the next page.
+  void turn_page(const Reply& page, size_t count, std::map<std::string, int64_t>& wanted) {
+    if (singly_ && wanted.size() > 1) {
+      const auto is_wanted = [&](const Reply& item) { return wanted.contains(item[0].text); };
+      const std::string& first = (*std::ranges::find_if(page.items, is_wanted))[0].text;
+      std::erase_if(wanted, [&](const auto& one) { return one.first != first; });
+      cursor_ = "(" + first;
+      return;
+    }
     if (page.items.size() >= count) {
       cursor_ = "(" + page.items.back()[0].text;
       return;
     }
     cursor_ = "-";
+    singly_ = false;
     if (!std::exchange(first_round_, false)) claim_at_ = s_.shard.clock.steady() + o_.period();
   }
 
@@ -307,6 +408,8 @@ class Stream final : public Queue {
   SteadyTime claim_at_{};
   std::string cursor_ = "-";
   bool first_round_ = true;
+  bool singly_ = false;  // until the end of this round
+  SteadyTime count_at_{};
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 """Streams, lists and channels. Argument: the program `drom`."""
 import http.server
+import json
 import pathlib
 import socket
 import threading
@@ -191,6 +192,19 @@ class Queue:
         self.start(route(self.source(maxReplySize="100KB"), OUT))
         self.until(lambda: set(self.redis.list("out")) == set(bodies))
 
+    def test_a_message_above_the_reply_limit_moves_whole_and_the_others_run_once(self):
+        large = [letter * 200_000 for letter in "xyz"]
+        self.add("a", "b", large[0], "c", large[1], "d")
+        drom = self.start(route(self.source(maxReplySize="100KB", deadLetterKey="dead"), OUT))
+        self.until_list("out", "abcd")
+        self.until(lambda: "blocked_clients:1" in self.redis("INFO", "clients"))
+        self.add(large[2], "e")
+        self.until_list("out", "abcde")
+        self.until(self.unacknowledged, 0)
+        self.assertTrue(self.dead() == large)
+        self.assertEqual(drom.metric("drom_redis_dead_letters_total"), [3])
+        self.assertIn("larger than maxReplySize", drom.log())
+
 
 class Streams(Queue, Case):
     def source(self, **options):
@@ -291,6 +305,39 @@ class Streams(Queue, Case):
         self.until_list("out", ["c2"])
         self.until(self.unacknowledged, 0)
         self.assertEqual(drom.metric("drom_redis_lost_total"), [2])
+
+    def test_large_entries_of_a_dead_consumer_move_beside_the_stream(self):
+        self.add("x" * 200_000, "a", key="k")
+        self.redis("XADD", "in", "*", *range(9000))
+        self.leave_pending("gone", 3)
+        self.add("b", key="k")
+        self.start(route(self.source(maxReplySize="100KB", claimIdle="400ms"), OUT))
+        self.until_list("out", "ab")
+        self.until(self.unacknowledged, 0)
+        long, wide = self.redis.entries("in:dead")
+        self.assertEqual((len(long["body"]), len(json.loads(wide["deadLetterFields"]))), (200_000, 9000))
+
+    def test_entries_that_were_trimmed_unread_are_reported_once(self):
+        self.add("a")
+        self.leave_pending("me", 1)
+        self.redis("XACK", "in", "g", self.redis("XRANGE", "in", "-", "+")[0][0])
+        self.add(*"bcdef")
+        self.redis("XTRIM", "in", "MAXLEN", 2)
+        drom = self.start(route(self.source(trim="true", claimIdle="400ms"), OUT))
+        for text in "gh":
+            self.until(lambda: self.redis("XLEN", "in"), 0)
+            self.add(text)
+        self.until_list("out", "efgh")
+        self.assertEqual(drom.metric("drom_redis_lost_total"), [3])
+        self.assertIn("3 entries were deleted before they were read", drom.log())
+
+    def test_a_group_loses_only_what_is_trimmed_after_its_creation(self):
+        self.redis("XGROUP", "CREATE", "in", "early", 0, "MKSTREAM")
+        self.add(*"abc")
+        self.redis("XTRIM", "in", "MAXLEN", 1)
+        drom = self.start(*(route(uri("XREADGROUP", key="in", group=group), OUT) for group in ("early", "late")))
+        self.until_list("out", "cc")
+        self.assertEqual(sorted(drom.metric("drom_redis_lost_total")), [0, 2])
 
     def test_trimming_keeps_what_any_group_needs(self):
         ids = self.add(*"abcd")

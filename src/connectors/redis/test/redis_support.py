@@ -15,7 +15,7 @@ import unittest
 from service import PATIENCE_S, Service, data_folder, free_port
 
 PROGRAM = os.path.abspath(sys.argv[1])
-PREFIX = os.environ.get("DROM_PREFIX_REDIS")  # a conda prefix with Redis or Valkey, instead of Debian's package
+PREFIX = os.environ.get("DROM_PREFIX_REDIS") or None  # a conda prefix with Redis or Valkey, instead of Debian's package
 SERVER = shutil.which("redis-server", path=PREFIX and PREFIX + "/bin") or (PREFIX and shutil.which(PREFIX + "/bin/valkey-server"))
 
 
