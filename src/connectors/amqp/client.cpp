@@ -10,6 +10,7 @@ namespace {
 using amqp::Data;
 
 constexpr size_t kIdleSendersMax = 128;
+constexpr milliseconds kAttachTimeMin{5000};  // a broker can have to create the queue
 constexpr int64_t kDeclare = 0x31;
 constexpr int64_t kDischarge = 0x32;
 
@@ -32,6 +33,7 @@ struct Clients {
            {"drom_amqp_connect_failures_total", "Failed attempts to connect.", c.connect_failures},
            {"drom_amqp_retried_total", "Failed messages that come again.", c.retried},
            {"drom_amqp_rejected_total", "Messages given to the broker's dead letters.", c.rejected},
+           {"drom_amqp_expired_total", "Messages that expired before they started.", c.expired},
            {"drom_amqp_commits_total", "Committed transactions.", c.commits},
            {"drom_amqp_rollbacks_total", "Transactions that could not commit.", c.rollbacks}});
   }
@@ -79,6 +81,7 @@ Session::Session(std::shared_ptr<amqp::Connection> connection, const Broker& bro
     : connection_(std::move(connection)),
       peer_(broker.preset.value_or(traits_of(connection_->peer()))),
       counts_(counts),
+      attaches_(clock),
       transactions_(clock) {
   if (!broker.queue_prefix.empty()) peer_.queue_prefix = broker.queue_prefix;
   if (!broker.topic_prefix.empty()) peer_.topic_prefix = broker.topic_prefix;
@@ -95,7 +98,10 @@ async<Result<void>> Session::check_queue(Destination queue) {
   co_return Result<void>();
 }
 
-async<Result<LinkPtr>> Session::sender(Destination to) {
+async<Result<LinkPtr>> Session::sender(Destination to, milliseconds send_timeout) {
+  Turns::Turn turn = std::unique_ptr<Gate::Permit>();
+  if (peer_.names_links) turn = co_await attaches_.take();
+  if (!turn) co_return turn.error();
   const std::string key = key_of(to, peer_);
   if (const auto known = senders_.find(key); known != senders_.end() && !known->second->failure())
     co_return known->second;
@@ -105,7 +111,8 @@ async<Result<LinkPtr>> Session::sender(Destination to) {
   });
   const Result<void> exists = co_await check_queue(to);
   if (!exists) co_return exists.error();
-  const amqp::LinkOptions options = link_to(to, amqp::Role::sender, peer_);
+  amqp::LinkOptions options = link_to(to, amqp::Role::sender, peer_);
+  options.timeout = std::clamp(send_timeout, kAttachTimeMin, options.timeout);
   Result<LinkPtr> link = co_await connection_->attach(options);
   if (!link) co_return link;
   co_return senders_.emplace(key, *link).first->second;

@@ -17,6 +17,7 @@ struct Counts {
   uint64_t connect_failures = 0;
   uint64_t retried = 0;
   uint64_t rejected = 0;
+  uint64_t expired = 0;
   uint64_t commits = 0;
   uint64_t rollbacks = 0;
   std::vector<std::weak_ptr<amqp::Connection>> connections;
@@ -55,7 +56,7 @@ class Session {
   const PeerTraits& peer() const { return peer_; }
 
   // The link is kept for later calls.
-  async<Result<LinkPtr>> sender(Destination to);
+  async<Result<LinkPtr>> sender(Destination to, milliseconds send_timeout);
   // Makes a temporary queue or topic on the first use of its name. Others stay as they are.
   async<Result<Destination>> resolve(Destination named);
   // Attaches the coordinator, unless that was done.
@@ -80,6 +81,7 @@ class Session {
   std::map<std::string, LinkPtr> senders_;
   std::map<std::string, LinkPtr> temporaries_;
   LinkPtr coordinator_;
+  Turns attaches_;      // of senders, where a name can be used only once
   Turns transactions_;  // Artemis has one at a time in a session
 };
 

@@ -2,8 +2,8 @@
 #include <span>
 #include <unordered_map>
 
-#include "connectors/amqp/client.hpp"
 #include "connectors/amqp/mapping.hpp"
+#include "connectors/amqp/source.hpp"
 #include "machines/crash_verdict.hpp"
 #include "machines/retry_backlog.hpp"
 #include "model/attachment.hpp"
@@ -39,19 +39,6 @@ int64_t fingerprint_of(std::string_view bytes) {
   std::string text = id_text(wire->message_id);
   for (const amqp::Data& section : wire->body) amqp::encode(section, text);
   return message_number(text);
-}
-
-Result<void> check_features(const EndpointOptions& options, const PeerTraits& peer) {
-  const SourceOptions& source = options.source;
-  if (options.transacted && !peer.transactions) return lacks_transactions(peer);
-  if (!source.selector.empty() && !peer.selectors)
-    return lacks(peer, "selectors", "use the step `filter`");
-  if (source.subscription.shared && !peer.shared_subscriptions)
-    return lacks(peer, "shared subscriptions",
-                 "consume a queue that the broker feeds from the topic");
-  if (source.subscription.durable && !peer.durable_subscriptions)
-    return lacks(peer, "durable subscriptions", "consume a queue that is bound to the topic");
-  return {};
 }
 
 class AmqpConsumer final : public Consumer, public HoldAware {
@@ -103,7 +90,8 @@ class AmqpConsumer final : public Consumer, public HoldAware {
   }
 
   bool wants(const Exchange& exchange) const override {
-    return link_ && !link_->failure() && !backlog_.blocks(exchange.sequence, shard_.clock.steady());
+    return link_ && !link_->failure() && !has_expired(exchange.delivery) &&
+           !backlog_.blocks(exchange.sequence, shard_.clock.steady());
   }
 
   void held(const Exchange& exchange) override {
@@ -116,11 +104,14 @@ class AmqpConsumer final : public Consumer, public HoldAware {
     std::vector<uint64_t> done;  // these have something to send or to commit
     for (const Receipt& receipt : receipts) {
       const uint64_t id = receipt.exchange.delivery;
+      const bool expired = receipt.outcome == Outcome::released && has_expired(id);
       leave_route(id);
       Held* const held = find(id);
       if (!held) continue;
       if (held->transaction) held->transaction->session.reset();
-      if (receipt.outcome == Outcome::released) {
+      if (expired) {
+        expire(id);
+      } else if (receipt.outcome == Outcome::released) {
         release(id);
       } else if (receipt.outcome == Outcome::failed) {
         fail(id, receipt.exchange.error ? *receipt.exchange.error : Error());
@@ -171,8 +162,9 @@ class AmqpConsumer final : public Consumer, public HoldAware {
   struct Held {
     amqp::Delivery delivery;
     std::string group;
-    int64_t earlier = 0;   // failed deliveries by the broker's count
-    bool returns = false;  // goes back to the broker when it is due
+    int64_t earlier = 0;                 // failed deliveries by the broker's count
+    bool returns = false;                // goes back to the broker when it is due
+    WallTime expires = WallTime::max();  // set until the message leaves the route
     std::optional<Destination> reply_to;
     amqp::Data correlation_id;
     std::optional<Outgoing> reply;
@@ -191,30 +183,10 @@ class AmqpConsumer final : public Consumer, public HoldAware {
   async<Result<void>> subscribe() {
     const Result<std::shared_ptr<Session>> connected = co_await client_->session();
     if (!connected) co_return connected.error();
-    const std::shared_ptr<Session>& session = *connected;
-    session_ = session;
-    if (Result<void> able = check_features(options_, peer()); !able) co_return able;
-    if (options_.transacted) {
-      Result<void> prepared = co_await session->prepare_transactions();
-      if (!prepared) co_return prepared;
-    }
-    const Result<Destination> from = co_await session->resolve(options_.destination);
-    if (!from) co_return from.error();
-    const SourceOptions& source = options_.source;
-    amqp::LinkOptions options = link_to(*from, amqp::Role::receiver, session->peer());
-    if (from->kind == Destination::Kind::topic)
-      session->peer().subscribe(source.subscription, options);
-    if (!source.selector.empty()) select(source.selector, options);
-    if (source.priority)
-      options.properties.add(amqp::Data::symbol("priority"),
-                             amqp::Data::of(amqp::Type::int32, *source.priority));
-    options.message_bytes_max = options_.message_bytes_max;
-    options.on_change = [alarm = alarm_] { alarm->ring(); };
-    const Result<LinkPtr> link = co_await session->connection()->attach(options);
+    session_ = *connected;
+    const std::function<void()> wake = [alarm = alarm_] { alarm->ring(); };
+    const Result<LinkPtr> link = co_await attach_source(shard_, session_, options_, wake);
     if (!link) co_return link.error();
-    // A peer lists the filters that it applies.
-    if (!source.selector.empty() && (*link)->remote().filter.items.empty())
-      co_return lacks(session->peer(), "selectors", "use the step `filter`");
     link_ = *link;
     backlog_.rules().attempts_max = deliveries_max();
     co_return Result<void>();
@@ -264,7 +236,10 @@ class AmqpConsumer final : public Consumer, public HoldAware {
       held.group = wire->group_id;
       held.earlier = wire->delivery_count;
       wire->delivery_count += static_cast<uint32_t>(backlog_.failures(id));
+      if (options_.broker.local_expiry)
+        held.expires = expiry_of(*wire, held.delivery.arrived, peer());
     }
+    if (has_expired(id)) return expire(id);
     if (cautious_) cautious_ = judge_crashes(held.earlier) != AfterCrashes::run;
     if (!backlog_.start(id, held.group)) return;
     if (cautious_) suspect_ = id;
@@ -296,7 +271,21 @@ class AmqpConsumer final : public Consumer, public HoldAware {
     return limit > 0 && held.earlier >= std::max(limit, kCrashesToSetAside);
   }
 
+  bool has_expired(uint64_t id) const {
+    const auto found = held_.find(id);
+    return found != held_.end() && found->second.expires != WallTime::max() &&
+           found->second.expires <= client_->in_real_time().clock.wall();
+  }
+
+  void expire(uint64_t id) {
+    ++client_->counts().expired;
+    if (!std::exchange(warned_of_expiry_, true))
+      warn("a message has expired before it started; drom_amqp_expired_total counts such messages");
+    remove(id, outcome_of_expired(peer()));
+  }
+
   void leave_route(uint64_t id) {
+    if (Held* const held = find(id)) held->expires = WallTime::max();
     backlog_.left(id);
     if (suspect_ == id) suspect_ = 0;
   }
@@ -316,12 +305,16 @@ class AmqpConsumer final : public Consumer, public HoldAware {
   }
 
   void finish(uint64_t id, const State& state) {
-    const auto held = held_.extract(id);
-    if (!held) return;
-    link_->settle(held.mapped().delivery.id, state);
-    held_bytes_ -= held.mapped().delivery.bytes.size();
+    if (!held_.contains(id)) return;
     if (state.kind == State::Kind::accepted) backlog_.succeeded(shard_.clock.steady());
     if (state.kind == State::Kind::modified) backlog_.returned(id);
+    remove(id, state);
+  }
+
+  void remove(uint64_t id, const State& state) {
+    const auto held = held_.extract(id);
+    link_->settle(held.mapped().delivery.id, state);
+    held_bytes_ -= held.mapped().delivery.bytes.size();
     backlog_.settled(id, held.mapped().group);
   }
 
@@ -388,7 +381,7 @@ class AmqpConsumer final : public Consumer, public HoldAware {
         to_wire(exchange, to, mapping, peer(), client_->in_real_time());
     if (!wire) co_return wire.error();
     wire->correlation_id = held_.at(exchange.delivery).correlation_id;
-    const Result<LinkPtr> link = co_await session->sender(to);
+    const Result<LinkPtr> link = co_await session->sender(to, options_.broker.send_timeout);
     if (!link) co_return link.error();
     if (Held* const held = find(exchange.delivery))
       held->reply = Outgoing{*link, amqp::encode(*wire)};
@@ -482,6 +475,7 @@ class AmqpConsumer final : public Consumer, public HoldAware {
   bool stopped_ = false;
   bool tried_ = false;
   bool warned_ = false;
+  bool warned_of_expiry_ = false;
 };
 
 }  // namespace

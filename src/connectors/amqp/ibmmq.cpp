@@ -12,6 +12,7 @@ constexpr size_t kQueueNameMax = 48;
 constexpr size_t kClientIdMax = 256;
 constexpr size_t kTopicBytesMax = 10'237;  // with the share name and the client id
 constexpr uint16_t kNativePort = 1414;
+constexpr size_t kCorrelIdBytes = 24;
 
 bool is_name(const std::string& text, size_t size_max) {
   return text.size() <= size_max && std::ranges::all_of(text, [](unsigned char c) {
@@ -19,8 +20,11 @@ bool is_name(const std::string& text, size_t size_max) {
          });
 }
 
+// IBM documents durable subscriptions only for Qpid JMS, so they are asked for in its way.
 void subscribe(const Subscription& subscription, amqp::LinkOptions& link) {
-  if (subscription.shared)
+  if (subscription.durable)
+    subscribe_as_jms(subscription, link);
+  else if (subscription.shared)
     link.name = link.address = "share:" + subscription.name + ":" + link.address;
 }
 
@@ -28,7 +32,8 @@ PeerTraits channel_traits(bool annotations) {
   PeerTraits out;
   out.name = "IBM MQ";
   out.released = out.modified = out.rejected = out.keeps_rejected = out.transactions = false;
-  out.selectors = out.durable_subscriptions = out.delays = out.typed_ids = false;
+  out.selectors = out.delays = out.typed_ids = out.amqp_types = false;
+  out.native_id_bytes = kCorrelIdBytes;
   out.annotations = annotations;
   out.names_links = true;
   out.subscribe = subscribe;
@@ -54,9 +59,6 @@ Result<void> check(const EndpointOptions& options) {
        "use the step `delay`, or an outbox"},
       {!options.source.selector.empty(), "is not supported with a selector",
        "use the step `choice`, or a queue for each kind of message", LoadCause::unsupported},
-      {subscription.durable, "is not supported with a durable subscription",
-       "define it in the queue manager, DEFINE SUB(NAME) TOPICSTR(TOPIC) DEST(QUEUE), and read that queue",
-       LoadCause::unsupported},
       {options.destination.kind == Destination::Kind::temporary_topic, "has no temporary topics",
        "use temp-queue:"},
       {options.destination.kind == Destination::Kind::queue && !is_name(name, kQueueNameMax),
@@ -82,7 +84,7 @@ ConfigSpec ibmmq_spec() {
   spec.name = "ibmmq";
   spec.title = "IBM MQ";
   spec.doc =
-      "Sends to and consumes from IBM MQ 9.2.1 or later through its AMQP channel. It has the options of amqp, and refuses transacted=true, maximumDeliveries, deliveryDelay, selectors and durable subscriptions. Tested against a mock of the channel only.";
+      "Sends to and consumes from IBM MQ 9.2.1 or later through its AMQP channel. It has the options of amqp, and refuses transacted=true, maximumDeliveries, deliveryDelay and selectors. Tested against a mock of the channel only.";
   spec.syntax = "ibmmq:[queue:|topic:]destinationName";
   spec.options.push_back(option(
       "messageAnnotations", OptionType::boolean,

@@ -6,6 +6,8 @@
 #include "base/utf8.hpp"
 #include "model/attachment.hpp"
 #include "model/typed_body.hpp"
+#include "net/amqp/type_names.hpp"
+#include "spi/header_types.hpp"
 #include "spi/kept_form.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -17,6 +19,7 @@ using amqp::Type;
 using amqp::WireMessage;
 
 constexpr size_t kPropertiesMax = 1000;
+constexpr size_t kEntryNameMax = 255;
 // Artemis closes the connection when the properties do not fit a record of its journal.
 constexpr size_t kPropertyBytesMax = 128 * 1024;
 constexpr std::string_view kOctets = "application/octet-stream";
@@ -102,6 +105,36 @@ Data jms_value(const Value& value) {
   return out;
 }
 
+// Entries of a MapMessage or StreamMessage are noted beside the headers.
+std::string entry_name(std::string_view key) { return "\t" + std::string(key); }
+
+// Writes values in the types in which they were received.
+struct Typer {
+  Data operator()(std::string_view name, const Value& value) const {
+    const std::string_view type = types.of(name);
+    const bool usable = !type.empty() && (peer.amqp_types || amqp::is_jms_type(type));
+    std::optional<Data> out = usable ? amqp::in_type(value, type) : std::nullopt;
+    return out ? std::move(*out) : jms_value(value);
+  }
+  HeaderTypes types;
+  const PeerTraits& peer;
+};
+
+void note_body(const WireMessage& wire, HeaderTypes& types) {
+  size_t place = 0;
+  const auto note = [&](std::string_view key, const Data& item) {
+    if (place++ < kPropertiesMax && key.size() <= kEntryNameMax)
+      types.note(entry_name(key), amqp::type_name(item));
+  };
+  for (const Data& section : wire.body) {
+    const std::vector<Data>& items = section.items;
+    for (size_t i = 0; section.type == Type::list && i < items.size(); ++i)
+      note(std::to_string(place), items[i]);
+    for (size_t i = 0; section.type == Type::map && i < items.size(); i += 2)
+      if (items[i].is_text()) note(valid_text(items[i].bytes), items[i + 1]);
+  }
+}
+
 MessageType type_of(const Value& body) {
   if (body.is_null()) return MessageType::empty;
   if (body.is_object()) return MessageType::map;
@@ -111,7 +144,7 @@ MessageType type_of(const Value& body) {
 }
 
 Result<void> write_body(const Value& body, MessageType type, std::string& content_type,
-                        WireMessage& out) {
+                        const Typer& typed, WireMessage& out) {
   const auto unfit = [&](const std::string& name, const char* hint) {
     return Error(
         ErrorKind::data,
@@ -143,13 +176,14 @@ Result<void> write_body(const Value& body, MessageType type, std::string& conten
       if (!body.is_object()) return unfit("MapMessage", "`unmarshal` it to a map first");
       section.type = Type::map;
       for (const auto& [key, item] : *body.as_object())
-        section.add(Data::string(valid_text(key)), jms_value(item));
+        section.add(Data::string(valid_text(key)), typed(entry_name(key), item));
       break;
     case MessageType::stream:
       section.type = Type::list;
       out.body_kind = amqp::BodyKind::sequence;
       if (body.is_list())
-        for (const Value& item : *body.as_list()) section.items.push_back(jms_value(item));
+        for (const Value& item : *body.as_list())
+          section.items.push_back(typed(entry_name(std::to_string(section.items.size())), item));
       else
         section.items.push_back(body.is_bytes() ? Data::binary(std::string(body.raw()))
                                                 : jms_value(body));
@@ -159,7 +193,7 @@ Result<void> write_body(const Value& body, MessageType type, std::string& conten
 }
 
 Result<void> write_properties(const Headers& headers, const std::string& content_type,
-                              const MappingOptions& options, WireMessage& out) {
+                              const MappingOptions& options, const Typer& typed, WireMessage& out) {
   size_t bytes = out.subject.size() + out.group_id.size() + out.correlation_id.bytes.size();
   for (const Headers::Entry& entry : headers) {
     const auto& [name, value] = entry;
@@ -173,7 +207,7 @@ Result<void> write_properties(const Headers& headers, const std::string& content
       key = replaced(replaced(std::move(key), ".", "_DOT_"), "-", "_HYPHEN_");
     bytes += key.size() + value.raw().size();
     out.properties.add(Data::string(std::move(key)),
-                       is_type ? jms_value(content_type) : jms_value(value));
+                       is_type ? jms_value(content_type) : typed(name, value));
   }
   const size_t count = out.properties.items.size() / 2;
   if (bytes <= kPropertyBytesMax && count <= kPropertiesMax) return {};
@@ -292,8 +326,9 @@ Result<WireMessage> to_wire(const Exchange& exchange, const Destination& to,
                         Data::of(Type::int64, out.creation_time + options.delay.count()));
   }
   std::string content_type(message.headers.text("Content-Type"));
-  Result<void> done = write_body(message.body, *type, content_type, out);
-  if (done) done = write_properties(message.headers, content_type, options, out);
+  const Typer typed{HeaderTypes(message.headers), peer};
+  Result<void> done = write_body(message.body, *type, content_type, typed, out);
+  if (done) done = write_properties(message.headers, content_type, options, typed, out);
   if (done) done = write_qos(exchange, options, out);
   if (!done) return done.error();
   return out;
@@ -307,6 +342,7 @@ Result<Message> from_wire(WireMessage& wire, const std::string& destination,
   if (properties.size() + annotations.size() > 4 * kPropertiesMax)
     return Error(ErrorKind::data, "the message has more than 2000 properties and annotations");
   Message out;
+  HeaderTypes types;
   out.headers.reserve(properties.size() / 2 + 10);
   for (size_t i = 0; i < properties.size(); i += 2) {
     std::string name = valid_text(properties[i].bytes);
@@ -315,6 +351,7 @@ Result<Message> from_wire(WireMessage& wire, const std::string& destination,
     if (name.empty() || is_engine_header(name) || is_field(name)) continue;
     out.headers.set(name, amqp::to_value(properties[i + 1]),
                     instructs_broker(name) ? HeaderOrigin::parameter : received_origin(name));
+    types.note(name, amqp::type_name(properties[i + 1]));
   }
   for (size_t i = 0; options.annotations_as_headers && i < annotations.size(); i += 2)
     out.headers.set(std::string(kAnnotation) + valid_text(annotations[i].bytes),
@@ -323,6 +360,8 @@ Result<Message> from_wire(WireMessage& wire, const std::string& destination,
       !out.headers.find("Content-Type"))
     out.headers.append("Content-Type", valid_text(wire.content_type));
   read_fields(wire, destination, out.headers);
+  note_body(wire, types);
+  types.write(out.headers);
   out.body = amqp::take_body(wire);
   if (out.body.is_bytes()) read_by_type(out.body, out.headers.text("Content-Type"));
   return out;

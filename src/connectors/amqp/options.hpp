@@ -18,6 +18,7 @@ struct Broker : std::enable_shared_from_this<Broker> {
   std::string topic_prefix;
   size_t prefetch = 1000;
   milliseconds send_timeout{30'000};
+  bool local_expiry = true;
   std::optional<PeerTraits> preset;  // nullopt: by the product that the broker names
 
   // Equal for endpoints that can share a transaction. Holds secrets.

@@ -1,10 +1,39 @@
 #include "connectors/amqp/peers.hpp"
 
 #include <array>
+#include <charconv>
+
+#include "net/http/wire/http_text.hpp"
 
 namespace drom::jms {
 
 using amqp::Data;
+
+namespace {
+
+constexpr std::string_view kRabbitQueues = "/queues/";
+constexpr std::string_view kRabbitTopics = "/exchanges/amq.topic/";
+
+int major_version(const amqp::Peer& peer) {
+  const Data* const version = peer.properties.find("version");
+  int out = 0;
+  if (version)
+    std::from_chars(version->bytes.data(), version->bytes.data() + version->bytes.size(), out);
+  return out;
+}
+
+// %2F stays, as it meant a slash in the older addresses too.
+std::string path_segment(std::string_view name) {
+  std::string out;
+  while (!name.empty()) {
+    const bool slash = name[0] == '/' || name.starts_with("%2F");
+    out += slash ? "%2F" : http::encode_query(name.substr(0, 1));
+    name.remove_prefix(slash && name[0] == '%' ? 3 : 1);
+  }
+  return out;
+}
+
+}  // namespace
 
 Destination read_destination(std::string_view text, Destination::Kind otherwise) {
   constexpr std::array<std::string_view, 4> kPrefixes = {
@@ -38,15 +67,19 @@ PeerTraits traits_of(const amqp::Peer& peer) {
     out.queue_prefix = prefix->bytes;
   if (const Data* const prefix = peer.properties.find("topic-prefix"))
     out.topic_prefix = prefix->bytes;
-  if (peer.product == "ActiveMQ") out.name = "ActiveMQ Classic";
+  if (peer.product == "ActiveMQ") {
+    out.name = "ActiveMQ Classic";
+    out.amqp_types = false;
+  }
   if (peer.product == "RabbitMQ") {
     out.name = "RabbitMQ";
     out.modified = out.keeps_rejected = out.transactions = out.selectors = false;
-    out.durable_subscriptions = out.temporary_queues = out.one_session = out.checks_queues = false;
+    out.durable_subscriptions = out.temporary_queues = out.one_session = false;
     out.routes = true;
-    // A bare name would declare a queue that does not survive a restart.
-    out.queue_prefix = "/amq/queue/";
-    out.topic_prefix = "/topic/";
+    out.path_addresses = out.checks_queues = major_version(peer) >= 4;
+    // In version 3, a bare name would declare a queue that does not survive a restart.
+    out.queue_prefix = out.path_addresses ? kRabbitQueues : "/amq/queue/";
+    out.topic_prefix = out.path_addresses ? kRabbitTopics : "/topic/";
   }
   return out;
 }
@@ -57,7 +90,9 @@ std::string address_of(const Destination& destination, const PeerTraits& peer) {
   const std::string& prefix =
       destination.kind == Destination::Kind::topic ? peer.topic_prefix : peer.queue_prefix;
   const bool whole = name.starts_with(prefix) || (prefix.starts_with('/') && name.starts_with('/'));
-  return whole ? name : prefix + name;
+  if (whole) return name;
+  const bool escapes = peer.path_addresses && (prefix == kRabbitQueues || prefix == kRabbitTopics);
+  return prefix + (escapes ? path_segment(name) : name);
 }
 
 amqp::LinkOptions link_to(const Destination& destination, amqp::Role role, const PeerTraits& peer) {
@@ -67,8 +102,12 @@ amqp::LinkOptions link_to(const Destination& destination, amqp::Role role, const
   out.role = role;
   out.address = address_of(destination, peer);
   out.dynamic = destination.name.empty();
-  out.name_is_wish = peer.names_links;
-  if (peer.names_links) out.name = out.address;
+  if (peer.names_links && !out.dynamic) {
+    out.name = out.address;
+    // Under another name, the link would be one to another topic.
+    out.name_in_use = destination.kind == Destination::Kind::topic ? amqp::NameInUse::refused
+                                                                   : amqp::NameInUse::replaced;
+  }
   out.own_session = !peer.one_session;
   out.rejects_when_full = peer.routes && role == amqp::Role::sender;
   out.releases_unrouted = out.rejects_when_full && destination.kind == Destination::Kind::topic;

@@ -41,11 +41,14 @@ struct PeerTraits {
   bool delays = true;
   bool temporary_queues = true;
   bool annotations = true;
-  bool typed_ids = true;      // a correlation id can be a uuid or a number
-  bool one_session = true;    // false: each link has its own, because errors end the session
-  bool checks_queues = true;  // false: accepts messages for a queue that does not exist
-  bool names_links = false;   // expects the address as the name of a link
-  bool routes = false;        // rejects if a queue is full, and releases what reaches no queue
+  bool typed_ids = true;        // a correlation id can be a uuid or a number
+  bool amqp_types = true;       // false: a property has one of the types of JMS
+  bool one_session = true;      // false: each link has its own, because errors end the session
+  bool checks_queues = true;    // false: accepts messages for a queue that does not exist
+  bool names_links = false;     // expects the address as the name of a link
+  bool routes = false;          // rejects if a queue is full, and releases what reaches no queue
+  bool path_addresses = false;  // /queues/NAME and /exchanges/NAME/KEY, with percent escapes
+  size_t native_id_bytes = 0;   // other clients see a correlation id as binary of this size
   std::string queue_prefix{};
   std::string topic_prefix{};
   // Called for each source on a topic.

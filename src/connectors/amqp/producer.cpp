@@ -84,7 +84,7 @@ class AmqpProducer final : public Producer, public KeptForm {
     }
     const Result<Destination> to = co_await session->resolve(options_.destination);
     if (!to) co_return turns_.fail(to.error());
-    const Result<LinkPtr> link = co_await session->sender(*to);
+    const Result<LinkPtr> link = co_await session->sender(*to, options_.broker.send_timeout);
     if (!link) co_return turns_.fail(link.error());
     link_ = *link;
     Way out{session, *to, link_, std::move(*turn)};
@@ -160,8 +160,8 @@ class AmqpProducer final : public Producer, public KeptForm {
   async<Result<RequestsPtr>> requests_for(const Way& way, const Destination& back,
                                           const std::string& id) {
     if (requests_ && !requests_->failure()) co_return requests_;
+    requests_.reset();
     const PeerTraits& peer = way.session->peer();
-    const amqp::LinkOptions out = link_to(way.to, amqp::Role::sender, peer);
     amqp::LinkOptions in = link_to(back, amqp::Role::receiver, peer);
     in.message_bytes_max = options_.message_bytes_max;
     if (in.dynamic && !peer.temporary_queues)
@@ -174,7 +174,8 @@ class AmqpProducer final : public Producer, public KeptForm {
                       "leave out replyTo, or write replyToType=Exclusive");
     if (selects) select(selector_for(id), in);
     Result<RequestsPtr> made =
-        co_await amqp::Requests::attach(shard_, way.session->connection(), out, in);
+        co_await amqp::Requests::attach(shard_, way.session->connection(), way.link, in);
+    if (made) (*made)->expect_ids_of(peer.native_id_bytes);
     if (made && !selects) requests_ = *made;
     co_return made;
   }

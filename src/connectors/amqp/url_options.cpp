@@ -73,6 +73,7 @@ Result<void> read_parameter(std::string_view name, const std::string& value, Bro
   if (among(name, "jms.prefetchPolicy.all jms.prefetchPolicy.queuePrefetch"))
     return number(out.prefetch, 0, 100'000);
   if (name == "jms.sendTimeout") return number(out.send_timeout, 1, INT32_MAX);
+  if (name == "jms.localMessageExpiry") return flag(out.local_expiry);
   if (name == "amqp.idleTimeout") return number(out.connect.idle_timeout, 0, INT32_MAX);
   if (among(name, "transport.connectTimeout jms.connectTimeout"))
     return number(out.connect.timeout, 1, INT32_MAX);

@@ -40,6 +40,30 @@ Result<http::Target> target_of(std::string_view endpoint, bool emulator) {
   return url->target;
 }
 
+// Seconds, .NET's "00:01:30" or Java's "PT1M30S". Empty text leaves `out` as it is.
+Result<void> read_time(const char* name, std::string_view text, std::optional<milliseconds>& out) {
+  if (text.empty()) return {};
+  std::string own;
+  if (text.starts_with("PT")) {
+    for (const char c : text.substr(2)) own += static_cast<char>(c | ' ');
+  } else {
+    std::string_view units = std::ranges::count(text, ':') == 2 ? "hms" : "s";
+    for (const char c : text.substr(0, text.find('.'))) {
+      own += c == ':' && units.size() > 1 ? units[0] : c;
+      if (c == ':' && units.size() > 1) units.remove_prefix(1);
+    }
+    own += units;
+    // Only a fraction of a second can follow the point; before the hours it ends a number of days.
+    if (units.size() > 1 || text.find(':', text.find('.')) != std::string_view::npos) own.clear();
+  }
+  const Result<milliseconds> read = parse_duration(own);
+  if (!read || read->count() < 1000 || *read > std::chrono::hours(24))
+    return wrong_access(std::string("has a wrong ") + name,
+                        "write seconds or hh:mm:ss, from 1 second to 24 hours");
+  out = *read;
+  return {};
+}
+
 }  // namespace
 
 Result<Access> parse_connection_string(std::string_view text) {
@@ -47,14 +71,22 @@ Result<Access> parse_connection_string(std::string_view text) {
   std::string endpoint;
   std::string emulator = "false";
   std::string transport = "Amqp";
+  std::string timeout;
+  std::string idle_timeout;
   const std::pair<std::string_view, std::string*> parts[] = {
-      {"Endpoint", &endpoint},       {"SharedAccessKeyName", &out.key_name},
-      {"SharedAccessKey", &out.key}, {"SharedAccessSignature", &out.signature},
-      {"EntityPath", &out.entity},   {"UseDevelopmentEmulator", &emulator},
-      {"TransportType", &transport}};
+      {"Endpoint", &endpoint},
+      {"SharedAccessKeyName", &out.key_name},
+      {"SharedAccessKey", &out.key},
+      {"SharedAccessSignature", &out.signature},
+      {"EntityPath", &out.entity},
+      {"UseDevelopmentEmulator", &emulator},
+      {"TransportType", &transport},
+      {"OperationTimeout", &timeout},
+      {"ConnectionIdleTimeout", &idle_timeout}};
   for (int number = 1; !trimmed(text).empty(); ++number) {
     const std::string_view part = text.substr(0, text.find(';'));
     text.remove_prefix(std::min(text.size(), part.size() + 1));
+    if (trimmed(part).empty()) continue;
     const size_t sign = part.find('=');
     const auto* const known = std::ranges::find_if(
         parts, [&](const auto& one) { return iequals(one.first, trimmed(part.substr(0, sign))); });
@@ -72,6 +104,9 @@ Result<Access> parse_connection_string(std::string_view text) {
     return wrong_access("has an unsupported TransportType", "remove it, and open port 5671");
   const std::optional<bool> plain = Value(emulator).to_bool();
   if (!plain) return wrong_access("has a wrong UseDevelopmentEmulator", "write true or false");
+  Result<void> times = read_time("OperationTimeout", timeout, out.timeout);
+  if (times) times = read_time("ConnectionIdleTimeout", idle_timeout, out.idle_timeout);
+  if (!times) return times.error();
   Result<http::Target> target = target_of(endpoint, *plain);
   if (!target) return target.error();
   out.target = std::move(*target);

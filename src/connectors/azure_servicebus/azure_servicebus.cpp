@@ -181,6 +181,8 @@ Result<Options> read_options(const Config& config, const BuildContext& context) 
   out.config = config;
   out.uri = std::string(kScheme) + ":" + out.path;
   out.timeout = config.duration("tryTimeout");
+  if (!config.given("tryTimeout")) out.timeout = out.access.timeout.value_or(out.timeout);
+  out.connect.idle_timeout = out.access.idle_timeout.value_or(out.connect.idle_timeout);
   out.connect.timeout = std::min(out.timeout, kConnectTimeMax);
   out.connect.target = out.access.target;
   net::ClientTls files;

@@ -21,7 +21,6 @@ using Kind = amqp::State::Kind;
 
 constexpr const char* kSessionFilter = "com.microsoft:session-filter";
 constexpr const char* kDeliveryCount = "amqp.servicebus.deliveryCount";
-constexpr int64_t kYearOneMs = 62'135'596'800'000;  // before 1970; .NET counts ticks from there
 constexpr size_t kMessageBytesMax = size_t{101} << 20;
 constexpr size_t kPollMax = 64;
 constexpr size_t kUnsettledMax = 1000;
@@ -96,7 +95,7 @@ async<Result<void>> add_feed(std::shared_ptr<Locks> locks, std::shared_ptr<Clien
       co_return Error(ErrorKind::not_connected, "the service has not named the session");
     feed->session = amqp::to_value(*id).to_text();
     const Data* const ticks = remote.properties.find("com.microsoft:locked-until-utc");
-    feed->lock.extend(ticks ? ticks->number / 10'000 - kYearOneMs : 0, site);
+    feed->lock.extend(ticks ? ticks->number / 10'000 + amqp::kYearOneUs / 1000 : 0, site);
     feed->lock.renew_until = site.clock->steady() + site.options.renew_max;
     feed->idle_at = site.clock->steady() + kFirstMessageWait;
   }

@@ -1,5 +1,7 @@
 #include "connectors/azure_servicebus/locks.hpp"
 
+#include "rt/run_all.hpp"
+
 namespace drom::servicebus {
 namespace {
 
@@ -11,7 +13,7 @@ constexpr milliseconds kTick{50};
 constexpr milliseconds kRenewMin{500};
 constexpr milliseconds kRenewMax{10'000};
 constexpr int64_t kLockMaxMs = 300'000;
-constexpr size_t kTokensMax = 100;
+constexpr size_t kRenewalsMax = 100;  // at once
 constexpr milliseconds kWarnPause{10'000};
 
 bool is_lock_lost(const Error& error) {
@@ -133,14 +135,14 @@ async<> Locks::renew([[maybe_unused]] std::shared_ptr<Locks> self, std::shared_p
     on_tick();
     const SteadyTime now = site->clock->steady();
     flush(now);
-    std::vector<uint64_t> due;
+    std::vector<async<>> due;
     for (const auto& [id, message] : held_)
-      if (!message.stated && message.own_lock.due(now) && due.size() < kTokensMax)
-        due.push_back(id);
+      if (!message.stated && message.own_lock.due(now) && due.size() < kRenewalsMax)
+        due.push_back(renew_message(*client, id));
     const auto session = std::ranges::find_if(
         feeds, [&](const auto& feed) { return feed->works() && feed->lock.due(now); });
     if (!due.empty())
-      co_await renew_messages(*client, due);
+      co_await run_all(std::move(due));
     else if (session != feeds.end())
       co_await renew_session(*client, *session);
     else if (held_.empty() && (!site->options.sessions || feeds.empty()))
@@ -150,26 +152,17 @@ async<> Locks::renew([[maybe_unused]] std::shared_ptr<Locks> self, std::shared_p
   }
 }
 
-async<> Locks::renew_messages(Client& client, std::vector<uint64_t> ids) {
-  Data tokens = Data::array({});
-  for (const uint64_t id : ids) tokens.items.push_back(at(id).token);
+// A partitioned entity refuses a request with the tokens of several partitions.
+async<> Locks::renew_message(Client& client, uint64_t id) {
+  if (!held_.contains(id)) co_return;
   const std::string operation = "renew-lock";
-  const Data request = map_of("lock-tokens", std::move(tokens));
-  const Result<Data> reply = co_await client.manage(operation, request, at(ids[0]).feed->name);
-  const Data* const times = reply ? reply->find("expirations") : nullptr;
-  for (size_t i = 0; i < ids.size() && !client.failure(); ++i) {
-    if (!held_.contains(ids[i]) || at(ids[i]).stated) continue;
-    if (reply) {
-      at(ids[i]).own_lock.extend(times && i < times->items.size() ? times->items[i].number : 0,
-                                 *site);
-      ++site->figures.locks_renewed;
-    } else if (ids.size() > 1 && is_lock_lost(reply.error())) {  // the reply does not say which
-      const std::vector<uint64_t> one(1, ids[i]);
-      co_await renew_messages(client, one);
-    } else {
-      not_renewed(at(ids[i]).own_lock, reply.error());
-    }
-  }
+  const Data request = map_of("lock-tokens", Data::array({at(id).token}));
+  const Result<Data> reply = co_await client.manage(operation, request, at(id).feed->name);
+  if (client.failure() || !held_.contains(id) || at(id).stated) co_return;
+  if (!reply) co_return not_renewed(at(id).own_lock, reply.error());
+  const Data* const times = reply->find("expirations");
+  at(id).own_lock.extend(times && !times->items.empty() ? times->items[0].number : 0, *site);
+  ++site->figures.locks_renewed;
 }
 
 async<> Locks::renew_session(Client& client, std::shared_ptr<Feed> feed) {

@@ -73,7 +73,7 @@ class Locks {
 
  private:
   void state(uint64_t id);
-  async<> renew_messages(Client& client, std::vector<uint64_t> ids);
+  async<> renew_message(Client& client, uint64_t id);
   async<> renew_session(Client& client, std::shared_ptr<Feed> feed);
   async<Result<void>> confirm_one(Client& client, Held& message);
   void not_renewed(Lock& lock, const Error& error);

@@ -4,6 +4,8 @@
 #include "base/utf8.hpp"
 #include "drom/base/json.hpp"
 #include "model/typed_body.hpp"
+#include "net/amqp/type_names.hpp"
+#include "spi/header_types.hpp"
 #include "spi/kept_form.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -63,17 +65,19 @@ struct Settings {
 Data application_properties(Settings& settings) {
   Data out;
   size_t total = 0;
+  const Headers& headers = settings.exchange.message.headers;
+  const HeaderTypes types(headers);
   const auto add = [&](const std::string& name, const Value& value) {
     // The service takes simple values only.
-    Data data = value.is_list() || value.is_object() ? Data::string(value.to_text())
-                                                     : amqp::from_value(value);
+    std::optional<Data> typed = amqp::in_type(value, types.of(name));
+    if (value.is_list() || value.is_object()) typed = Data::string(value.to_text());
+    Data data = typed ? std::move(*typed) : amqp::from_value(value);
     total += name.size() + data.bytes.size();
     if (data.bytes.size() > kPropertyBytesMax || total > kPropertiesBytesMax)
       settings.fail("the header '" + name + "' exceeds the limit of 32 KB, or 64 KB for all",
                     "remove it, or put it into the body");
     out.add(Data::string(name), std::move(data));
   };
-  const Headers& headers = settings.exchange.message.headers;
   for (const Headers::Entry& entry : headers)
     if (!stays_behind(entry) && !iequals(entry.first, "Content-Type"))
       add(iequals(entry.first, "traceparent") ? "traceparent" : entry.first, entry.second);
@@ -136,6 +140,12 @@ Result<Message> from_wire(amqp::WireMessage wire, const Data& token) {
   Value properties = wire.properties.is_null() ? Value(Object()) : amqp::to_value(wire.properties);
   for (const auto& [name, value] : *properties.as_object())
     if (!is_engine_header(name)) out.headers.set(name, value, received_origin(name));
+  HeaderTypes types;
+  const std::vector<Data>& items = wire.properties.items;
+  for (size_t i = 0; i + 1 < items.size(); i += 2)
+    if (find_invalid_utf8(items[i].bytes) == std::string::npos)
+      types.note(items[i].bytes, amqp::type_name(items[i + 1]));
+  types.write(out.headers);
   if (const std::string_view trace = out.headers.text("Diagnostic-Id");
       trace.starts_with("00-") && !out.headers.find("traceparent"))
     out.headers.set("traceparent", Value(trace));

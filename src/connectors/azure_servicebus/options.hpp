@@ -14,6 +14,8 @@ struct Access {
   std::string key_name;
   std::string key;
   std::string signature;  // a finished token, instead of a key
+  std::optional<milliseconds> timeout;
+  std::optional<milliseconds> idle_timeout;
 };
 
 // Errors: config; they quote nothing of the text.

@@ -14,6 +14,7 @@
 #include <boost/asio/steady_timer.hpp>
 
 #include "base/lazy_library.hpp"
+#include "machines/silence.hpp"
 #include "net/amqp/engine.hpp"
 #include "net/amqp/message_format.hpp"
 #include "net/stream/connection.hpp"
@@ -83,9 +84,15 @@ class Driver final : public Connection,
     if (failure_) co_return *failure_;
     DROM_ASSERT(opened_);
     const Counted awaited(options.long_poll ? Outside::of(io_).news : awaited_answers());
-    const SteadyTime end = clock_->steady() + options.timeout;
-    if (options.name.empty() || (options.name_is_wish && has_link(options.name)))
-      options.name = id_ + "." + std::to_string(++links_);
+    const SteadyTime began = clock_->steady();
+    const SteadyTime end = began + options.timeout;
+    const bool in_use = options.name_in_use != NameInUse::unchecked && !free_name(options);
+    if (failure_) co_return *failure_;
+    if (in_use && options.name_in_use == NameInUse::refused)
+      co_return Error(ErrorKind::denied,
+                      "the connection to " + place_ + " has a link '" + options.name + "' already",
+                      "give each source on this topic a clientId of its own");
+    if (options.name.empty() || in_use) options.name = id_ + "." + std::to_string(++links_);
     if (!options.own_session && !session_) session_ = begin_session();
     pn_session_t* const session = options.own_session ? begin_session() : session_;
     const auto link = open_link(shared_from_this(), session, std::move(options));
@@ -93,6 +100,7 @@ class Driver final : public Connection,
     co_await until(answered, end);
     if (link->failure()) co_return *link->failure();
     if (link->attached()) co_return std::shared_ptr<Link>(link);
+    end_if_silent(began);
     co_return Error(ErrorKind::timeout,
                     place_ + " does not answer the request for '" + link->address() + "'");
   }
@@ -124,6 +132,11 @@ class Driver final : public Connection,
     });
   }
   size_t backlog() const override { return socket_->unsent().size(); }
+  bool end_if_silent(SteadyTime began) override {
+    if (!silence_.means_death(began, clock_->steady())) return false;
+    fail(unreachable("it has stopped answering"));
+    return true;
+  }
   Clock& real_clock() override { return *clock_; }
   size_t& awaited_answers() override { return Outside::of(io_).answers; }
 
@@ -170,10 +183,20 @@ class Driver final : public Connection,
     socket_->read();
   }
 
-  bool has_link(const std::string& name) const {
-    for (pn_link_t* link = pn_link_head(driver_.connection, 0); link; link = pn_link_next(link, 0))
-      if (name == pn_link_name(link)) return true;
-    return false;
+  // False if a working link has the name.
+  bool free_name(const LinkOptions& wanted) {
+    bool is_free = true;
+    each_link([&](const EngineLink& user, pn_link_t* link) {
+      if (wanted.name != pn_link_name(link) ||
+          pn_link_is_receiver(link) != (wanted.role == Role::receiver))
+        return;
+      if (user.failure())
+        pn_link_detach(link);
+      else
+        is_free = false;
+    });
+    pump();  // Proton would write the new attach before the detach
+    return is_free;
   }
 
   pn_session_t* begin_session() const {
@@ -189,6 +212,7 @@ class Driver final : public Connection,
   }
 
   void on_read(std::string_view bytes) override {
+    silence_.heard(clock_->steady());
     while (!bytes.empty() && !failure_) {
       const pn_rwbytes_t room = pn_connection_driver_read_buffer(&driver_);
       if (room.size == 0) return fail(unreachable("a frame is too large"));
@@ -353,6 +377,7 @@ class Driver final : public Connection,
   uint64_t links_ = 0;
   Peer peer_;
   WaitList changed_;
+  Silence silence_;
   std::optional<Error> failure_;
   bool opened_ = false;
   bool posted_ = false;

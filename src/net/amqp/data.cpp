@@ -1,19 +1,16 @@
 #include "net/amqp/data.hpp"
 
-#include <array>
 #include <bit>
-#include <charconv>
 #include <set>
 
 #include "base/utf8.hpp"
+#include "spi/header_types.hpp"
 
 namespace drom::amqp {
 namespace {
 
 constexpr size_t kDepthMax = 64;
-constexpr size_t kDescriptorBytesMax = 255;          // in an array, where each item gets a copy
-constexpr int64_t kTimeMaxMs = 253'402'300'799'999;  // the end of the year 9999
-constexpr int64_t kTimeMinMs = -62'135'596'800'000;  // the start of the year 1
+constexpr size_t kDescriptorBytesMax = 255;  // in an array, where each item gets a copy
 
 // The upper half of a format code gives the width of the value, or of its size field.
 size_t width_of(unsigned code) {
@@ -180,12 +177,12 @@ std::string uuid_text(std::string_view raw) {
   return out;
 }
 
-// The double with the float's shortest digits: 0.1f becomes 0.1.
-double widened(float number) {
-  std::array<char, 32> text{};
-  double out = number;
-  std::from_chars(text.data(), std::to_chars(text.begin(), text.end(), number).ptr, out);
-  return out;
+Value described_value(const Data& descriptor, const Data& value) {
+  const int64_t since_1970_us = value.number / 10 + kYearOneUs;
+  if (descriptor.bytes == kDateTimeOffset && value.type == Type::int64 && value.number >= 0 &&
+      since_1970_us <= kYear9999EndUs)
+    return WallTime(microseconds(since_1970_us));
+  return to_value(value);
 }
 
 Value object_of(const Data& map) {
@@ -281,7 +278,7 @@ Value to_value(const Data& data) {
   std::string text;
   switch (data.type) {
     case Type::null: return {};
-    case Type::described: return to_value(data.items[1]);
+    case Type::described: return described_value(data.items[0], data.items[1]);
     case Type::boolean: return data.number != 0;
     case Type::float32: return widened(std::bit_cast<float>(static_cast<uint32_t>(data.number)));
     case Type::float64: return std::bit_cast<double>(data.number);
@@ -289,7 +286,8 @@ Value to_value(const Data& data) {
       if (data.number >= 0) return data.number;
       return Decimal{std::to_string(static_cast<uint64_t>(data.number))};
     case Type::timestamp:
-      if (data.number < kTimeMinMs || data.number > kTimeMaxMs) return data.number;
+      if (data.number < kYearOneUs / 1000 || data.number > kYear9999EndUs / 1000)
+        return data.number;
       return WallTime(milliseconds(data.number));
     case Type::character:
       if (data.number > 0x10ffff || (data.number >= 0xd800 && data.number < 0xe000))

@@ -78,8 +78,13 @@ Result<Data> decode(std::string_view& bytes);
 inline constexpr size_t kItemsMax = 1'000'000;
 Result<Data> decode(std::string_view& bytes, size_t& items_left);
 
-// A uuid becomes its text, a described value loses its descriptor, and map keys become text.
-// IEEE decimals stay bytes.
+// .NET's DateTimeOffset counts ticks of 100 ns from the year 1.
+inline constexpr std::string_view kDateTimeOffset = "com.microsoft:datetime-offset";
+inline constexpr int64_t kYearOneUs = -62'135'596'800'000'000;  // since 1970
+inline constexpr int64_t kYear9999EndUs = 253'402'300'799'999'999;
+
+// A uuid becomes its text, a DateTimeOffset a time, and map keys become text. Other described values
+// lose their descriptor. IEEE decimals stay bytes.
 Value to_value(const Data& data);
 // Integers become int64. A Decimal becomes a double if that keeps its value, else a string.
 Data from_value(const Value& value);

@@ -23,6 +23,8 @@ class Engine {
   virtual void flush() = 0;
   // The bytes that Proton and the socket have not written yet.
   virtual size_t backlog() const = 0;
+  // An answer that was due since `began` has not come. True if that has ended the connection.
+  virtual bool end_if_silent(SteadyTime began) = 0;
   virtual Clock& real_clock() = 0;
   virtual size_t& awaited_answers() = 0;
 };

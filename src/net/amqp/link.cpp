@@ -180,7 +180,9 @@ class ProtonLink final : public EngineLink {
   }
 
   async<Result<State>> outcome(Ticket ticket, milliseconds timeout) override {
-    if (!ticket->state && !failure_) {
+    const bool waits = !ticket->state && !failure_;
+    const SteadyTime began = waits ? engine_->real_clock().steady() : SteadyTime();
+    if (waits) {
       const Counted awaited(engine_->awaited_answers());
       ticket->waiter = engine_->real_clock().make_alarm();
       co_await ticket->waiter->wait(timeout);
@@ -190,7 +192,11 @@ class ProtonLink final : public EngineLink {
     ticket->withdrawn = true;
     engine_->flush();
     const std::string rest = "'" + options_.address + "' within " + to_string(timeout);
-    if (ticket->left) co_return Error(ErrorKind::timeout, "no answer from " + rest);
+    if (ticket->left) {
+      Error unanswered(ErrorKind::timeout, "no answer from " + rest);
+      if (engine_->end_if_silent(began)) unanswered.blame = Blame::nobody;
+      co_return unanswered;
+    }
     Error full(ErrorKind::timeout, "no credit to send to " + rest,
                "the destination or the broker's disk is probably full");
     full.blame = Blame::nobody;
@@ -350,6 +356,7 @@ class ProtonLink final : public EngineLink {
       const pn_delivery_tag_t tag = pn_delivery_tag(delivery);
       partial_.tag.assign(tag.start, tag.size);
       partial_.id = ++count_;
+      partial_.arrived = engine_->real_clock().wall();
       pn_link_advance(link_);
       if (pn_delivery_settled(delivery))
         pn_delivery_settle(delivery);

@@ -48,16 +48,19 @@ enum class SettleMode : uint8_t {
   presettled,  // at most once
 };
 
+// What becomes of a name that a working link of the same direction has.
+enum class NameInUse : uint8_t { unchecked, replaced, refused };
+
 struct LinkOptions {
   Role role = Role::sender;
   std::string address;        // of the peer's node
   std::string local_address;  // of our end
   std::string name;           // empty: a unique one
-  bool name_is_wish = false;  // a unique one replaces a name that is in use
-  bool dynamic = false;       // the peer makes a node that lives as long as the link
-  bool durable = false;       // a subscription that outlives the link
-  bool copy = false;          // distribution mode
-  bool own_session = false;   // otherwise the links of a connection share one
+  NameInUse name_in_use = NameInUse::unchecked;
+  bool dynamic = false;      // the peer makes a node that lives as long as the link
+  bool durable = false;      // a subscription that outlives the link
+  bool copy = false;         // distribution mode
+  bool own_session = false;  // otherwise the links of a connection share one
   SettleMode settle_mode = SettleMode::first;
   std::vector<std::string> capabilities;        // of the peer's node: "queue"
   std::vector<std::string> outcomes;            // of the source: "amqp:accepted:list"
@@ -86,6 +89,7 @@ struct Delivery {
   std::string tag;
   std::string bytes;      // for decode_message()
   bool oversize = false;  // above message_bytes_max: `bytes` is empty
+  WallTime arrived{};
 };
 
 // A send or a settlement that the peer has yet to answer.
@@ -110,7 +114,8 @@ class Link {
   virtual Ticket send(std::string bytes, const std::string& transaction = {}) = 0;
   // The same with a message format of the peer's vendor.
   virtual Ticket send_in_format(std::string bytes, uint32_t format) = 0;
-  // Waits for the peer's answer. Errors: failure(); timeout, which withdraws the message.
+  // Waits for the peer's answer. Errors: failure(); timeout, which withdraws the message, and
+  // ends the connection if the peer has gone silent.
   virtual async<Result<State>> outcome(Ticket ticket, milliseconds timeout) = 0;
 
   // Lets the peer send `count` more messages.

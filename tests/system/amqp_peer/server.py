@@ -97,6 +97,7 @@ class Connection(asyncio.Protocol):
         self.server, self.input, self.output, self.sessions = server, b"", [], {}
         self.header, self.container, self.idle_s = b"AMQP\3\1\0\0", None, 0
         self.began = self.wrote = time.monotonic()
+        self.silent = False  # as behind a balancer whose server has vanished
 
     def connection_made(self, transport):
         self.transport = transport
@@ -125,7 +126,7 @@ class Connection(asyncio.Protocol):
     def flush(self):
         if self.idle_s and time.monotonic() > self.wrote + self.idle_s / 2:
             self.output.append(struct.pack(">IBBH", 8, 2, 0, 0))
-        if self.output and not self.transport.is_closing():
+        if self.output and not self.silent and not self.transport.is_closing():
             self.transport.write(b"".join(self.output))
             self.output, self.wrote = [], time.monotonic()
 
@@ -141,6 +142,8 @@ class Connection(asyncio.Protocol):
         self.connection_lost()
 
     def data_received(self, data):
+        if self.silent:
+            return
         data, at = self.input + data, 0
         try:
             while len(data) - at >= 8 and not self.transport.is_closing():
@@ -220,10 +223,12 @@ class Connection(asyncio.Protocol):
             self.close()
 
     def transfer(self, link, fields, payload):
+        if link.gone:
+            return
         link.first = link.first or fields
         assert fields[2] in (None, link.first[2]) and fields[3] in (None, link.first[3]), "tag or format changes"
         link.parts.append(payload)
-        if fields[5] or link.gone:
+        if fields[5]:
             return
         first, data, link.first, link.parts = link.first, b"".join(link.parts), None, []
         assert link.credit > 0, "a transfer without credit"
@@ -279,6 +284,10 @@ class Server:
 
     def cut(self):
         self.call(lambda: [connection.cut() for connection in list(self.connections)])
+
+    def silence(self):
+        """The open connections drop all data from now on. New ones work."""
+        self.call(lambda: [setattr(connection, "silent", True) for connection in self.connections])
 
     def links(self):
         return [link for connection in self.connections for link in connection.links()]

@@ -7,6 +7,7 @@ import uuid
 Described = collections.namedtuple("Described", "code value")
 Symbol = type("Symbol", (str,), {})
 Array = type("Array", (list,), {})
+Float = type("Float", (float,), {})
 UByte, UShort, UInt, ULong, Byte, Short, Int, Timestamp = (
     type(name, (int,), {}) for name in ["UByte", "UShort", "UInt", "ULong", "Byte", "Short", "Int", "Timestamp"]
 )
@@ -14,7 +15,7 @@ UByte, UShort, UInt, ULong, Byte, Short, Int, Timestamp = (
 NUMBERS = {
     0x50: (UByte, ">B"), 0x60: (UShort, ">H"), 0x52: (UInt, ">B"), 0x70: (UInt, ">I"), 0x53: (ULong, ">B"),
     0x80: (ULong, ">Q"), 0x51: (Byte, ">b"), 0x61: (Short, ">h"), 0x54: (Int, ">b"), 0x71: (Int, ">i"),
-    0x55: (int, ">b"), 0x81: (int, ">q"), 0x72: (float, ">f"), 0x82: (float, ">d"), 0x83: (Timestamp, ">q"),
+    0x55: (int, ">b"), 0x81: (int, ">q"), 0x72: (Float, ">f"), 0x82: (float, ">d"), 0x83: (Timestamp, ">q"),
     0x56: (bool, ">B"),
 }  # fmt: skip
 WIDEST = {kind: (bytes([code]), form) for code, (kind, form) in NUMBERS.items()}

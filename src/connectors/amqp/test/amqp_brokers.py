@@ -171,6 +171,17 @@ class JmsBroker(AnyBroker):
         self.start(*routes)
         self.assertCountEqual(self.bodies("out", 2), ["a1", "b1"])
 
+    def test_a_message_that_expires_while_it_is_prefetched_does_not_start(self):
+        self.put("in", "first")
+        gate = {"loop": {"doWhile": True, "simple": "${variable.global:open} == null", "steps": [{"delay": {"constant": 20}}]}}
+        self.start(route("amqp:@in", {"log": "began"}, gate, "amqp:@out"), door("send", "amqp:@in?timeToLive=300"),
+                   door("open", {"delay": {"constant": 400}}, {"setVariable": {"name": "global:open", "constant": "yes"}}))
+        self.logged("began")
+        self.post("send", "brief")
+        self.put("in", "last")
+        self.post("open", "x")
+        self.assertEqual(self.bodies("out", 2), ["first", "last"])
+
     def test_delay_expiry_and_priority(self):
         self.start(door("late", "amqp:@out?deliveryDelay=1h"), door("brief", "amqp:@out?timeToLive=1"),
                    door("soon", "amqp:@out?deliveryDelay=100&priority=3&timeToLive=1h"))
@@ -361,7 +372,9 @@ class Classic(JmsBroker, Case):
 
 class Rabbit(AnyBroker, Case):
     variable = "DROM_TEST_RABBITMQ"
-    prefix = "/amq/queue/"
+    version = os.environ.get("DROM_TEST_RABBITMQ_VERSION", "3")
+    is_old = version.startswith("3")
+    prefix = "/amq/queue/" if is_old else "/queues/"
     reply_queues = ("named",)
 
     def setUp(self):
@@ -372,6 +385,22 @@ class Rabbit(AnyBroker, Case):
     def manage(self, method, queue):
         subprocess.run(["curl", "-fsS", "-X", method, "-H", "Content-Type: application/json", "-d", '{"durable": true}',
                         f"{os.environ['DROM_TEST_RABBITMQ_MANAGEMENT']}/api/queues/%2F/{self.name}{queue}"], check=True)
+
+    @unittest.skipIf(is_old, f"needs RabbitMQ 4, and this is {version}: set DROM_PREFIX_RABBITMQ")
+    def test_version_4_takes_any_name_and_a_topic_needs_no_subscriber(self):
+        self.manage("PUT", "eu%2Fa%2Bb")
+        self.start(door("queue", "amqp:@eu/a+b"), door("topic", "amqp:topic:@news.eu/a"), door("nobody", "amqp:topic:@nobody"),
+                   route("amqp:@eu/a+b", "amqp:@out"), route("amqp:topic:@news.*", "amqp:@out"))
+        for path in ("nobody", "queue", "topic"):
+            self.post(path, path)
+        self.assertCountEqual(self.bodies("out", 2), ["queue", "topic"])
+        self.stop()
+        queues = ["curl", "-fsS", os.environ["DROM_TEST_RABBITMQ_MANAGEMENT"] + "/api/queues?columns=name"]
+        self.start(route("amqp:topic:/exchanges/missing/key", "log:x"), ready=False)
+        self.logged("no exchange 'missing'")
+        self.stop()
+        self.start()
+        self.service.until(lambda: b"drom.subscription" not in subprocess.check_output(queues), "no queue is left")
 
     def test_what_it_lacks_stops_the_start(self):
         for options, feature in (("transacted=true", "transactions"), ("selector=a=1", "selectors")):

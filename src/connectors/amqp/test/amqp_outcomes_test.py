@@ -1,16 +1,21 @@
-"""What amqp: makes of a peer's answers to a send, against a mock. Argument: the program `drom`."""
+"""What amqp: makes of a peer's answers and messages, against a mock. Argument: the program `drom`."""
 
-from amqp_peer.case import PeerCase, main, route
-from amqp_peer.server import REJECTED, RELEASED, Server, error
-from amqp_peer.wire import Described, Symbol
+import time
+import uuid
+
+from amqp_peer.case import GATE, PeerCase, main, route
+from amqp_peer.server import ACCEPTED, MODIFIED, REJECTED, RELEASED, Server, error
+from amqp_peer.wire import Byte, Described, Float, Message, Short, Symbol, Timestamp, UInt, ULong, encode
 
 
 class Answering(Server):
-    """Gives these answers, and then accepts."""
+    """Gives these answers, and then accepts. A consumer gets the messages in `waiting`."""
 
-    def __init__(self, product, *answers):
+    def __init__(self, product, *answers, version="3.10.8"):
         super().__init__()
-        self.properties, self.answers, self.sends = {Symbol("product"): product}, list(answers), 0
+        self.properties = {Symbol("product"): product, Symbol("version"): version}
+        self.answers, self.received, self.addresses = list(answers), [], []
+        self.waiting, self.outcomes = [], {}
 
     def login(self, *_):
         return True
@@ -19,16 +24,22 @@ class Answering(Server):
         pass
 
     def attach(self, link):
+        self.addresses.append(link.address)
         link.accept()
 
     def detached(self, _):
         pass
 
     def turn(self):
-        pass
+        for link in self.links():
+            while link.consumes and link.credit > 0 and self.waiting:
+                link.deliver(self.waiting.pop(0), str(link.count).encode())
 
-    def receive(self, *_):
-        self.sends += 1
+    def outcome(self, _, tag, state):
+        self.outcomes[int(tag)] = state
+
+    def receive(self, _, data, __):
+        self.received.append(Message.parse(data))
         return self.answers.pop(0) if self.answers else None
 
 
@@ -44,7 +55,7 @@ class Outcomes(PeerCase):
         )
         self.post("/send")
         self.until_logged("arrived")
-        return peer.sends
+        return len(peer.received)
 
     def test_an_event_waits_for_a_peer_that_says_later(self):
         full = Described(REJECTED, [error("amqp:not-allowed", "MQRC_Q_FULL")])
@@ -55,6 +66,60 @@ class Outcomes(PeerCase):
 
     def test_a_topic_of_rabbitmq_needs_no_subscriber(self):
         self.assertEqual(self.relay("topic:t", Answering("RabbitMQ", Described(RELEASED, []))), 1)
+
+    def test_rabbitmq_4_gets_its_own_address_of_a_queue(self):
+        self.assertEqual(self.relay("queue:eu/café", Answering("RabbitMQ", version="4.3.0")), 1)
+        self.assertEqual(self.peer.addresses, ["/queues/eu%2Fcaf%C3%A9"])
+
+    def test_rabbitmq_4_gets_its_own_address_of_a_topic(self):
+        self.assertEqual(self.relay("topic:a.b", Answering("RabbitMQ", Described(RELEASED, []), version="4.3.0")), 1)
+        self.assertEqual(self.peer.addresses, ["/exchanges/amq.topic/a.b"])
+
+    def at(self, name, url="", **options):
+        return {"uri": "amqp:" + name, "parameters": {"brokerUrl": f"amqp://127.0.0.1:{self.peer.port}{url}", **options}}
+
+    def test_a_silent_connection_is_replaced_after_a_timeout(self):
+        self.serve(Answering("any"))
+        self.start(route("platform-http:/send", {"to": self.at("q", "?amqp.idleTimeout=0", sendTimeout="400ms", disableReplyTo=True)}))
+        self.until(lambda: self.post("/send", "a")[0] == 200)
+        self.peer.silence()
+        self.until(lambda: self.post("/send", "b")[0] == 200)
+        self.assertEqual(self.peer.received[-1].text, "b")
+
+    def test_properties_and_entries_keep_their_types(self):
+        self.serve(Answering("any"))
+        values = {"b": Byte(1), "s": Short(2), "l": 3, "f": Float(0.5), "u": ULong(4),
+                  "id": uuid.uuid4(), "at": Timestamp(5), "y": Symbol("y")}
+        self.peer.waiting = [Message(values, application=values), Message(sections=[Described(0x76, list(values.values()))])]
+        self.start(route(self.at("in"), {"to": self.at("out")}))
+        self.until(lambda: len(self.peer.received) == 2)
+        as_map, as_list = self.peer.received
+        self.assertEqual((encode(as_map.application), encode(as_map.body)), (encode(values), encode(values)))
+        self.assertEqual(encode(as_list.body), encode(list(values.values())))
+
+    def test_a_message_that_has_expired_goes_back_without_a_start(self):
+        for url, started in ("", ["first", "last"]), ("?jms.localMessageExpiry=false", ["first", "brief", "over", "last"]):
+            self.serve(Answering("any"))
+            later = Timestamp((time.time() + 3600) * 1000)
+            self.peer.waiting = [Message("first"), Message("brief", ttl=UInt(1), group="g"), Message("over", expires=Timestamp(1)),
+                                 Message("last", expires=later, group="g")]
+            self.start(route(self.at("in", url), GATE, {"to": self.at("out")}))
+            self.until(lambda: not self.peer.waiting)
+            self.open_gate()
+            self.until(lambda: len(self.peer.outcomes) == 4)
+            self.assertEqual([one.text for one in self.peer.received], started)
+            self.assertEqual(self.metric("drom_amqp_expired_total"), 4 - len(started))
+            self.assertEqual(self.peer.outcomes[1], Described(ACCEPTED, []) if url else Described(MODIFIED, [True, True, None]))
+            self.drom.kill()
+
+    def test_rabbitmq_gets_an_expired_message_as_a_dead_letter_and_its_dead_letters_run(self):
+        self.serve(Answering("RabbitMQ", version="4.3.0"))
+        self.peer.waiting = [Message("first"), Message("brief", ttl=UInt(1)), Message("dead letter", ttl=UInt(1), expires=Timestamp(1))]
+        self.start(route(self.at("in"), GATE))
+        self.until(lambda: not self.peer.waiting)
+        self.open_gate()
+        self.until(lambda: len(self.peer.outcomes) == 3)
+        self.assertEqual([self.peer.outcomes[number].code for number in range(3)], [ACCEPTED, REJECTED, ACCEPTED])
 
 
 if __name__ == "__main__":

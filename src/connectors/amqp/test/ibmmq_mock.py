@@ -1,12 +1,13 @@
-"""A mock of IBM MQ's AMQP channel, after IBM's pages "AMQP 1.0 support", "Point-to-point support on AMQP channels" and
-"Mapping AMQP fields onto IBM MQ fields". It allows only what they promise. Wildcards and browsing are missing."""
+"""A mock of IBM MQ's AMQP channel, after IBM's pages "AMQP 1.0 support", "Point-to-point support on AMQP channels", "Apache Qpid
+JMS message reliability" and the two on mapping fields. It allows only what they promise. Wildcards and browsing are missing."""
 
 import collections
 import copy
+import os
 import re
 
 from amqp_peer.server import ACCEPTED, Refusal, Server
-from amqp_peer.wire import Message
+from amqp_peer.wire import Message, UInt
 
 
 class QueueManager(Server):
@@ -15,6 +16,7 @@ class QueueManager(Server):
     def __init__(self, *queues):
         super().__init__()
         self.queues = {name: {} for name in queues}  # messages by their number
+        self.durable = {}  # the topic of each such subscription, by its queue
         self.number, self.logins = 0, []
         self.annotations = False  # whether it takes them
 
@@ -24,6 +26,12 @@ class QueueManager(Server):
     def put(self, queue, body, **fields):
         self.call(self.store, queue, Message(body, **fields))
 
+    def answer_natively(self, request, queue, body):
+        """As a program that returns the CorrelId of the message descriptor, where the ReplyToQ is empty."""
+        given = request.correlation_id
+        correl_id = (given.encode() if type(given) is str else given)[:24].ljust(24, b"\0")
+        self.put(queue, body, id=os.urandom(24), correlation_id=correl_id, ttl=UInt(0xFFFFFFFF))
+
     def login(self, mechanism, response):
         """Without a user, the channel's MCAUSER applies."""
         self.logins.append(mechanism)
@@ -31,7 +39,6 @@ class QueueManager(Server):
 
     def opened(self, connection):
         assert re.fullmatch(r"[A-Za-z0-9%/._]{1,256}", connection.container), "an invalid client id"
-        connection.names = set()
         for other in [one for one in self.connections if one is not connection and one.container == connection.container]:
             other.close("amqp:link:stolen", "Another client has connected with this id.")
 
@@ -42,13 +49,16 @@ class QueueManager(Server):
         wanted = link.terminus[10 if link.consumes else 6] or []
         wanted = [wanted] if isinstance(wanted, str) else wanted
         kind = next((one for one in ("topic", "temporary-queue", "queue") if one in wanted), "topic")
-        # Names are unique in AMQP, so only the first link to an address can have its name.
-        link.connection.names.add(link.name)
-        assert not link.address or link.address in link.connection.names, "the link name is not the address"
-        if kind == "topic":
-            link.topic = re.sub(r"^(private:|share:[^:]+:)", "", link.address)
+        if kind == "topic" and link.consumes and link.terminus[1]:  # durable, as Qpid JMS asks for it
+            assert link.terminus[2] == "never", "a durable subscription that expires"
+            owner = "share:" + link.name.partition("|")[0] if "shared" in wanted else link.connection.container
+            link.queue = f"{owner}:{link.address}"
+            self.durable[link.queue] = link.address
+            self.queues.setdefault(link.queue, {})
+        elif kind == "topic":
+            link.topic = re.sub(r"^(private:|share:[^:]+:)", "", link.name)
             if link.consumes:
-                link.queue = link.address if link.address.startswith("share:") else f"{link.connection.container}:{link.topic}"
+                link.queue = link.name if link.name.startswith("share:") else f"{link.connection.container}:{link.topic}"
                 self.queues.setdefault(link.queue, {})
         elif kind == "temporary-queue" and link.terminus[4]:
             link.queue = link.terminus[0] = f"AMQP.{len(self.queues)}"
@@ -71,6 +81,7 @@ class QueueManager(Server):
         if any(type(one) not in (str, bytes, type(None)) for one in (message.id, message.correlation_id)):
             raise Refusal("amqp:not-implemented", "An id cannot be a uuid or a ulong.")
         subscribers = {one.queue for one in self.links() if one.consumes and one.topic == link.topic}
+        subscribers |= {queue for queue, topic in self.durable.items() if topic == link.topic}
         for queue in subscribers if link.topic else [link.queue]:
             self.store(queue, copy.copy(message))
 

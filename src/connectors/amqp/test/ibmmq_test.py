@@ -3,9 +3,11 @@
 import os
 import subprocess
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from amqp_peer.case import PeerCase, body, main, route, throw, when
+from amqp_peer.case import GATE, PeerCase, body, main, route, throw, when
+from amqp_peer.wire import Short, Timestamp, UInt
 from ibmmq_mock import QueueManager
 from kafka_topics import make_topic
 
@@ -116,6 +118,59 @@ class IbmMq(PeerCase):
         self.until(lambda: [name for name, messages in self.peer.queues.items() if messages] == ["OUT"])
         self.assertEqual(sorted(self.peer.texts("OUT")), ["private", "shared"])
 
+    def test_durable_subscriptions_collect_while_the_program_is_away(self):
+        shared = {"subscriptionShared": True, "subscriptionDurable": True, "subscriptionName": "s"}
+        routes = [route(self.at("topic:news", clientId="c", durableSubscriptionName="d"), body("own ${body}"), self.to()),
+                  route(self.at("topic:news", **shared), body("shared ${body}"), self.to())]
+        self.start(*routes)
+        self.until(lambda: len(self.peer.durable) == 2)
+        self.assertEqual(self.drom.terminate(), 0)
+        self.start(route("platform-http:/send", self.to("topic:news")))
+        self.post("/send", "a")
+        self.start(*routes)
+        self.until(lambda: sorted(self.peer.texts("OUT")) == ["own a", "shared a"])
+
+    def test_each_link_to_a_topic_has_its_name(self):
+        twice = {"multicast": {"parallelProcessing": True, "steps": [self.to("topic:news"), self.to("topic:news", priority=5)]}}
+        source = self.at("topic:news", clientId="c")
+        self.start(route("platform-http:/send", twice), route(source, self.to()), route(source, self.to()))
+        self.until(lambda: "a clientId of its own" in self.page("/health/ready")[1])
+        self.until(lambda: any(link.consumes for link in self.peer.call(self.peer.links)))
+        for text in "ab":
+            self.until(lambda text=text: self.post("/send", text)[0] == 200)
+            self.until(lambda text=text: self.peer.texts("OUT").count(text) >= 2)
+            self.peer.call(lambda: [link.detach() for link in self.peer.links() if link.topic and not link.consumes])
+
+    def test_the_reply_of_a_native_program_reaches_its_request_and_no_other(self):
+        given = {"setHeader": {"name": "JMSCorrelationID", "simple": "${header.id}"}}
+        self.start(route("platform-http:/ask", given, {"to": self.at(replyTo="OUT", replyToType="Exclusive", requestTimeout="5m")}))
+        alike = ["order of 2031-01-01 number " + digit for digit in "12"]
+        pool = ThreadPoolExecutor(5)
+        self.addCleanup(pool.shutdown, wait=False)
+        calls = {one: pool.submit(self.post, "/ask", one or "none", id=one) for one in ("", "short", str(uuid.uuid4()), *alike)}
+        self.until(lambda: len(self.peer.texts("IN")) == 5)
+        requests = list(self.peer.queues["IN"].values())
+        for request in requests:
+            self.peer.answer_natively(request, "OUT", "native " + request.text)
+        self.until(lambda: not self.peer.texts("OUT"))
+        self.until_logged("the same first 24 bytes")
+        for request in [one for one in requests if one.text in alike]:
+            self.peer.put("OUT", "amqp " + request.text, correlation_id=request.correlation_id)
+        for one, call in calls.items():
+            self.assertEqual(call.result(), (200, ("amqp " if one in alike else "native ") + (one or "none")))
+
+    def test_only_a_message_that_expires_here_is_dropped(self):
+        self.peer.put("IN", "first", application={"n": Short(1), "id": uuid.UUID(int=1)})
+        self.peer.put("IN", "brief", ttl=UInt(1))
+        self.peer.put("IN", "another clock", expires=Timestamp(1))
+        self.start(route(self.at(), GATE, self.to()))
+        self.until(lambda: all(one.holder for one in list(self.peer.queues["IN"].values())))
+        self.open_gate()
+        self.until(lambda: not self.peer.texts("IN"))
+        self.assertEqual(self.peer.texts("OUT"), ["first", "another clock"])
+        sent = next(iter(self.peer.queues["OUT"].values())).application
+        self.assertEqual({name: type(value) for name, value in sent.items()}, {"n": Short, "id": str})
+
     def test_refusals_show_in_the_health_page(self):
         self.start(route(self.at(password="wrong"), {"log": "got"}), route(self.at("MISSING"), {"log": "got"}))
         self.until(lambda: all(text in self.page("/health/ready")[1] for text in ("refused the login", "MQRC_UNKNOWN_OBJECT_NAME")))
@@ -127,7 +182,7 @@ class IbmMq(PeerCase):
             "backout queue": self.at(maximumDeliveries=3),
             "`delay`": self.at(deliveryDelay=1000),
             "`choice`": self.at(selector="a = 1"),
-            "DEFINE SUB": self.at("topic:t", durableSubscriptionName="s"),
+            "set clientId": self.at("topic:t", durableSubscriptionName="s"),
             "48 letters": self.at("my-queue"),
             "256 letters": self.at(clientId="my-id"),
             "remote queue": self.at("queue://QM2/IN"),

@@ -1,6 +1,6 @@
 """A mock of Azure Service Bus, after Microsoft's pages "AMQP 1.0 protocol guide", "Request-response-based operations",
 "Message sessions", "AMQP errors", "Throttling" and "Quotas". Where they leave a choice, it takes the one that is harder
-for a client. Transactions, deferral, rules and partitions are missing."""
+for a client. Every entity has partitions for its locks. Transactions, deferral and rules are missing."""
 
 import base64
 import collections
@@ -17,6 +17,7 @@ from amqp_peer.wire import Array, Int, Message, Symbol, Timestamp, UInt, ULong, 
 KEY = "bW9jaytrZXk+/w=="
 RIGHTS = {"all": {"Send", "Listen"}, "send": {"Send"}, "listen": {"Listen"}}  # by the name of the key
 BATCH_FORMAT = 0x80013700
+PARTITIONS = 16
 SESSION_FILTER = Symbol("com.microsoft:session-filter")
 SCHEDULED, PARTITION = "x-opt-scheduled-enqueue-time", "x-opt-partition-key"
 BUSY = ("com.microsoft:server-busy", "The entity is being throttled. Error code: 50009. Please wait 2 seconds.")
@@ -345,9 +346,15 @@ class ServiceBus(Server):
         names = ("statusCode", "statusDescription", "errorCondition") if link.entity else ("status-code", "status-description")
         back.replies.append(Message(body, correlation_id=request.id, application=dict(zip(names, status, strict=False))))
 
+    def tokens(self, request):
+        tokens = array_of(uuid.UUID, request.body["lock-tokens"])
+        if len({self.locked(token).number % PARTITIONS for token in tokens}) > 1:
+            raise Refusal("amqp:not-allowed", "Batching lock tokens for different partitions is not supported.")
+        return tokens
+
     def renew_lock(self, link, request):
         assert not link.entity.sessions, "messages of a session have no locks of their own"
-        messages = [self.locked(token) for token in array_of(uuid.UUID, request.body["lock-tokens"])]
+        messages = [self.locked(token) for token in self.tokens(request)]
         for message in messages:
             message.until = self.now(link.entity.lock_s)
         return {"expirations": Array(one.until for one in messages)}
@@ -363,7 +370,7 @@ class ServiceBus(Server):
     def update_disposition(self, _, request):
         status = request.body["disposition-status"]
         assert status in ("completed", "abandoned", "suspended")
-        for token in array_of(uuid.UUID, request.body["lock-tokens"]):
+        for token in self.tokens(request):
             message = self.unlock(token, status == "abandoned")
             if status == "completed":
                 self.remove(message)

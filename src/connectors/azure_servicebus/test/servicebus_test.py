@@ -6,9 +6,10 @@ import json
 import subprocess
 import sys
 import urllib.parse
+import uuid
 
 from amqp_peer.case import GATE, TRACE, PeerCase, body, main, route, throw, when
-from amqp_peer.wire import Symbol, Timestamp, UInt
+from amqp_peer.wire import Described, Float, Int, Short, Symbol, Timestamp, UInt, encode
 from servicebus_mock import BUSY, KEY, SCHEDULED, ServiceBus
 
 JSON = {"unmarshal": {"json": {}}}
@@ -156,6 +157,13 @@ class Sending(Case):
         self.assertEqual(self.out.texts(), list("abcde"))
         self.assertEqual((self.metric("drom_servicebus_throttled_total"), self.metric("drom_route_failed_total")), (2, 0))
 
+    def test_a_silent_connection_is_replaced_after_the_timeout_of_the_connection_string(self):
+        self.start(route("platform-http:/send", self.to(connectionString=self.peer.connection_string() + "OperationTimeout=00:00:02")))
+        self.until(lambda: self.post("/send", "a")[0] == 200)
+        self.peer.silence()
+        self.until(lambda: self.post("/send", "b")[0] == 200)
+        self.assertRegex(self.drom.log(), r"no answer from 'out' within (2s|1s|1\d{3}ms)")
+
     def test_an_idle_sender_renews_its_token_and_outlives_a_detach(self):
         self.peer.skew_s = -3600  # a slow machine lets no token expire
         self.peer.faults["put-token"] = [None, ("amqp:internal-error", "once")]
@@ -185,6 +193,28 @@ class Receiving(Case):
         self.assertEqual((got.id == "i", got.subject, got.ttl, got.correlation_id), (False, None, None, "c"))
         self.assertEqual(got.application, {"servicebus.n": 1, "Diagnostic-Id": TRACE, "traceparent": TRACE})
         self.assertEqual(other.texts(), ["a"])
+
+    def test_properties_keep_their_types_while_their_values_fit(self):
+        kept = {
+            "due": Described(Symbol("com.microsoft:datetime-offset"), 639_000_000_001_234_567),
+            "wait": Described(Symbol("com.microsoft:timespan"), 50_000_000),
+            "shop": uuid.uuid4(), "round": Short(2), "share": Float(0.5), "whole": 2.0, "at": Timestamp(5), "text": "7",
+        }  # fmt: skip
+        self.peer.put(self.peer.queue("q"), b"a,b", application={**kept, "grows": Int(1), "other": 1})
+        database = {"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/db", "outbox": "sends"}}
+        steps = [
+            {"log": "due ${header.due}"},
+            {"removeHeaders": {"pattern": "*", "excludePattern": "|".join([*kept, "grows"])}},
+            {"setHeader": {"name": "grows", "json": 5_000_000_000}},
+            {"split": {"tokenize": ",", "steps": [self.to()]}},
+            {"transacted": {"steps": [{"to": "sql:SELECT 1?outputHeader=CamelOne"}, self.to()]}},
+        ]
+        self.start({"beans": [database]}, route(self.at(), *steps))
+        self.until(lambda: len(self.out.all()) == 3)
+        expected = {name: encode(value) for name, value in {**kept, "grows": 5_000_000_000}.items()}
+        for got in self.out.all():
+            self.assertEqual({name: encode(value) for name, value in got.application.items() if name != "eventId"}, expected)
+        self.assertIn("due 2025-11-29T08:00:00.123", self.drom.log())
 
     def test_a_failed_message_is_abandoned_until_the_service_gives_up(self):
         queue = self.filled(["bad", "good"], deliveries_max=3)
@@ -366,12 +396,15 @@ class Access(Case):
             "unknown name in its part 1": self.at(connectionString=KEY),
             "needs either": self.at(connectionString=good + "SharedAccessSignature=x"),
             "is for the entity 'other'": self.at(connectionString=good + "EntityPath=other"),
+            "a wrong OperationTimeout": self.at(connectionString=good + "OperationTimeout=1.00:00:00"),
             "Entra ID": self.at(credentialType="AZURE_IDENTITY"),
             "port 5671": self.at(amqpTransportType="AmqpWebSockets"),
             "give subscriptionName": self.at(serviceBusType="topic"),
             "subQueue": self.at("q/$management"),
         }.items():
             self.assertNotIn(KEY[:8], self.refused(expected, route(endpoint, {"log": "got"})))
+        for more in "OperationTimeout=90", "operationtimeout=PT1M30S;;ConnectionIdleTimeout=00:01:00.000":
+            self.assertEqual(self.validate(route(self.at(connectionString=good + more), {"log": "got"}))[0], 0)
         self.refused("add producerOperation", route("direct:a", self.to(scheduledEnqueueTime="1m")))
         steers = header("ProducerOperation", "scheduleMessages")
         self.refused("at the endpoint", route("direct:a", steers, self.to()))
