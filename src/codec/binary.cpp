@@ -3,6 +3,8 @@
 #include <zlib.h>
 
 #include "base/base64.hpp"
+#include "drom/base/json.hpp"
+#include "model/body_text.hpp"
 
 namespace drom::codec {
 namespace {
@@ -26,6 +28,17 @@ Result<std::string_view> bytes_of(const Value& body, std::string_view format) {
                std::string(format) + " needs text or bytes, but the body is " +
                    std::string(to_string(body.kind())),
                body.is_null() ? "" : "marshal it first, for example with json");
+}
+
+Result<Value> tree_of(const Value& body) {
+  if (!body.is_text() && !body.is_bytes()) return body;
+  std::string buffer;
+  const Result<std::string_view> text = text_to_parse(body, buffer);
+  if (!text) return body;
+  const size_t first = text->find_first_not_of(" \t\r\n");
+  const bool is_json = first != std::string_view::npos && first == text->find_first_of("{[");
+  if (is_json) return parse_json(*text);
+  return body.is_readable() ? Value(*text) : body;
 }
 
 Result<Value> unpacked(Result<std::string> bytes) {

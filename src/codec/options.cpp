@@ -40,6 +40,21 @@ OptionSpec tree_type_option() {
           "Accepted when it is a generic type (JsonNode, Map, List); the result is a tree anyway."};
 }
 
+OptionSpec naming_option() {
+  return {.name = "includeType",
+          .type = OptionType::enumeration,
+          .doc =
+              "Unmarshal states the type of a value in the key @type: where marshal could take "
+              "it for another one, or also for each record that is read, or nowhere.",
+          .fallback = "ambiguous",
+          .values = {"ambiguous", "always", "never"}};
+}
+
+Naming naming_of(const Config& config) {
+  const std::string& text = config.text("includeType");
+  return text == "always" ? Naming::always : text == "never" ? Naming::never : Naming::ambiguous;
+}
+
 void add_mapper_options(ConfigSpec& spec, const std::string& content_type) {
   const std::string unused = "Has no effect: there are no Java classes.";
   spec.options.push_back(

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <string>
 
+#include "codec/type_name.hpp"
 #include "drom/spi/build_context.hpp"
 
 namespace drom::codec {
@@ -12,6 +13,8 @@ OptionSpec flag_option(std::string name, std::string doc, std::string fallback =
 OptionSpec result_size_option();        // maxResultSize
 OptionSpec decompressed_size_option();  // maxDecompressedSize
 OptionSpec tree_type_option();          // unmarshalType
+OptionSpec naming_option();             // includeType
+Naming naming_of(const Config& config);
 // Adds contentTypeHeader, unmarshalType and the options that configure Jackson's Java objects.
 void add_mapper_options(ConfigSpec& spec, const std::string& content_type);
 

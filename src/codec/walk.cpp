@@ -2,11 +2,24 @@
 
 #include <cmath>
 
+#include "base/base64.hpp"
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 #include "codec/binary.hpp"
 
 namespace drom::codec {
+namespace {
+
+// Most texts of words can be decoded too. An encoder writes no blanks and no spare bits.
+bool is_encoding_of(std::string_view text, const std::string& bytes) {
+  const size_t last = text.find_last_not_of("=\r\n");
+  if (text.find_first_of(" \t") != std::string_view::npos) return false;
+  if (bytes.size() % 3 == 0) return true;
+  const std::string tail = encode_base64(bytes.substr(bytes.size() - bytes.size() % 3));
+  return text[last] == tail[bytes.size() % 3];
+}
+
+}  // namespace
 
 void Walk::enter(std::string_view name, size_t index) {
   path_.emplace_back(name, index);
@@ -70,9 +83,10 @@ float Walk::single(const Value& value) {
 }
 
 bool Walk::boolean(const Value& value) {
-  const std::optional<bool> flag = value.to_bool();
-  if (!flag) expected("true or false", value);
-  return flag.value_or(false);
+  if (const std::optional<bool> flag = value.to_bool()) return *flag;
+  const int64_t number = value.to_int().value_or(-1);  // as SQLite and MySQL give it
+  if (number != 0 && number != 1) expected("true, false, 1 or 0", value);
+  return number == 1;
 }
 
 std::string Walk::text(const Value& value) {
@@ -87,7 +101,8 @@ std::string Walk::text(const Value& value) {
 std::string Walk::binary(const Value& value) {
   spend(value.raw().size());
   if (value.is_bytes()) return std::string(value.raw());
-  if (Result<std::string> bytes = read_base64(value.raw()); bytes && value.is_text())
+  if (Result<std::string> bytes = read_base64(value.raw());
+      bytes && value.is_text() && is_encoding_of(value.raw(), *bytes))
     return std::move(*bytes);
   expected("bytes or base64", value);
   return {};
@@ -111,7 +126,7 @@ double widened(float number) {
   char digits[32];
   double out = number;
   std::from_chars(digits, std::to_chars(digits, std::end(digits), number).ptr, out);
-  return out;
+  return static_cast<float>(out) == number ? out : number;  // rounding twice can miss it
 }
 
 }  // namespace drom::codec

@@ -157,6 +157,8 @@ constexpr ErrorCode kCodes[] = {
      "until it is set."},
     {"E0550", "format is not checked",
      "From draft 2019-09 on, and without `$schema`, the keyword `format` of a JSON Schema is only a note."},
+    {"E0551", "unknown keyword or format in a JSON Schema",
+     "JSON Schema takes it for a note, so it rejects no message."},
     {"E0570", "redelivery around a resilience policy",
      "Each redelivery runs all attempts of the policy again, which multiplies the load on a failing target."},
 };

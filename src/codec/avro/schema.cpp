@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "codec/avro/branches.hpp"
 #include "codec/member.hpp"
 #include "codec/walk.hpp"
 #include "config/option_value.hpp"
@@ -18,7 +19,24 @@ using codec::Walk;
 constexpr std::array<std::string_view, 13> kKinds = {
     "null",   "boolean", "int",  "long",  "float", "double", "bytes",
     "string", "record",  "enum", "fixed", "array", "map"};
-constexpr int64_t kPrecisionMax = 1000;  // converting a decimal takes quadratic time
+
+struct TimeType {
+  std::string_view name;
+  Kind kind;
+  Logical logical;
+  int64_t unit_ns;
+};
+constexpr TimeType kTimeTypes[] = {
+    {"date", Kind::int32, Logical::date, 86'400'000'000'000},
+    {"time-millis", Kind::int32, Logical::clock, 1'000'000},
+    {"time-micros", Kind::int64, Logical::clock, 1000},
+    {"timestamp-millis", Kind::int64, Logical::timestamp, 1'000'000},
+    {"timestamp-micros", Kind::int64, Logical::timestamp, 1000},
+    {"timestamp-nanos", Kind::int64, Logical::timestamp, 1},
+    {"local-timestamp-millis", Kind::int64, Logical::local, 1'000'000},
+    {"local-timestamp-micros", Kind::int64, Logical::local, 1000},
+    {"local-timestamp-nanos", Kind::int64, Logical::local, 1},
+};
 
 using codec::member;
 
@@ -44,9 +62,7 @@ int distance(const Type& writer, const Type& reader) {
   }
   if (writer.size != reader.size) return 3;
   if (writer.name == reader.name) return 0;
-  const auto bare = [](std::string_view name) { return name.substr(name.rfind('.') + 1); };
-  const auto same = [&](std::string_view name) { return bare(name) == bare(writer.name); };
-  return same(reader.name) || std::ranges::any_of(reader.aliases, same) ? 1 : 3;
+  return is_called(reader, writer.name) ? 1 : 3;
 }
 
 class Parser {
@@ -131,18 +147,26 @@ class Parser {
       }
       out.fields.push_back(std::move(field));
     }
+    if (is_record)
+      out.layout = layouts_.emplace(std::move(names), layouts_.size() + 1).first->second;
   }
 
-  // Any other logical type counts as its underlying type, as the specification says.
-  void read_logical(Type& out, const Value& node) {
+  // An unknown or invalid logical type counts as its underlying type, as the specification says.
+  static void read_logical(Type& out, const Value& node) {
     const std::string name = member(node, "logicalType").to_text();
-    if (name == "date" && out.kind == Kind::int32) out.logical = Logical::date;
-    if (name == "timestamp-millis" && out.kind == Kind::int64) out.logical = Logical::millis;
-    if (name == "timestamp-micros" && out.kind == Kind::int64) out.logical = Logical::micros;
+    for (const TimeType& time : kTimeTypes) {
+      if (name != time.name || out.kind != time.kind) continue;
+      out.logical = time.logical;
+      out.unit_ns = time.unit_ns;
+    }
     if (name != "decimal" || (out.kind != Kind::bytes && out.kind != Kind::fixed)) return;
+    const int64_t precision = member(node, "precision").to_int().value_or(0);
+    const Value given = member(node, "scale");
+    const int64_t scale = given.is_null() ? 0 : given.to_int().value_or(-1);
+    if (precision < 1 || precision > INT32_MAX || scale < 0 || scale > precision) return;
     out.logical = Logical::decimal;
-    out.precision = integer(node, "precision", 1, kPrecisionMax);
-    if (!member(node, "scale").is_null()) out.scale = integer(node, "scale", 0, out.precision);
+    out.precision = precision;
+    out.scale = scale;
   }
 
   const Type* type_at(const Value& node, std::string_view key, const std::string& space) {
@@ -161,6 +185,7 @@ class Parser {
   Walk walk_{"invalid Avro schema", size_t{64} << 20};
   Schema schema_;
   std::map<std::string, const Type*> named_;
+  std::map<std::set<std::string>, size_t> layouts_;
   std::set<std::string> defined_;  // by the current document
 };
 

@@ -2,10 +2,12 @@
 // any thread. Errors are of kind data and name the path of the value.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <string>
 #include <vector>
 
+#include "codec/type_name.hpp"
 #include "drom/base/value.hpp"
 
 namespace drom::avro {
@@ -27,7 +29,8 @@ enum class Kind : uint8_t {
   map,
   choice
 };
-enum class Logical : uint8_t { none, decimal, date, millis, micros };
+// `local` is a timestamp without a zone, and `clock` a time of day.
+enum class Logical : uint8_t { none, decimal, date, timestamp, local, clock };
 
 struct Type;
 
@@ -47,9 +50,17 @@ struct Type {
   size_t size = 0;                 // of fixed
   int64_t precision = 0;
   int64_t scale = 0;
+  int64_t unit_ns = 0;  // what the number of a date or a time counts
+  size_t layout = 0;    // equal in the records of a schema that have the same field names
   std::vector<std::string> aliases;
   std::string fallback;  // of an enumeration: replaces the symbols that it lacks
 };
+
+// Local times and nanoseconds have no kind of value.
+inline bool is_read_as_time(const Type& type) {
+  return type.logical == Logical::date ||
+         (type.logical == Logical::timestamp && type.unit_ns >= 1000);
+}
 
 struct Schema {
   std::vector<std::unique_ptr<Type>> types;  // the first is the root
@@ -59,15 +70,22 @@ struct Schema {
 // `before` has documents whose named types `document` can use.
 Result<Schema> parse_schema(const Value& document, const Object& before = {});
 
-// One datum, without a header. With `reader` it is converted as "Schema Resolution" specifies.
-Result<Value> read_datum(const Schema& schema, std::string_view bytes, size_t bytes_max,
-                         const Schema* reader = nullptr);
+struct Reading {
+  size_t bytes_max = 0;
+  const Schema* reader = nullptr;  // data is converted to it as "Schema Resolution" specifies
+  codec::Naming naming = codec::Naming::ambiguous;
+};
+
+// One datum, without a header.
+Result<Value> read_datum(const Schema& schema, std::string_view bytes, const Reading& how);
 Result<Value> write_datum(const Schema& schema, const Value& value, size_t bytes_max);
 
 // An object container file: its schema and a list of data.
 inline constexpr std::string_view kMagic = "Obj\x01";
 inline constexpr size_t kMarkerSize = 16;
-Result<Value> read_container(std::string_view bytes, size_t bytes_max);
+using Unpack = std::function<Result<std::string>(std::string_view method, std::string_view block,
+                                                 size_t bytes_max)>;
+Result<Value> read_container(std::string_view bytes, const Reading& how, const Unpack& unpack);
 Result<Value> write_container(const Schema& schema, const List& values, std::string_view marker,
                               size_t bytes_max);
 

@@ -1,8 +1,9 @@
 #include <algorithm>
 #include <bit>
+#include <map>
 
 #include "base/charset.hpp"
-#include "codec/avro/schema.hpp"
+#include "codec/avro/branches.hpp"
 #include "codec/exact_number.hpp"
 #include "codec/walk.hpp"
 #include "config/option_value.hpp"
@@ -10,31 +11,28 @@
 namespace drom::avro {
 namespace {
 
+using codec::kTypeKey;
 using codec::Walk;
 
-enum class Fit : uint8_t { exact, near, converted, none };
+constexpr int64_t kDigitsMax = 1200;  // converting a decimal takes quadratic time
 
-// Decides the order in which the branches of a union are tried.
-Fit fit(const Type& type, const Value& value) {
-  const Kind kind = type.kind;
-  const bool takes_map = kind == Kind::record || kind == Kind::map;
-  if (value.is_null() != (kind == Kind::null) || value.is_list() != (kind == Kind::array) ||
-      value.is_object() != takes_map)
-    return Fit::none;
-  const auto exact_if = [](bool same) { return same ? Fit::exact : Fit::converted; };
-  if (type.logical == Logical::decimal) return exact_if(value.is_number());
-  switch (kind) {
-    case Kind::boolean: return exact_if(value.is_bool());
-    case Kind::int32:
-    case Kind::int64: return exact_if(value.is_int() || value.as_time());
-    case Kind::float32: return value.is_number() ? Fit::near : Fit::converted;
-    case Kind::float64: return value.is_int() ? Fit::near : exact_if(value.is_number());
-    case Kind::bytes:
-    case Kind::fixed: return exact_if(value.is_bytes());
-    case Kind::string:
-    case Kind::enumeration: return exact_if(value.is_text());
-    default: return Fit::exact;
-  }
+// The digits 7 to 9 of the fraction of a second, which a WallTime lacks.
+int64_t last_nanoseconds(std::string_view text) {
+  const size_t point = text.find('.');
+  if (point == std::string_view::npos) return 0;
+  text.remove_prefix(point + 1);
+  std::string digits(text.substr(0, text.find_first_not_of("0123456789")));
+  digits.resize(9, '0');
+  return std::stoi(digits.substr(6));
+}
+
+// Only a timestamp is an instant. The other types keep the day and the hour that the text shows:
+// applying its offset would move midnight of 1 March into February.
+Result<WallTime> parse_time(std::string text, Logical logical) {
+  if (logical == Logical::clock) text.insert(0, "1970-01-01T");
+  Result<WallTime> instant = parse_iso8601(text);
+  if (!instant || logical == Logical::timestamp) return instant;
+  return parse_iso8601(text.substr(0, text.find_first_of("Z+-", 10)));
 }
 
 // The shortest big-endian two's complement.
@@ -72,7 +70,7 @@ class Writer {
       case Kind::string: return sized(walk_.text(value));
       case Kind::record: return record(type, *value.as_object());
       case Kind::enumeration: return number(index_of(type, walk_.text(value), "symbol"));
-      case Kind::choice: return choice(type, value);
+      case Kind::choice: return choice(type, value, nullptr);
       case Kind::array:
         if (!value.as_list()->empty()) number(std::ssize(*value.as_list()));
         items(*type.parts[0], *value.as_list());
@@ -100,6 +98,17 @@ class Writer {
     datum(*field.type, field.fallback.value_or(Value()));
   }
 
+  // Returns the branch, or null after an error.
+  const Type* unnamed(const Type& type, const Value& value) {
+    const size_t start = out_.size();
+    if (value.is_object() && has_rivals(type)) return closest(type, value);
+    for (const Fit wanted : {Fit::exact, Fit::near, Fit::converted, Fit::remote})
+      for (const Type* const part : type.parts)
+        if (fit(*part, value) == wanted && attempt(type, *part, value, start)) return part;
+    walk_.expected(type.name, value);
+    return nullptr;
+  }
+
   Result<Value> result() { return walk_.result(Bytes(std::move(out_))); }
 
  private:
@@ -124,19 +133,23 @@ class Writer {
 
   // A time as the number that its logical type counts.
   Value ticks(const Type& type, const Value& value) {
-    if (type.logical == Logical::none || value.is_number()) return value;
-    const std::string text = value.to_text();
-    const Result<WallTime> time =
-        value.as_time() ? *value.as_time()
-                        : parse_iso8601(text.size() == 10 ? text + "T00:00:00Z" : text);
+    if (type.unit_ns == 0 || value.is_number()) return value;
+    // What is read as a number can come back as its text. As a date, 20240301 must not count days.
+    if (!is_read_as_time(type) && value.to_int()) return value;
+    const bool is_instant = value.as_time() && type.logical != Logical::clock;
+    const std::string text = is_instant ? "" : value.to_text();
+    const Result<WallTime> time = is_instant ? *value.as_time() : parse_time(text, type.logical);
     if (!time) {
       walk_.expected("a number or a time in ISO 8601", value);
       return {};
     }
-    const microseconds since = time->time_since_epoch();
-    if (type.logical == Logical::date) return std::chrono::floor<std::chrono::days>(since).count();
-    return type.logical == Logical::millis ? std::chrono::floor<milliseconds>(since).count()
-                                           : since.count();
+    int64_t since = time->time_since_epoch().count();
+    if (const int64_t unit = type.unit_ns / 1000; unit > 0)
+      return since / unit - (since % unit < 0 ? 1 : 0);
+    if (__builtin_mul_overflow(since, 1000, &since) ||
+        __builtin_add_overflow(since, last_nanoseconds(text), &since))
+      walk_.fail("the time is too far from 1970 for nanoseconds");
+    return since;
   }
 
   std::string binary(const Type& type, const Value& value) {
@@ -150,6 +163,10 @@ class Writer {
     if (zeros < 0 || std::ssize(exact->digits) + zeros > type.precision) {
       walk_.fail("expected a number with at most " + std::to_string(type.precision - type.scale) +
                  " digits before the point and " + std::to_string(type.scale) + " after it");
+      return {};
+    }
+    if (std::ssize(exact->digits) + zeros > kDigitsMax) {
+      walk_.fail("the decimal has more than " + std::to_string(kDigitsMax) + " digits");
       return {};
     }
     std::string out = to_binary(exact->digits + std::string(zeros, '0'), exact->negative);
@@ -171,13 +188,28 @@ class Writer {
       const Walk::Level level(walk_, field.name);
       const Value* const value = object.find(field.name);
       const bool outer = std::exchange(in_default_, in_default_ || !value);
-      datum(*field.type, value ? *value : field.fallback.value_or(Value()));
+      if (value && field.type->kind == Kind::choice && has_rivals(*field.type)) {
+        choice(*field.type, *value, object.find(field.name + kTypeKey));
+      } else {
+        datum(*field.type, value ? *value : field.fallback.value_or(Value()));
+      }
       in_default_ = outer;
       if (value) ++used;
     }
     if (used == object.size()) return;
-    for (const auto& entry : object)
-      if (walk_.ok()) index_of(type, entry.first, "field");
+    for (const auto& [key, value] : object) {
+      if (!walk_.ok()) return;
+      if (!key.ends_with(kTypeKey)) {
+        index_of(type, key, "field");
+      } else if (std::ranges::count(type.fields, key, &Field::name) > 0) {
+        continue;
+      } else if (key != kTypeKey) {
+        index_of(type, key.substr(0, key.rfind('@')), "field");
+      } else if (!is_called(type, value.raw())) {
+        walk_.fail("the @type is " + in_quotes(value.to_text()) + "; expected " + type.name,
+                   "to write it as another type, change or remove its @type");
+      }
+    }
   }
 
   void items(const Type& type, const List& list) {
@@ -197,18 +229,76 @@ class Writer {
     number(0);
   }
 
-  void choice(const Type& type, const Value& value) {
+  // `beside` is the name that the record states for this field, if any.
+  void choice(const Type& type, const Value& value, const Value* beside) {
+    if (!walk_.ok()) return;
     const size_t start = out_.size();
-    for (const Fit wanted : {Fit::exact, Fit::near, Fit::converted}) {
-      for (int64_t i = 0; i < std::ssize(type.parts); ++i) {
-        if (fit(*type.parts[i], value) != wanted || !walk_.retry()) continue;
-        out_.resize(start);
-        number(i);
-        datum(*type.parts[i], value);
-        if (walk_.ok()) return;
+    const Object* const object = value.as_object();
+    const Type* part = beside && !value.is_null() ? branch_called(type, beside->raw()) : nullptr;
+    if (part) return branch(type, *part, value);
+    if (const Value* const name = object ? object->find(kTypeKey) : nullptr) {
+      part = branch_called(type, name->raw());
+      const bool is_key = part && part->kind == Kind::record &&
+                          std::ranges::count(part->fields, kTypeKey, &Field::name) == 0;
+      if (is_key) return branch(type, *part, value);
+      const Value* const content = object->size() == 2 ? object->find("value") : nullptr;
+      if (part && content) return branch(type, *part, *content);
+      if (std::ranges::none_of(type.parts, takes_type_key))
+        return walk_.fail("the @type is " + in_quotes(name->to_text()) + "; expected " + type.name);
+    }
+    if (unnamed(type, value) || !object || object->size() != 1) return;
+    // Avro's JSON encoding: {"string": "tea"}, with a character for each byte.
+    const auto& [name, content] = *object->begin();
+    part = branch_called(type, name);
+    if (!part) return;
+    const bool outer = std::exchange(in_default_, in_default_ || content.is_text());
+    attempt(type, *part, content, start);
+    in_default_ = outer;
+  }
+
+  static bool takes_type_key(const Type* type) {
+    return type->kind == Kind::map || std::ranges::count(type->fields, kTypeKey, &Field::name) > 0;
+  }
+  void branch(const Type& type, const Type& part, const Value& value) {
+    number(std::ranges::find(type.parts, &part) - type.parts.begin());
+    datum(part, value);
+  }
+  bool attempt(const Type& type, const Type& part, const Value& value, size_t start) {
+    if (!walk_.retry()) return false;
+    out_.resize(start);
+    branch(type, part, value);
+    return walk_.ok();
+  }
+
+  // Tries the records by their gap to the value. A map that follows a record comes after all that
+  // can fit.
+  const Type* closest(const Type& type, const Value& value) {
+    std::multimap<Gap, const Type*> order;
+    for (const Type* const part : type.parts) {
+      if (part->kind == Kind::record) order.emplace(gap(*part, *value.as_object()), part);
+      if (part->kind == Kind::map)
+        order.emplace(Gap{.missing = order.empty() ? 0 : SIZE_MAX}, part);
+    }
+    const size_t start = out_.size();
+    for (auto at = order.begin(); at != order.end(); ++at) {
+      const auto [own, part] = *at;
+      if (own.unfit > 0 && at != order.begin()) break;  // the first gives the error
+      if (!attempt(type, *part, value, start)) continue;
+      const size_t end = out_.size();
+      // A default belongs to the first branch that takes it.
+      const bool can_tie = part->kind == Kind::record && !in_default_;
+      while (can_tie && ++at != order.end() && at->first == own) {
+        if (!attempt(type, *at->second, value, end)) continue;
+        walk_.fail("the value fits both " + part->name + " and " + at->second->name,
+                   "give it the key @type with one of these names, or read it with "
+                   "includeType: always");
+        return nullptr;
       }
+      out_.resize(end);
+      return walk_.retry() ? part : nullptr;
     }
     walk_.expected(type.name, value);
+    return nullptr;
   }
 
   Walk walk_;
@@ -222,6 +312,10 @@ Result<Value> write_datum(const Schema& schema, const Value& value, size_t bytes
   Writer writer(bytes_max);
   writer.datum(*schema.types[0], value);
   return writer.result();
+}
+
+const Type* branch_taken(const Type& choice, const Value& value) {
+  return Writer(SIZE_MAX).unnamed(choice, value);
 }
 
 Result<Value> write_default(const Field& field) {

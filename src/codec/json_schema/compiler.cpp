@@ -63,11 +63,30 @@ int draft_of(std::string_view uri) {
 
 Compiler::Compiler(std::optional<bool> formats) : asserts_formats(formats) {
   // Annotations, and keywords that others read.
-  for (const char* name :
-       {"$schema",       "$id",         "id",        "$anchor",         "$comment",
-        "title",         "description", "default",   "example",         "examples",
-        "deprecated",    "readOnly",    "writeOnly", "contentEncoding", "contentMediaType",
-        "contentSchema", "javaType",    "version",   "minContains",     "maxContains"})
+  for (const char* name : {"$schema",
+                           "$id",
+                           "id",
+                           "$anchor",
+                           "$comment",
+                           "title",
+                           "description",
+                           "default",
+                           "example",
+                           "examples",
+                           "deprecated",
+                           "readOnly",
+                           "writeOnly",
+                           "contentEncoding",
+                           "contentMediaType",
+                           "contentSchema",
+                           "javaType",
+                           "version",
+                           "minContains",
+                           "maxContains",
+                           "$vocabulary",
+                           "$dynamicAnchor",
+                           "$recursiveAnchor",
+                           "discriminator"})
     keywords_[name] = nullptr;
   add_assertions(keywords_);
   add_applicators(keywords_);
@@ -180,12 +199,19 @@ Check Compiler::check_of(const Keyword& keyword) {
   }
   if (const auto found = keywords_.find(keyword.name); found != keywords_.end())
     return found->second ? found->second(keyword) : nullptr;
-  if (given_ ? !keyword.name.starts_with('$') : keyword.name.starts_with("x-")) return nullptr;
-  std::vector<std::string> names;
-  for (const auto& entry : keywords_) names.push_back(entry.first);
-  const std::string near = did_you_mean(keyword.name, names);
-  return keyword.fail("this keyword cannot be checked",
-                      near.empty() ? "remove it, or begin it with x- if it is only a note" : near);
+  const std::string& name = keyword.name;
+  if (name == "$dynamicRef" || name == "$recursiveRef")
+    return keyword.fail("this keyword cannot be checked", "use $ref");
+  if (given_ || name.starts_with("x-") || name.starts_with("connect.")) return nullptr;
+  // A slip in a keyword would switch its check off. Short ones resemble too many other words.
+  std::vector<std::string> similar;
+  for (const auto& [known, make] : keywords_)
+    if (make && known.size() > 6 && std::abs(std::ssize(known) - std::ssize(name)) <= 1)
+      similar.push_back(known);
+  const std::string near = did_you_mean(name, similar);
+  if (near.starts_with("did you mean") && name.find('_') == std::string::npos)
+    return keyword.fail("this keyword cannot be checked", near + " A note can begin with x-");
+  return keyword.ignore("the keyword " + in_quotes(name));
 }
 
 const Node* Compiler::resolve(const Reference& reference) {
@@ -209,6 +235,11 @@ const Node* Compiler::resolve(const Reference& reference) {
 
 Check Keyword::fail(const std::string& what, std::string hint) const {
   compiler.fail(place.below(name), what, std::move(hint));
+  return nullptr;
+}
+
+Check Keyword::ignore(const std::string& what) const {
+  compiler.out->ignored.emplace(what, place.file.filename().string() + "#" + place.pointer);
   return nullptr;
 }
 

@@ -22,6 +22,7 @@ struct Compiled {
   std::deque<Node> nodes;  // the first is the root
   bool tracks_seen = false;
   bool skips_formats = false;
+  std::map<std::string, std::string> ignored;  // unknown keywords and formats, with a place of each
 };
 
 // One validation. An error of the walk means that it cannot decide.
@@ -59,6 +60,7 @@ struct Keyword {
   const Value& value;
 
   Check fail(const std::string& what, std::string hint = {}) const;
+  Check ignore(const std::string& what) const;
   const Node* child(const std::string& keyword) const;  // null if the schema lacks it
   const Node* part(const std::string& key, const Value& subschema) const;
   std::optional<expr::Regex> regex(const std::string& pattern) const;

@@ -31,6 +31,10 @@ std::map<std::string, Format> formats() {
   const std::string atom = R"([\w!#$%&'*+/=?^`{|}~-]+)";
   const std::string letters = R"((?:[\w.~:/?\[\]@!$&'()*+,;=-]++|%[0-9A-Fa-f]{2})*+)";
   const std::string reference = letters + "(#" + letters + ")?";
+  const auto uuid = [](char version) {
+    return std::string("(?i)[0-9a-f]{8}-[0-9a-f]{4}-") + version +
+           "[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}";
+  };
   return {
       {"date", {date, is_in_calendar}},
       {"time", {time}},
@@ -43,11 +47,24 @@ std::map<std::string, Format> formats() {
       {"uri", {"[A-Za-z][A-Za-z0-9+.-]*:" + reference}},
       {"uri-reference", {reference}},
       {"uuid", {"[0-9A-Fa-f]{8}(-[0-9A-Fa-f]{4}){3}-[0-9A-Fa-f]{12}"}},
+      {"uuid1", {uuid('1')}},
+      {"uuid3", {uuid('3')}},
+      {"uuid4", {uuid('4')}},
+      {"uuid5", {uuid('5')}},
+      {"uuid7", {uuid('7')}},
       {"json-pointer", {"(/([^~/]|~[01])*)*"}},
       {"regex",
        {"(?s).*", [](const std::string& text) { return expr::Regex::compile(text).ok(); }}},
   };
 }
+
+// Pydantic and OpenAPI write these for their own use.
+constexpr std::string_view kGeneratorFormats[] = {
+    "password",      "binary",          "byte",        "base64",         "base64url",
+    "int32",         "int64",           "float",       "double",         "path",
+    "file-path",     "directory-path",  "name-email",  "multi-host-uri", "ipvanyaddress",
+    "ipvanynetwork", "ipvanyinterface", "ipv4network", "ipv6network",    "ipv4interface",
+    "ipv6interface", "time-delta"};
 
 }  // namespace
 
@@ -58,6 +75,9 @@ Check format(const Keyword& keyword) {
   }
   const std::string name = keyword.value.to_text();
   const Format known = formats()[name];
+  const bool demanded =
+      keyword.compiler.asserts_formats && std::ranges::count(kGeneratorFormats, name) == 0;
+  if (known.pattern.empty() && !demanded) return keyword.ignore("the format '" + name + "'");
   if (known.pattern.empty())
     return keyword.fail("the format '" + name + "' cannot be checked",
                         "use `pattern`, or set assertFormats=false");

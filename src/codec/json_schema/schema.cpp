@@ -35,6 +35,8 @@ Result<Schema> Schema::of(const Value& document, const Object& references) {
 
 bool Schema::skips_formats() const { return compiled_->skips_formats; }
 
+const std::map<std::string, std::string>& Schema::ignored() const { return compiled_->ignored; }
+
 Result<void> Schema::validate(const Value& value) const {
   // Recursive alternatives can take exponential time; other schemas stay far below this.
   Run run{.tracks_seen = compiled_->tracks_seen,

@@ -16,11 +16,16 @@ Value decode(const pb::Message& prototype, std::string_view bytes, const Options
              codec::Walk& walk);
 std::string encode(const pb::Message& prototype, const Value& tree, codec::Walk& walk);
 
-// How ProtoJSON writes a type. `special`: Timestamp, Duration, FieldMask and the Struct types.
-enum class Shape : uint8_t { fields, wrapper, any, special };
+// How ProtoJSON writes a type. `json`: Struct, ListValue and Value. `text`: Timestamp and Duration.
+enum class Shape : uint8_t { fields, wrapper, any, json, mask, text };
 Shape shape_of(const pb::Message& message);
 
-// The prototype that a type URL in `any` names; null after failing the walk.
-const pb::Message* packed_type(const pb::Message& any, const std::string& url, codec::Walk& walk);
+// A path of a FieldMask from its ProtoJSON form. Capitals in a row are one word, as in userID.
+std::string snake_case(std::string_view path);
+
+// The prototype that a type URL in `any` names; null if the descriptor set lacks it.
+const pb::Message* packed_type(const pb::Message& any, const std::string& url);
+// The key for the content of an Any whose type is not known.
+inline constexpr const char* kBytesKey = "@bytes";
 
 }  // namespace drom::protobuf

@@ -6,6 +6,8 @@
 #include <cmath>
 
 #include "codec/protobuf/convert.hpp"
+#include "codec/protobuf/editions.hpp"
+#include "codec/type_name.hpp"
 #include "drom/base/json.hpp"
 
 namespace drom::protobuf {
@@ -22,7 +24,9 @@ constexpr const char* kTypeHint =
 void charge(const pb::Descriptor& type, pb::io::CodedInputStream& input, Walk& walk) {
   walk.spend(64 + 16 * static_cast<size_t>(type.field_count()));
   while (const uint32_t tag = walk.spend(16) ? input.ReadTag() : 0) {
-    const Field* const field = type.FindFieldByNumber(Wire::GetTagFieldNumber(tag));
+    const int number = Wire::GetTagFieldNumber(tag);
+    const Field* field = type.FindFieldByNumber(number);
+    if (!field) field = type.file()->pool()->FindExtensionByNumber(&type, number);
     const Wire::WireType wire = Wire::GetTagWireType(tag);
     const bool sized = wire == Wire::WIRETYPE_LENGTH_DELIMITED;
     if (wire == Wire::WIRETYPE_END_GROUP) return;
@@ -42,6 +46,34 @@ void charge(const pb::Descriptor& type, pb::io::CodedInputStream& input, Walk& w
   }
 }
 
+// The values of an open enum that have no name, where the library takes the enum for a closed one.
+std::vector<int> unnamed_values(const pb::Message& message, const Field* field) {
+  std::vector<int> out;
+  if (!field->enum_type() || !is_lowered(*field->file())) return out;
+  const pb::UnknownFieldSet& unknown = message.GetReflection()->GetUnknownFields(message);
+  for (int i = 0; i < unknown.field_count(); ++i) {
+    const pb::UnknownField& one = unknown.field(i);
+    if (one.number() == field->number() && one.type() == pb::UnknownField::TYPE_VARINT)
+      out.push_back(static_cast<int>(one.varint()));
+  }
+  return out;
+}
+
+// displayName for display_name. Empty if it would be read back as another path, as address_line_1.
+std::string camel_case(std::string_view path) {
+  std::string out;
+  for (size_t i = 0; i < path.size(); ++i) {
+    if (path[i] != '_') {
+      out += path[i];
+    } else if (i + 1 < path.size() && path[i + 1] >= 'a') {
+      out += static_cast<char>(path[++i] - 'a' + 'A');
+    } else {
+      return {};
+    }
+  }
+  return snake_case(out) == path ? out : "";
+}
+
 class Decoder {
  public:
   Decoder(const Options& options, Walk& walk) : options_(options), walk_(walk) {}
@@ -52,12 +84,13 @@ class Decoder {
       case Shape::fields: return fields(message);
       case Shape::wrapper: return item(message, message.GetDescriptor()->field(0));
       case Shape::any: return any(message);
-      case Shape::special: break;
+      case Shape::json: return json(message);
+      case Shape::mask: return mask(message);
+      case Shape::text: break;
     }
-    std::string json;
-    const bool written = pb::util::MessageToJsonString(message, &json).ok();
-    if (Result<Value> out = parse_json(json.empty() ? "null" : json); out && written)
-      return std::move(*out);
+    std::string text;
+    const bool written = pb::util::MessageToJsonString(message, &text).ok();
+    if (Result<Value> out = parse_json(text); out && written) return std::move(*out);
     walk_.fail("the value is no valid " + message.GetTypeName());
     return {};
   }
@@ -65,18 +98,62 @@ class Decoder {
  private:
   Value fields(const pb::Message& message) {
     const pb::Descriptor& type = *message.GetDescriptor();
-    const pb::Reflection& access = *message.GetReflection();
     Object out;
     for (int i = 0; i < type.field_count(); ++i) {
       const Field* const field = type.field(i);
-      const int count =
-          field->is_repeated() ? access.FieldSize(message, field) : access.HasField(message, field);
-      if (count == 0 && (field->has_presence() || !options_.with_defaults)) continue;
-      const Walk::Level level(walk_, field->name());
-      out.append(options_.json ? field->json_name() : field->name(),
-                 field->is_map()        ? map(message, field, count)
-                 : field->is_repeated() ? list(message, field, count)
-                                        : item(message, field));
+      if (count_of(message, field) > 0 || (options_.with_defaults && !tracks_presence(*field)) ||
+          !unnamed_values(message, field).empty())
+        out.append(options_.json ? field->json_name() : field->name(), content(message, field));
+    }
+    std::vector<const Field*> present;
+    if (type.extension_range_count() > 0) message.GetReflection()->ListFields(message, &present);
+    for (const Field* const field : present)
+      if (field->is_extension())
+        out.append("[" + field->full_name() + "]", content(message, field));
+    return out;
+  }
+
+  static int count_of(const pb::Message& message, const Field* field) {
+    const pb::Reflection& access = *message.GetReflection();
+    if (field->is_repeated()) return access.FieldSize(message, field);
+    return access.HasField(message, field) ? 1 : 0;
+  }
+  Value content(const pb::Message& message, const Field* field) {
+    const Walk::Level level(walk_, field->name());
+    if (!field->is_repeated()) return item(message, field);
+    const int count = count_of(message, field);
+    return field->is_map() ? map(message, field, count) : list(message, field, count);
+  }
+
+  // By reflection, because the library's JSON turns NaN into a text and -0 into 0.
+  Value json(const pb::Message& message) {
+    const pb::Descriptor& type = *message.GetDescriptor();
+    if (type.real_oneof_decl_count() == 0) return content(message, type.field(0));
+    const Field* const field =
+        message.GetReflection()->GetOneofFieldDescriptor(message, type.oneof_decl(0));
+    if (!field || field->enum_type()) return {};
+    if (field->type() != Field::TYPE_DOUBLE) return item(message, field);
+    const double number = message.GetReflection()->GetDouble(message, field);
+    if (options_.json && !std::isfinite(number)) walk_.fail("JSON has no form for this number");
+    const bool whole = std::abs(number) <= 0x1p53 && std::trunc(number) == number &&
+                       (number != 0 || !std::signbit(number));
+    return whole ? Value(static_cast<int64_t>(number)) : Value(number);
+  }
+
+  // ProtoJSON's text where it keeps the paths, else the message's own fields.
+  Value mask(const pb::Message& message) {
+    const Value paths = content(message, message.GetDescriptor()->field(0));
+    std::string out;
+    for (const Value& path : *paths.as_list()) {
+      const std::string_view name = path.raw();
+      if (name.empty() ||
+          name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789_.*") != std::string::npos) {
+        Object own;
+        own.append("paths", paths);
+        return own;
+      }
+      const std::string camel = camel_case(name);
+      out.append(out.empty() ? "" : ",").append(camel.empty() ? name : camel);
     }
     return out;
   }
@@ -87,6 +164,7 @@ class Decoder {
       const Walk::Level level(walk_, out.size());
       out.push_back(item(message, field, i));
     }
+    for (const int number : unnamed_values(message, field)) out.emplace_back(number);
     return out;
   }
 
@@ -118,6 +196,9 @@ class Decoder {
         return real(codec::widened(get(&R::GetFloat, &R::GetRepeatedFloat)));
       case Field::CPPTYPE_BOOL: return get(&R::GetBool, &R::GetRepeatedBool);
       case Field::CPPTYPE_ENUM: {
+        if (index < 0)
+          if (const std::vector<int> unnamed = unnamed_values(message, field); !unnamed.empty())
+            return unnamed.back();
         const int number = get(&R::GetEnumValue, &R::GetRepeatedEnumValue);
         const auto* const known = field->enum_type()->FindValueByNumber(number);
         return known ? Value(known->name()) : Value(number);
@@ -148,16 +229,20 @@ class Decoder {
     const Value url = item(message, message.GetDescriptor()->field(0));
     const Value bytes = item(message, message.GetDescriptor()->field(1));
     if (url.raw().empty() && bytes.raw().empty()) return Object();
-    const pb::Message* const type = packed_type(message, url.to_text(), walk_);
-    if (!type) return {};
-    const Walk::Level level(walk_, "value");
-    const Value content = decode(*type, bytes.raw(), options_, walk_);
+    const pb::Message* const type =
+        options_.opens_any ? packed_type(message, url.to_text()) : nullptr;
     Object out;
-    out.append("@type", url);
+    out.append(codec::kTypeKey, url);
+    if (!type) {
+      out.append(kBytesKey, bytes);
+      return out;
+    }
+    const Walk::Level level(walk_, "value");
+    const Value inner = decode(*type, bytes.raw(), options_, walk_);
     if (shape_of(*type) == Shape::fields && walk_.ok()) {
-      for (const auto& [name, value] : *content.as_object()) out.append(name, value);
+      for (const auto& [name, value] : *inner.as_object()) out.append(name, value);
     } else {
-      out.append("value", content);
+      out.append("value", inner);
     }
     return out;
   }

@@ -4,6 +4,7 @@
 #include <google/protobuf/dynamic_message.h>
 
 #include "codec/protobuf/convert.hpp"
+#include "codec/protobuf/editions.hpp"
 #include "config/option_value.hpp"
 
 namespace drom::protobuf {
@@ -24,11 +25,11 @@ Result<MessageType> MessageType::load(const std::string& set, const std::string&
   std::vector<std::string> names;
   std::vector<const pb::Descriptor*> similar;
   for (const pb::FileDescriptorProto& source : files.file()) {
-    const pb::FileDescriptor* const file = state->pool.BuildFile(source);
+    const pb::FileDescriptor* const file = build_file(state->pool, source, nullptr);
     if (!file)
       return Error(ErrorKind::config,
                    in_quotes(source.name()) +
-                       " in the descriptor set lacks an import, or is neither proto2 nor proto3",
+                       " in the descriptor set lacks an import, or is of an edition after 2024",
                    hint);
     for (int i = 0; i < file->message_type_count(); ++i) {
       const pb::Descriptor* const type = file->message_type(i);
@@ -63,16 +64,15 @@ Shape shape_of(const pb::Message& message) {
   const auto known = message.GetDescriptor()->well_known_type();
   if (known == pb::Descriptor::WELLKNOWNTYPE_UNSPECIFIED) return Shape::fields;
   if (known == pb::Descriptor::WELLKNOWNTYPE_ANY) return Shape::any;
-  return known <= pb::Descriptor::WELLKNOWNTYPE_BOOLVALUE ? Shape::wrapper : Shape::special;
+  if (known <= pb::Descriptor::WELLKNOWNTYPE_BOOLVALUE) return Shape::wrapper;
+  if (known == pb::Descriptor::WELLKNOWNTYPE_FIELDMASK) return Shape::mask;
+  return known >= pb::Descriptor::WELLKNOWNTYPE_VALUE ? Shape::json : Shape::text;
 }
 
-const pb::Message* packed_type(const pb::Message& any, const std::string& url, codec::Walk& walk) {
-  const std::string name = url.substr(url.rfind('/') + 1);
-  if (const pb::Descriptor* const type =
-          any.GetDescriptor()->file()->pool()->FindMessageTypeByName(name))
-    return any.GetReflection()->GetMessageFactory()->GetPrototype(type);
-  walk.fail("the @type " + in_quotes(name) + " is not in the descriptor set");
-  return nullptr;
+const pb::Message* packed_type(const pb::Message& any, const std::string& url) {
+  const pb::Descriptor* const type =
+      any.GetDescriptor()->file()->pool()->FindMessageTypeByName(url.substr(url.rfind('/') + 1));
+  return type ? any.GetReflection()->GetMessageFactory()->GetPrototype(type) : nullptr;
 }
 
 }  // namespace drom::protobuf

@@ -13,6 +13,7 @@ namespace drom::protobuf {
 struct Options {
   bool with_defaults = true;  // reading gives 0, "" and [] for fields that the wire omits
   bool json = false;          // reading gives the names and types of ProtoJSON
+  bool opens_any = true;      // false: the content of an Any is not read
   size_t bytes_max = 0;
 };
 

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "codec/protobuf/convert.hpp"
+#include "codec/protobuf/editions.hpp"
 #include "config/option_value.hpp"
 
 namespace drom::protobuf {
@@ -76,7 +77,7 @@ Result<Service> Service::load(const std::string& set, const std::string& name) {
   const pb::ServiceDescriptor* found = nullptr;
   std::string names;
   for (const pb::FileDescriptorProto& source : files.file()) {
-    const pb::FileDescriptor* const file = state->pool.BuildFile(source);
+    const pb::FileDescriptor* const file = build_file(state->pool, source, nullptr);
     if (!file) return unfit;
     for (int i = 0; i < file->service_count(); ++i) {
       const pb::ServiceDescriptor* const one = file->service(i);

@@ -51,7 +51,8 @@ Result<Value> parsed(const Value& body, const protobuf::Messages& type, const Op
 Result<std::string> encode_one(const Value& body, const protobuf::Messages& type,
                                const Options& options) {
   if (body.is_null() || type.empty) return std::string();
-  const protobuf::Options limits{.with_defaults = false, .bytes_max = options.buffer_max};
+  const protobuf::Options limits{
+      .with_defaults = false, .opens_any = false, .bytes_max = options.buffer_max};
   if (!body.is_bytes() || is_own_tree(body, type, options)) return type.write(body, limits);
   // Many short texts are valid messages of unknown fields.
   if (body.is_readable() && !type.starts_with_field(body.raw()))
@@ -138,6 +139,7 @@ Result<Value> decode_body(std::string message, const protobuf::Messages& type,
   const bool json = options.format == BodyFormat::json;
   Result<Value> tree = type.read(message, {.with_defaults = options.format == BodyFormat::tree,
                                            .json = json,
+                                           .opens_any = options.format != BodyFormat::protobuf,
                                            .bytes_max = options.buffer_max});
   if (!tree) return with_hint(tree.error());
   if (options.format == BodyFormat::tree) return tree;

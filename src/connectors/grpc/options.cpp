@@ -69,8 +69,9 @@ Result<std::string> compile(const fs::path& file, std::vector<fs::path> folders)
     return text;
   });
   if (out) return std::move(out->set);
-  return wrong(out.error().what,
-               "files must be proto2 or proto3; importPaths names the folders of imports");
+  return wrong(
+      out.error().what,
+      "files must be proto2, proto3 or of the editions 2023 and 2024; importPaths names the folders of imports");
 }
 
 Result<std::string> read_descriptors(const Config& config) {

@@ -22,7 +22,7 @@ ConfigSpec json_validator_spec() {
   ConfigSpec spec = codec::validator_spec("json-validator", "order.json");
   spec.title = "JSON Schema Validator";
   spec.doc =
-      "Fails a message that does not match a JSON Schema, drafts 4 to 2020-12. A keyword that cannot be checked is an error when the route loads.";
+      "Fails a message that does not match a JSON Schema, drafts 4 to 2020-12. An unknown keyword gives a warning when the route loads.";
   spec.options.push_back(codec::flag_option(
       "assertFormats", "Checks `format`. By default drafts 4 to 7 do, and later drafts do not.",
       ""));
@@ -50,6 +50,9 @@ Result<std::unique_ptr<Endpoint>> make_json_validator(const Config& config, Buil
     context.diagnostics().warning("E0550", config.where(),
                                   "`format` is not checked in this draft of JSON Schema",
                                   "set assertFormats to true or false");
+  for (const auto& [what, place] : loaded->ignored())
+    context.diagnostics().warning("E0551", config.where(), place + ": " + what + " is not checked",
+                                  "check its spelling; a keyword that begins with x- is a note");
   const std::string package = "org.apache.camel.component.jsonvalidator.";
   return codec::validator_endpoint(
       {.scheme = "json-validator",

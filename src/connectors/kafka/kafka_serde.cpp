@@ -8,8 +8,9 @@ namespace {
 
 Headers headers_in_batch(const Headers& batch, size_t index) {
   Headers out;
-  const Value* const own = (*batch.find(kRecords)->as_list())[index].as_object()->find("headers");
-  if (own)
+  const Object& record = *(*batch.find(kRecords)->as_list())[index].as_object();
+  out.append(kTopic, *record.find("topic"));
+  if (const Value* const own = record.find("headers"))
     for (const auto& [name, value] : *own->as_object()) out.append(name, value);
   return out;
 }

@@ -1,5 +1,6 @@
 // Turns the settings of Confluent's serializers into options of the format schemaRegistry.
 #include "codec/options.hpp"
+#include "connectors/kafka/kafka_message.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 
 namespace drom::kafka {
@@ -13,7 +14,8 @@ constexpr Names kClasses[] = {
     {"io.confluent.kafka.serializers.json.KafkaJsonSchema", "JSON"},
 };
 
-// Each can have one of kPrefixes. Those without an option only choose Java classes.
+// Each can have one of kPrefixes. Those without an option change no record here: they choose Java
+// classes, tune caches and retries, or compare a class with a schema.
 constexpr std::string_view kPrefixes[] = {"schema.registry.", "key.", "value."};
 constexpr Names kSettings[] = {
     {"schema.registry.url", "url"},
@@ -41,6 +43,7 @@ constexpr Names kSettings[] = {
     {"subject", "subject"},
     {"references", "references"},
     {"message.type", "messageType"},
+    {"include.type", "includeType"},
     {"basic.auth.credentials.source", nullptr},
     {"bearer.auth.credentials.source", nullptr},
     {"schema.id.deserializer", nullptr},
@@ -49,7 +52,37 @@ constexpr Names kSettings[] = {
     {"specific.protobuf.value.type", nullptr},
     {"json.key.type", nullptr},
     {"json.value.type", nullptr},
+    {"specific.avro.key.type", nullptr},
+    {"specific.avro.value.type", nullptr},
+    {"derive.type", nullptr},
+    {"avro.use.logical.type.converters", nullptr},
+    {"avro.remove.java.properties", nullptr},
+    {"skip.known.types", nullptr},
+    {"latest.compatibility.strict", nullptr},
+    {"id.compatibility.strict", nullptr},
+    {"max.retries", nullptr},
+    {"retries.wait.ms", nullptr},
+    {"retries.max.wait.ms", nullptr},
+    {"http.connect.timeout.ms", nullptr},
+    {"max.schemas.per.subject", nullptr},
+    {"latest.cache.size", nullptr},
 };
+
+// Settings that would change the records or the connection, with a hint for each.
+constexpr Names kRefusedSettings[] = {
+    {"use.latest.with.metadata", "set use.latest.version or use.schema.id"},
+    {"context.name.strategy", "put the context into the URL: https://host/contexts/.NAME"},
+    {"rule.executors", "data contract rules are not run"},
+    {"schema.registry.ssl.truststore.location",
+     "set schema.registry.ssl.ca.location to a PEM file"},
+    {"schema.registry.ssl.keystore.location",
+     "set schema.registry.ssl.certificate.location and .key.location to PEM files"},
+};
+
+const Names* find_refused(std::string_view name) {
+  const auto* const found = std::ranges::find(kRefusedSettings, name, &Names::first);
+  return found == std::end(kRefusedSettings) ? nullptr : found;
+}
 
 const Names* find_setting(std::string_view name) {
   std::string_view bare = name;
@@ -81,6 +114,7 @@ FormatSettings format_options(const Config& config, const Options& options,
                               const std::string& part) {
   FormatSettings out = {{"url", config.text("schemaRegistryURL")},
                         {"schema", config.text(part + "Schema")},
+                        {"topicHeader", kTopic},
                         {"isKey", part == "key" ? "true" : "false"},
                         {"validate", "false"}};  // the default of the Java classes
   if (options.topics.size() == 1 && !options.pattern) out["topic"] = options.topics.front();
@@ -118,10 +152,14 @@ std::vector<std::string> serde_classes(const std::string& kind) {
   return out;
 }
 
-bool is_serde_setting(std::string_view name) { return find_setting(name) != nullptr; }
+bool is_serde_setting(std::string_view name) { return find_setting(name) || find_refused(name); }
 
 Result<std::shared_ptr<Serde>> Serde::make(const Config& config, const Options& options,
                                            Conversion conversion, BuildContext& context) {
+  for (const auto& setting : options.serde_settings)
+    if (const Names* const refused = find_refused(setting.first))
+      return Error(ErrorKind::config, "Confluent's setting " + setting.first + " is not supported",
+                   refused->second);
   std::shared_ptr<Serde> out;
   for (const std::string part : {"key", "value"}) {
     const std::string option =

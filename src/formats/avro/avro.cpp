@@ -5,6 +5,7 @@
 #include "config/option_value.hpp"
 #include "drom/base/json.hpp"
 #include "drom/spi/data_format.hpp"
+#include "formats/avro/blocks.hpp"
 
 namespace drom {
 namespace {
@@ -21,20 +22,25 @@ class AvroFormat final : public DataFormat {
         rng_(rng),
         container_(config.flag("container")),
         sets_content_type_(config.flag("contentTypeHeader")),
+        naming_(codec::naming_of(config)),
         bytes_max_(config.integer("maxResultSize")) {}
 
   Result<Value> marshal(const Value& body) const override {
     if (schema_.types.empty()) return no_schema();
-    if (!container_) return avro::write_datum(schema_, body, bytes_max_);
-    const std::string id = rng_.uuid();
-    return avro::write_container(schema_, body.is_list() ? *body.as_list() : List(1, body),
-                                 id.substr(id.size() - avro::kMarkerSize), bytes_max_);
+    Result<Value> out = write(body);
+    if (out || (!body.is_text() && !body.is_bytes())) return out;
+    const Result<Value> tree = codec::tree_of(body);
+    return tree ? write(*tree) : tree;
   }
   Result<Value> unmarshal(const Value& body) const override {
     const Result<std::string_view> bytes = codec::bytes_of(body, "avro");
     if (!bytes) return bytes.error();
-    if (container_) return avro::read_container(*bytes, bytes_max_);
-    Result<Value> out = avro::read_datum(schema_, *bytes, bytes_max_);
+    avro::Reading how{.bytes_max = bytes_max_, .naming = naming_};
+    if (container_) {
+      if (!schema_.types.empty()) how.reader = &schema_;
+      return avro::read_container(*bytes, how, avro::unpack_block);
+    }
+    Result<Value> out = avro::read_datum(schema_, *bytes, how);
     if (!out && bytes->starts_with(avro::kMagic)) out.error().hint = "set container: true";
     if (!out && bytes->starts_with(std::string(2, '\0')))
       out.error().hint +=
@@ -46,10 +52,18 @@ class AvroFormat final : public DataFormat {
   }
 
  private:
+  Result<Value> write(const Value& tree) const {
+    if (!container_) return avro::write_datum(schema_, tree, bytes_max_);
+    const std::string id = rng_.uuid();
+    return avro::write_container(schema_, tree.is_list() ? *tree.as_list() : List(1, tree),
+                                 id.substr(id.size() - avro::kMarkerSize), bytes_max_);
+  }
+
   avro::Schema schema_;
   Rng& rng_;
   bool container_;
   bool sets_content_type_;
+  codec::Naming naming_;
   size_t bytes_max_;
 };
 
@@ -60,7 +74,8 @@ ConfigSpec avro_spec() {
   spec.doc = "Value trees to Avro's binary encoding and back, by a schema.";
   spec.options = {
       {.name = "schema",
-       .doc = "The schema file, or the schema itself as JSON text.",
+       .doc =
+           "The schema file, or the schema itself as JSON text. The data of a container file is converted to it.",
        .example = "order.avsc"},
       codec::flag_option("container",
                          "The body is an .avro file: a list of data with its own schema."),
@@ -68,6 +83,7 @@ ConfigSpec avro_spec() {
        .type = OptionType::enumeration,
        .doc = "Has no effect: both write the same bytes.",
        .values = {"Jackson", "ApacheAvro", "avroJackson"}},
+      codec::naming_option(),
       codec::result_size_option(),
   };
   codec::add_mapper_options(spec, "application/avro");

@@ -20,10 +20,10 @@ class ProtobufFormat final : public DataFormat {
         sets_content_type_(config.flag("contentTypeHeader")) {}
 
   Result<Value> marshal(const Value& body) const override {
-    if (!json_) return type_.write(body, options_);
-    const Result<Value> tree =
-        through_wire(body, {.with_defaults = false, .json = true, .bytes_max = options_.bytes_max});
-    return tree ? Value(to_json(*tree)) : tree;
+    Result<Value> out = write(body);
+    if (out || (!body.is_text() && !body.is_bytes())) return out;
+    const Result<Value> tree = codec::tree_of(body);
+    return tree ? write(*tree) : tree;
   }
   Result<Value> unmarshal(const Value& body) const override {
     const Result<std::string_view> bytes = codec::bytes_of(body, "protobuf");
@@ -38,6 +38,12 @@ class ProtobufFormat final : public DataFormat {
   }
 
  private:
+  Result<Value> write(const Value& body) const {
+    if (!json_) return type_.write(body, options_);
+    const Result<Value> tree =
+        through_wire(body, {.with_defaults = false, .json = true, .bytes_max = options_.bytes_max});
+    return tree ? Value(to_json(*tree)) : tree;
+  }
   Result<Value> through_wire(const Value& tree, const protobuf::Options& options) const {
     const Result<Value> bytes = type_.write(tree, options);
     return bytes ? type_.read(bytes->raw(), options) : bytes;

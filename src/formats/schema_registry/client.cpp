@@ -7,6 +7,7 @@
 #include "codec/member.hpp"
 #include "config/option_value.hpp"
 #include "drom/base/json.hpp"
+#include "formats/schema_registry/schema_id.hpp"
 #include "net/http/client/status_error.hpp"
 #include "net/http/wire/url.hpp"
 #include "observe/samples.hpp"
@@ -37,6 +38,11 @@ Document document_of(const Value& answer) {
     for (const Value& one : *references.as_list())
       out.references.push_back({member(one, "name").to_text(), member(one, "subject").to_text(),
                                 std::to_string(member(one, "version").to_int().value_or(0))});
+  // A reference lies in the context of its schema, :.NAME:, unless it names another one.
+  const std::string subject = member(answer, "subject").to_text();
+  for (Reference& reference : out.references)
+    if (subject.starts_with(":.") && !reference.subject.starts_with(":."))
+      reference.subject.insert(0, subject.substr(0, subject.find(':', 1) + 1));
   return out;
 }
 
@@ -118,6 +124,11 @@ struct Client::Tally {
   std::map<std::string, uint64_t> requests = {
       {"ok", 0}, {"not_found", 0}, {"rejected", 0}, {"denied", 0}, {"unavailable", 0}};
 };
+
+std::string id_path(std::string_view id, const std::string& subject) {
+  if (subject.empty() || id[0] != '\0') return path_of(id);  // a GUID is the same in all contexts
+  return path_of(id) + "?subject=" + boost::urls::encode(subject, boost::urls::unreserved_chars);
+}
 
 std::string version_path(const std::string& subject, const std::string& version) {
   return subject_path(subject) + "/versions/" + version;
@@ -239,8 +250,8 @@ async<Result<Document>> Client::ask(const Server& server, const std::string& pat
   }
   request.head += "\r\n";
   Result<http::Response> response = co_await http_->send(server.options, request, budget);
-  const std::string name =
-      "the schema registry " + server.options.target.place() + server.base + path;
+  const std::string name = "the schema registry " + server.options.target.place() + server.base +
+                           path.substr(0, path.find('?'));
   if (!response) {
     response.error().what.insert(0, name + ": ");
     if (response.error().refused()) response.error().kind = ErrorKind::denied;

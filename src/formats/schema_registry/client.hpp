@@ -24,6 +24,8 @@ struct Document {
   std::string version = {};
 };
 
+// Ids are counted per context, and the registry finds the context by the subject, if there is one.
+std::string id_path(std::string_view id, const std::string& subject);
 std::string version_path(const std::string& subject, const std::string& version);
 
 // Errors: rejected for what the registry lacks or refuses, denied for wrong credentials or a server

@@ -1,38 +1,46 @@
 #include "formats/schema_registry/codec.hpp"
 
-#include "codec/avro/schema.hpp"
+#include "codec/avro/branches.hpp"
+#include "codec/binary.hpp"
 #include "codec/json_schema/schema.hpp"
 #include "codec/protobuf/message_type.hpp"
 #include "config/option_value.hpp"
 #include "drom/base/json.hpp"
 #include "formats/schema_registry/schema_id.hpp"
-#include "model/body_text.hpp"
 
 namespace drom::schema_registry {
 namespace {
 
-// A body can be the JSON text of an object or a list, as the payload of an outbox row is.
-Result<Value> tree_of(const Value& body) {
-  if (!body.is_text() && !body.is_bytes()) return body;
-  std::string buffer;
-  const Result<std::string_view> text = text_to_parse(body, buffer);
-  if (!text) return body;
-  const size_t first = text->find_first_not_of(" \t\r\n");
-  const bool is_json = first != std::string_view::npos && first == text->find_first_of("{[");
-  if (is_json) return parse_json(*text);
-  return body.is_readable() ? Value(*text) : body;
+using codec::kTypeKey;
+using codec::Naming;
+using codec::tree_of;
+
+Error other_type(const Value& found, const std::string& expected) {
+  return Error(ErrorKind::data,
+               "the @type is " + in_quotes(found.to_text()) + "; expected " + expected,
+               "to write it as another type, change or remove its @type");
+}
+
+Value with_type(const Object& fields, const std::string& name) {
+  Object out;
+  out.append(kTypeKey, name);
+  for (const auto& [key, value] : fields) out.append(key, value);
+  return out;
 }
 
 class AvroCodec final : public Codec {
  public:
-  AvroCodec(avro::Schema schema, size_t bytes_max)
-      : schema_(std::move(schema)), root_(*schema_.types[0]), bytes_max_(bytes_max) {}
+  AvroCodec(avro::Schema schema, CodecOptions options)
+      : schema_(std::move(schema)), root_(*schema_.types[0]), options_(std::move(options)) {}
 
   // The registry's clients write a schema of only bytes without the length.
   Result<Value> read(std::string_view&, std::string_view& data, Codec* reader) override {
     if (root_.kind == avro::Kind::bytes) return Value(Bytes(std::string(data)));
-    return avro::read_datum(schema_, data, bytes_max_,
-                            reader ? &dynamic_cast<AvroCodec&>(*reader).schema_ : nullptr);
+    return avro::read_datum(
+        schema_, data,
+        {.bytes_max = options_.bytes_max,
+         .reader = reader ? &dynamic_cast<AvroCodec&>(*reader).schema_ : nullptr,
+         .naming = options_.naming});
   }
   Result<Value> write(const Value& body, std::string&) override {
     if (root_.kind == avro::Kind::bytes) {
@@ -40,17 +48,27 @@ class AvroCodec final : public Codec {
       return Error(ErrorKind::data, "cannot write Avro: expected bytes, found " +
                                         std::string(to_string(body.kind())));
     }
-    const Result<Value> tree = root_.kind == avro::Kind::string ? body : tree_of(body);
-    return tree ? avro::write_datum(schema_, *tree, bytes_max_) : tree;
+    Result<Value> tree = root_.kind == avro::Kind::string ? body : tree_of(body);
+    if (tree) tree = of_message_type(std::move(*tree));
+    return tree ? avro::write_datum(schema_, *tree, options_.bytes_max) : tree;
   }
   std::string record_name() const override {
     return root_.kind == avro::Kind::record ? root_.name : "";
   }
 
  private:
+  Result<Value> of_message_type(Value tree) const {
+    const std::string& wanted = options_.message_type;
+    if (wanted.empty() || root_.kind != avro::Kind::choice || !tree.is_object()) return tree;
+    const Value* const own = tree.as_object()->find(kTypeKey);
+    if (!own) return with_type(*tree.as_object(), wanted);
+    if (avro::branch_called(root_, own->raw()) == avro::branch_called(root_, wanted)) return tree;
+    return other_type(*own, "the messageType " + wanted);
+  }
+
   avro::Schema schema_;
   const avro::Type& root_;
-  size_t bytes_max_;
+  CodecOptions options_;
 };
 
 class JsonCodec final : public Codec {
@@ -78,18 +96,29 @@ class JsonCodec final : public Codec {
   std::string title_;
 };
 
+// `exact`: reading such a message can give this tree. `partial`: it can be written as one.
+enum class Likeness : uint8_t { none, partial, exact };
+
+Likeness likeness(const protobuf::Outline& outline, const Object& tree) {
+  size_t always = 0;
+  for (const auto& entry : tree) {
+    if (entry.first.starts_with('[')) continue;  // an extension
+    const auto found = outline.keys.find(entry.first);
+    if (found == outline.keys.end()) return Likeness::none;
+    if (found->second) ++always;
+  }
+  return always == outline.always ? Likeness::exact : Likeness::partial;
+}
+
 class ProtobufCodec final : public Codec {
  public:
   ProtobufCodec(protobuf::CompiledText file, const CodecOptions& options)
       : file_(std::move(file)),
-        written_(options.message_type),
+        message_type_(options.message_type),
+        usual_(called(message_type_)),
+        naming_(options.naming),
         options_{.bytes_max = options.bytes_max} {
-    for (const auto& [position, name] : file_.messages) {
-      if (!written_.empty() && name != written_ && !name.ends_with("." + written_)) continue;
-      written_ = name;
-      position_ = write_position(position);
-      break;
-    }
+    if (message_type_.empty() && !file_.messages.empty()) usual_ = &*file_.messages.begin();
   }
 
   Result<Value> read(std::string_view& after_id, std::string_view& data, Codec* reader) override {
@@ -101,22 +130,74 @@ class ProtobufCodec final : public Codec {
                                         std::to_string(file_.messages.size()) +
                                         " message types has the indexes " +
                                         to_json(List(position->begin(), position->end())));
-    const auto& message =
-        (reader ? dynamic_cast<ProtobufCodec&>(*reader) : *this).type(found->second);
-    return message ? message->read(data, options_) : message.error();
+    ProtobufCodec& own = reader ? dynamic_cast<ProtobufCodec&>(*reader) : *this;
+    const auto& message = own.type(found->second);
+    Result<Value> out = message ? message->read(data, options_) : message.error();
+    if (!out || !out->is_object() || naming_ == Naming::never) return out;
+    const bool named = naming_ == Naming::always || is_ambiguous(*found, *out->as_object());
+    return named ? with_type(*out->as_object(), found->second) : std::move(*out);
   }
   Result<Value> write(const Value& body, std::string& id) override {
-    if (position_.empty())
-      return Error(ErrorKind::denied, "the schema has no message " + in_quotes(written_),
+    if (!usual_)
+      return Error(ErrorKind::denied, "the schema has no message " + in_quotes(message_type_),
                    "set messageType to one of the schema's own messages");
-    id += position_;
-    const auto& message = type(written_);
-    const Result<Value> tree = message ? tree_of(body) : message.error();
-    return tree ? message->write(*tree, options_) : tree;
+    const Result<Value> tree = tree_of(body);
+    const Result<const Entry*> chosen = tree ? choose(*tree) : tree.error();
+    if (!chosen) return chosen.error();
+    id += write_position((*chosen)->first);
+    const auto& message = type((*chosen)->second);
+    return message ? message->write(*tree, options_) : message.error();
   }
-  std::string record_name() const override { return position_.empty() ? "" : written_; }
+  std::string record_name() const override { return usual_ ? usual_->second : ""; }
 
  private:
+  using Entry = std::pair<const Position, std::string>;
+
+  // By its full name, else the first whose name ends so.
+  const Entry* called(const std::string& name) const {
+    const Entry* out = nullptr;
+    for (const Entry& entry : file_.messages) {
+      if (entry.second == name) return &entry;
+      if (!out && entry.second.ends_with("." + name)) out = &entry;
+    }
+    return out;
+  }
+  Likeness like(const Entry& message, const Object& tree) const {
+    return likeness(file_.outlines.at(message.second), tree);
+  }
+
+  // Whether choose() could take the tree of `own` for another message.
+  bool is_ambiguous(const Entry& own, const Object& tree) const {
+    const Entry& first = *file_.messages.begin();
+    if (&own != &first &&
+        (like(first, tree) != Likeness::none || like(own, tree) != Likeness::exact))
+      return true;
+    return std::ranges::any_of(file_.messages, [&](const Entry& other) {
+      return &other != &own && like(other, tree) == Likeness::exact;
+    });
+  }
+
+  Result<const Entry*> choose(const Value& tree) const {
+    if (!tree.is_object()) return usual_;
+    if (const Value* const name = tree.as_object()->find(kTypeKey)) {
+      const Entry* named = called(name->to_text());
+      if (!named) named = called(std::string(codec::bare_name(name->raw())));
+      if (!named) return other_type(*name, "a message of the schema, such as " + usual_->second);
+      if (message_type_.empty() || named == usual_) return named;
+      return other_type(*name, "the messageType " + usual_->second);
+    }
+    const Entry* out = usual_;
+    if (!message_type_.empty() || like(*out, *tree.as_object()) != Likeness::none) return out;
+    for (const Entry& other : file_.messages) {
+      if (like(other, *tree.as_object()) != Likeness::exact) continue;
+      if (out != usual_)
+        return Error(ErrorKind::data, "the value fits both " + out->second + " and " + other.second,
+                     "give it the key @type with one of these names, or set messageType");
+      out = &other;
+    }
+    return out;
+  }
+
   const Result<protobuf::MessageType>& type(const std::string& name) {
     if (const auto found = types_.find(name); found != types_.end()) return found->second;
     Result<protobuf::MessageType> loaded = protobuf::MessageType::load(file_.set, name);
@@ -125,8 +206,9 @@ class ProtobufCodec final : public Codec {
   }
 
   protobuf::CompiledText file_;
-  std::string written_;
-  std::string position_;  // empty: the file lacks written_
+  std::string message_type_;
+  const Entry* usual_;  // that message, or the first; null if the file lacks it
+  Naming naming_;
   protobuf::Options options_;
   std::map<std::string, Result<protobuf::MessageType>> types_;
 };
@@ -141,14 +223,9 @@ constexpr std::pair<std::string_view, const char*> kKnownImports[] = {
       extend google.protobuf.EnumValueOptions { Meta enum_value_meta = 1088; })"},
     {"confluent/type/decimal.proto", R"(package confluent.type;
       message Decimal { bytes value = 1; uint32 precision = 2; int32 scale = 3; })"},
-    {"google/type/date.proto", R"(package google.type;
-      message Date { int32 year = 1; int32 month = 2; int32 day = 3; })"},
-    {"google/type/timeofday.proto", R"(package google.type;
-      message TimeOfDay { int32 hours = 1; int32 minutes = 2; int32 seconds = 3; int32 nanos = 4; })"},
-    {"google/type/money.proto", R"(package google.type;
-      message Money { string currency_code = 1; int64 units = 2; int32 nanos = 3; })"},
-    {"google/type/latlng.proto", R"(package google.type;
-      message LatLng { double latitude = 1; double longitude = 2; })"},
+    {"confluent/types/decimal.proto", R"(import public "confluent/type/decimal.proto";)"},
+    {"confluent/type/variant.proto", R"(package confluent.type;
+      message Variant { bytes metadata = 1; bytes value = 2; })"},
 };
 
 using CodecPtr = std::unique_ptr<Codec>;
@@ -204,7 +281,7 @@ Result<CodecPtr> make_codec(std::string_view type, const std::string& text, cons
   if (type == kJson) return make_json(*document, others, options.validates);
   Result<avro::Schema> schema = avro::parse_schema(*document, others);
   if (!schema) return schema.error();
-  return CodecPtr(std::make_unique<AvroCodec>(std::move(*schema), options.bytes_max));
+  return CodecPtr(std::make_unique<AvroCodec>(std::move(*schema), options));
 }
 
 }  // namespace drom::schema_registry

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "codec/protobuf/proto_text.hpp"
+#include "codec/type_name.hpp"
 #include "drom/base/value.hpp"
 
 namespace drom::schema_registry {
@@ -18,8 +19,9 @@ inline constexpr std::string_view kJson = "JSON";
 using Texts = std::vector<std::pair<std::string, std::string>>;
 
 struct CodecOptions {
-  std::string message_type;  // Protobuf; empty: the first of the file
+  std::string message_type;  // Protobuf, or a union of Avro; empty: the value decides
   bool validates = true;     // JSON
+  codec::Naming naming = codec::Naming::ambiguous;
   size_t bytes_max = 0;
 };
 

@@ -44,9 +44,14 @@ std::vector<OptionSpec> schema_options() {
       option("references", OptionType::list,
              "Registered schemas that `schema` uses: name=subject, or name=subject@version.", "",
              "shop.Customer=customer@2"),
-      {.name = "messageType", .doc = "Protobuf: the message to write; by default the first."},
+      {.name = "messageType",
+       .doc = "The message of a Protobuf schema, or the record of an Avro union, to write. "
+              "Without it the key @type of the body decides, else its fields."},
+      codec::naming_option(),
       {.name = "subject", .doc = "The subject, instead of that of the strategy."},
       {.name = "topic", .doc = "The topic, for the name of the subject."},
+      {.name = "topicHeader",
+       .doc = "Unmarshal without `topic`: the header that has the topic of each record."},
       enum_option("subjectNameStrategy",
                   {"TopicNameStrategy", "RecordNameStrategy", "TopicRecordNameStrategy"},
                   "The subject is TOPIC-value, the record's full name, or TOPIC-NAME.",
@@ -134,6 +139,7 @@ ConfigSpec format_spec() {
 CodecOptions codec_options(const Config& config) {
   return {.message_type = config.text("messageType"),
           .validates = config.flag("validate"),
+          .naming = codec::naming_of(config),
           .bytes_max = static_cast<size_t>(config.integer("maxResultSize"))};
 }
 

@@ -35,7 +35,9 @@ class RegistryFormat final : public FetchingFormat {
     const Value* const header = id_header(headers);
     std::string_view bytes = (header ? *header : body).raw();
     const Result<std::string_view> id = take_id(bytes);  // unmarshal reports its error
-    if (id && !schemas_.is_fresh(*id)) out = co_await schemas_.fetch(std::string(*id));
+    if (!id) co_return out;
+    std::string key = schemas_.key_of(*id, headers);
+    if (!schemas_.is_fresh(key)) out = co_await schemas_.fetch(std::move(key));
     co_return out;
   }
 
@@ -60,7 +62,7 @@ class RegistryFormat final : public FetchingFormat {
     std::string_view& front = header ? in_header : *data;
     const Result<std::string_view> id = take_id(front);
     if (!id) return id.error();
-    const Schema* const writer = schemas_.find(*id);
+    const Schema* const writer = schemas_.find(schemas_.key_of(*id, headers));
     const Schema* const reader = has_reader_ ? schemas_.find(kReading) : nullptr;
     if (!writer || (has_reader_ && !reader)) return not_fetched();
     if (reader && reader->type != writer->type)

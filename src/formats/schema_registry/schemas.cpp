@@ -14,6 +14,7 @@ bool is_chosen(std::string_view key) { return key == kWriting || key == kReading
 
 Schemas::Schemas(Config config, OwnSchema own, Client client, BuildContext& context)
     : config_(std::move(config)),
+      topic_header_(config_.has("topic") ? "" : config_.text("topicHeader")),
       own_(std::move(own)),
       client_(std::move(client)),
       s_(context.shard()),
@@ -59,6 +60,20 @@ Result<std::string> Schemas::subject(const Codec* own) const {
                "set `subject`");
 }
 
+std::string Schemas::key_of(std::string_view id, const Headers& headers) const {
+  const Value* const topic = topic_header_.empty() ? nullptr : headers.find(topic_header_);
+  return std::string(id).append(topic ? topic->raw() : "");
+}
+
+std::string Schemas::id_path_for(std::string_view key) const {
+  const std::string_view id = *take_id(key);
+  const std::string topic = key.empty() ? config_.text("topic") : std::string(key);
+  if (config_.has("subject") || topic.empty() ||
+      config_.text("subjectNameStrategy") != "TopicNameStrategy")
+    return id_path(id, config_.text("subject"));
+  return id_path(id, topic + (config_.flag("isKey") ? "-key" : "-value"));
+}
+
 const Schema* Schemas::find(std::string_view key) const {
   const auto found = known_.find(key);
   return found == known_.end() ? nullptr : &found->second;
@@ -76,7 +91,7 @@ async<Result<void>> Schemas::fetch(std::string key) {
   std::erase_if(failures_, [&](const auto& entry) { return entry.second.until <= now; });
   if (failures_.contains(key)) co_return failures_.at(key).error;
   const Conversion conversion = key == kWriting ? Conversion::marshal : Conversion::unmarshal;
-  auto loading = is_chosen(key) ? load_chosen(conversion) : load(path_of(key), false);
+  auto loading = is_chosen(key) ? load_chosen(conversion) : load(id_path_for(key), false);
   Result<Schema> loaded = co_await std::move(loading);
   co_return remember(key, std::move(loaded));
 }
@@ -106,7 +121,7 @@ Result<void> Schemas::remember(const std::string& key, Result<Schema> loaded) {
 async<Result<Schema>> Schemas::load_chosen(Conversion conversion) {
   const bool writes = conversion == Conversion::marshal;
   if (config_.has("useSchemaId"))
-    co_return co_await load(path_of(number_id(config_.integer("useSchemaId"))), writes);
+    co_return co_await load(id_path_for(number_id(config_.integer("useSchemaId"))), writes);
   Result<Schema> schema = Schema();
   if (!own_.document.text.empty())
     schema = co_await compile(own_.document, own_.files, "the schema");
@@ -145,7 +160,8 @@ async<Result<Document>> Schemas::publish(std::string subject, std::string file, 
 async<Result<Schema>> Schemas::load(std::string path, bool writes) {
   Result<Document> document = co_await client_.get(path);
   if (!document) co_return std::move(document.error());
-  Result<Schema> schema = co_await compile(*document, Texts(), "the schema at " + path);
+  Result<Schema> schema =
+      co_await compile(*document, Texts(), "the schema at " + path.substr(0, path.find('?')));
   if (!schema || !writes) co_return schema;
   if (config_.has("useSchemaId")) document->id = config_.integer("useSchemaId");
   co_return with_id(std::move(*schema), *document);

@@ -14,7 +14,7 @@ struct Schema {
   SteadyTime expires = SteadyTime::max();
 };
 
-// A key is the result of take_id(), or one of these for the schema that the route has chosen.
+// A key is the result of key_of(), or one of these for the schema that the route has chosen.
 inline constexpr std::string_view kWriting = "writing";
 inline constexpr std::string_view kReading = "reading";
 
@@ -24,6 +24,8 @@ class Schemas {
 
   Result<void> check(Conversion conversion) const;
   bool has_reader() const;
+  // `id` is the result of take_id(). Topics can lie in contexts that count their ids separately.
+  std::string key_of(std::string_view id, const Headers& headers) const;
   bool is_fresh(std::string_view key) const;
   // Errors: data if a record's own schema is unknown or unusable; others hold for all messages.
   async<Result<void>> fetch(std::string key);
@@ -37,6 +39,7 @@ class Schemas {
 
   bool uses_latest(Conversion conversion) const;
   Result<std::string> subject(const Codec* own) const;
+  std::string id_path_for(std::string_view key) const;
   Result<void> remember(const std::string& key, Result<Schema> loaded);
   async<Result<Schema>> load_chosen(Conversion conversion);
   async<Result<Schema>> load(std::string path, bool writes);
@@ -45,6 +48,7 @@ class Schemas {
   Result<Schema> with_id(Schema schema, const Document& document) const;
 
   Config config_;
+  std::string topic_header_;
   OwnSchema own_;
   Client client_;
   Shard s_;
