@@ -29,7 +29,7 @@ try_source() {
   git -C "$origin" fetch --quiet "$PWD" +HEAD:refs/heads/tried
   plugins=$(grep -lw LIBRARY src/*/*/CMakeLists.txt | cut -d/ -f3)
   # shellcheck disable=SC2086
-  mapfile -t off < <(printf -- '-DDROM_%s=OFF\n' POSTGRES MYSQL BROTLI XML PROTOBUF ${plugins^^})
+  mapfile -t off < <(printf -- '-DDROM_%s=OFF\n' POSTGRES MYSQL BROTLI SNAPPY ZSTD XML PROTOBUF ${plugins^^})
   in_build_root 13 cmake -S tests/install/fetch -B /build/fetch -G Ninja -DCMAKE_CXX_COMPILER=g++ "${off[@]}" \
     -DURL=file:///origin.git -DTAG="$(git rev-parse HEAD)" -DMAIN=/src/examples/quickstart_cpp/main.cpp
   in_build_root 13 ninja -C /build/fetch -k 0 -j "${DROM_JOBS:-$(nproc)}"

@@ -51,6 +51,7 @@ std::map<std::string, Format> formats() {
       {"uuid3", {uuid('3')}},
       {"uuid4", {uuid('4')}},
       {"uuid5", {uuid('5')}},
+      {"uuid6", {uuid('6')}},
       {"uuid7", {uuid('7')}},
       {"json-pointer", {"(/([^~/]|~[01])*)*"}},
       {"regex",

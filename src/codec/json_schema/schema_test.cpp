@@ -54,6 +54,11 @@ TEST(JsonSchema, EachKeywordAcceptsAndRejects) {
       {"'format':'date-time'", "'2024-02-29T01:02:03.4+01:00'", "'2023-02-29T01:02:03Z'"},
       {"'format':'email'", "'a.b+c@example.org'", "'a..b@example.org'"},
       {"'format':'uri'", "'urn:a%20b#c'", "'a/b'"},
+      {"'format':'uuid4'", "'123e4567-e89b-42d3-a456-426614174000'",
+       "'123e4567-e89b-12d3-a456-426614174000'"},
+      {"'discriminator':{'propertyName':'a'},'connect.index':0,'note':1,'max_length':1,"
+       "'format':'password','type':'string'",
+       "'ab'", "1"},
       {"'format':'ipv6'", "'::1'", "':::1'"},
   };
   for (const auto& [schema, good, bad] : cases) {

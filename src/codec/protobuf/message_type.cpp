@@ -1,13 +1,49 @@
 #include "codec/protobuf/message_type.hpp"
 
+#include <google/protobuf/any.pb.h>
 #include <google/protobuf/descriptor.pb.h>
+#include <google/protobuf/duration.pb.h>
 #include <google/protobuf/dynamic_message.h>
+#include <google/protobuf/field_mask.pb.h>
+#include <google/protobuf/struct.pb.h>
+#include <google/protobuf/timestamp.pb.h>
+#include <google/protobuf/wrappers.pb.h>
+
+#include <map>
 
 #include "codec/protobuf/convert.hpp"
 #include "codec/protobuf/editions.hpp"
 #include "config/option_value.hpp"
 
 namespace drom::protobuf {
+
+namespace {
+
+// A schema can give a type of its own the name of a well-known one.
+bool has_usual_fields(const pb::Descriptor& type) {
+  static const auto kUsual = [] {
+    std::map<pb::Descriptor::WellKnownType, const pb::Descriptor*> out;
+    for (const pb::Descriptor* const one :
+         {pb::Any::descriptor(), pb::BoolValue::descriptor(), pb::Duration::descriptor(),
+          pb::FieldMask::descriptor(), pb::Struct::descriptor(), pb::Timestamp::descriptor()})
+      for (int i = 0; i < one->file()->message_type_count(); ++i)
+        out[one->file()->message_type(i)->well_known_type()] = one->file()->message_type(i);
+    return out;
+  }();
+  const pb::Descriptor* const usual = kUsual.at(type.well_known_type());
+  if (usual->field_count() != type.field_count() ||
+      usual->oneof_decl_count() != type.oneof_decl_count())
+    return false;
+  for (int i = 0; i < type.field_count(); ++i) {
+    const Field& own = *type.field(i);
+    const Field& other = *usual->field(i);
+    if (own.name() != other.name() || own.type() != other.type() || own.label() != other.label())
+      return false;
+  }
+  return true;
+}
+
+}  // namespace
 
 struct MessageType::State {
   pb::DescriptorPool pool;
@@ -62,7 +98,9 @@ Result<Value> MessageType::write(const Value& tree, const Options& options) cons
 
 Shape shape_of(const pb::Message& message) {
   const auto known = message.GetDescriptor()->well_known_type();
-  if (known == pb::Descriptor::WELLKNOWNTYPE_UNSPECIFIED) return Shape::fields;
+  if (known == pb::Descriptor::WELLKNOWNTYPE_UNSPECIFIED ||
+      !has_usual_fields(*message.GetDescriptor()))
+    return Shape::fields;
   if (known == pb::Descriptor::WELLKNOWNTYPE_ANY) return Shape::any;
   if (known <= pb::Descriptor::WELLKNOWNTYPE_BOOLVALUE) return Shape::wrapper;
   if (known == pb::Descriptor::WELLKNOWNTYPE_FIELDMASK) return Shape::mask;

@@ -1,16 +1,19 @@
 """The format schemaRegistry behind an HTTP route, with Confluent's serializers on the other side."""
 import base64
+import importlib
 import json
 import subprocess
 import urllib.request
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
 from confluent_kafka.schema_registry.json_schema import JSONDeserializer, JSONSerializer
 from confluent_kafka.schema_registry.protobuf import ProtobufDeserializer, ProtobufSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
 from google.protobuf import descriptor_pb2, message_factory
+from google.type import dayofweek_pb2
 from registry_fixture import ORDER, PROGRAM, WithRegistry, prefix, record
 from service import free_port
 
@@ -99,6 +102,25 @@ class Avro(WithFormat):
         value = {"b": {"c": {"n": 1}}}
         self.assertEqual(AvroDeserializer(self.client)(self.write(value), CONTEXT), value)
 
+    def test_an_event_keeps_its_type_and_the_route_can_set_it(self):
+        front = prefix(self.registry.add("orders-value", [record(name, order="long") for name in ("shop.Confirmed", "shop.Cancelled")]))
+        self.start()
+        self.assertEqual(self.read(front + b"\2\6"), {"@type": "shop.Cancelled", "order": 3})
+        self.assertEqual(self.write({"@type": "shop.Cancelled", "order": 3}), front + b"\2\6")
+        self.assertIn("fits both", self.write({"order": 3}))
+        self.start(messageType="Cancelled")
+        self.assertEqual(self.write({"order": 3}), front + b"\2\6")
+        self.assertIn("expected the messageType", self.write({"@type": "shop.Confirmed", "order": 3}))
+
+    def test_a_linked_topic_is_read_in_its_context_with_its_references(self):
+        for context, field in ((self.registry, "age"), (self.registry.context("linked"), "cents")):
+            context.add("part", record("Part", **{field: "int"}))
+            number = context.add("users-value" if field == "age" else "orders-value", record("R", part="Part"),
+                                 references=[reference("Part", "part")])
+        for topic, field in (("orders", "cents"), ("users", "age"), ("other", "age")):
+            self.start(topic=topic)
+            self.assertEqual(self.read(prefix(number) + b"\6"), {"part": {field: 3}})
+
     def test_a_schema_of_bytes_has_no_length(self):
         data = AvroSerializer(self.client, '"bytes"')(b"\xff\x01", CONTEXT)
         self.start()
@@ -137,6 +159,52 @@ class Protobuf(WithFormat):
         spelt_out = self.add("message B { repeated MEntry m = 1; message MEntry { option map_entry = true; string key = 1; "
                              "int32 value = 2; } message C { int32 c = 1; } }")
         self.assertEqual(self.read(spelt_out + b"\4\0\2\x08\1"), {"c": 1})
+
+    def test_a_message_keeps_its_type_and_the_route_can_set_it(self):
+        front = self.add("package s; message Confirmed { int32 id = 1; } message Cancelled { int32 id = 1; } message Ping {} "
+                         "message Refunded { int32 id = 1; int32 cents = 2; } message Lost { optional string why = 1; }")
+        self.start(subject="p")
+        for data, value in ((b"\0\x08\3", {"@type": "s.Confirmed", "id": 3}), (b"\2\2\x08\3", {"@type": "s.Cancelled", "id": 3}),
+                            (b"\2\4", {"@type": "s.Ping"}), (b"\2\6\x08\3", {"id": 3, "cents": 0}), (b"\2\x08", {"@type": "s.Lost"})):
+            self.assertEqual(self.read(front + data), value)
+            self.assertEqual(self.write(value), front + data)
+        self.assertIn("the @type is 'Shipped'", self.write({"@type": "Shipped"}))
+        self.start(subject="p", messageType="Cancelled", includeType="always")
+        self.assertEqual(self.write({"id": 3}), front + b"\2\2\x08\3")
+        self.assertIn("expected the messageType", self.write({"@type": "s.Confirmed", "id": 3}))
+        self.assertEqual(self.read(front + b"\2\6")["@type"], "s.Refunded")
+
+    def test_a_registry_can_return_the_descriptor_that_a_client_has_registered(self):
+        self.file("a.proto", 'syntax = "proto3"; message A { map<string, int32> m = 1; message B { int32 b = 1; } message C { int32 c = 1; } }')
+        subprocess.run(["protoc", "-oset", "a.proto"], cwd=self.folder, check=True)
+        inner = message_factory.GetMessages(descriptor_pb2.FileDescriptorSet.FromString((self.folder / "set").read_bytes()).file)["A"].B
+        data = ProtobufSerializer(inner, self.client)(inner(b=1), CONTEXT)
+        self.start()
+        self.assertEqual(self.read(data), {"b": 1})
+        self.assertEqual(self.write({"b": 1}), data)
+
+    def test_each_file_of_google_type_is_built_in(self):
+        self.start()
+        for path in sorted(Path(dayofweek_pb2.__file__).parent.glob("*_pb2.py")):
+            file = importlib.import_module(f"google.type.{path.stem}").DESCRIPTOR
+            for name, kind in file.message_types_by_name.items():
+                front = self.add(f'import "{file.name}"; message A {{ google.type.{name} a = 1; }}')
+                self.assertEqual(list(self.read(front + b"\0\x0a\0")["a"]), [one.name for one in kind.fields if not one.has_presence])
+        front = self.add('import "google/type/dayofweek.proto"; import "google/type/month.proto"; import "google/type/calendar_period.proto"; '
+                         "message A { google.type.DayOfWeek d = 1; google.type.Month m = 2; google.type.CalendarPeriod p = 3; }")
+        self.assertEqual(self.read(front + b"\0\x08\7\x10\x0c\x18\7"), {"d": "SUNDAY", "m": "DECEMBER", "p": "YEAR"})
+
+    def test_a_well_known_name_with_other_fields_is_a_plain_message(self):
+        self.start()
+        for name in ("Struct", "Value", "FieldMask", "Any", "StringValue"):
+            self.assertEqual(self.read(self.add(f"package google.protobuf; message {name} {{}}") + b"\0"), {})
+
+    def test_mistakes_in_new_files_are_still_found(self):
+        self.start()
+        for text, said in (('edition = "2099";', "neither 2023 nor 2024"), ('edition = "2023";\nmessage A {\n int32 }', ":3:8:"),
+                           ('edition = "2023"; message A { B b = 1; }', '"B" is not defined'),
+                           ('syntax = "proto3"; message A { int32 a = 1 [debug_redakt = true]; }', "debug_redakt")):
+            self.assertIn(said, self.read(prefix(self.registry.add("p", text, schemaType="PROTOBUF")) + b"\0"))
 
     def test_imports_that_no_client_registers(self):
         self.start()
@@ -242,6 +310,18 @@ class Registry(WithFormat):
             {"setVariable": {"name": "v", "simple": "${body}"}}, {"setBody": {"constant": "other"}},
             {"unmarshal": {"variableSend": "v", "schemaRegistry": {"url": self.registry.url}}}, {"marshal": {"json": {}}}]}}])
         self.assertEqual(self.read(b'{"id": "1", "note": 2}'), {"id": 1, "note": "2"})
+
+    def test_confluents_settings_load_or_are_refused_by_name(self):
+        def validate(*names):
+            settings = {f"additionalProperties.{name}": "true" for name in names}
+            target = {"uri": "kafka:t", "parameters": settings | {"brokers": "127.0.0.1:1", "schemaRegistryURL": self.registry.url,
+                                                                  "valueSerializer": "io.confluent.kafka.serializers.KafkaAvroSerializer"}}
+            routes = self.file("k.yaml", [{"from": {"uri": "direct:a", "steps": [{"to": target}]}}])
+            return subprocess.run([PROGRAM, "validate", routes], capture_output=True, text=True, check=False)
+        done = validate("latest.compatibility.strict", "avro.use.logical.type.converters", "avro.remove.java.properties",
+                        "skip.known.types", "max.retries")
+        self.assertEqual(done.returncode, 0, done.stderr)
+        self.assertIn("Confluent's setting rule.executors is not supported", validate("rule.executors").stderr)
 
     def test_mistakes_are_found_without_the_registry(self):
         for options, said in (({"schema": '"int"'}, "set schemaType"), ({"subjectNameStrategy": "RecordNameStrategy"}, "`schema`"),

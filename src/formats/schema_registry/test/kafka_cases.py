@@ -10,7 +10,7 @@ from confluent_kafka.admin import AdminClient, NewTopic
 from confluent_kafka.schema_registry import header_schema_id_serializer
 from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
 from confluent_kafka.serialization import MessageField, SerializationContext
-from registry_fixture import ORDER, WithRegistry
+from registry_fixture import ORDER, WithRegistry, prefix, record
 from service import PATIENCE_S
 
 BROKERS = {"bootstrap.servers": os.environ.get("DROM_TEST_KAFKA")}
@@ -75,6 +75,15 @@ class Kafka(WithRegistry):
         self.registry.down = False
         self.assertEqual(self.logged(7), [f"k{number}" for number in range(6)] + [""])
         self.assertEqual([one.value() for one in self.take(self.other, 1)], [b"plain"])
+
+    def test_each_topic_of_a_source_has_its_own_context(self):
+        for context, topic, field in ((self.registry, self.topic, "age"), (self.registry.context("linked"), self.other, "cents")):
+            self.producer.produce(topic, prefix(context.add(topic + "-value", record("R", **{field: "int"}))) + b"\6")
+        self.producer.flush(PATIENCE_S)
+        source = self.source([{"split": {"simple": "${body}", "steps": [{"marshal": {"json": {}}}, {"log": "got <${body}>"}]}}], batching=True)
+        source["from"]["uri"] += "," + self.other
+        self.run_routes([HTTP, source])
+        self.assertEqual(sorted(self.logged(2)), ['{"age":3}', '{"cents":3}'])
 
     def forward(self, source_options, target_options):
         self.produce()

@@ -10,20 +10,15 @@ def refusal(code, message):
     return int(str(code)[:3]), {"error_code": code, "message": message}
 
 
-class Registry(ThreadingHTTPServer):
-    def __init__(self):
-        super().__init__(("127.0.0.1", 0), Handler)
-        self.url = f"http://127.0.0.1:{self.server_port}"
-        self.schemas, self.subjects, self.calls = [], {}, []
-        self.serialized = {}  # .proto texts and their descriptors in base64
-        self.authorization = None
-        self.incompatible = self.down = False
-        self.has_guids = True
-        threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
+class Context:
+    """Each context counts its own ids."""
 
-    def __exit__(self, *_):
-        self.shutdown()
-        self.server_close()
+    def __init__(self, qualifier=""):
+        self.qualifier = qualifier
+        self.schemas, self.subjects = [], {}
+        self.serialized = {}  # .proto texts and their descriptors in base64
+        self.incompatible = False
+        self.has_guids = True
 
     def stored(self, request):
         texts = {packed: text for text, packed in self.serialized.items()}
@@ -42,13 +37,15 @@ class Registry(ThreadingHTTPServer):
         return {"id": number} | ({"guid": str(uuid.uuid5(uuid.NAMESPACE_OID, str(number)))} if self.has_guids else {})
 
     def version(self, subject, schema):
-        return 200, schema | self.names(schema) | {"subject": subject, "version": self.subjects[subject].index(schema) + 1}
+        return 200, schema | self.names(schema) | {"subject": self.qualifier + subject, "version": self.subjects[subject].index(schema) + 1}
 
     def answer(self, method, path, request):
         match [method, *path]:
             case ["GET", "schemas", "ids" | "guids" as kind, name]:
                 found = [one for one in self.schemas if str(self.names(one).get(kind[:-1])) == name]
-                return (200, dict(found[0])) if found else refusal(40403, f"Schema {name} not found")
+                if not found:
+                    return refusal(40403, f"Schema {name} not found")
+                return self.version(next(subject for subject, all_ in self.subjects.items() if found[0] in all_), found[0])
             case ["POST", "subjects", subject, "versions"]:
                 if self.incompatible:
                     return refusal(409, "Schema being registered is incompatible with an earlier schema")
@@ -63,9 +60,41 @@ class Registry(ThreadingHTTPServer):
                 known = self.stored(request) in self.subjects[subject]
                 return self.version(subject, self.stored(request)) if known else refusal(40403, "Schema not found")
             case ["GET", "subjects", subject, "versions", number]:
-                found = self.subjects[subject][-1 if number == "latest" else int(number) - 1:]
+                if number not in ("latest", "-1") and not (number.isdigit() and int(number) > 0):
+                    return refusal(42202, f"The specified version '{number}' is not a valid version id.")
+                found = self.subjects[subject][-1 if number in ("latest", "-1") else int(number) - 1:]
                 return self.version(subject, found[0]) if found else refusal(40402, "Version not found.")
         return refusal(404, "HTTP 404 Not Found")
+
+
+class Registry(ThreadingHTTPServer, Context):
+    """It is the default context itself."""
+
+    def __init__(self):
+        ThreadingHTTPServer.__init__(self, ("127.0.0.1", 0), Handler)
+        Context.__init__(self)
+        self.url = f"http://127.0.0.1:{self.server_port}"
+        self.contexts, self.calls = [self], []
+        self.authorization = None
+        self.down = False
+        threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
+
+    def __exit__(self, *_):
+        self.shutdown()
+        self.server_close()
+
+    def context(self, name):
+        self.contexts.append(Context(f":.{name}:"))
+        return self.contexts[-1]
+
+    def route(self, method, path, subject, request):
+        """An id is looked for in the first context where `subject` has it, else in the default one."""
+        for one in self.contexts:
+            if path[:2] == ["schemas", "ids"] and any(str(one.names(own)["id"]) == path[2] for own in one.subjects.get(subject, [])):
+                return one.answer(method, path, request)
+            if path[0] == "subjects" and one.qualifier and path[1].startswith(one.qualifier):
+                return one.answer(method, [path[0], path[1].removeprefix(one.qualifier), *path[2:]], request)
+        return self.answer(method, path, request)
 
 
 class Handler(BaseHTTPRequestHandler):
@@ -80,7 +109,8 @@ class Handler(BaseHTTPRequestHandler):
         elif self.headers.get("Authorization") != registry.authorization:
             status, answer = refusal(401, "Unauthorized")
         else:
-            status, answer = registry.answer(self.command, map(unquote, url.path.split("/")[1:]), json.loads(body or "{}"))
+            status, answer = registry.route(self.command, [unquote(part) for part in url.path.split("/")[1:]],
+                                            parse_qs(url.query).get("subject", [""])[0], json.loads(body or "{}"))
         if status == 200 and parse_qs(url.query).get("format") == ["serialized"]:
             answer["schema"] = registry.serialized[answer["schema"]]
         data = json.dumps(answer).encode()
