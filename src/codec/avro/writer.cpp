@@ -234,8 +234,15 @@ class Writer {
     if (!walk_.ok()) return;
     const size_t start = out_.size();
     const Object* const object = value.as_object();
-    const Type* part = beside && !value.is_null() ? branch_called(type, beside->raw()) : nullptr;
-    if (part) return branch(type, *part, value);
+    const auto unknown = [&](const Value& name) {
+      walk_.fail("the @type is " + in_quotes(name.to_text()) + "; expected " + type.name,
+                 "change or remove it");
+    };
+    const Type* part = nullptr;
+    if (beside && !value.is_null()) {
+      part = branch_called(type, beside->raw());
+      return part ? branch(type, *part, value) : unknown(*beside);
+    }
     if (const Value* const name = object ? object->find(kTypeKey) : nullptr) {
       part = branch_called(type, name->raw());
       const bool is_key = part && part->kind == Kind::record &&
@@ -243,8 +250,7 @@ class Writer {
       if (is_key) return branch(type, *part, value);
       const Value* const content = object->size() == 2 ? object->find("value") : nullptr;
       if (part && content) return branch(type, *part, *content);
-      if (std::ranges::none_of(type.parts, takes_type_key))
-        return walk_.fail("the @type is " + in_quotes(name->to_text()) + "; expected " + type.name);
+      if (std::ranges::none_of(type.parts, takes_type_key)) return unknown(*name);
     }
     if (unnamed(type, value) || !object || object->size() != 1) return;
     // Avro's JSON encoding: {"string": "tea"}, with a character for each byte.
@@ -263,8 +269,10 @@ class Writer {
     number(std::ranges::find(type.parts, &part) - type.parts.begin());
     datum(part, value);
   }
+  // After a tie, an outer union must not settle for a branch that fits less well.
+  bool retry() { return !tied_ && walk_.retry(); }
   bool attempt(const Type& type, const Type& part, const Value& value, size_t start) {
-    if (!walk_.retry()) return false;
+    if (!retry()) return false;
     out_.resize(start);
     branch(type, part, value);
     return walk_.ok();
@@ -287,15 +295,16 @@ class Writer {
       const size_t end = out_.size();
       // A default belongs to the first branch that takes it.
       const bool can_tie = part->kind == Kind::record && !in_default_;
-      while (can_tie && ++at != order.end() && at->first == own) {
+      for (++at; can_tie && at != order.end() && at->first == own; ++at) {
         if (!attempt(type, *at->second, value, end)) continue;
+        tied_ = true;
         walk_.fail("the value fits both " + part->name + " and " + at->second->name,
                    "give it the key @type with one of these names, or read it with "
                    "includeType: always");
         return nullptr;
       }
       out_.resize(end);
-      return walk_.retry() ? part : nullptr;
+      return retry() ? part : nullptr;
     }
     walk_.expected(type.name, value);
     return nullptr;
@@ -304,6 +313,7 @@ class Writer {
   Walk walk_;
   std::string out_;
   bool in_default_ = false;
+  bool tied_ = false;
 };
 
 }  // namespace

@@ -43,7 +43,8 @@ class SchemaFiles(unittest.TestCase):
 
     def test_an_unknown_keyword_or_format_is_reported_unless_a_generator_is_known_for_it(self):
         self.assertRegex(validate("json-validator:schema", '{"items": {"unit": "kg"}}'), r"warning\[E0551\].*#/items: the keyword 'unit'")
-        self.assertIn("warning[E0551]", validate("json-validator:schema", '{"$schema": "http://json-schema.org/draft-07/schema#", "format": "iban"}'))
+        draft_7 = '{"$schema": "http://json-schema.org/draft-07/schema#", "format": "iban"}'
+        self.assertIn("warning[E0551]", validate("json-validator:schema", draft_7))
         self.assertEqual(validate("json-validator:schema", '{"discriminator": {}, "connect.type": "int32"}'), "")
 
 

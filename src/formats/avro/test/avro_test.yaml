@@ -71,6 +71,8 @@ tests:
         expect: { error: data, message: "$.cause: the value fits both" }
       - send: { to: direct:event, body: {"@type": "Shipped", "order": 1} }
         expect: { error: data, message: "the @type is 'Shipped'" }
+      - send: { to: direct:row, body: {"state": "NEW", "state@type": "Stat"} }
+        expect: { error: data, message: "$.state: the @type is 'Stat'" }
       - send: { to: direct:row, body: {"@type": "shop.Cancelled"} }
         expect: { error: data, message: "expected Row" }
   - name: the type survives a split and an outbox

@@ -1,4 +1,4 @@
-"""What Protobuf's formats read and write again is the same message to Google's library. Argument: the program. DROM_SEED gives other data."""
+"""What drom reads and writes again is the same message to Google's library. Argument: the program. DROM_SEED gives other data."""
 import importlib
 import json
 import random
@@ -25,8 +25,9 @@ class Dice(random.Random):
             return self.choice([0.0, -0.0, 3.0, 0.1, 2.0 ** 60, 7.038531e-26, number if number - number == 0 else 1.0])
         bits = 64 if field.cpp_type in (field.CPPTYPE_INT64, field.CPPTYPE_UINT64) else 32
         least = 0 if field.cpp_type in (field.CPPTYPE_UINT32, field.CPPTYPE_UINT64) else -2 ** (bits - 1)
-        choices = {field.TYPE_BOOL: [True, False], field.TYPE_STRING: ["", "7", "é\0😀", "@type", "NaN"], field.TYPE_BYTES: [b"", b"tea", b"\xff"],
-                   field.TYPE_FLOAT: [real("f")], field.TYPE_DOUBLE: [real("d")], field.TYPE_ENUM: [0, 1, 9]}
+        choices = {field.TYPE_BOOL: [True, False], field.TYPE_STRING: ["", "7", "é\0😀", "@type", "NaN"],
+                   field.TYPE_BYTES: [b"", b"tea", b"\xff"], field.TYPE_FLOAT: [real("f")], field.TYPE_DOUBLE: [real("d")],
+                   field.TYPE_ENUM: [0, 1, 9]}
         return self.choice(choices.get(field.type, [0, 1, least, least + 2 ** bits - 1, least + self.getrandbits(bits)]))
 
     def known(self, message, depth):
@@ -94,7 +95,8 @@ class Protobuf(Conversions):
         for name in FILES:
             own = {"protobuf": {"descriptorSet": "post.desc", "instanceClass": f"post.{name}"}}
             routes |= {f"copy{name}": convert(own, own), f"json{name}": convert(own, JSON, JSON, own), f"read{name}": convert(own, JSON),
-                       f"write{name}": [{"marshal": own}], f"grpc{name}": [{"to": f"{echo}&method={name}&synchronous=true&bodyFormat=protobuf"}]}
+                       f"write{name}": [{"marshal": own}],
+                       f"grpc{name}": [{"to": f"{echo}&method={name}&synchronous=true&bodyFormat=protobuf"}]}
         self.serve(PROGRAM, routes, {"from": {"uri": echo + "&muteException=false", "steps": [{"removeHeader": {"name": "none"}}]}})
         self.service.until(lambda: not self.post("grpcSender", b"\x18\1").startswith(b"failed"), "the gRPC service")
 

@@ -54,7 +54,8 @@ class Apicurio(format_cases.WithFormat):
         self.file(money, 'syntax = "proto3"; package shop; message Money { int64 cents = 1; }')
         self.file("shop.proto", f'syntax = "proto3"; package shop; import "{money}"; message Order {{ Money price = 1; }}')
         subprocess.run(["protoc", "--include_imports", "-oset", "shop.proto"], cwd=self.folder, check=True)
-        order = message_factory.GetMessages(descriptor_pb2.FileDescriptorSet.FromString((self.folder / "set").read_bytes()).file)["shop.Order"]
+        files = descriptor_pb2.FileDescriptorSet.FromString((self.folder / "set").read_bytes()).file
+        order = message_factory.GetMessages(files)["shop.Order"]
         value = {"price": {"cents": 5}}
         theirs = ProtobufSerializer(order, self.client)(order(**value), self.context)
         self.start()

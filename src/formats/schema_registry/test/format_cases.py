@@ -175,7 +175,8 @@ class Protobuf(WithFormat):
         self.assertEqual(self.read(front + b"\2\6")["@type"], "s.Refunded")
 
     def test_a_registry_can_return_the_descriptor_that_a_client_has_registered(self):
-        self.file("a.proto", 'syntax = "proto3"; message A { map<string, int32> m = 1; message B { int32 b = 1; } message C { int32 c = 1; } }')
+        self.file("a.proto", 'syntax = "proto3"; message A { map<string, int32> m = 1; '
+                             'message B { int32 b = 1; } message C { int32 c = 1; } }')
         subprocess.run(["protoc", "-oset", "a.proto"], cwd=self.folder, check=True)
         inner = message_factory.GetMessages(descriptor_pb2.FileDescriptorSet.FromString((self.folder / "set").read_bytes()).file)["A"].B
         data = ProtobufSerializer(inner, self.client)(inner(b=1), CONTEXT)
@@ -190,7 +191,8 @@ class Protobuf(WithFormat):
             for name, kind in file.message_types_by_name.items():
                 front = self.add(f'import "{file.name}"; message A {{ google.type.{name} a = 1; }}')
                 self.assertEqual(list(self.read(front + b"\0\x0a\0")["a"]), [one.name for one in kind.fields if not one.has_presence])
-        front = self.add('import "google/type/dayofweek.proto"; import "google/type/month.proto"; import "google/type/calendar_period.proto"; '
+        front = self.add('import "google/type/dayofweek.proto"; import "google/type/month.proto"; '
+                         'import "google/type/calendar_period.proto"; '
                          "message A { google.type.DayOfWeek d = 1; google.type.Month m = 2; google.type.CalendarPeriod p = 3; }")
         self.assertEqual(self.read(front + b"\0\x08\7\x10\x0c\x18\7"), {"d": "SUNDAY", "m": "DECEMBER", "p": "YEAR"})
 

@@ -80,7 +80,8 @@ class Kafka(WithRegistry):
         for context, topic, field in ((self.registry, self.topic, "age"), (self.registry.context("linked"), self.other, "cents")):
             self.producer.produce(topic, prefix(context.add(topic + "-value", record("R", **{field: "int"}))) + b"\6")
         self.producer.flush(PATIENCE_S)
-        source = self.source([{"split": {"simple": "${body}", "steps": [{"marshal": {"json": {}}}, {"log": "got <${body}>"}]}}], batching=True)
+        each = [{"marshal": {"json": {}}}, {"log": "got <${body}>"}]
+        source = self.source([{"split": {"simple": "${body}", "steps": each}}], batching=True)
         source["from"]["uri"] += "," + self.other
         self.run_routes([HTTP, source])
         self.assertEqual(sorted(self.logged(2)), ['{"age":3}', '{"cents":3}'])
