@@ -14,6 +14,7 @@
 #include "codec/protobuf/convert.hpp"
 #include "codec/protobuf/editions.hpp"
 #include "config/option_value.hpp"
+#include "drom/config/location.hpp"
 
 namespace drom::protobuf {
 
