@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "base/stated_charset.hpp"
 #include "base/text_decoder.hpp"
 #include "base/utf8.hpp"
 
@@ -12,6 +13,8 @@ namespace drom {
 namespace {
 
 constexpr size_t kNameMax = 40;
+constexpr size_t kDeclarationBytesMax = 200;
+constexpr std::string_view kDeclarationStart = "<?xml";
 
 std::string lower(std::string_view name) {
   std::string out(name);
@@ -89,7 +92,71 @@ std::string with_byte_order(std::string_view bytes, std::string_view charset) {
   return name;
 }
 
+size_t find_non_ascii(std::string_view bytes, size_t from = 0) {
+  while (from < bytes.size() && (bytes[from] & 0x80) == 0) ++from;
+  return from;
+}
+
+// In windows-1252 an accented letter before a closing sign or a caron is valid UTF-8 too: Fuß“.
+bool begins_with_utf8_letter(std::string_view bytes) {
+  if (bytes.empty() || static_cast<unsigned char>(bytes[0]) < 0xC2) return false;
+  const auto lead = static_cast<unsigned char>(bytes[0]);
+  const std::string_view character = bytes.substr(0, lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : 2);
+  if (find_invalid_utf8(character) != std::string_view::npos) return false;
+  constexpr std::string_view kBehindLetters =
+      "\x85\x8A\x8B\x8E\x91\x92\x93\x94\x96\x97\x99\x9A\x9B\x9E\xA0\xAB\xAD\xAE\xB0\xB2\xB3\xB4\xB7\xBB";
+  return lead <= 0xC5 || character.find_first_not_of(kBehindLetters, 1) != std::string_view::npos;
+}
+
+// Windows labels windows-1252 as ISO-8859-1, which has control characters where the two differ.
+bool is_western(std::string_view charset) {
+  const std::string name = lower(charset);
+  return name == "iso-8859-1" || name == "latin1" || name == "windows-1252" || name == "cp1252";
+}
+
+// Programs that convert a Western document to UTF-8 often leave its declaration as it was.
+std::string_view western_or_utf8(std::string_view bytes) {
+  return begins_with_utf8_letter(bytes.substr(find_non_ascii(bytes))) ? "UTF-8" : "windows-1252";
+}
+
 }  // namespace
+
+std::string_view marked_charset(std::string_view bytes) {
+  using namespace std::string_view_literals;
+  if (bytes.starts_with(kByteOrderMark)) return "UTF-8";
+  if (bytes.size() > 4 &&
+      (bytes.starts_with("\xFF\xFE\0\0"sv) || bytes.starts_with("\0\0\xFE\xFF"sv)))
+    return "UTF-32";
+  return bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF") ? "UTF-16" : "";
+}
+
+std::string_view declared_charset(std::string_view bytes) {
+  if (!bytes.starts_with(kDeclarationStart)) return {};
+  std::string_view head = bytes.substr(0, kDeclarationBytesMax);
+  head = head.substr(0, head.find("?>"));
+  if (head.find_first_of(" \t\r\n") != kDeclarationStart.size()) return {};
+  const size_t quote = head.find_first_of("\"'", head.find("encoding"));
+  if (quote == std::string_view::npos) return {};
+  const std::string_view rest = head.substr(quote + 1);
+  const std::string_view name = rest.substr(0, rest.find(head[quote]));
+  // A declaration that is readable as ASCII is not in UTF-16, although .NET often says so.
+  return lower(name).starts_with("utf") && !is_utf8_charset(name) ? "" : name;
+}
+
+std::string_view stated_charset(std::string_view bytes) {
+  using namespace std::string_view_literals;
+  if (const std::string_view marked = marked_charset(bytes); !marked.empty()) return marked;
+  if (bytes.starts_with("<\0?\0"sv)) return "UTF-16LE";
+  if (bytes.starts_with("\0<\0?"sv)) return "UTF-16BE";
+  const std::string_view declared = declared_charset(bytes);
+  return is_western(declared) ? western_or_utf8(bytes) : declared;
+}
+
+bool has_utf8_letters(std::string_view bytes) {
+  for (size_t at = 0; (at = find_non_ascii(bytes, at)) < bytes.size(); ++at)
+    if (begins_with_utf8_letter(bytes.substr(at))) return true;
+  return false;
+}
 
 bool is_utf8_charset(std::string_view charset) {
   const std::string name = lower(charset);
@@ -141,8 +208,18 @@ class TextDecoder::State {
     const bool last = chunk.empty();
     bytes_ += chunk;
     if (!chosen_) {
-      if (!last && bytes_.size() < kCharacterBytesMax) return {};
+      if (!last && !has_head()) return {};
       if (Result<void> chosen = choose(); !chosen) return chosen;
+    }
+    if (western_) {
+      const size_t ascii = find_non_ascii(bytes_);
+      out.append(bytes_, 0, ascii);
+      bytes_.erase(0, ascii);
+      begun_ = true;
+      if (!last && bytes_.size() < kCharacterBytesMax) return {};
+      western_ = false;
+      charset_ = western_or_utf8(bytes_);
+      if (Result<void> opened = open(); !opened) return opened;
     }
     const size_t begin = out.size();
     std::string_view rest = bytes_;
@@ -165,16 +242,31 @@ class TextDecoder::State {
   static constexpr const char* kHint =
       "name its charset in the option `charset` of the source, or in the Content-Type";
 
+  // True if the mark or the declaration is complete, or there is none.
+  bool has_head() const {
+    if (bytes_.size() < kDeclarationStart.size()) return false;
+    return !charset_.empty() || !bytes_.starts_with(kDeclarationStart) ||
+           bytes_.size() >= kDeclarationBytesMax || bytes_.find("?>") != std::string::npos;
+  }
+
   Result<void> choose() {
     chosen_ = true;
-    const bool marked = bytes_.starts_with("\xFF\xFE") || bytes_.starts_with("\xFE\xFF");
+    if (charset_.empty() && is_western(declared_charset(bytes_))) {
+      western_ = true;
+      return {};
+    }
+    if (charset_.empty() || !marked_charset(bytes_).empty()) charset_ = stated_charset(bytes_);
     const auto zeros = [&](size_t at) {
       return bytes_.size() > 3 && !bytes_[at] && !bytes_[at + 2];
     };
     if (charset_.empty() && (zeros(0) || zeros(1)))
       return Error(ErrorKind::data, "the text looks like UTF-16 without a byte order mark", kHint);
-    if (charset_.empty()) charset_ = marked ? "UTF-16" : "UTF-8";
+    if (charset_.empty()) charset_ = "UTF-8";
     if (lower(charset_) == "utf-16" && zeros(1)) charset_ += "LE";
+    return open();
+  }
+
+  Result<void> open() {
     if (is_utf8_charset(charset_)) return {};
     if (!is_known_charset(charset_)) return unknown(charset_);
     converter_.emplace("UTF-8", with_byte_order(bytes_, charset_));
@@ -186,6 +278,7 @@ class TextDecoder::State {
   std::string bytes_;                   // the beginning of a character
   bool chosen_ = false;
   bool begun_ = false;
+  bool western_ = false;  // declared so, and all bytes so far were ASCII
 };
 
 TextDecoder::TextDecoder(std::string charset)

@@ -2,6 +2,7 @@
 
 #include <gtest/gtest.h>
 
+#include "base/text_decoder.hpp"
 #include "base/utf8.hpp"
 
 namespace drom {
@@ -62,6 +63,26 @@ TEST(Charset, KnowsNoNameThatIsMoreThanAName) {
     EXPECT_TRUE(decoded("x", name).starts_with("error: ")) << name;
   }
   EXPECT_TRUE(is_known_charset("windows-1252"));
+}
+
+TEST(Charset, OfAStreamIsWhatItStatesWhereverItsChunksEnd) {
+  const std::string polish = "<?xml version='1.0' encoding='ISO-8859-2'?><a>";
+  const std::string latin = "<?xml version='1.0' encoding='ISO-8859-1'?><a>";
+  const std::string cases[][3] = {{"", polish + "\xA3", polish + "Ł"},
+                                  {"", latin + "\xFC\x80</a>", latin + "ü€</a>"},
+                                  {"", latin + "ü</a>", latin + "ü</a>"},
+                                  {"UTF-8", polish + "Ł", polish + "Ł"},
+                                  {"latin1", "\xEF\xBB\xBFü", "ü"}};
+  for (const auto& [named, bytes, text] : cases) {
+    for (const size_t size : {1U, 7U, 999U}) {
+      TextDecoder decoder(named);
+      std::string out;
+      for (size_t at = 0; at < bytes.size(); at += size)
+        ASSERT_TRUE(decoder.add(bytes.substr(at, size), out).ok());
+      ASSERT_TRUE(decoder.add("", out).ok());
+      EXPECT_EQ(out, text);
+    }
+  }
 }
 
 TEST(PlainText, EveryByteCountsWhereverItStands) {

@@ -10,7 +10,7 @@ namespace drom {
 
 class TextDecoder {
  public:
-  // Without `charset` the bytes are UTF-8, or UTF-16 with a byte order mark.
+  // A byte order mark overrules `charset`. Without both, stated_charset() or UTF-8 applies.
   explicit TextDecoder(std::string charset);
   ~TextDecoder();
 

@@ -7,6 +7,7 @@
 #include "drom/base/json.hpp"
 #include "drom/config/location.hpp"
 #include "expr/convert.hpp"
+#include "model/body_text.hpp"
 
 namespace drom {
 namespace {
@@ -83,9 +84,14 @@ Result<Value> to_tree(const Value& value, Value::Kind kind, std::string_view nam
 
 Result<Value> to_text(const Value& value) {
   if (value.is_text()) return value;
-  if (value.is_bytes() && find_invalid_utf8(value.letters()) != std::string_view::npos)
-    return misfit(value, "a text: it is no UTF-8");
-  return Value(value.to_text());
+  if (!value.is_bytes() || find_invalid_utf8(value.letters()) == std::string_view::npos)
+    return Value(value.to_text());
+  std::string buffer;
+  const Result<std::string_view> text = text_to_parse(value, buffer);
+  if (text && !text->empty()) return Value(*text);
+  Error out = misfit(value, "a text: " + (text ? "it is no UTF-8" : text.error().what));
+  if (!text) out.hint = text.error().hint;
+  return out;
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "model/body_text.hpp"
 
 #include "base/charset.hpp"
+#include "base/stated_charset.hpp"
 #include "base/utf8.hpp"
 
 namespace drom {
@@ -20,9 +21,12 @@ bool looks_like_utf16(std::string_view bytes) {
 Result<std::string_view> text_to_parse(const Value& value, std::string& buffer) {
   if (!value.is_text() && !value.is_bytes()) return std::string_view(buffer = value.to_text());
   const std::string_view text = without_byte_order_mark(value.letters());
-  if (text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF")) {
-    Result<std::string> decoded = decode_text(text, "UTF-16");
-    if (!decoded) return decoded.error();
+  // The declaration of a text that is decoded already no longer applies.
+  const bool is_raw = value.is_bytes() && !value.as_bytes()->encoded();
+  const std::string_view charset = is_raw ? stated_charset(value.raw()) : marked_charset(text);
+  if (!charset.empty() && !is_utf8_charset(charset)) {
+    Result<std::string> decoded = decode_text(text, charset);
+    if (!decoded) return Error(ErrorKind::data, decoded.error().what, kCharsetHint);
     return std::string_view(buffer = std::move(*decoded));
   }
   if (value.is_bytes() && looks_like_utf16(text))

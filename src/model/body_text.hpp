@@ -8,8 +8,8 @@
 
 namespace drom {
 
-// The text without a byte order mark; it points into `value` or `buffer`. UTF-16 with a byte order
-// mark is decoded. Other bytes that are not UTF-8 are a data error that names the line.
+// The text without a byte order mark; it points into `value` or `buffer`. Bytes are decoded as
+// their mark or XML declaration says. Others that are not UTF-8 are a data error that names the line.
 Result<std::string_view> text_to_parse(const Value& value, std::string& buffer);
 
 // A data error that starts with the line of byte `offset`. LF, CRLF and CR each end a line.

@@ -33,7 +33,7 @@ class TextFeed {
  public:
   static constexpr size_t kPartBytesMax = size_t{64} << 20;
 
-  // Without `charset` the bytes are UTF-8, or UTF-16 with a byte order mark.
+  // `charset` is that of a TextDecoder.
   TextFeed(std::unique_ptr<TextCutter> cutter, std::string charset)
       : cutter_(std::move(cutter)), decoder_(std::move(charset)) {}
 

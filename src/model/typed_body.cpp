@@ -4,6 +4,7 @@
 #include <optional>
 
 #include "base/charset.hpp"
+#include "base/stated_charset.hpp"
 #include "base/utf8.hpp"
 #include "drom/model/headers.hpp"
 
@@ -71,7 +72,10 @@ bool begins_like_utf16(std::string_view bytes) {
 
 std::string charset_of(std::string_view bytes, std::string_view type) {
   std::string out = type_parameter(type, "charset");
-  if (out.empty() && begins_like_utf16(bytes) && is_textual(type)) out = "UTF-16";
+  const std::string_view marked = marked_charset(bytes);
+  // The name of the same family stays, so that the bytes are passed on under their own type.
+  if (!marked.empty() && is_textual(type) && !iequals(out.substr(0, marked.size()), marked))
+    out = marked;
   if (out.empty() || is_multipart(type) || is_utf8_charset(out)) return {};
   // UTF-16 contains zero bytes, so it does not pass as plain text.
   return is_json(type) && is_plain_text(bytes) ? std::string() : out;
@@ -142,7 +146,8 @@ std::optional<Value> fit_charset(const Value& body, std::string& content_type) {
   const std::string charset = type_parameter(content_type, "charset");
   if (encoded ? iequals(encoded->charset, charset) : charset.empty()) return std::nullopt;
   if (!body.is_readable() || is_multipart(content_type)) return std::nullopt;
-  if (charset.empty() && !is_textual(content_type)) return std::nullopt;
+  if (charset.empty() && (!is_textual(content_type) || !declared_charset(body.raw()).empty()))
+    return std::nullopt;
   if (!charset.empty() && !is_utf8_charset(charset) && !is_json(content_type)) {
     Result<std::string> sent = encode_text(body.letters(), charset);
     if (sent) return Value(Bytes(std::move(*sent)));

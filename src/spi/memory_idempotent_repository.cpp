@@ -21,17 +21,17 @@ namespace {
 // second delivery of the same message run beside the first.
 class KeyTable {
  public:
-  explicit KeyTable(size_t size_max) : size_max_(size_max) {}
+  explicit KeyTable(std::shared_ptr<const size_t> size_max) : size_max_(std::move(size_max)) {}
 
   Result<bool> claim(std::string key, uint64_t owner) {
     if (const auto it = index_.find(key); it != index_.end()) {
       if (it->second->confirmed) confirmed_.splice(confirmed_.end(), confirmed_, it->second);
       return false;
     }
-    if (index_.size() >= size_max_ && !evict_one())
+    if (index_.size() >= *size_max_ && !evict_one())
       return Error(
           ErrorKind::transient,
-          "all " + std::to_string(size_max_) + " keys of the idempotent repository are in use",
+          "all " + std::to_string(*size_max_) + " keys of the idempotent repository are in use",
           "raise cacheSize above the number of messages on their way at once");
     claimed_.push_back(Entry{std::move(key), owner, false});
     const auto entry = std::prev(claimed_.end());
@@ -70,7 +70,7 @@ class KeyTable {
     return true;
   }
 
-  size_t size_max_;
+  std::shared_ptr<const size_t> size_max_;
   std::list<Entry> claimed_;
   std::list<Entry> confirmed_;                            // least recently seen first
   std::unordered_map<std::string_view, Position> index_;  // views into the entries
@@ -108,8 +108,8 @@ std::string joined(std::string_view consumer, std::string_view key) {
 
 class MemoryIdempotentRepository final : public IdempotentRepository, public StoredKeys {
  public:
-  explicit MemoryIdempotentRepository(size_t size_max)
-      : table_(std::make_shared<KeyTable>(size_max)) {}
+  explicit MemoryIdempotentRepository(std::shared_ptr<const size_t> size_max)
+      : table_(std::make_shared<KeyTable>(std::move(size_max))) {}
 
   bool depends_on_names() const override { return false; }
   async<Result<bool>> add(std::string_view consumer, std::string_view key,
@@ -172,7 +172,12 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
 }  // namespace
 
 std::shared_ptr<IdempotentRepository> make_memory_idempotent_repository(size_t cache_size) {
-  return std::make_shared<MemoryIdempotentRepository>(cache_size);
+  return make_memory_idempotent_repository(std::make_shared<const size_t>(cache_size));
+}
+
+std::shared_ptr<IdempotentRepository> make_memory_idempotent_repository(
+    std::shared_ptr<const size_t> cache_size) {
+  return std::make_shared<MemoryIdempotentRepository>(std::move(cache_size));
 }
 
 void register_memory_idempotent_repository(Registry& registry) {

@@ -12,6 +12,9 @@ namespace drom {
 class Registry;
 
 std::shared_ptr<IdempotentRepository> make_memory_idempotent_repository(size_t cache_size);
+// The owner of `cache_size` can raise it later.
+std::shared_ptr<IdempotentRepository> make_memory_idempotent_repository(
+    std::shared_ptr<const size_t> cache_size);
 
 // The bean type `drom.memoryIdempotentRepository`, also under Camel's class name.
 void register_memory_idempotent_repository(Registry& registry);

@@ -123,5 +123,17 @@ TEST_F(MemoryIdempotentRepository, IsABeanTypeUnderCamelsNameToo) {
             nullptr);
 }
 
+TEST_F(MemoryIdempotentRepository, KeepsMoreKeysWhenItsOwnerRaisesTheSize) {
+  const auto size = std::make_shared<size_t>(1);
+  repository = make_memory_idempotent_repository(size);
+  *size = 2;
+  Exchange one = exchange(1);
+  for (const char* key : {"a", "b"}) {
+    EXPECT_TRUE(add(key, one));
+    confirm(key, one);
+  }
+  EXPECT_FALSE(add("a", one));
+}
+
 }  // namespace
 }  // namespace drom

@@ -34,10 +34,19 @@ class Marker {
 struct Spot {
   DirectoryPtr directory;
   std::string name;
+
+  bool operator==(const Spot&) const = default;
+};
+
+// Identifies the content that the route has got.
+struct Version {
+  FileInfo info;
+  std::optional<size_t> digest;  // of a file that was read into memory
 };
 
 struct ClaimJob {
-  FileInfo info;
+  std::optional<FileInfo> expected;  // a file that has changed since is left for the next scan
+  std::string done_file;             // beside it; "" is none
   Spot at;
   std::optional<Spot> move_first;  // preMove
   ReadLock lock = ReadLock::marker_file;
@@ -50,7 +59,7 @@ struct Claimed {
   enum class State : uint8_t {
     ready,
     unreadable,  // claimed, but the content cannot be taken: `error` of kind data
-    busy,        // another consumer has it, or it is gone
+    busy,        // another consumer has it, it is being written, or it is gone
     failed,      // `error`; nothing was claimed
   };
   State state = State::busy;
@@ -58,6 +67,8 @@ struct Claimed {
   std::optional<OpenFile> opened;  // replaces the body
   FileInfo info;                   // as it was when it was read
   Spot at;                         // where it is now
+  Version version;
+  std::optional<FileInfo> done_file;
   std::shared_ptr<Marker> marker;
   std::optional<Error> error;
 };
@@ -65,24 +76,29 @@ struct Claimed {
 Claimed claim(const ClaimJob& job);
 
 struct FinishJob {
-  enum class Action : uint8_t { keep, remove, move };
+  enum class Action : uint8_t { keep, remove, move };  // keep undoes preMove
   Action action = Action::keep;
   Spot at;
-  Spot target;  // for move
-  bool replace = true;
+  Spot target;            // for move
+  bool replace = true;    // false: the file gets another name if `target` exists
   std::string done_file;  // to be deleted from the folder of `origin`; "" is none
-  // Set for a file that has waited in a group. If it was written again meanwhile, it stays.
-  std::optional<FileInfo> as_read;
+  std::optional<FileInfo> done_as_read;
+  std::optional<Version> as_read;  // a file that differs from it is kept, whatever the action
   Spot origin;
   std::shared_ptr<Marker> marker;
 };
 
-Result<void> finish(const FinishJob& job);
+struct Finished {
+  bool changed = false;  // the file has content that the route has not seen
+  std::string renamed;   // the name that it got because its own was taken
+};
+Result<Finished> finish(const FinishJob& job);
 
 // Startup recovery: deletes stale markers, and restores files that a killed process had renamed or
 // moved to the adjacent `pre_move` folder.
 struct Recovery {
   bool recursive = false;
+  bool hidden_folders = false;
   bool orphan_markers = true;
   std::string pre_move;  // a plain folder name, or ""
 };

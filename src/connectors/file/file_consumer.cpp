@@ -6,8 +6,8 @@
 #include "connectors/file/file_endpoint.hpp"
 #include "connectors/file/file_filter.hpp"
 #include "connectors/file/file_headers.hpp"
+#include "connectors/file/in_flight.hpp"
 #include "machines/backoff.hpp"
-#include "rt/hold.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::file {
@@ -19,18 +19,8 @@ constexpr size_t kPollMax = 16;
 constexpr size_t kUnsettledMax = 128;
 // Failed files whose pause is remembered; forgetting one only means an earlier retry.
 constexpr size_t kRetriesMax = 10'000;
-
-// A snapshot of an in-flight file from when it was claimed. Header changes by the route affect
-// neither its destination nor its idempotent key.
-struct InFlight {
-  Spot origin;
-  Spot at;
-  FileInfo info;
-  Headers headers;
-  std::shared_ptr<Marker> marker;
-  std::string key;    // idempotent key
-  Exchange identity;  // the owner of the key
-};
+// Known files that are passed over before other routes get the thread.
+constexpr size_t kSkipsPerTurn = 4096;
 
 struct Retry {
   int failures = 0;
@@ -62,7 +52,6 @@ class FileConsumer final : public Consumer {
   void stop() override { schedule_.stop(); }
   async<> close() override {
     waiting_.clear();
-    first_look_ = true;
     schedule_.reset();
     co_return;
   }
@@ -80,7 +69,8 @@ class FileConsumer final : public Consumer {
   async<Result<Batch>> take(std::vector<InFlight> files);
   Exchange deliver(InFlight file, Claimed claimed);
   FinishJob plan(const InFlight& file, Receipt& receipt, bool given_up) const;
-  async<> settled(InFlight file, Outcome outcome, FinishJob job, Result<void> result);
+  async<> settled(InFlight file, Outcome outcome, FinishJob job, Result<Finished> result);
+  void tell(const std::string& name, const Finished& finished) const;
   async<> finish_leftovers();
   void note_failure(const std::string& name);
   Retry next(Retry retry) const;
@@ -106,7 +96,6 @@ class FileConsumer final : public Consumer {
   ChangeWatch changes_;
   std::vector<Unfinished> unfinished_;
   uint64_t deliveries_ = 0;
-  bool first_look_ = true;
   bool told_filter_ = false;
   bool told_charset_ = false;
   int64_t found_ = 0;  // in the last scan
@@ -142,6 +131,7 @@ async<Result<void>> FileConsumer::open() {
 
   Recovery recovery;
   recovery.recursive = o_.scan.recursive;
+  recovery.hidden_folders = o_.scan.hidden_folders;
   recovery.orphan_markers = o_.orphan_markers && o_.lock == ReadLock::marker_file;
   if (o_.pre_move && o_.pre_move->plain()) recovery.pre_move = o_.pre_move->beside();
   auto repair = [directory = directory_, recovery] { return recover(*directory, recovery); };
@@ -171,16 +161,17 @@ async<Result<Batch>> FileConsumer::next_files(size_t max) {
     if (!looked) co_return looked.error();
   }
   std::vector<InFlight> files;
-  while (!waiting_.empty() && files.size() < max && !schedule_.stopped()) {
+  max = std::min(max, static_cast<size_t>(found_ - taken_));
+  for (size_t count = 1; !waiting_.empty() && files.size() < max && !schedule_.stopped(); ++count) {
     InFlight file;
     file.origin = Spot{directory_, waiting_.front().name};
-    file.headers = headers_of(waiting_.front(), *directory_, o_.path);
+    file.info = std::move(waiting_.front());
     waiting_.pop_front();
     Result<bool> claimed = co_await claim_key(file);
     if (!claimed && files.empty()) co_return claimed.error();
     if (!claimed) break;  // process the claimed files; a later scan finds this one
     if (*claimed) files.push_back(std::move(file));
-    if (taken_ + std::ssize(files) >= found_) waiting_.clear();
+    if (count % kSkipsPerTurn == 0) co_await s_.clock.sleep(milliseconds(0));
   }
   if (files.empty()) co_return Batch();
   Result<Batch> taken = co_await take(std::move(files));
@@ -204,9 +195,8 @@ async<Result<void>> FileConsumer::look_around() {
   if (!scanned) co_return scanned.error();
   if (scanned->files.empty() && directory_->gone())
     co_return Error(ErrorKind::not_connected, "the directory '" + directory_->path() + "' is gone");
-  if (first_look_ && scanned->truncated)
-    warn("more than " + std::to_string(kScanMax) + " files; taking the first ones");
-  first_look_ = false;
+  // A forgotten file that is still there would be read again.
+  *o_.remembered = std::max(*o_.remembered, scanned->files.size() + kRememberedFiles);
   const Result<void> filtered = apply_filters(o_, *directory_, scope(), scanned->files);
   if (!std::exchange(told_filter_, !filtered) && !filtered) warn(filtered.error().message());
 
@@ -231,10 +221,10 @@ bool FileConsumer::may_take(const FileInfo& file, SteadyTime now) {
 // True when the file is new to the repository; then its key belongs to `file`.
 async<Result<bool>> FileConsumer::claim_key(InFlight& file) {
   if (!o_.repository) co_return true;
-  Exchange probe;
-  probe.message.headers = file.headers;
   file.key = joined(directory_->path(), file.origin.name);
   if (o_.idempotent_key) {
+    Exchange probe;
+    probe.message.headers = headers_of(file.info, *directory_, o_.path);
     Result<Value> key = o_.idempotent_key->evaluate(probe, scope());
     if (!key) co_return key.error();
     file.key = key->to_text();
@@ -265,7 +255,7 @@ async<Result<Batch>> FileConsumer::take(std::vector<InFlight> files) {
   std::optional<Error> problem;
   for (InFlight& file : files) {
     Exchange probe;
-    probe.message.headers = file.headers;
+    if (o_.pre_move) probe.message.headers = headers_of(file.info, *directory_, o_.path);
     Result<std::optional<Spot>> first = spot_of(o_.pre_move, pre_outside_, file.origin, probe);
     if (!first) {
       problem = first.error();
@@ -273,6 +263,10 @@ async<Result<Batch>> FileConsumer::take(std::vector<InFlight> files) {
       continue;
     }
     ClaimJob job;
+    // These have judged the file as the scan saw it.
+    if (o_.lock == ReadLock::changed || o_.idempotent_key || o_.file_filter)
+      job.expected = file.info;
+    if (o_.scan.done.used()) job.done_file = o_.scan.done.of(base_of(file.origin.name));
     job.at = file.origin;
     job.move_first = std::move(*first);
     job.lock = o_.lock;
@@ -304,6 +298,8 @@ async<Result<Batch>> FileConsumer::take(std::vector<InFlight> files) {
     problem = std::move(claimed[i].error);
     warn(problem->message());
   }
+  // Only delivered files use up the limit, or a locked one would hide those behind it.
+  if (taken_ >= found_) waiting_.clear();
   if (!batch.empty() && waiting_.empty())
     batch.back().properties.set("CamelBatchComplete", Value(true));
   // Claimed files take priority over an error; the rest are retried later.
@@ -313,7 +309,8 @@ async<Result<Batch>> FileConsumer::take(std::vector<InFlight> files) {
 
 Exchange FileConsumer::deliver(InFlight file, Claimed claimed) {
   file.at = std::move(claimed.at);
-  file.info = claimed.info;
+  file.version = std::move(claimed.version);
+  file.done_file = std::move(claimed.done_file);
   file.marker = std::move(claimed.marker);
   file.headers = headers_of(claimed.info, *directory_, o_.path);
   Exchange exchange;
@@ -350,51 +347,13 @@ bool FileConsumer::gives_up(const InFlight& file, const Receipt& receipt) {
 
 // Where the file goes now that its route has ended.
 FinishJob FileConsumer::plan(const InFlight& file, Receipt& receipt, bool given_up) const {
-  FinishJob job;
-  job.at = file.at;
-  job.origin = file.origin;
-  job.marker = file.marker;
-  const auto hold = attached<AckHold>(receipt.exchange);
-  if (hold && hold->joins() > 0 && !o_.pre_move) job.as_read = file.info;
-  const auto move_to = [&](Spot spot) {
-    job.action = FinishJob::Action::move;
-    job.target = std::move(spot);
-  };
-  const auto give_back = [&] {
-    if (file.at.name == file.origin.name && file.at.directory == file.origin.directory) return;
-    move_to(file.origin);
-    job.replace = false;
-  };
-  // ${file:name} is the file that was read, even when the route has changed the header.
-  for (const auto& [name, value] : file.headers) receipt.exchange.message.headers.set(name, value);
-  if (receipt.outcome == Outcome::done) {
-    // A fixed done file belongs to all files of its folder: delete it with the last one.
-    const DoneName& done = o_.scan.done;
-    if (done.used() && !o_.noop && (!done.fixed() || last_of_look()))
-      job.done_file = done.of(base_of(file.origin.name));
-    if (o_.remove) {
-      job.action = FinishJob::Action::remove;
-    } else if (!o_.noop) {
-      Result<Spot> spot = o_.move.spot(file.origin, move_outside_, receipt.exchange, scope());
-      // An invalid target name must not cause the file to be processed twice.
-      if (!spot) warn("move: " + spot.error().message() + "; moving to .camel");
-      const Spot fallback{
-          file.origin.directory,
-          joined(joined(folder_of(file.origin.name), ".camel"), base_of(file.origin.name))};
-      move_to(spot ? *spot : fallback);
-    }
-    return job;
-  }
-  if (given_up) {
-    Result<std::optional<Spot>> spot =
-        spot_of(o_.move_failed, failed_outside_, file.origin, receipt.exchange);
-    if (spot) {
-      move_to(std::move(**spot));
-      return job;
-    }
-    warn("moveFailed: " + spot.error().message() + "; the file stays");
-  }
-  give_back();
+  Ending ending{.target = nullptr, .outside = nullptr, .ends_look = last_of_look()};
+  if (receipt.outcome == Outcome::done && !o_.remove && !o_.noop) ending.target = &o_.move;
+  if (given_up) ending.target = &*o_.move_failed;
+  ending.outside = given_up ? failed_outside_ : move_outside_;
+  std::string problem;
+  FinishJob job = plan_finish(o_, file, receipt, ending, scope(), problem);
+  if (!problem.empty()) warn(problem);
   return job;
 }
 
@@ -412,25 +371,28 @@ async<Result<void>> FileConsumer::settle(std::vector<Receipt> receipts) {
     in_flight_.erase(it);
   }
   auto work = [jobs] {
-    std::vector<Result<void>> out;
+    std::vector<Result<Finished>> out;
     for (const FinishJob& job : jobs) out.push_back(finish(job));
     return out;
   };
-  std::vector<Result<void>> results = co_await s_.lane.call(std::move(work));
+  std::vector<Result<Finished>> results = co_await s_.lane.call(std::move(work));
   for (size_t i = 0; i < files.size(); ++i)
     co_await settled(std::move(files[i]), outcomes[i], std::move(jobs[i]), std::move(results[i]));
   co_return Result<void>();
 }
 
-async<> FileConsumer::settled(InFlight file, Outcome outcome, FinishJob job, Result<void> result) {
+async<> FileConsumer::settled(InFlight file, Outcome outcome, FinishJob job,
+                              Result<Finished> result) {
   const std::string& name = file.origin.name;
   const bool done = outcome == Outcome::done;
-  if (!done) co_await free_key(file);
-  if (done && o_.repository) {
+  const bool changed = result && result->changed;
+  if (!done || changed) co_await free_key(file);
+  if (done && !changed && o_.repository) {
     Result<void> kept = co_await o_.repository->confirm(o_.uri, file.key, file.identity);
     if (!kept) warn("idempotent repository: " + kept.error().message());
   }
   if (result) {
+    tell(name, *result);
     busy_.erase(name);
     if (outcome == Outcome::failed) note_failure(name);
     if (done) retries_.erase(name);
@@ -442,6 +404,14 @@ async<> FileConsumer::settled(InFlight file, Outcome outcome, FinishJob job, Res
   unfinished_.push_back(Unfinished{std::move(job), next(Retry())});
 }
 
+void FileConsumer::tell(const std::string& name, const Finished& finished) const {
+  if (finished.changed)
+    warn("'" + name + "' has changed since it was read, so it stays and is read again (let the " +
+         "writer rename a complete file, or use readLock=changed or doneFileName)");
+  if (!finished.renamed.empty())
+    warn("'" + name + "' is kept as '" + finished.renamed + "', as another file has its name");
+}
+
 async<> FileConsumer::finish_leftovers() {
   const SteadyTime now = s_.clock.steady();
   for (size_t i = 0; i < unfinished_.size();) {
@@ -450,7 +420,8 @@ async<> FileConsumer::finish_leftovers() {
       continue;
     }
     auto work = [job = unfinished_[i].job] { return finish(job); };
-    Result<void> finished = co_await s_.lane.call(std::move(work));
+    Result<Finished> finished = co_await s_.lane.call(std::move(work));
+    if (finished) tell(unfinished_[i].job.origin.name, *finished);
     // If the file has been removed, nothing is left to do.
     if (finished || finished.error().type == "ENOENT") {
       busy_.erase(unfinished_[i].job.origin.name);

@@ -9,35 +9,7 @@ using testing::Options;
 namespace fs = std::filesystem;
 using Names = std::vector<std::string>;
 
-class FileConsumer : public testing::FileFixture {
- protected:
-  void open(Options options = {}) {
-    source = endpoint(std::move(options));
-    consumer = source->make_consumer().value();
-    Result<void> opened = harness.run(consumer->open());
-    ASSERT_TRUE(opened.ok()) << opened.error().message();
-  }
-  // What the next look finds; empty when it finds nothing.
-  Batch poll(size_t max = 100) {
-    Result<Batch> polled = harness.run(consumer->poll(max));
-    EXPECT_TRUE(polled.ok()) << (polled.ok() ? "" : polled.error().message());
-    return polled.ok() ? std::move(*polled) : Batch();
-  }
-  void settle(Batch batch, Outcome outcome) {
-    std::vector<Receipt> receipts;
-    for (Exchange& exchange : batch) receipts.push_back(Receipt{std::move(exchange), outcome});
-    ASSERT_TRUE(harness.run(consumer->settle(std::move(receipts))).ok());
-  }
-  static Names names(const Batch& batch) {
-    Names out;
-    for (const Exchange& exchange : batch)
-      out.emplace_back(exchange.message.headers.text("CamelFileName"));
-    return out;
-  }
-
-  std::unique_ptr<Endpoint> source;
-  std::unique_ptr<Consumer> consumer;
-};
+using testing::FileConsumer;
 
 TEST_F(FileConsumer, ReadsAFileAndMovesItAwayWhenTheRouteIsDone) {
   put("a.txt", "hello");

@@ -55,4 +55,34 @@ class FileFixture : public ::testing::Test {
   fs::path folder;
 };
 
+class FileConsumer : public FileFixture {
+ protected:
+  void open(Options options = {}) {
+    source = endpoint(std::move(options));
+    consumer = source->make_consumer().value();
+    Result<void> opened = harness.run(consumer->open());
+    ASSERT_TRUE(opened.ok()) << opened.error().message();
+  }
+  // What the next look finds; empty when it finds nothing.
+  Batch poll(size_t max = 100) {
+    Result<Batch> polled = harness.run(consumer->poll(max));
+    EXPECT_TRUE(polled.ok()) << (polled.ok() ? "" : polled.error().message());
+    return polled.ok() ? std::move(*polled) : Batch();
+  }
+  void settle(Batch batch, Outcome outcome) {
+    std::vector<Receipt> receipts;
+    for (Exchange& exchange : batch) receipts.push_back(Receipt{std::move(exchange), outcome});
+    ASSERT_TRUE(harness.run(consumer->settle(std::move(receipts))).ok());
+  }
+  static std::vector<std::string> names(const Batch& batch) {
+    std::vector<std::string> out;
+    for (const Exchange& exchange : batch)
+      out.emplace_back(exchange.message.headers.text("CamelFileName"));
+    return out;
+  }
+
+  std::unique_ptr<Endpoint> source;
+  std::unique_ptr<Consumer> consumer;
+};
+
 }  // namespace drom::testing

@@ -11,8 +11,6 @@
 namespace drom::file {
 namespace {
 
-constexpr size_t kRememberedFiles = 100'000;
-
 Error config_error(std::string what, std::string hint = {}) {
   return Error(ErrorKind::config, std::move(what), std::move(hint));
 }
@@ -129,7 +127,7 @@ Result<void> read_idempotent(const Config& config, BuildContext& context, Consum
   const bool wanted = config.given("idempotent") ? config.flag("idempotent") : out.noop;
   if (!wanted) return {};
   if (!config.has("idempotentRepository")) {
-    out.own_repository = make_memory_idempotent_repository(kRememberedFiles);
+    out.own_repository = make_memory_idempotent_repository(out.remembered);
     out.repository = out.own_repository.get();
     return {};
   }

@@ -26,6 +26,9 @@ struct CommonOptions {
   bool flatten = false;
 };
 
+// Keys that the built-in repository keeps in addition to those of the files in the folder.
+inline constexpr size_t kRememberedFiles = 100'000;
+
 struct ConsumerOptions : CommonOptions {
   PollOptions polling;
   size_t max_messages_per_poll = SIZE_MAX;
@@ -47,6 +50,7 @@ struct ConsumerOptions : CommonOptions {
   ExpressionPtr idempotent_key;
   IdempotentRepository* repository = nullptr;  // null: not idempotent
   std::shared_ptr<IdempotentRepository> own_repository;
+  std::shared_ptr<size_t> remembered = std::make_shared<size_t>(kRememberedFiles);  // its size
   milliseconds retry_delay{1000};
   milliseconds retry_delay_max{60000};
 };

@@ -62,14 +62,15 @@ void add_common(std::vector<OptionSpec>& out) {
            "empty file is written last. A fixed name, or one with ${file:name} or "
            "${file:name.noext}.",
            "${file:name}.done"));
-  out.push_back(
-      text("charset",
-           "Character set of the files: utf-8, iso-8859-1, windows-1252, utf-16le and others. "
-           "Consumer: the body is the text; a file that is not in this set fails. Without it a "
-           "byte order mark decides, and texts that are no UTF-8 are read as windows-1252; binary "
-           "files stay bytes. Producer: texts are written in it, by default in UTF-8. A file that "
-           "is passed on unchanged, to a producer without charset, keeps its bytes.",
-           "iso-8859-1"));
+  out.push_back(text(
+      "charset",
+      "Character set of the files: utf-8, iso-8859-1, windows-1252, utf-16le and others. "
+      "Consumer: the body is the text; a file that is not in this set fails. A byte order "
+      "mark overrules it. Without both an XML declaration decides, and texts without any UTF-8 "
+      "letter are read as windows-1252; binary files stay bytes. Producer: texts are written "
+      "in it, by default as their XML declaration says, or in UTF-8. A file that "
+      "is passed on unchanged, to a producer without charset, keeps its bytes.",
+      "iso-8859-1"));
 }
 
 void add_polling(std::vector<OptionSpec>& out) {
@@ -148,7 +149,8 @@ void add_outcome(std::vector<OptionSpec>& out) {
   out.push_back(
       text("moveFailed",
            "Where a file goes whose route has failed; without it, and during an outage of the "
-           "target, the file stays and is tried again with growing pauses.",
+           "target, the file stays and is tried again with growing pauses. If the name is taken "
+           "there, the time of the file is added to it.",
            ".failed"));
   out.push_back(
       text("preMove",
@@ -194,12 +196,12 @@ void add_content(std::vector<OptionSpec>& out) {
                  "What makes a file the same; without it the absolute path. Fixed when the "
                  "file is taken, whatever the route does to the headers.",
                  "${file:name}-${file:modified}"));
-  out.push_back(
-      {.name = "idempotentRepository",
-       .type = OptionType::reference,
-       .doc = "The bean that remembers handled files; without it the last 100000 are kept in "
-              "memory.",
-       .example = "#seen"});
+  out.push_back({.name = "idempotentRepository",
+                 .type = OptionType::reference,
+                 .doc =
+                     "The bean that remembers handled files; without it memory keeps those in the "
+                     "folder and 100000 more.",
+                 .example = "#seen"});
 }
 
 void add_producer(std::vector<OptionSpec>& out) {

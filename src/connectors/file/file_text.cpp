@@ -1,6 +1,7 @@
 #include "connectors/file/file_text.hpp"
 
 #include "base/charset.hpp"
+#include "base/stated_charset.hpp"
 #include "base/utf8.hpp"
 
 namespace drom::file {
@@ -23,27 +24,31 @@ bool looks_western(std::string_view bytes) {
   return signs == 0 || 3 * (letters + signs) <= bytes.size();
 }
 
-const char* guess(std::string_view bytes) {
-  if (bytes.starts_with("\xFF\xFE") || bytes.starts_with("\xFE\xFF")) return "UTF-16";
-  return looks_western(bytes) ? kEightBit : "";
+// DOS programs end a text with Ctrl-Z.
+bool is_text(std::string_view letters) {
+  return is_plain_text(letters.substr(0, letters.find_last_not_of("\x1A\r\n") + 1));
 }
 
 }  // namespace
 
 ReadText read_body(std::string bytes, const std::string& charset) {
-  const bool utf8 = charset.empty() && find_invalid_utf8(bytes) == std::string_view::npos;
-  const std::string set = !charset.empty() ? charset : utf8 ? "" : guess(bytes);
+  const bool named = !charset.empty();
+  std::string set(named ? marked_charset(bytes) : stated_charset(bytes));
+  if (set.empty()) set = charset;
+  const bool guesses = set.empty() && find_invalid_utf8(bytes) != std::string_view::npos &&
+                       looks_western(bytes) && !has_utf8_letters(bytes);
+  if (guesses) set = kEightBit;
   ReadText out;
-  if (!set.empty()) {
+  if (named || (!set.empty() && !is_utf8_charset(set))) {
     Result<std::string> letters = decode_text(bytes, set);
-    if (letters && (!charset.empty() || is_plain_text(*letters))) {
-      if (charset.empty() && set == kEightBit) out.guessed = set;
+    if (letters && (named || (*letters != bytes && is_text(*letters)))) {
+      if (guesses) out.guessed = set;
       const bool same = is_utf8_charset(set) && *letters == bytes;
       out.body = same ? Value(std::move(bytes))
                       : Value(Bytes::received(Bytes(std::move(bytes)), set, std::move(*letters)));
       return out;
     }
-    if (!charset.empty()) out.error = std::move(letters.error());
+    if (named) out.error = std::move(letters.error());
   }
   out.body = Value(Bytes::received(Bytes(std::move(bytes))));
   return out;
@@ -53,7 +58,14 @@ Result<Bytes> bytes_of(const Value& body, const std::string& charset) {
   const Bytes* const bytes = body.as_bytes();
   if (bytes && (charset.empty() || !body.is_readable())) return *bytes;
   std::string text = body.to_text();
-  if (charset.empty()) return Bytes(std::move(text));
+  if (charset.empty()) {
+    const std::string_view declared = declared_charset(text);
+    if (declared.empty() || is_utf8_charset(declared)) return Bytes(std::move(text));
+    Result<std::string> encoded = encode_text(text, declared);
+    if (encoded) return Bytes(std::move(*encoded));
+    return Error(ErrorKind::data, "by its XML declaration: " + encoded.error().what,
+                 "declare UTF-8, or set `charset`");
+  }
   Result<std::string> encoded = encode_text(text, charset);
   if (!encoded) return encoded.error();
   return Bytes(std::move(*encoded));

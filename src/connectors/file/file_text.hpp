@@ -16,12 +16,12 @@ struct ReadText {
   std::optional<Error> error;  // invalid in the specified charset; the body has the raw bytes
 };
 
-// Decodes from `charset`. If it is "", detects UTF-8, a byte order mark or 8-bit text; anything
-// else stays binary.
+// Decodes by the byte order mark, else from `charset`, else by the XML declaration. Other Western
+// text is guessed. Anything else stays bytes, also UTF-8 with a stray byte: it can still be copied.
 ReadText read_body(std::string bytes, const std::string& charset);
 
-// Encodes text in `charset` ("" is UTF-8). Binary bodies are unchanged. A character that the
-// charset lacks is a data error.
+// Encodes text in `charset` ("": as its XML declaration says, or UTF-8). Binary bodies are
+// unchanged. A character that the charset lacks is a data error.
 Result<Bytes> bytes_of(const Value& body, const std::string& charset);
 
 }  // namespace drom::file

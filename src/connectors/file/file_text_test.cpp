@@ -37,6 +37,31 @@ TEST(FileText, OfAnyWesternOrMarkedFileIsUtf8AndTheFileKeepsItsBytes) {
   EXPECT_EQ(read_body("café", "").guessed, "");
 }
 
+TEST(FileText, IsReadAsTheFileStates) {
+  const std::string polish = "<?xml version='1.0' encoding='ISO-8859-2'?>";
+  const std::string latin = "<?xml version='1.0' encoding='ISO-8859-1'?>";
+  EXPECT_EQ(read_body(polish + "P\xD3\xA3", "").body.to_text(), polish + "PÓŁ");
+  EXPECT_EQ(read_body(polish + "\xA3", "").guessed, "");
+  EXPECT_EQ(read_body(latin + "\x80\xFC", "").body.to_text(), latin + "€ü");
+  EXPECT_EQ(read_body(latin + "ü", "").body.to_text(), latin + "ü");
+  EXPECT_EQ(read_body("\xEF\xBB\xBFü", "iso-8859-1").body.to_text(), "ü");
+  EXPECT_EQ(read_body("\xFE\xFF\0\xFC"s, "utf-16le").body.to_text(), "ü");
+  EXPECT_EQ(read_body("\xFF\xFE\0\0\xFC\0\0\0"s, "").body.to_text(), "ü");
+  EXPECT_EQ(written(Value(polish + "Ł")), polish + "\xA3");
+  EXPECT_TRUE(written(Value(polish + "€")).starts_with("error: by its XML declaration"));
+}
+
+TEST(FileText, IsNotGuessedAgainstTheFile) {
+  for (const std::string bytes : {"\xEF\xBB\xBFK\xF6ln", "München K\xF6ln", "K\xF6ln Łask K\xF6ln",
+                                  "<?xml version='1.0' encoding='utf-8'?><a>K\xF6ln</a>"}) {
+    const ReadText read = read_body(bytes, "");
+    EXPECT_FALSE(read.body.is_readable()) << bytes;
+    EXPECT_EQ(written(read.body), bytes);
+  }
+  EXPECT_EQ(read_body("ein \x84Gru\xDF\x93 an alle", "").body.to_text(), "ein „Gruß“ an alle");
+  EXPECT_EQ(read_body("K\xF6ln\r\n\x1A", "").body.to_text(), "Köln\r\n\x1A");
+}
+
 TEST(FileText, IsNotWhatBinaryFilesHold) {
   for (const std::string& bytes :
        {kBlob, "\x1F\x8B\x08\0\xFC"s, "PK\x03\x04\xFC"s, "\xFF\xFE\0\0"s}) {

@@ -41,7 +41,6 @@ class Walk {
     if (depth >= rules_.min_depth) take_files(name, listing->files);
     if (!rules_.recursive || depth >= std::min(rules_.max_depth, kDepthMax)) return {};
     for (const std::string& sub : listing->folders) {
-      if (out_.truncated) return {};
       const std::string full = joined(name, sub);
       if (is_skipped(full, sub)) continue;
       Result<void> walked = folder(full, depth + 1);
@@ -63,7 +62,6 @@ class Walk {
     std::unordered_set<std::string_view> names;
     if (rules_.done.used())
       for (const FileInfo& file : files) names.insert(file.name);
-    std::vector<FileInfo> taken;
     for (const FileInfo& file : files) {
       const std::string_view base = file.name;
       if (!rules_.hidden && base.starts_with('.')) continue;
@@ -74,14 +72,7 @@ class Walk {
       FileInfo found = file;
       found.name = joined(folder, base);
       if (!only_.empty() && found.name != only_) continue;
-      if (rules_.filter.accepts(found.name)) taken.push_back(std::move(found));
-    }
-    for (FileInfo& file : taken) {
-      if (out_.files.size() >= kScanMax) {
-        out_.truncated = true;
-        return;
-      }
-      out_.files.push_back(std::move(file));
+      if (rules_.filter.accepts(found.name)) out_.files.push_back(std::move(found));
     }
   }
 

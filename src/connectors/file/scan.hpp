@@ -15,8 +15,6 @@ inline constexpr std::string_view kMarkerSuffix = ".camelLock";
 inline constexpr std::string_view kProbeSuffix = ".camelExclusiveReadLock";
 // Locks of consumers, and files that a producer is still writing.
 bool is_our_own(std::string_view base);
-// The maximum number of files per scan; later scans find the rest.
-inline constexpr size_t kScanMax = 100'000;
 
 struct Filter {
   std::optional<std::regex> include;  // the whole file name without folders
@@ -49,9 +47,9 @@ struct ScanRules {
   std::vector<SortRule> sort;                // later rules break ties
 };
 
+// Has no limit: any number of files can stay in place, and a new one can be behind them.
 struct Scan {
   std::vector<FileInfo> files;
-  bool truncated = false;
 };
 
 // `only`: when not empty, the one name that is wanted.

@@ -1,9 +1,11 @@
 #include "connectors/file/streamed_file.hpp"
 
+#include <fcntl.h>
 #include <unistd.h>
 
 #include <numeric>
 
+#include "base/stated_charset.hpp"
 #include "base/utf8.hpp"
 #include "connectors/file/file_text.hpp"
 #include "rt/loadable_stream.hpp"
@@ -18,6 +20,9 @@ class StreamedFile final : public LoadableStream {
  public:
   StreamedFile(OpenFile file, Lane& lane, StreamRules rules)
       : shown_(file.shown),
+        opened_(file.info),
+        watched_(std::make_shared<Fd>(::fcntl(file.fd.get(), F_DUPFD_CLOEXEC, 0))),
+        lane_(lane),
         source_(std::shared_ptr<Lane>(std::shared_ptr<void>(), &lane), std::move(file)),
         rules_(std::move(rules)) {}
 
@@ -25,17 +30,19 @@ class StreamedFile final : public LoadableStream {
   std::string charset() const override {
     return rules_.charset.empty() ? rules_.guessed : rules_.charset;
   }
-  bool rewind() override {
-    read_ = 0;
-    return source_.rewind();
-  }
+  bool rewind() override { return source_.rewind(); }
 
   async<Result<std::string>> next() override {
     Result<std::string> chunk = co_await source_.next();
     if (!chunk) co_return chunk;
-    read_ += chunk->size();
-    if (chunk->empty() && read_ < *size())
-      co_return Error(ErrorKind::transient, "'" + shown_ + "' became shorter while it was read",
+    // Otherwise a part could be cut off, or be made of old and new content.
+    auto unchanged = [fd = watched_, opened = opened_] {
+      struct stat status{};
+      return ::fstat(fd->get(), &status) == 0 && info_of("", status).written_like(opened);
+    };
+    const bool same = co_await lane_.call(std::move(unchanged));
+    if (!same)
+      co_return Error(ErrorKind::transient, "'" + shown_ + "' has changed while it was read",
                       "let the writer rename the file when it is complete");
     co_return chunk;
   }
@@ -56,26 +63,32 @@ class StreamedFile final : public LoadableStream {
 
  private:
   std::string shown_;
+  FileInfo opened_;
+  std::shared_ptr<const Fd> watched_;
+  Lane& lane_;
   FileSource source_;
   StreamRules rules_;
-  uint64_t read_ = 0;
 };
 
 }  // namespace
 
 std::string guess_charset(const OpenFile& file) {
   std::string buffer(kBlockBytes + kTailBytesMax, '\0');
+  std::string guessed;
   for (off_t at = 0; at < file.info.size; at += static_cast<off_t>(kBlockBytes)) {
     const ssize_t got = ::pread(file.fd.get(), buffer.data(), buffer.size(), at);
     if (got <= 0) break;  // reading the stream reports it
     const std::string_view bytes(buffer.data(), static_cast<size_t>(got));
     const std::string_view block = bytes.substr(0, kBlockBytes);
+    if (at == 0 && !stated_charset(block).empty()) return {};
     if ((std::accumulate(block.begin(), block.end(), '\0', std::bit_or<char>()) & 0x80) == 0)
       continue;
-    if (find_invalid_utf8(bytes) >= block.size()) break;
-    return read_body(std::string(block), "").guessed;
+    if (has_utf8_letters(bytes)) return {};
+    if (!guessed.empty() || find_invalid_utf8(bytes) >= block.size()) continue;
+    guessed = read_body(std::string(block), "").guessed;
+    if (guessed.empty()) break;
   }
-  return {};
+  return guessed;
 }
 
 std::shared_ptr<BodyStream> stream_file(OpenFile file, Lane& lane, StreamRules rules) {

@@ -5,8 +5,8 @@
 
 namespace drom::file {
 
-// The charset that read_body() guesses from the first bytes that are not ASCII; "" for UTF-8 and
-// for a byte order mark. Blocks: use a Lane.
+// The charset that read_body() would guess; "" for UTF-8 and for a file that states its own.
+// Blocks: use a Lane.
 std::string guess_charset(const OpenFile& file);
 
 struct StreamRules {

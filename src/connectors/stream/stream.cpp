@@ -6,6 +6,7 @@
 #include <filesystem>
 
 #include "base/charset.hpp"
+#include "base/utf8.hpp"
 #include "connectors/stream/line_reader.hpp"
 #include "rt/lane.hpp"
 #include "spi/endpoint_support.hpp"
@@ -146,7 +147,8 @@ class StreamConsumer final : public Consumer {
   Result<std::string> decoded(Result<std::string> line) {
     ++number_;
     if (line && rules_.lines) {
-      line = decode_text(*line, config_.text("encoding"));
+      marked_ = marked_ || (number_ == 1 && line->starts_with(kByteOrderMark));
+      line = decode_text(*line, marked_ ? "UTF-8" : config_.text("encoding"));
       if (line && line->find('\0') != std::string::npos)
         line = Error(ErrorKind::data, "it has a NUL byte");
       if (!line) line.error().hint = "set encoding; for UTF-16 and binary data use readLine=false";
@@ -188,6 +190,7 @@ class StreamConsumer final : public Consumer {
   Lanes& lanes_;
   std::unique_ptr<Alarm> alarm_;
   stream::Lines lines_;
+  bool marked_ = false;                   // as UTF-8, by a byte order mark
   std::optional<Result<Value>> current_;  // until it is settled
   Input input_ = Input::more;
   int64_t index_ = 0, prompted_ = -1, number_ = 0;

@@ -141,7 +141,13 @@ Result<Place> Directory::place(std::string_view name, FolderRules rules) const {
 }
 
 FileInfo info_of(std::string name, const struct stat& status) {
-  return {std::move(name), status.st_size, milliseconds_of(status.st_mtim)};
+  return {.name = std::move(name),
+          .size = status.st_size,
+          .modified_ms = milliseconds_of(status.st_mtim),
+          .modified_ns = static_cast<int32_t>(status.st_mtim.tv_nsec),
+          .inode = status.st_ino,
+          .touched_ns = static_cast<uint64_t>(status.st_ctim.tv_sec) * 1'000'000'000 +
+                        static_cast<uint64_t>(status.st_ctim.tv_nsec)};
 }
 
 Result<std::optional<FileInfo>> look(const Place& place) {

@@ -19,6 +19,14 @@ struct FileInfo {
   std::string name;  // relative to the directory
   int64_t size = 0;
   int64_t modified_ms = 0;
+  int32_t modified_ns = 0;  // within its second
+  uint64_t inode = 0;
+  uint64_t touched_ns = 0;  // ctime: a rename or a new mode sets it too
+
+  bool written_like(const FileInfo& other) const {
+    return size == other.size && modified_ms == other.modified_ms &&
+           modified_ns == other.modified_ns;
+  }
 };
 
 // The folder that holds a file, and the file's name in it.

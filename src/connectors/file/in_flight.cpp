@@ -1,0 +1,43 @@
+#include "connectors/file/in_flight.hpp"
+
+namespace drom::file {
+
+FinishJob plan_finish(const ConsumerOptions& options, const InFlight& file, Receipt& receipt,
+                      const Ending& ending, const EvalScope& scope, std::string& problem) {
+  FinishJob job;
+  job.at = file.at;
+  job.origin = file.origin;
+  job.marker = file.marker;
+  Headers& headers = receipt.exchange.message.headers;
+  // A route that rewrites its own file would get it again for ever.
+  if (headers.text("CamelFileNameProduced") != joined(file.at.directory->path(), file.at.name))
+    job.as_read = file.version;
+  // ${file:name} is the file that was read, even when the route has changed the header.
+  for (const auto& [name, value] : file.headers) headers.set(name, value);
+  const bool done = receipt.outcome == Outcome::done;
+  const std::string_view base = base_of(file.origin.name);
+  // A fixed done file belongs to all files of its folder: delete it with the last one.
+  const DoneName& done_name = options.scan.done;
+  if (done && done_name.used() && !options.noop && (!done_name.fixed() || ending.ends_look)) {
+    job.done_file = done_name.of(base);
+    job.done_as_read = file.done_file;
+  }
+  if (done && options.remove) job.action = FinishJob::Action::remove;
+  if (!ending.target) return job;
+  Result<Spot> spot = ending.target->spot(file.origin, ending.outside, receipt.exchange, scope);
+  if (!spot && !done) {
+    problem = "moveFailed: " + spot.error().message() + "; the file stays";
+    return job;
+  }
+  if (!spot) {
+    // An invalid target name must not cause the file to be processed twice.
+    problem = "move: " + spot.error().message() + "; moving to .camel";
+    spot = Spot{file.origin.directory, joined(joined(folder_of(file.origin.name), ".camel"), base)};
+  }
+  job.action = FinishJob::Action::move;
+  job.replace = done || *spot == file.at;  // the earlier failed file was not imported either
+  job.target = std::move(*spot);
+  return job;
+}
+
+}  // namespace drom::file
