@@ -104,6 +104,50 @@ TEST_F(Csv, SkipsATitleThatCannotBeData) {
     EXPECT_EQ(result, "line 2: the row has 2 fields, the header has 1");
 }
 
+TEST_F(Csv, TakesNoRowsForATitle) {
+  for (const char* text :
+       {"part,\nK-7,\nK-8,gone\nK-9,late", "part,\nK-7,\n,\nK-8,gone\nK-9,", "name,\nAnn,ill\nBob,",
+        "name,\nAnn,\nBob,ill", "name,\nAnn,\nBob,ill\nCy,ill", "name,\nAnn,ill",
+        "name\nAnn\n\nDoe, J\nRoe", "name,,\nAnn,,\nBob,ill,May\nCy,,"})
+    EXPECT_NE(read(text, "useMaps").find(" fields, the header has 1"), std::string::npos) << text;
+  EXPECT_EQ(read("Staff,\nname,city\nAnn,Ulm", "useMaps"), "[{'name':'Ann','city':'Ulm'}]");
+  EXPECT_EQ(read("Stock,\npart,note\nK-7,", "useMaps"), "[{'part':'K-7','note':''}]");
+  EXPECT_EQ(read("Staff\n\nname,note\nAnn,", "useMaps"), "[{'name':'Ann','note':''}]");
+  EXPECT_EQ(read("Stock,,\na,b,c\n", "useMaps"), "[]");
+}
+
+TEST_F(Csv, TakesTheDelimiterThatFitsBestOrNamesTheTie) {
+  EXPECT_EQ(read("id;kg, net\n1;0,5", "useMaps"), "[{'id':'1','kg, net':'0,5'}]");
+  EXPECT_EQ(read("id;x, y, z\n1;a, b, c", "useMaps"), "[{'id':'1','x, y, z':'a, b, c'}]");
+  EXPECT_EQ(read("a;b;c,d\n1;2;x,y", "useMaps"), "[{'a':'1','b':'2','c,d':'x,y'}]");
+  EXPECT_EQ(read("a,b,c;d\n1,2,x;y", "useMaps"), "[{'a':'1','b':'2','c;d':'x;y'}]");
+  EXPECT_EQ(read("a\tb,c,d", "delimiter=auto"), "[['a','b,c,d']]");
+  EXPECT_EQ(read("a,b;c\n1,2;3", "useMaps"), "line 1: the delimiter can be ',' or ';'");
+  EXPECT_EQ(read("a;b,c,d", "delimiter=auto"), "line 1: the delimiter can be ',' or ';'");
+}
+
+TEST_F(Csv, DropsBlanksAroundColumnNames) {
+  EXPECT_EQ(read("a ,b\xC2\xA0\n1, 2", "useMaps"), "[{'a':'1','b':' 2'}]");
+  EXPECT_EQ(read("a, \"b\"\n1, \"x, y\"", "useMaps"), "[{'a':'1','b':'x, y'}]");
+  EXPECT_EQ(read("a , b\n1,2", "useMaps&ignoreSurroundingSpaces=false"), "[{'a ':'1',' b':'2'}]");
+  EXPECT_EQ(read("a, \"b\",c", "useMaps"), "line 1: a space stands before the quoted name 'b'");
+}
+
+TEST_F(Csv, TellsACutOffRowFromAShortOne) {
+  for (const char* options : {"", "useMaps"})
+    EXPECT_EQ(read("a,b\n1,2\n3", options),
+              "line 3: the text ends within a row, after 1 of 2 fields");
+  for (const std::string& rows :
+       {read("a,b\n1,2\n3", "useMaps&allowShortLastRow"), read("a,b\n1,2\n3\n", "useMaps")})
+    EXPECT_EQ(rows, "[{'a':'1','b':'2'},{'a':'3'}]");
+  EXPECT_EQ(read("a,b\n1\n3", "useMaps"), "[{'a':'1'},{'a':'3'}]");
+}
+
+TEST_F(Csv, EndsAtCtrlZ) {
+  for (const char* text : {"a\r\n1\r\n\x1A", "a\r\n1\x1A", "a\r\n1\r\n\x1A\r\n"})
+    EXPECT_EQ(read(text, "useMaps"), "[{'a':'1'}]");
+}
+
 TEST_F(Csv, CapturesTheHeaderOfEachMessage) {
   StepSpec spec;
   spec.name = "unmarshal";
@@ -142,6 +186,9 @@ TEST_F(Csv, QuotesByItsOptions) {
 TEST_F(Csv, WritesFormulasAsText) {
   EXPECT_EQ(write("[['=1','@A','-1+A1',' +A']]"), "'=1,'@A,'-1+A1,' +A\r\n");
   EXPECT_EQ(write("[[-1,'-1.5','-1e3','+49 30','-']]"), "-1,-1.5,-1e3,+49 30,-\r\n");
+  EXPECT_EQ(write("[['+1-555-0100','+49 (30) 1/2','-5%','-5 €','-2kg']]"),
+            "+1-555-0100,+49 (30) 1/2,-5%,-5 €,-2kg\r\n");
+  EXPECT_EQ(write("[['-1+NAME','+1 F(2)','-2|x']]"), "'-1+NAME,'+1 F(2),'-2|x\r\n");
   EXPECT_EQ(write("{'=1':2}", "writeHeader"), "'=1\r\n2\r\n");
   EXPECT_EQ(write("[['=1']]", "escapeFormulas=false"), "=1\r\n");
 }

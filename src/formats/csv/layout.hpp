@@ -9,8 +9,9 @@ namespace drom::csv {
 inline constexpr size_t kSampleBytes = 128 * 1024;
 inline constexpr size_t kSampleRows = 20;
 
-// Sets the delimiter of `dialect` if it is to be guessed. Returns the number of bytes above the table.
-size_t find_layout(std::string_view text, const Options& options, Dialect& dialect);
+// Sets what is to be guessed of `dialect`. Returns the number of bytes above the table.
+// Two delimiters that fit equally well are a data error.
+Result<size_t> find_layout(std::string_view text, const Options& options, Dialect& dialect);
 
 bool is_number(const Value& field);
 bool is_blank(const Value& field);

@@ -66,6 +66,8 @@ class OptionReader {
     out.ignores_case = config_.flag("ignoreHeaderCase");
     out.ignores_extra_fields = !out.header.empty();
     flag("ignoreExtraFields", out.ignores_extra_fields);
+    out.allows_short_end = config_.flag("allowShortLastRow");
+    flag("ignoreSurroundingSpaces", out.trims_names);
     if (config_.text("delimiter") == "auto") out.guesses = "\t;,|";
     if (out.maps && out.header.empty() && !config_.given("delimiter") && !config_.given("format"))
       out.guesses = ",;\t|";
@@ -197,6 +199,9 @@ std::vector<OptionSpec> option_specs() {
       switch_option("ignoreExtraFields",
                     "useMaps drops fields behind the last column. Default: if `header` is given.",
                     ""),
+      switch_option(
+          "allowShortLastRow",
+          "Unmarshal accepts a last row that has no line end and fewer fields than all others."),
       {.name = "skipLines",
        .type = integer,
        .doc = "Unmarshal skips this many lines first, such as a title.",
@@ -204,12 +209,14 @@ std::vector<OptionSpec> option_specs() {
        .minimum = 0},
       switch_option(
           "skipTitle",
-          "Unmarshal skips the rows above the first with several filled fields. Default: for useMaps, if an empty row or empty fields set them apart.",
+          "Unmarshal skips the rows above the first with several filled fields. Default: for useMaps, if an empty row or empty fields set them apart and the rows below do not look like them.",
           ""),
       switch_option("ignoreEmptyLines",
                     "Unmarshal skips empty lines; with useMaps also rows of only delimiters.",
                     "true"),
-      switch_option("ignoreSurroundingSpaces", "Unmarshal drops spaces around fields."),
+      switch_option(
+          "ignoreSurroundingSpaces",
+          "Unmarshal drops spaces around fields. Unless it is set to false, they are dropped around column names, and everywhere below a header such as `a, b`."),
       switch_option("trim", "Drops white space around values, also inside of quotes."),
       switch_option("trailingDelimiter", "Each row ends with a delimiter."),
       {.name = "quote", .doc = "The character that encloses a field.", .fallback = "\""},

@@ -45,6 +45,8 @@ struct Options {
   bool writes_header = false;
   bool ignores_case = false;
   bool ignores_extra_fields = false;
+  bool trims_names = true;
+  bool allows_short_end = false;
 };
 
 ConfigSpec format_spec();

@@ -6,18 +6,20 @@ namespace drom::csv {
 namespace {
 
 constexpr size_t kFieldsMax = 100'000;  // in one row
+constexpr char kEndOfFile = '\x1A';     // Ctrl-Z, as DOS programs write it
 
 }  // namespace
 
 Reader::Reader(const TextWindow& window, const Dialect& dialect)
     : window_(window), text_(window.text), dialect_(dialect) {
   if (!window.last) text_ = text_.substr(0, text_.find_last_of("\r\n") + 1);
+  if (window.last && text_.ends_with(kEndOfFile)) text_.remove_suffix(1);
 }
 
 Result<bool> Reader::next(List& row) {
   row.clear();
-  while (at_ < text_.size() &&
-         (text_[at_] == dialect_.comment || (dialect_.skips_empty_lines && at_line_end())))
+  while (at_ < text_.size() && (text_[at_] == dialect_.comment || at_end_mark() ||
+                                (dialect_.skips_empty_lines && at_line_end())))
     skip_line();
   if (at_ == text_.size()) return false;
   row_start_ = at_;
@@ -28,6 +30,7 @@ Result<bool> Reader::next(List& row) {
     return false;
   }
   if (!read) return std::move(read.error());
+  unended_ = at_end();
   skip_line();
   return true;
 }
@@ -58,6 +61,10 @@ Error Reader::row_error(const std::string& what, std::string hint) const {
 
 bool Reader::at_line_end() const {
   return at_ == text_.size() || text_[at_] == '\n' || text_[at_] == '\r';
+}
+
+bool Reader::at_end_mark() const {
+  return text_[at_] == kEndOfFile && text_.find_first_of("\r\n", at_) == at_ + 1;
 }
 
 bool Reader::at_field_end() const {

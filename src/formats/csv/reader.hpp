@@ -16,12 +16,15 @@ class Reader {
   void skip_line();
   // Replaces `row`. False if the window has no further complete row.
   Result<bool> next(List& row);
+  // True if the row that was read last has no line end.
+  bool unended() const { return unended_; }
   // An error about the row that was read last.
   Error row_error(const std::string& what, std::string hint) const;
 
  private:
   Result<void> read_fields(List& row);
   bool at_line_end() const;
+  bool at_end_mark() const;
   bool at_field_end() const;
   void skip_spaces();
   bool take_escaped(std::string& out);
@@ -33,6 +36,7 @@ class Reader {
   const Dialect& dialect_;
   size_t at_ = 0;
   size_t row_start_ = 0;
+  bool unended_ = false;
 };
 
 }  // namespace drom::csv

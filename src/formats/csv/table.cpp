@@ -19,6 +19,15 @@ size_t memory_of(const Value& row) {
   return out;
 }
 
+// Without blanks around it, also no-break spaces. A name of only blanks stays as it is.
+std::string_view bare_name(std::string_view written) {
+  constexpr std::string_view kNoBreak = "\xC2\xA0";
+  std::string_view name = trimmed(written);
+  while (name.starts_with(kNoBreak)) name = trimmed(name.substr(kNoBreak.size()));
+  while (name.ends_with(kNoBreak)) name = trimmed(name.substr(0, name.size() - kNoBreak.size()));
+  return name.empty() ? written : name;
+}
+
 }  // namespace
 
 Table::Table(const Options& options)
@@ -30,19 +39,23 @@ Table::Table(const Options& options)
       at_header_(reads_names_ || options.skips_header) {}
 
 // Returns the number of bytes skipped.
-size_t Table::skip_preamble(const TextWindow& window) {
+Result<size_t> Table::skip_preamble(const TextWindow& window) {
   Reader reader(window, dialect_);
   for (; lines_to_skip_ > 0 && !reader.at_end(); --lines_to_skip_) reader.skip_line();
   const std::string_view rest = window.text.substr(reader.used());
   const bool samples =
       !options_.guesses.empty() || options_.title != Title::none || (options_.maps && at_header_);
   in_preamble_ = lines_to_skip_ > 0 || (samples && !window.last && rest.size() < kSampleBytes);
-  return reader.used() + (in_preamble_ ? 0 : find_layout(rest, options_, dialect_));
+  if (in_preamble_) return reader.used();
+  const Result<size_t> above = find_layout(rest, options_, dialect_);
+  if (!above) return window.error(reader.used(), above.error().what, above.error().hint);
+  return reader.used() + *above;
 }
 
 Result<size_t> Table::cut(const TextWindow& window, List& out) {
-  const size_t skipped = in_preamble_ ? skip_preamble(window) : 0;
-  if (in_preamble_) return skipped;
+  Result<size_t> preamble = in_preamble_ ? skip_preamble(window) : Result<size_t>(0);
+  if (!preamble || in_preamble_) return preamble;
+  const size_t skipped = *preamble;
   Reader reader(window.from(skipped), dialect_);
   const bool skips_blank = options_.maps && dialect_.skips_empty_lines;
   const bool at_start = at_header_;
@@ -53,6 +66,7 @@ Result<size_t> Table::cut(const TextWindow& window, List& out) {
     if (!more) return more.error();
     if (!*more) return skipped + reader.used();
     if (skips_blank && std::ranges::all_of(fields, is_blank)) continue;
+    if (const Result<void> whole = check_complete(fields, reader); !whole) return whole.error();
     if (std::exchange(at_header_, false)) {
       if (!reads_names_) continue;
       if (const Result<void> named = take_names(fields, reader); !named) return named.error();
@@ -72,13 +86,29 @@ Result<size_t> Table::cut(const TextWindow& window, List& out) {
       "raise maxResultSize of csv, or use lazyLoad and a streaming split");
 }
 
+// Some programs leave out empty fields at the end of a row, and some the last line end. Both at
+// once, after rows of one width, mean that the text was cut off.
+Result<void> Table::check_complete(const List& fields, const Reader& reader) {
+  if (reader.unended() && rows_ > 1 && fields.size() < width_ && !options_.allows_short_end &&
+      !std::ranges::all_of(fields, is_blank))
+    return reader.row_error("the text ends within a row, after " + std::to_string(fields.size()) +
+                                " of " + std::to_string(width_) + " fields",
+                            "check whether it is complete; allowShortLastRow accepts it");
+  width_ = rows_++ == 0 || fields.size() == width_ ? fields.size() : 0;
+  return {};
+}
+
 Result<void> Table::take_names(List& fields, const Reader& reader) {
   const bool unnamed = options_.dialect.unnamed_columns;
   // Spreadsheets export empty columns on the right.
   while (!unnamed && fields.size() > 1 && is_blank(fields.back())) fields.pop_back();
   std::set<std::string_view> seen;
   for (const Value& field : fields) {
-    const std::string_view name = field.raw();
+    const std::string_view name = options_.trims_names ? bare_name(field.raw()) : field.raw();
+    if (name.size() > 1 && field.raw().front() == ' ' && name.front() == dialect_.quote &&
+        name.back() == dialect_.quote && options_.trims_names)
+      return reader.row_error("a space stands before the quoted name " + std::string(name),
+                              "set ignoreSurroundingSpaces");
     if (name.empty() && !unnamed)
       return reader.row_error("column " + std::to_string(names_.size() + 1) + " has no name",
                               "set allowMissingColumnNames, or skipLines if this is a title");

@@ -14,7 +14,8 @@ class Table final : public TextCutter {
   List names() const { return List(names_.begin(), names_.end()); }
 
  private:
-  size_t skip_preamble(const TextWindow& window);
+  Result<size_t> skip_preamble(const TextWindow& window);
+  Result<void> check_complete(const List& fields, const Reader& reader);
   Result<void> take_names(List& fields, const Reader& reader);
   Result<Value> to_map(List& fields, const Reader& reader) const;
 
@@ -26,6 +27,8 @@ class Table final : public TextCutter {
   bool at_header_;
   bool in_preamble_ = true;
   size_t last_unnamed_ = 0;
+  size_t rows_ = 0;   // so far, with the header
+  size_t width_ = 0;  // of all of them; 0 if they differ
 };
 
 }  // namespace drom::csv

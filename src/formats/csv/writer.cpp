@@ -1,6 +1,7 @@
 #include "formats/csv/writer.hpp"
 
 #include <algorithm>
+#include <cctype>
 #include <map>
 
 #include "base/utf8.hpp"
@@ -11,12 +12,18 @@ namespace {
 
 constexpr size_t kNone = std::string_view::npos;
 
-// Quotes do not stop a spreadsheet from running a field. Signed numbers are harmless.
+// Quotes do not stop a spreadsheet from running a field. Phone numbers and amounts with a unit are
+// harmless: they can name neither a function nor a cell.
 bool is_formula(std::string_view text) {
   text = trimmed(text);
   if (text.starts_with('=') || text.starts_with('@')) return true;
   if (!text.starts_with('+') && !text.starts_with('-')) return false;
-  return text.find_first_not_of("0123456789., ", 1) != kNone && !parse_number(text);
+  const size_t unit = text.find_first_not_of("0123456789.,'+-()/%$ ");
+  if (unit == kNone || parse_number(text)) return false;
+  const auto is_letter = [](unsigned char c) { return c >= 0x80 || std::isalpha(c) != 0; };
+  const std::string_view amount = trimmed(text.substr(0, unit));
+  return amount.back() < '0' || amount.back() > '9' ||
+         !std::ranges::all_of(text.substr(unit), is_letter);
 }
 
 class Writer {
