@@ -26,7 +26,7 @@ void copy_results(Exchange& original, Exchange& merged) {
 
 Error rollback_of_all(size_t index) {
   return Error(ErrorKind::rejected,
-               "part " + std::to_string(index) +
+               "part " + std::to_string(index + 1) +
                    " asked for a rollback, which also undoes the other parts of the split",
                "put `transacted` inside the split, or `rollback` behind it");
 }

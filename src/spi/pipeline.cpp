@@ -7,6 +7,7 @@
 #include <span>
 
 #include "drom/rt/body_stream.hpp"
+#include "model/error_place.hpp"
 #include "rt/task_failures.hpp"
 #include "spi/handling.hpp"
 #include "spi/left_to_caller.hpp"
@@ -31,10 +32,8 @@ bool any_running(const Batch& batch) {
 }
 
 void place_errors(Batch& batch, const Step& step, std::string_view route) {
-  for (Exchange& exchange : batch) {
-    if (!exchange.failed() || !exchange.error->where.empty()) continue;
-    exchange.error->where = std::string(route) + "/" + step.id;
-  }
+  for (Exchange& exchange : batch)
+    if (exchange.failed()) place_error(exchange, route, step.id, ErrorAuthor::engine);
 }
 
 // The running exchanges of a mixed batch and their original positions. A step must not change the
@@ -90,13 +89,14 @@ void run_caught(Processor& step, Batch& batch, Scope& scope) {
 class FunctionProcessor final : public Processor {
  public:
   explicit FunctionProcessor(ProcessFunction function) : function_(std::move(function)) {}
-  void run(Batch& batch, Scope&) override {
+  void run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
       try {
         function_(exchange);
       } catch (...) {
         fail_by_exception(exchange);
       }
+      place_error(exchange, scope.route, scope.step, ErrorAuthor::user);
     }
   }
 
@@ -107,7 +107,7 @@ class FunctionProcessor final : public Processor {
 class CoroutineProcessor final : public AsyncProcessor {
  public:
   explicit CoroutineProcessor(ProcessCoroutine function) : function_(std::move(function)) {}
-  async<> run(Batch& batch, Scope&) override {
+  async<> run(Batch& batch, Scope& scope) override {
     const asio::cancellation_state state = co_await asio::this_coro::cancellation_state;
     for (Exchange& exchange : batch) {
       try {
@@ -117,6 +117,7 @@ class CoroutineProcessor final : public AsyncProcessor {
         if (state.cancelled() != asio::cancellation_type::none) throw;
         fail_by_exception(exchange);
       }
+      place_error(exchange, scope.route, scope.step, ErrorAuthor::user);
     }
   }
 

@@ -77,7 +77,7 @@ class Scatter(unittest.TestCase):
     def test_streams_may_be_larger_than_a_body(self):
         service = self.start_streams({"lines/a": b"line\r\n" * 9, "lines/b": "ü\n".encode() * 30000 + b"\xff"})
         service.until(lambda: "a has 9 lines" in service.log(), "the file is split")
-        service.until(lambda: "caught line 30001: the text is not UTF-8" in service.log(), "the error is named")
+        service.until(lambda: "caught 'b': line 30001: the text is not UTF-8" in service.log(), "the error is named")
         status, _, body = service.request("POST", "/lines", (b"x" * 9999 + b"\n") * 1200)
         self.assertEqual((status, body), (200, b"1200"))
 

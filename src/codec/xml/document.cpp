@@ -19,29 +19,22 @@ using namespace std::string_view_literals;
 constexpr int kAttributesMax = 1000;
 constexpr int kNamespacesMax = 1000;
 constexpr int kNamesMax = 100'000;
+constexpr int kDoctypeBytesMax = 64 * 1024;
 
 constexpr size_t kBytesMax = size_t{1} << 29;  // the library counts in int
 
-// XML 1.0, appendix F.
+// Wide characters without a byte order mark: XML 1.0, appendix F.
 std::string_view charset_of(std::string_view bytes) {
-  if (bytes.starts_with("\xFF\xFE\0\0"sv) || bytes.starts_with("<\0\0\0"sv)) return "UTF-32LE";
-  if (bytes.starts_with("\0\0\xFE\xFF"sv) || bytes.starts_with("\0\0\0<"sv)) return "UTF-32BE";
+  if (bytes.starts_with("<\0\0\0"sv)) return "UTF-32LE";
+  if (bytes.starts_with("\0\0\0<"sv)) return "UTF-32BE";
   if (bytes.starts_with("<\0"sv)) return "UTF-16LE";
-  if (bytes.starts_with("\0<"sv)) return "UTF-16BE";
-  if (!bytes.starts_with("<?xml ")) return "UTF-8";
-  const std::string_view head = bytes.substr(0, bytes.substr(0, 200).find("?>")).substr(0, 200);
-  const size_t quote = head.find_first_of("\"'", head.find("encoding"));
-  if (quote == std::string_view::npos) return "UTF-8";
-  const std::string_view rest = head.substr(quote + 1);
-  const std::string_view name = rest.substr(0, rest.find(head[quote]));
-  // A declaration that is readable as ASCII is not in UTF-16, although .NET often says so.
-  return iequals(name.substr(0, 3), "UTF") ? "UTF-8" : name;
+  return bytes.starts_with("\0<"sv) ? "UTF-16BE" : "";
 }
 
 Result<std::string_view> to_utf8(const Value& body, std::string& buffer) {
   const Bytes* const bytes = body.as_bytes();
-  const std::string_view charset = bytes && !bytes->encoded() ? charset_of(body.raw()) : "UTF-8";
-  if (is_utf8_charset(charset)) return text_to_parse(body, buffer);
+  const std::string_view charset = bytes && !bytes->encoded() ? charset_of(body.raw()) : "";
+  if (charset.empty()) return text_to_parse(body, buffer);
   Result<std::string> text = decode_text(body.raw(), charset);
   if (!text) return text.error();
   return without_byte_order_mark(buffer = std::move(*text));
@@ -53,6 +46,7 @@ struct Parser {
   std::string_view rest;
   size_t nodes_max;
   size_t nodes = 0;
+  size_t doctype_bytes = 0;
   std::optional<Error> error = {};
 
   static Parser& of(void* context) {
@@ -68,6 +62,11 @@ struct Parser {
   void limit(size_t count, size_t most, const char* what, const char* hint = "") {
     if (count > most) fail("more than " + std::to_string(most) + " " + what, hint);
   }
+  void refuse_declaration(const std::string& what) {
+    fail("a DOCTYPE that declares " + what + " is not allowed",
+         "write the values into the document: a DTD can read files and exhaust memory");
+    xmlStopParser(context);
+  }
   bool admits(size_t count) {
     limit(nodes += count, nodes_max, "nodes", "split the document with tokenize first");
     return !error;
@@ -80,6 +79,8 @@ int read_block(void* state, char* into, int size) {
   parser.limit(parser.context->maxatts / 20, kAttributesMax, "attributes in one element");
   parser.limit(parser.context->nsNr / 2, kNamespacesMax, "namespaces in scope");
   parser.limit(xmlDictSize(parser.context->dict), kNamesMax, "different names");
+  if (parser.context->inSubset != 0)
+    parser.limit(parser.doctype_bytes += size, kDoctypeBytesMax, "bytes in the DOCTYPE");
   if (parser.error) return 0;
   const size_t count = parser.rest.copy(into, size);
   parser.rest.remove_prefix(count);
@@ -97,26 +98,44 @@ void on_element(void* context, const xmlChar* name, const xmlChar* prefix, const
                         defaulted, attributes);
 }
 
+// A DOCTYPE is skipped, unless that would change the content. Nothing that it names is loaded.
+void set_doctype_handlers(xmlSAXHandler& sax) {
+  sax.internalSubset = sax.externalSubset = nullptr;
+  sax.elementDecl = nullptr;
+  sax.notationDecl = nullptr;
+  sax.unparsedEntityDecl = nullptr;
+  sax.entityDecl = [](void* context, const xmlChar*, int, const xmlChar*, const xmlChar*,
+                      xmlChar*) { Parser::of(context).refuse_declaration("an entity"); };
+  sax.attributeDecl = [](void* context, const xmlChar*, const xmlChar*, int, int,
+                         const xmlChar* fallback, xmlEnumeration* values) {
+    xmlFreeEnumeration(values);
+    if (fallback) Parser::of(context).refuse_declaration("the default of an attribute");
+  };
+  // After an earlier error the handlers above are not called. No entity resolves then either.
+  sax.getEntity = sax.getParameterEntity = nullptr;
+}
+
+bool keeps_node(void* context) {
+  Parser& parser = Parser::of(context);
+  return parser.context->inSubset == 0 && parser.admits(1);
+}
+
 void set_handlers(xmlSAXHandler& sax) {
+  set_doctype_handlers(sax);
   sax.startElementNs = on_element;
   sax.comment = [](void* context, const xmlChar* text) {
-    if (Parser::of(context).admits(1)) xmlSAX2Comment(context, text);
+    if (keeps_node(context)) xmlSAX2Comment(context, text);
   };
   sax.processingInstruction = [](void* context, const xmlChar* target, const xmlChar* text) {
-    if (Parser::of(context).admits(1)) xmlSAX2ProcessingInstruction(context, target, text);
+    if (keeps_node(context)) xmlSAX2ProcessingInstruction(context, target, text);
   };
-  sax.internalSubset = [](void* context, const xmlChar*, const xmlChar*, const xmlChar*) {
-    Parser& parser = Parser::of(context);
-    parser.fail("a DOCTYPE is not allowed", "remove it: a DTD can read files and exhaust memory");
-    xmlStopParser(parser.context);
-  };
-  // After an earlier error the handler above is not called. No entity resolves then either.
-  sax.getEntity = sax.getParameterEntity = nullptr;
-  sax.entityDecl = nullptr;
-  sax.externalSubset = nullptr;
   sax.serror = [](void* context, auto* error) {
     const bool harmless = error->level == XML_ERR_WARNING || error->code == XML_WAR_NS_URI ||
                           error->domain == XML_FROM_VALID || error->domain == XML_FROM_DTD;
+    // The library would drop an entity that an external DTD might declare.
+    if (error->code == XML_WAR_UNDECLARED_ENTITY)
+      Parser::of(context).fail(one_line(error->message),
+                               "no DTD is read: write the character itself");
     if (!harmless) Parser::of(context).fail(one_line(error->message));
   };
 }

@@ -4,6 +4,7 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "eip/body_type.hpp"
 #include "eip/rollback_mark.hpp"
+#include "model/error_place.hpp"
 #include "spi/exception_match.hpp"
 #include "spi/step_support.hpp"
 
@@ -33,6 +34,7 @@ class ThrowException final : public Processor {
       error.type = type_;
       error.thrown = to_string(kind_) != type_;  // a kind says what is wrong, a class does not
       exchange.fail(std::move(error));
+      place_error(exchange, scope.route, scope.step, ErrorAuthor::user);
     }
   }
 

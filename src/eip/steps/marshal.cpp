@@ -1,6 +1,8 @@
 // marshal and unmarshal: write and read the body in one of the registered data formats.
 #include "eip/lazy_rows.hpp"
 #include "eip/steps/marshal/through_variables.hpp"
+#include "model/attachment.hpp"
+#include "model/element_tree.hpp"
 #include "spi/fetching_format.hpp"
 #include "spi/step_support.hpp"
 
@@ -34,7 +36,9 @@ class Marshal final : public Processor {
 class Unmarshal final : public Processor {
  public:
   Unmarshal(FormatPtr format, bool allow_null)
-      : format_(std::move(format)), allow_null_(allow_null) {}
+      : format_(std::move(format)),
+        allow_null_(allow_null),
+        reads_elements_(dynamic_cast<const ElementFormat*>(format_.get()) != nullptr) {}
   bool takes_streams() const override { return LazyRows::cutter_of(*format_) != nullptr; }
   void run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
@@ -56,6 +60,7 @@ class Unmarshal final : public Processor {
       Result<Value> read = format_->unmarshal_with_headers(body, exchange.message.headers);
       if (read.ok()) {
         body = std::move(*read);
+        if (reads_elements_) mark_elements(exchange);
       } else {
         exchange.fail(std::move(read.error()));
       }
@@ -63,8 +68,15 @@ class Unmarshal final : public Processor {
   }
 
  private:
+  static void mark_elements(Exchange& exchange) {
+    detach<ElementTree>(exchange);  // a loop would keep all its documents
+    attach_lasting(exchange, typeid(ElementTree),
+                   std::make_shared<ElementTree>(exchange.message.body));
+  }
+
   FormatPtr format_;
   bool allow_null_;
+  bool reads_elements_;
   bool told_ = false;  // the warning about an already parsed body has been logged
 };
 

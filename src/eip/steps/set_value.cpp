@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <type_traits>
 
+#include "config/option_value.hpp"
 #include "eip/send/written_targets.hpp"
 #include "expr/variables.hpp"
 #include "spi/steering.hpp"
@@ -198,6 +199,26 @@ ConfigSpec set_headers_spec() {
   return spec;
 }
 
+// Warns of an XML or HTML text with a value that can hold markup.
+void check_markup(const StepSpec& spec, const Config& config, BuildContext& context) {
+  const std::string text = simple_text(spec, context).value_or("");
+  const std::string_view markup = trimmed(text);
+  if (!markup.starts_with('<') || !markup.ends_with('>')) return;
+  if (markup.find("</") == std::string::npos && !markup.ends_with("/>")) return;
+  for (size_t at = 0; (at = text.find("${", at)) != std::string::npos; at += 2) {
+    const std::string_view value = std::string_view(text).substr(at + 2);
+    const auto begins = [&](std::string_view name) { return value.starts_with(name); };
+    constexpr std::string_view kHarmless[] = {"date", "exchangeId", "id}",          "random",
+                                              "uuid", "routeId",    "base64Encode", "replace"};
+    if (std::ranges::any_of(kHarmless, begins)) continue;
+    context.diagnostics().warning(
+        "E0216", config.where("expression"),
+        "a < or & in a value breaks the XML, or adds elements to it",
+        "build a map with `json:` and marshal it with jacksonXml: values are escaped then");
+    return;
+  }
+}
+
 Assignment read(const StepSpec& spec, const Config& config, bool named, BuildContext& context) {
   Assignment out;
   if (named) out.name = Name(config.text("name"), config.where("name"), context);
@@ -210,6 +231,7 @@ template <class Target, bool kNamed>
 Step make_set(const StepSpec& spec, const Config& config, BuildContext& context) {
   if constexpr (std::is_same_v<Target, ToHeader>)
     check_steering(context, config.text("name"), config.where("name"));
+  if constexpr (std::is_same_v<Target, ToBody>) check_markup(spec, config, context);
   Assignment assignment = read(spec, config, kNamed, context);
   if (!assignment.value) return Step();
   return Step(std::make_unique<SetValue<Target>>(std::move(assignment)));

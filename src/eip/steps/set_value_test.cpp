@@ -11,6 +11,15 @@ TEST_F(SetValue, SetsTheBody) {
   EXPECT_EQ(out.message.body, Value("Hello you"));
 }
 
+TEST_F(SetValue, WarnsOfXmlWithValuesThatAreNotEscaped) {
+  for (const char* text : {"<${body}>", "<a>${exchangeId}</a>"})
+    run(step("setBody").set("expression", simple(text)), exchange_of("x"));
+  EXPECT_TRUE(harness.problems.items().empty());
+  run(step("setBody").set("expression", simple("<a>${body}</a>")), exchange_of("x"));
+  ASSERT_EQ(harness.problems.items().size(), 1U);
+  EXPECT_EQ(harness.problems.items()[0].code, "E0216");
+}
+
 TEST_F(SetValue, KeepsTheTypeOfALoneExpression) {
   Exchange in = exchange_of("x");
   in.message.headers.set("n", 7);

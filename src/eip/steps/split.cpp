@@ -6,6 +6,7 @@
 #include <array>
 #include <cctype>
 
+#include "base/stated_charset.hpp"
 #include "eip/fan_out.hpp"
 #include "eip/grouped_messages.hpp"
 #include "eip/lazy_rows.hpp"
@@ -14,6 +15,9 @@
 #include "eip/steps/split/split_pieces.hpp"
 #include "expr/abilities.hpp"
 #include "model/attachment.hpp"
+#include "model/body_text.hpp"
+#include "model/element_tree.hpp"
+#include "model/error_place.hpp"
 #include "model/part_bytes.hpp"
 #include "model/polled_row.hpp"
 #include "spi/call_id.hpp"
@@ -27,7 +31,8 @@ struct SplitOptions {
   ExpressionPtr expression;
   bool of_body = false;   // the expression is ${body}
   std::string delimiter;  // empty: texts stay whole
-  bool single = false;    // lists and maps stay whole too
+  bool names_delimiter = false;
+  bool single = false;  // lists and maps stay whole too
   bool streaming = false;
   bool reads_entries = false;  // its steps name `${body.key}` or `${body.value}`
   size_t group = 0;
@@ -48,6 +53,8 @@ class SplitParts final : public PartSource {
     original.message.body = std::move(body);
     bare_.message.stream = nullptr;
     bare_.message.described = BodyMark();
+    if (std::string outer = part_number(original); !outer.empty())
+      attach(bare_, std::make_shared<OuterPart>(OuterPart{std::move(outer)}));
     std::swap(attachments_, bare_.attachments);
     std::swap(headers_, bare_.message.headers);
     std::swap(properties_, bare_.properties);
@@ -158,12 +165,27 @@ class Split final : public AsyncProcessor {
     return cutting ? cutting->cutter(exchange, eval) : Cutter();
   }
 
-  // A polled row is cut into its columns only for steps that are written for them.
+  // A polled row or an XML element is cut into its fields only for steps that are written for them.
   bool stays_whole(const Value& value, const Exchange& exchange) const {
     if (options_.single) return !value.is_null();
-    if (!PolledRow::is(value, exchange)) return false;
+    if (!value.is_object() && (!value.is_text() || options_.names_delimiter)) return false;
+    const auto tree = attached<ElementTree>(exchange);
+    if (!PolledRow::is(value, exchange) && !(tree && tree->has(value))) return false;
+    if (value.is_text()) return true;
     const Object& row = *value.as_object();
     return !options_.reads_entries || row.find("key") || row.find("value");
+  }
+
+  // Bytes that show their charset are cut as text. Any others are cut as they are.
+  static Result<void> decode(Value& value) {
+    if (!value.is_bytes() || value.as_bytes()->encoded() || !value.as_bytes()->is_received())
+      return {};
+    if (stated_charset(value.raw()).empty() && !has_utf8_letters(value.raw())) return {};
+    std::string buffer;
+    const Result<std::string_view> text = text_to_parse(value, buffer);
+    if (!text) return text.error();
+    if (!buffer.empty()) value = std::move(buffer);
+    return {};
   }
 
   async<Result<std::unique_ptr<SplitPieces>>> open(Exchange& exchange, const EvalScope& eval) {
@@ -177,6 +199,8 @@ class Split final : public AsyncProcessor {
     Result<Value> value = options_.expression->evaluate(exchange, eval);
     if (!value) co_return std::move(value.error());
     if (stays_whole(*value, exchange)) *value = List(1, *value);
+    if (!options_.delimiter.empty())
+      if (Result<void> decoded = decode(*value); !decoded) co_return std::move(decoded.error());
     co_return pieces_of(std::move(*value), options_.delimiter);
   }
 
@@ -194,10 +218,11 @@ ConfigSpec split_spec() {
       "fails fails the whole step after the others had their turn; with stopOnException, or inside "
       "a transaction, the first failure ends it. Parts carry the properties CamelSplitIndex, "
       "CamelSplitSize and CamelSplitComplete.";
-  OptionSpec delimiter = option(
-      "delimiter", OptionType::text,
-      "Where texts are cut, literally; `false` leaves texts whole, `single` also lists and maps.",
-      ",");
+  OptionSpec delimiter =
+      option("delimiter", OptionType::text,
+             "Where texts are cut, literally; a line feed takes a carriage return before it along. "
+             "`false` leaves texts whole, `single` also lists and maps.",
+             ",");
   delimiter.example = ";";
   spec.options = {
       required_option("expression", OptionType::expression,
@@ -271,7 +296,8 @@ Step make_split(const StepSpec& spec, const Config& config, BuildContext& contex
   options.expression = config.expression("expression");
   const std::optional<std::string> text = simple_text(spec, context);
   options.of_body = text == "${body}" || text == "${in.body}";
-  if (!config.given("delimiter")) options.expression = keeping_results_whole(options.expression);
+  options.names_delimiter = config.given("delimiter");
+  if (!options.names_delimiter) options.expression = keeping_results_whole(options.expression);
   options.delimiter = config.text("delimiter");
   options.single = iequals(options.delimiter, "single");
   if (options.delimiter == "false") options.delimiter.clear();

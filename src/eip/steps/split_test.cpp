@@ -90,6 +90,17 @@ TEST_F(Split, CutsTextsAtTheDelimiterLiterally) {
   }
 }
 
+TEST_F(Split, CutsReceivedBytesInTheCharsetThatTheyShow) {
+  const auto received = [](std::string bytes) {
+    return exchange_of(Value(Bytes::received(Bytes(std::move(bytes)))));
+  };
+  run(noting_split(simple("${body}")), received(std::string("\xFF\xFE\xFC\0,\0x\0", 8)));
+  EXPECT_EQ(notes, (std::vector<std::string>{"ü 0/2 false", "x 1/2 true"}));
+  const Exchange out = run(noting_split(simple("${body}")), received("ü,\n\xFC"));
+  ASSERT_TRUE(out.failed());
+  EXPECT_EQ(out.error->what, "line 2: the text is not UTF-8");
+}
+
 TEST_F(Split, TriesAllPartsThenFailsWithTheLatestError) {
   StepSpec spec = step("split", {call([this](Exchange& e) {
                          note(e);
@@ -102,6 +113,7 @@ TEST_F(Split, TriesAllPartsThenFailsWithTheLatestError) {
   EXPECT_EQ(notes.size(), 3U);
   ASSERT_TRUE(out.failed());
   EXPECT_EQ(out.error->what, "bad c");
+  EXPECT_TRUE(out.error->where.ends_with(" (part 3)")) << out.error->where;
   EXPECT_EQ(out.message.body, Value("a,b,c"));
   // The parts had their error handling; the split is not redelivered as a whole.
   EXPECT_TRUE(out.error_exhausted);

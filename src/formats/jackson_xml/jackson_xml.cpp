@@ -3,11 +3,12 @@
 #include "codec/xml/document.hpp"
 #include "drom/spi/data_format.hpp"
 #include "formats/jackson_xml/mapping.hpp"
+#include "model/element_tree.hpp"
 
 namespace drom {
 namespace {
 
-class XmlFormat final : public DataFormat {
+class XmlFormat final : public DataFormat, public ElementFormat {
  public:
   XmlFormat(const codec::Jackson& jackson, xml::Mapping mapping)
       : jackson_(jackson), mapping_(std::move(mapping)) {}
@@ -32,7 +33,7 @@ ConfigSpec xml_spec() {
   spec.name = "jacksonXml";
   spec.title = "XML";
   spec.doc =
-      "XML to maps, lists and texts, and back. Attributes and elements become entries, and a repeated name becomes a list. A DOCTYPE is refused.";
+      "XML to maps, lists and texts, and back. Attributes and elements become entries, and a repeated name becomes a list. No DTD is loaded, and entity declarations are refused.";
   spec.options = {
       {.name = "rootName",
        .doc = "The root element that marshal writes; by default Camel's, such as LinkedHashMap.",

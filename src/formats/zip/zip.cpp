@@ -17,6 +17,11 @@ HeaderOrigin origin_of_name(const Headers& headers, HeaderOrigin otherwise) {
   return otherwise;
 }
 
+// What the Finder adds to an archive.
+bool is_of_macos(const archive::File& file) {
+  return file.name.starts_with("__MACOSX/") || ("/" + file.name).ends_with("/.DS_Store");
+}
+
 class ZipFormat final : public DataFormat {
  public:
   ZipFormat(const Config& config, BuildContext& context)
@@ -53,6 +58,7 @@ class ZipFormat final : public DataFormat {
     if (!bytes) return bytes.error();
     Result<std::vector<archive::File>> files = archive::unpack(*bytes, bytes_max_, entries_max_);
     if (!files) return files.error();
+    std::erase_if(*files, is_of_macos);
     if (!keeps_folders_)
       std::erase_if(*files, [](const archive::File& file) {
         return file.name.ends_with('/') && file.content.empty();

@@ -86,6 +86,7 @@ class Scanner final : public Cutter {
     window_ = window;
     kept_to_ = 0;
     const std::string_view text = window.text;
+    has_text_ = has_text_ || text.find_first_not_of(" \t\r\n") != kNone;
     size_t at = 0;
     for (size_t size = 0; (at = text.find('<', at)) != kNone; at += size) {
       size = markup_size(text.substr(at));
@@ -113,6 +114,10 @@ class Scanner final : public Cutter {
       element.line = rest.line;
     }
     if (Result<void> fits = check_size(bytes); !fits) return fits.error();
+    if (window_.last && has_text_ && !has_element_) {
+      window_.line = 1;
+      return broken(0, "the text is not XML: it has no element");
+    }
     if (!window_.last || open_.empty()) return used;
     window_.line = open_.back().line;
     return broken(0, "the element " + in_quotes(open_.back().name) + " is not closed");
@@ -130,6 +135,7 @@ class Scanner final : public Cutter {
   void open(std::string_view tag, size_t at) {
     const std::string_view name = name_of(tag);
     const size_t depth = open_.size();
+    has_element_ = true;
     open_.push_back({std::string(part_depth_ == kNone ? tag : ""), std::string(name), at});
     if (part_depth_ != kNone) return;
     if (matches(name, name_)) {
@@ -189,6 +195,8 @@ class Scanner final : public Cutter {
   bool reads_head_;
   std::optional<std::string> head_;
   size_t head_depth_ = 0;
+  bool has_text_ = false;
+  bool has_element_ = false;
 };
 
 }  // namespace

@@ -26,8 +26,9 @@ ConfigSpec language_spec() {
        .required = true},
       {.name = "regex",
        .type = boolean,
-       .doc = "The token is a regular expression even if it is one character or matches an empty "
-              "text. An invalid one is an error.",
+       .doc =
+           "The token is a regular expression even if it is one character or matches an empty "
+           "text. An invalid one is an error. A line feed then leaves a carriage return in its part.",
        .fallback = "false"},
       {.name = "endToken", .doc = "The parts are the texts between `token` and this."},
       {.name = "includeTokens",
@@ -136,7 +137,8 @@ class Tokenize final : public Expression, public CuttingExpression {
     Pair tokens{token->to_text(), end->to_text(), settings_.include_tokens};
     if (tokens.start.empty() || (settings_.pair && tokens.end.empty()))
       return Error(ErrorKind::data, "a token of tokenize is empty for this message");
-    Separator separator = settings_.separator.value_or(Separator{.text = tokens.start});
+    Separator separator = settings_.separator.value_or(
+        Separator{.text = tokens.start, .takes_return = tokens.start == "\n"});
     Grouping grouping{.skip_first = settings_.skip_first,
                       .group = *size,
                       .joint = settings_.joint.value_or(settings_.xml ? "" : separator.text),

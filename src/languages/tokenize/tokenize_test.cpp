@@ -58,6 +58,18 @@ TEST_F(Tokenize, CutsLinesOfTextsTooLargeForARegex) {
   EXPECT_TRUE(cut(line, "[,;]").ends_with("larger than 1048576 bytes"));
 }
 
+TEST_F(Tokenize, TakesTheCarriageReturnWithALineFeed) {
+  EXPECT_EQ(cut("a\r\nb\rc\n", "\\n"), "(a)(b\rc)");
+  EXPECT_EQ(cut("a\r\nb", "\n", {{"regex", "true"}}), "(a\r)(b)");
+}
+
+TEST_F(Tokenize, ReadsXmlAsItIsDeclaredAndRefusesOtherText) {
+  EXPECT_EQ(xml(Bytes(std::string("<?xml version='1.0' encoding='ISO-8859-2'?><i>\xA3</i>"))),
+            "(<i>Ł</i>)");
+  EXPECT_EQ(xml("id,name\n1,i\n"), "line 1: the text is not XML: it has no element");
+  EXPECT_EQ(xml("<o/>"), "");
+}
+
 TEST_F(Tokenize, JoinsGroups) {
   EXPECT_EQ(cut("h", ",", {{"group", "2"}, {"skipFirst", "true"}}), "");
   EXPECT_EQ(cut("h\na\nb\nc", "\\n", {{"group", "2"}, {"skipFirst", "true"}}), "(a\nb)(c)");

@@ -16,7 +16,7 @@ ConfigSpec xpath_spec() {
   spec.name = "xpath";
   spec.title = "XPath";
   spec.doc =
-      "Selects from an XML document with XPath 1.0. An element is returned as XML and any other node as its text. No node is null, and several nodes are a list. A document with a DOCTYPE is refused.";
+      "Selects from an XML document with XPath 1.0. An element is returned as XML and any other node as its text. No node is null, and several nodes are a list. No DTD is loaded, and entity declarations are refused.";
   spec.scalar = "expression";
   spec.options = {
       expression_text_option("The path; $name reads a header, property or variable."),

@@ -12,6 +12,20 @@ bool is_blank(std::string_view text) {
   return text.find_first_not_of(" \t\r\n") == std::string_view::npos;
 }
 
+// A line ends with LF or CRLF.
+std::string_view before(std::string_view delimiter, std::string_view piece) {
+  if (piece.ends_with('\r') && delimiter == "\n") piece.remove_suffix(1);
+  return piece;
+}
+
+// The XML declaration of a body that is decoded already no longer applies.
+std::string charset_to_cut(const Message& message) {
+  if (message.stream) return stream_charset(message);
+  const Bytes* const bytes = message.body.as_bytes();
+  const bool is_raw = bytes && !bytes->encoded() && bytes->size() == message.body.letters().size();
+  return is_raw ? "" : "UTF-8";
+}
+
 // For ${body.key} and ${body.value}.
 List entries_of(const Object& map) {
   List out;
@@ -53,7 +67,7 @@ class TextPieces final : public SplitPieces {
     const size_t at = rest.find(delimiter_);
     const std::string_view piece = rest.substr(0, at);
     rest.remove_prefix(at == std::string_view::npos ? rest.size() : at + delimiter_.size());
-    return piece;
+    return at == std::string_view::npos ? piece : before(delimiter_, piece);
   }
 
   const Value owner_;
@@ -72,7 +86,7 @@ class DelimiterCutter final : public TextCutter {
     if (blank_) return at;
     for (size_t end = 0; (end = text.find(delimiter_, at)) != std::string_view::npos;
          at = end + delimiter_.size())
-      out.emplace_back(text.substr(at, end - at));
+      out.emplace_back(before(delimiter_, text.substr(at, end - at)));
     if (window.last && at < text.size()) out.emplace_back(text.substr(at));
     return at;
   }
@@ -87,7 +101,7 @@ class CutPieces final : public SplitPieces {
  public:
   CutPieces(Message& message, std::unique_ptr<TextCutter> cutter)
       : message_(message),
-        feed_(std::move(cutter), message.stream ? stream_charset(message) : ""),
+        feed_(std::move(cutter), charset_to_cut(message)),
         uncut_(message.body.letters()) {
     const BodyStream* const stream = message.stream.get();
     if (stream && !dynamic_cast<const LoadableStream*>(stream) &&
