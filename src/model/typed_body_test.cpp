@@ -113,5 +113,14 @@ TEST(TypeParameter, ReadsQuotesAndPassesOverWhatItDoesNotUnderstand) {
   EXPECT_EQ(type_parameter("a/b", "y"), "");
 }
 
+TEST(TypedBodyWithItsOwnCharset, IsReadByItsMarkAndSentAsItIsDeclared) {
+  const Bytes marked(std::string("\xEF\xBB\xBFü"));
+  EXPECT_EQ(received_body(marked, "text/csv; charset=ISO-8859-1").to_text(), "ü");
+  const std::string head = "<?xml version='1.0' encoding='ISO-8859-2'?>";
+  const Value file(Bytes::received(Bytes(head + "\xA3"), "ISO-8859-2", head + "Ł"));
+  std::string type = "application/xml";
+  EXPECT_FALSE(fit_charset(file, type));
+}
+
 }  // namespace
 }  // namespace drom

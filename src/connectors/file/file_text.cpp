@@ -60,7 +60,7 @@ Result<Bytes> bytes_of(const Value& body, const std::string& charset) {
   std::string text = body.to_text();
   if (charset.empty()) {
     const std::string_view declared = declared_charset(text);
-    if (declared.empty() || is_utf8_charset(declared)) return Bytes(std::move(text));
+    if (is_utf8_charset(declared) || !is_known_charset(declared)) return Bytes(std::move(text));
     Result<std::string> encoded = encode_text(text, declared);
     if (encoded) return Bytes(std::move(*encoded));
     return Error(ErrorKind::data, "by its XML declaration: " + encoded.error().what,

@@ -7,6 +7,7 @@
 #include <cctype>
 
 #include "base/stated_charset.hpp"
+#include "base/utf8.hpp"
 #include "eip/fan_out.hpp"
 #include "eip/grouped_messages.hpp"
 #include "eip/lazy_rows.hpp"
@@ -180,7 +181,11 @@ class Split final : public AsyncProcessor {
   static Result<void> decode(Value& value) {
     if (!value.is_bytes() || value.as_bytes()->encoded() || !value.as_bytes()->is_received())
       return {};
-    if (stated_charset(value.raw()).empty() && !has_utf8_letters(value.raw())) return {};
+    const std::string_view bytes = value.raw();
+    const bool has_stray_byte = find_invalid_utf8(bytes) != std::string_view::npos &&
+                                bytes.find('\0') == std::string_view::npos &&
+                                has_utf8_letters(bytes);
+    if (!has_stray_byte && stated_charset(bytes).empty()) return {};
     std::string buffer;
     const Result<std::string_view> text = text_to_parse(value, buffer);
     if (!text) return text.error();
