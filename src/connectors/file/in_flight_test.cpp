@@ -27,7 +27,9 @@ class FileDeliveries : public FileConsumer {
   // Reads until a scan finds nothing.
   Texts drain() {
     Texts out;
-    for (Batch batch; out.size() < 9 && !(batch = poll()).empty();) {
+    while (out.size() < 9) {
+      Batch batch = poll();
+      if (batch.empty()) break;
       for (const Exchange& exchange : batch) out.push_back(exchange.message.body.to_text());
       settle(std::move(batch), Outcome::done);
     }
