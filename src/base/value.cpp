@@ -115,10 +115,25 @@ Object& Value::object() {
   return **p;
 }
 
+Value::LongText::LongText(std::string own) : text(std::make_shared<std::string>(std::move(own))) {}
+
+Value::LongText::LongText(const LongText& other)
+    : text(other.lent ? std::make_shared<std::string>(other.get()) : other.text) {}
+
+const std::string& Value::LongText::none() {
+  static const std::string empty;
+  return empty;
+}
+
+Value::Data Value::shared(std::string text) { return LongText(std::move(text)); }
+
 std::string& Value::text() {
-  auto* p = std::get_if<std::string>(&data_);
+  if (auto* own = std::get_if<std::string>(&data_)) return *own;
+  auto* p = std::get_if<LongText>(&data_);
   DROM_ASSERT(p);
-  return *p;
+  if (p->text.use_count() != 1) *p = LongText(p->get());
+  p->lent = true;
+  return *p->text;
 }
 
 std::string_view Value::raw() const {
@@ -198,49 +213,8 @@ bool operator==(const Value& a, const Value& b) {
   if (a.kind() != b.kind()) return false;
   if (const List* x = a.as_list()) return x == b.as_list() || *x == *b.as_list();
   if (const Object* x = a.as_object()) return x == b.as_object() || *x == *b.as_object();
+  if (a.data_.index() != b.data_.index()) return a.raw() == b.raw();  // one text is shared
   return a.data_ == b.data_;
-}
-
-const Value* Object::find(std::string_view key) const {
-  for (const Entry& entry : entries_)
-    if (entry.first == key) return &entry.second;
-  if (ignores_case_)
-    for (const Entry& entry : entries_)
-      if (iequals(entry.first, key)) return &entry.second;
-  return nullptr;
-}
-
-Value* Object::find(std::string_view key) {
-  return const_cast<Value*>(static_cast<const Object*>(this)->find(key));
-}
-
-void Object::set(std::string_view key, Value value) {
-  if (Value* found = find(key)) {
-    *found = std::move(value);
-  } else {
-    entries_.emplace_back(std::string(key), std::move(value));
-  }
-}
-
-void Object::append(std::string key, Value value) {
-  entries_.emplace_back(std::move(key), std::move(value));
-}
-
-bool Object::erase(std::string_view key) {
-  const Value* const found = find(key);
-  if (!found) return false;
-  entries_.erase(
-      std::ranges::find(entries_, found, [](const Entry& entry) { return &entry.second; }));
-  return true;
-}
-
-bool operator==(const Object& a, const Object& b) {
-  if (a.size() != b.size()) return false;
-  for (const auto& [key, value] : a) {
-    const Value* other = b.find(key);
-    if (!other || !(*other == value)) return false;
-  }
-  return true;
 }
 
 std::string_view to_string(Value::Kind kind) {

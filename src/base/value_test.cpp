@@ -2,6 +2,9 @@
 
 #include <gtest/gtest.h>
 
+#include <algorithm>
+#include <thread>
+
 #include "drom/base/json.hpp"
 
 namespace drom {
@@ -14,6 +17,28 @@ TEST(Value, CopiesShareListsUntilOneChanges) {
   b.list().emplace_back(3);
   EXPECT_EQ(a.as_list()->size(), 2U);
   EXPECT_EQ(b.as_list()->size(), 3U);
+}
+
+TEST(Value, CopiesShareALongTextUntilOneChanges) {
+  const std::string text(1000, 'a');
+  Value a(text);
+  Value b = a;
+  EXPECT_EQ(b.kind(), Value::Kind::text);
+  EXPECT_EQ(a.as_text(), b.as_text());
+  std::string& edited = b.text();
+  const Value before = b;
+  edited += 'b';
+  EXPECT_EQ(a.raw(), text);
+  EXPECT_EQ(before.raw(), text);
+  EXPECT_EQ(b.raw(), text + 'b');
+  EXPECT_EQ(Value(before).as_text(), before.as_text());
+}
+
+TEST(Value, TextsAreEqualHoweverTheyWereMade) {
+  Value grown("");
+  grown.text().assign(1000, 'a');
+  EXPECT_EQ(grown, Value(std::string(1000, 'a')));
+  EXPECT_NE(grown, Value(std::string(1000, 'b')));
 }
 
 TEST(Value, ComparesNumbersOfDifferentKindsByValue) {
@@ -83,6 +108,63 @@ TEST(Object, FindsOtherLettersWhereTheyDoNotMatter) {
   EXPECT_EQ(to_json(row), R"({"ID":1,"id":2,"Name":"bob"})");
   EXPECT_TRUE(row.erase("nAME"));
   EXPECT_EQ(row.size(), 2U);
+}
+
+Object numbered(int size) {
+  Object out;
+  for (int i = 0; i < size; ++i) out.set("key" + std::to_string(i), i);
+  return out;
+}
+
+bool finds_all(const Object& object) {
+  return std::ranges::all_of(object, [&](const Object::Entry& entry) {
+    return object.find(entry.first) == &entry.second;
+  });
+}
+
+// Searching the entries would take minutes.
+TEST(Object, BuildsAndComparesManyKeys) {
+  const Object large = numbered(100'000);
+  EXPECT_EQ(large.size(), 100'000U);
+  EXPECT_EQ(large.find("key100000"), nullptr);
+  Object copy = large;
+  EXPECT_TRUE(large == copy);
+  copy.set("key99999", 0);
+  EXPECT_FALSE(large == copy);
+}
+
+TEST(Object, FindsManyKeysAfterEveryKindOfChange) {
+  Object object = numbered(200);
+  EXPECT_TRUE(object.erase("key3"));
+  EXPECT_TRUE(finds_all(object));
+  std::ranges::reverse(object);
+  EXPECT_TRUE(finds_all(object));
+  for (auto& [key, value] : object)
+    if (object.find(key)) key += "x";
+  EXPECT_TRUE(finds_all(object));
+  object.append("last", 1);
+  EXPECT_TRUE(finds_all(object));
+  const Object other = numbered(70);
+  object = other;
+  EXPECT_TRUE(finds_all(object));
+  object = numbered(300);
+  EXPECT_TRUE(finds_all(object));
+}
+
+TEST(Object, FindsOtherLettersAmongManyKeys) {
+  Object row = numbered(200);
+  row.set("KEY7", "capital");
+  row.ignore_case();
+  EXPECT_TRUE(finds_all(row));
+  EXPECT_EQ(*row.find("Key7"), Value(7));
+  EXPECT_EQ(*row.find("KEY199"), Value(199));
+}
+
+TEST(Object, ThreadsCanLookUpInASharedOne) {
+  const Object original = numbered(2000);
+  const Value shared = original;
+  const std::jthread other([shared] { EXPECT_TRUE(finds_all(*shared.as_object())); });
+  EXPECT_TRUE(finds_all(*shared.as_object()));
 }
 
 TEST(Bytes, ViewOutlivesTheCopyItCameFrom) {

@@ -213,7 +213,8 @@ Result<void> Collector::add(Value& all, const Exchange& part) const {
 }
 
 void Collector::put(Value all, Exchange& first) const {
-  first.message.body = std::move(all);
+  // A text that has grown in place is shared with its copies only as a new value.
+  first.message.body = all.is_text() ? Value(std::move(all.text())) : std::move(all);
   if (keeps_headers()) first.message.headers.clear();
 }
 

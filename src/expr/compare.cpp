@@ -188,6 +188,8 @@ bool contains_value(const Value& whole, const Value& part, bool ignore_case) {
                        [&](const Value& item) { return loosely_equal(item, part, ignore_case); });
   if (const Object* object = whole.as_object()) {
     const std::string key = part.to_text();
+    if (object->find(key)) return true;
+    if (!ignore_case && !is_digits(key)) return false;
     return std::any_of(object->begin(), object->end(), [&](const Object::Entry& entry) {
       return equal_texts(entry.first, key, ignore_case);
     });

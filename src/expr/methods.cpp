@@ -24,7 +24,8 @@ Result<Value> length_method(const Value& self, Arguments) {
   if (const Object* object = self.as_object()) return Value(static_cast<int64_t>(object->size()));
   if (self.is_bytes() && !self.is_readable())
     return Value(static_cast<int64_t>(self.letters().size()));
-  return Value(static_cast<int64_t>(count_characters(self.to_text())));
+  std::string buffer;
+  return Value(static_cast<int64_t>(count_characters(text_of(self, buffer))));
 }
 
 Result<Value> upper(const Value& self, Arguments) { return Value(to_upper(self.to_text())); }
@@ -39,14 +40,21 @@ Result<Value> to_real(const Value& self, Arguments) { return convert(self, TypeN
 
 // A substring must lie inside the text, as in Java.
 Result<Value> substring_method(const Value& self, Arguments arguments) {
-  const std::string text = self.to_text();
-  const auto size = static_cast<int64_t>(count_characters(text));
-  const auto from = arguments[0].to_int();
-  const auto to = arguments.size() > 1 ? arguments[1].to_int() : std::optional(size);
-  if (!from || !to || *from < 0 || *to > size || *from > *to)
-    return data_error("substring is outside of a text of " + std::to_string(size) + " characters");
-  const size_t begin = character_offset(text, static_cast<size_t>(*from));
-  const size_t end = character_offset(text, static_cast<size_t>(*to));
+  std::string buffer;
+  const std::string_view text = text_of(self, buffer);
+  // Reads no further than needed, since the text can be a whole file.
+  const auto offset = [&](const Value& argument) {
+    const int64_t index = argument.to_int().value_or(-1);
+    if (index < 0) return std::string_view::npos;
+    const size_t at = character_offset(text, static_cast<size_t>(index));
+    const bool inside = at < text.size() || static_cast<size_t>(index) <= count_characters(text);
+    return inside ? at : std::string_view::npos;
+  };
+  const size_t begin = offset(arguments[0]);
+  const size_t end = arguments.size() > 1 ? offset(arguments[1]) : text.size();
+  if (begin > end || end > text.size())
+    return data_error("substring is outside of a text of " +
+                      std::to_string(count_characters(text)) + " characters");
   return Value(text.substr(begin, end - begin));
 }
 
@@ -90,10 +98,12 @@ Result<Value> contains_method(const Value& self, Arguments arguments) {
   return Value(contains_value(self, arguments[0]));
 }
 Result<Value> starts_with(const Value& self, Arguments arguments) {
-  return Value(self.to_text().starts_with(arguments[0].to_text()));
+  std::string buffer;
+  return Value(text_of(self, buffer).starts_with(arguments[0].to_text()));
 }
 Result<Value> ends_with(const Value& self, Arguments arguments) {
-  return Value(self.to_text().ends_with(arguments[0].to_text()));
+  std::string buffer;
+  return Value(text_of(self, buffer).ends_with(arguments[0].to_text()));
 }
 
 // The first occurrence at or after `from`; with `from_end`, the last one at or before it.
@@ -146,7 +156,8 @@ Result<Value> char_at(const Value& self, Arguments arguments) {
 Result<Value> is_empty_method(const Value& self, Arguments) {
   if (const List* list = self.as_list()) return Value(list->empty());
   if (const Object* object = self.as_object()) return Value(object->empty());
-  return Value(self.to_text().empty());
+  std::string buffer;
+  return Value(text_of(self, buffer).empty());
 }
 Result<Value> is_blank(const Value& self, Arguments) {
   return Value(trimmed(self.to_text()).empty());

@@ -1,7 +1,7 @@
 // The dynamic type of the engine: header values, properties, JSON documents, SQL parameters and
 // rows, message bodies. Numbers are exact: a parsed number that is not an int64 keeps its digits
-// (`Decimal`). Lists and objects are copy-on-write, so copying a Value is cheap. Not synchronised;
-// copies can be passed to other threads.
+// (`Decimal`). Lists, objects and long texts are copy-on-write, so copying a Value is cheap. Not
+// synchronised; copies can be passed to other threads.
 #pragma once
 
 #include <cstdint>
@@ -66,24 +66,26 @@ class Value {
   Value(long long v) : data_(static_cast<int64_t>(v)) {}  // NOLINT: implicit
   Value(double v) : data_(v) {}                           // NOLINT: implicit
   Value(Decimal v) : data_(std::move(v)) {}               // NOLINT: implicit
-  Value(std::string v) : data_(std::move(v)) {}           // NOLINT: implicit
-  Value(std::string_view v) : data_(std::string(v)) {}    // NOLINT: implicit
-  Value(const char* v) : data_(std::string(v)) {}         // NOLINT: implicit
+  Value(std::string v) : data_(held(std::move(v))) {}     // NOLINT: implicit
+  Value(std::string_view v) : data_(held(v)) {}           // NOLINT: implicit
+  Value(const char* v) : Value(std::string_view(v)) {}    // NOLINT: implicit
   Value(Bytes v) : data_(std::move(v)) {}                 // NOLINT: implicit
   Value(WallTime v) : data_(v) {}                         // NOLINT: implicit
   Value(List v);                                          // NOLINT: implicit
   Value(Object v);                                        // NOLINT: implicit
 
-  Kind kind() const { return static_cast<Kind>(data_.index()); }
-  bool is_null() const { return kind() == Kind::null; }
-  bool is_bool() const { return kind() == Kind::boolean; }
-  bool is_int() const { return kind() == Kind::integer; }
+  Kind kind() const {
+    return std::holds_alternative<LongText>(data_) ? Kind::text : static_cast<Kind>(data_.index());
+  }
+  bool is_null() const { return holds(Kind::null); }
+  bool is_bool() const { return holds(Kind::boolean); }
+  bool is_int() const { return holds(Kind::integer); }
   bool is_text() const { return kind() == Kind::text; }
-  bool is_bytes() const { return kind() == Kind::bytes; }
-  bool is_list() const { return kind() == Kind::list; }
-  bool is_object() const { return kind() == Kind::object; }
+  bool is_bytes() const { return holds(Kind::bytes); }
+  bool is_list() const { return holds(Kind::list); }
+  bool is_object() const { return holds(Kind::object); }
   bool is_number() const {
-    return kind() == Kind::integer || kind() == Kind::real || kind() == Kind::decimal;
+    return holds(Kind::integer) || holds(Kind::real) || holds(Kind::decimal);
   }
 
   // Typed access without conversion: nullptr when the kind differs.
@@ -91,7 +93,11 @@ class Value {
   const int64_t* as_int() const { return std::get_if<int64_t>(&data_); }
   const double* as_real() const { return std::get_if<double>(&data_); }
   const Decimal* as_decimal() const { return std::get_if<Decimal>(&data_); }
-  const std::string* as_text() const { return std::get_if<std::string>(&data_); }
+  const std::string* as_text() const {
+    if (const auto* p = std::get_if<std::string>(&data_)) return p;
+    const auto* p = std::get_if<LongText>(&data_);
+    return p ? &p->get() : nullptr;
+  }
   const Bytes* as_bytes() const { return std::get_if<Bytes>(&data_); }
   const WallTime* as_time() const { return std::get_if<WallTime>(&data_); }
   const List* as_list() const {
@@ -125,12 +131,38 @@ class Value {
   friend bool operator==(const Value& a, const Value& b);
 
  private:
-  std::variant<std::monostate, bool, int64_t, double, Decimal, std::string, Bytes, WallTime,
-               std::shared_ptr<List>, std::shared_ptr<Object>>
-      data_;
+  struct LongText {
+    explicit LongText(std::string own);
+    LongText(const LongText& other);
+    LongText(LongText&&) noexcept = default;
+    LongText& operator=(const LongText& other) { return *this = LongText(other); }
+    LongText& operator=(LongText&&) noexcept = default;
+    friend bool operator==(const LongText& a, const LongText& b) {
+      return a.text == b.text || a.get() == b.get();
+    }
+    const std::string& get() const { return text ? *text : none(); }
+    static const std::string& none();
+
+    std::shared_ptr<std::string> text;  // null after a move
+    bool lent = false;  // text() has given out a reference, which must not change a later copy
+  };
+  using Data = std::variant<std::monostate, bool, int64_t, double, Decimal, std::string, Bytes,
+                            WallTime, std::shared_ptr<List>, std::shared_ptr<Object>, LongText>;
+  static constexpr size_t kLongTextBytes = 256;
+
+  template <class Text>
+  static Data held(Text&& text) {
+    if (text.size() >= kLongTextBytes) return shared(std::string(std::forward<Text>(text)));
+    return Data(std::in_place_type<std::string>, std::forward<Text>(text));
+  }
+  static Data shared(std::string text);
+  bool holds(Kind kind) const { return data_.index() == static_cast<size_t>(kind); }
+
+  Data data_;
 };
 
-// Keeps insertion order; lookup is linear, which is fastest at typical message sizes.
+// Keeps insertion order. Lookup is linear at typical message sizes, where that is fastest, and uses
+// a hash table in a large object.
 class Object {
  public:
   using Entry = std::pair<std::string, Value>;
@@ -141,18 +173,72 @@ class Object {
   void append(std::string key, Value value);    // the caller knows that the key is new
   bool erase(std::string_view key);
   // Makes lookups fall back to a case-insensitive match: `id` finds `ID`.
-  void ignore_case() { ignores_case_ = true; }
+  void ignore_case() {
+    ignores_case_ = true;
+    index_.reset();
+  }
   size_t size() const { return entries_.size(); }
   bool empty() const { return entries_.empty(); }
   void reserve(size_t n) { entries_.reserve(n); }
   auto begin() const { return entries_.begin(); }
   auto end() const { return entries_.end(); }
-  auto begin() { return entries_.begin(); }
-  auto end() { return entries_.end(); }
+  // These iterators can change keys, so lookups are linear until the object grows or is moved.
+  auto begin() {
+    index_.suspend();
+    return entries_.begin();
+  }
+  auto end() {
+    index_.suspend();
+    return entries_.end();
+  }
   friend bool operator==(const Object& a, const Object& b);
 
  private:
+  // The hash table of a large object, made after a few lookups. Threads that share the object can
+  // look up at the same time. A copy starts without a table.
+  class Index {
+   public:
+    Index() = default;
+    Index(const Index&) {}
+    Index(Index&& other) noexcept : table_(other.release()) {}
+    Index& operator=(const Index&) {
+      reset();
+      return *this;
+    }
+    Index& operator=(Index&& other) noexcept {
+      reset(other.release());
+      return *this;
+    }
+    ~Index() {
+      if (table_) destroy();
+    }
+
+    class Table;
+    // Null: the caller searches the entries.
+    const Table* table_for(const Object& object) const;
+    void add_last(const Object& object);
+    void reset(Table* table = nullptr) {
+      if (table_) destroy();
+      table_ = table;
+      searches_ = 0;
+      suspended_ = false;
+    }
+    void suspend() {
+      reset();
+      suspended_ = true;
+    }
+
+   private:
+    Table* release() { return std::exchange(table_, nullptr); }
+    void destroy();
+
+    mutable Table* table_ = nullptr;  // owned; const functions access these two atomically
+    mutable uint8_t searches_ = 0;
+    bool suspended_ = false;
+  };
+
   std::vector<Entry> entries_;
+  [[no_unique_address]] Index index_;  // lends its padding to the flag
   bool ignores_case_ = false;
 };
 
