@@ -1,10 +1,12 @@
 #include "drom/base/json.hpp"
 
+#include <algorithm>
 #include <boost/json/basic_parser_impl.hpp>
 #include <charconv>
 #include <cmath>
 
 #include "base/base64.hpp"
+#include "base/json_rules.hpp"
 #include "base/utf8.hpp"
 
 namespace drom {
@@ -12,7 +14,8 @@ namespace {
 
 namespace json = boost::json;
 
-enum class Rules : uint8_t { strict, as_jackson };
+// No text needs more memory per byte; "[[[...]]]" comes closest.
+constexpr size_t kMemoryPerByteMax = 64;
 
 // Builds a Value from parser events. Containers are kept on a stack, keys beside them.
 class Builder {
@@ -22,12 +25,17 @@ class Builder {
   static constexpr size_t max_key_size = SIZE_MAX;
   static constexpr size_t max_string_size = SIZE_MAX;
 
-  explicit Builder(Rules rules) : rules_(rules) {}
+  explicit Builder(bool unique_keys) : unique_keys_(unique_keys) {}
 
   bool on_document_begin(json::error_code&) { return true; }
   bool on_document_end(json::error_code&) { return true; }
   bool on_object_begin(json::error_code&) {
-    stack_.push_back(Frame{.container = Value(Object())});
+    Object object;
+    // The records of a list are alike, and doubling would waste a third of their memory.
+    if (const List* const list = stack_.empty() ? nullptr : stack_.back().container.as_list())
+      if (const Object* const before = list->empty() ? nullptr : list->back().as_object())
+        object.reserve(before->size());
+    stack_.push_back(Frame{.container = Value(std::move(object))});
     return true;
   }
   bool on_object_end(size_t, json::error_code& ec) { return close(ec); }
@@ -40,8 +48,8 @@ class Builder {
   bool on_key(json::string_view s, size_t, json::error_code& ec) {
     part(s);
     Frame& top = stack_.back();
-    top.earlier = place_of(top, text_);
-    if (top.earlier && rules_ == Rules::strict) {
+    top.earlier = top.container.object().find(text_);
+    if (top.earlier && unique_keys_) {
       duplicate = text_;
       has_duplicate = true;
       ec = json::error::syntax;
@@ -75,30 +83,12 @@ class Builder {
   bool has_duplicate = false;
 
  private:
-  static constexpr size_t kLinearKeysMax = 32;
   struct Frame {
     Value container;
     std::string key{};
-    std::optional<size_t> earlier{};  // index of an earlier entry with this key
-    std::shared_ptr<std::unordered_map<std::string, size_t>> places{};  // large objects only
+    Value* earlier = nullptr;  // the value of an earlier entry with this key
   };
 
-  // Linear key search is quadratic; a hostile object of 100,000 keys must not cost seconds.
-  static std::optional<size_t> place_of(Frame& frame, const std::string& key) {
-    const Object& object = *frame.container.as_object();
-    if (object.size() < kLinearKeysMax) {
-      const Value* const found = object.find(key);
-      for (size_t i = 0; found && i < object.size(); ++i)
-        if (&object.begin()[static_cast<ptrdiff_t>(i)].second == found) return i;
-      return std::nullopt;
-    }
-    if (!frame.places) {
-      frame.places = std::make_shared<std::unordered_map<std::string, size_t>>();
-      for (const auto& [known, value] : object) frame.places->emplace(known, frame.places->size());
-    }
-    const auto [place, is_new] = frame.places->emplace(key, object.size());
-    return is_new ? std::nullopt : std::optional(place->second);
-  }
   bool part(json::string_view s) {
     text_.append(s.data(), s.size());
     return true;
@@ -120,7 +110,7 @@ class Builder {
     } else if (Frame& top = stack_.back(); top.container.is_object()) {
       Object& object = top.container.object();
       if (top.earlier)
-        object.begin()[static_cast<ptrdiff_t>(*top.earlier)].second = std::move(value);
+        *top.earlier = std::move(value);
       else
         object.append(std::move(top.key), std::move(value));
       top.key.clear();
@@ -130,14 +120,45 @@ class Builder {
     return true;
   }
 
-  const Rules rules_;
+  const bool unique_keys_;
   std::vector<Frame> stack_;
   std::string text_;
 };
 
-Error syntax_error(std::string what, size_t offset) {
-  return Error(ErrorKind::data,
-               "not valid JSON: " + std::move(what) + " at byte " + std::to_string(offset));
+// In a text of one line, the byte says it all.
+Error syntax_error(const std::string& what, std::string_view text, size_t offset,
+                   std::string hint = {}) {
+  std::string place = " at byte " + std::to_string(offset);
+  if (text.find('\n') != std::string_view::npos) {
+    const std::string_view before = without_byte_order_mark(text.substr(0, offset));
+    const size_t column = count_characters(before.substr(before.rfind('\n') + 1)) + 1;
+    place += ", in line " + std::to_string(std::ranges::count(before, '\n') + 1) + ", column " +
+             std::to_string(column);
+  }
+  return Error(ErrorKind::data, "not valid JSON: " + what + place, std::move(hint));
+}
+
+// The code unit of the escape \uXXXX at the start of `text`, or 0.
+unsigned escaped_unit(std::string_view text) {
+  unsigned out = 0;
+  if (text.size() < 6 || !text.starts_with("\\u")) return 0;
+  return std::from_chars(&text[2], &text[2] + 4, out, 16).ptr == &text[2] + 4 ? out : 0;
+}
+
+// JavaScript and Java write half a surrogate pair when they cut a text inside an emoji. The result
+// has the same offsets, and is empty if there is no such half.
+std::string without_lone_surrogates(std::string_view text) {
+  std::string out;
+  for (size_t at = 0; (at = text.find('\\', at)) != std::string_view::npos; at += 2) {
+    const unsigned half = escaped_unit(text.substr(at)) & 0xFC00;
+    if (half == 0xD800 && (escaped_unit(text.substr(at + 6)) & 0xFC00) == 0xDC00) {
+      at += 6;
+    } else if (half == 0xD800 || half == 0xDC00) {
+      if (out.empty()) out = text;
+      out.replace(at + 2, 4, "fffd");
+    }
+  }
+  return out;
 }
 
 void append_escaped(std::string& out, std::string_view text) {
@@ -230,35 +251,71 @@ void append(std::string& out, const Value& value, int indent) {
   }
 }
 
-Result<Value> parse(std::string_view text, size_t depth_max, Rules rules) {
+Result<Value> parse(std::string_view text, const JsonRules& rules) {
   const std::string_view document = without_byte_order_mark(text);
   const size_t mark = text.size() - document.size();
   json::parse_options options;
-  options.max_depth = depth_max;
-  json::basic_parser<Builder> parser(options, rules);
+  options.max_depth = rules.depth_max;
+  json::basic_parser<Builder> parser(options, rules.unique_keys);
   json::error_code ec;
   const size_t used = mark + parser.write_some(false, document.data(), document.size(), ec);
   Builder& builder = parser.handler();
   if (builder.has_duplicate)
-    return syntax_error("the key '" + builder.duplicate + "' stands twice", used);
-  if (ec == json::error::incomplete) return syntax_error("the text ends too early", text.size());
+    return syntax_error("the key '" + builder.duplicate + "' stands twice", text, used);
+  if (ec == json::error::incomplete)
+    return syntax_error("the text ends too early", text, text.size());
   if (ec == json::error::too_deep)
-    return syntax_error("nested deeper than " + std::to_string(depth_max) + " levels", used);
-  if (ec) return syntax_error(ec.message(), used);
-  if (used != text.size() && rules == Rules::strict)
-    return syntax_error("something follows the value", used);
+    return syntax_error("nested deeper than " + std::to_string(rules.depth_max) + " levels", text,
+                        used);
+  if (ec) return syntax_error(ec.message(), text, used);
+  if (used != text.size() && !rules.ignores_rest)
+    return syntax_error("something follows the value", text, used,
+                        "if each line has a value, it is JSON Lines: unmarshal it with jsonLines");
   return std::move(builder.result);
 }
 
 }  // namespace
 
-Result<Value> parse_json(std::string_view text, size_t depth_max) {
-  return parse(text, depth_max, Rules::strict);
+bool json_fits(std::string_view text, size_t bytes_max) {
+  if (text.size() <= bytes_max / kMemoryPerByteMax) return true;
+  constexpr size_t kSharingBytes = 24;
+  size_t bytes = 0;
+  bool quoted = false;
+  for (size_t at = 0; at < text.size() && bytes <= bytes_max; ++at) {
+    const char c = text[at];
+    if (c == '"') {
+      quoted = !quoted;
+    } else if (quoted) {
+      ++bytes;
+      if (c == '\\') ++at;
+    } else if (c == ',') {
+      bytes += sizeof(Value);
+    } else if (c == ':') {
+      bytes += sizeof(std::string);
+    } else if (c == '[' || c == '{') {
+      bytes += sizeof(Value) + kSharingBytes + (c == '[' ? sizeof(List) : sizeof(Object));
+    }
+  }
+  return bytes <= bytes_max;
 }
 
-Result<Value> read_json(std::string_view text) {
-  return parse(text, kJsonDepthMax, Rules::as_jackson);
+Result<Value> read_json(std::string_view text, const JsonRules& rules) {
+  if (!json_fits(text, rules.bytes_max))
+    return Error(ErrorKind::data,
+                 "the JSON needs more than " + std::to_string(rules.bytes_max) + " bytes of memory",
+                 "unmarshal it with a larger maxResultSize of json, or stream it as jsonLines");
+  Result<Value> out = parse(text, rules);
+  if (out) return out;
+  const std::string mended = without_lone_surrogates(text);
+  if (!mended.empty()) out = parse(mended, rules);
+  return out;
 }
+
+Result<Value> parse_json(std::string_view text, size_t depth_max) {
+  return read_json(text, {.unique_keys = true, .depth_max = depth_max});
+}
+
+Result<Value> read_json(std::string_view text) { return read_json(text, {}); }
 
 std::string to_json(const Value& value) {
   std::string out;

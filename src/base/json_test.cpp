@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/json_rules.hpp"
+
 namespace drom {
 namespace {
 
@@ -28,7 +30,7 @@ TEST(Json, KeepsOrderAndEscapes) {
 TEST(Json, RefusesWhatRfc8259Refuses) {
   for (const char* text :
        {"", " ", "{", "[1,]", "{\"a\":1,}", "NaN", "Infinity", "01", "1.", "+1", "'a'", "{a:1}",
-        "\"\x01\"", "\"\\x\"", "1 2", "/*c*/1", "\"\xff\"", "\"\\ud800\"", "tru"}) {
+        "\"\x01\"", "\"\\x\"", "1 2", "/*c*/1", "\"\xff\"", "\"\\ud80\"", "tru"}) {
     const Result<Value> parsed = parse_json(text);
     ASSERT_FALSE(parsed.ok()) << text;
     EXPECT_EQ(parsed.error().kind, ErrorKind::data) << text;
@@ -55,6 +57,41 @@ TEST(Json, NamesTheByteOfTheMistake) {
   EXPECT_NE(parse_json("[1,x]").error().what.find("at byte 3"), std::string::npos);
 }
 
+TEST(Json, NamesTheLineInATextOfSeveral) {
+  EXPECT_EQ(parse_json("[1,\r\n\"\u00e9\",x]").error().what,
+            "not valid JSON: syntax error at byte 10, in line 2, column 5");
+}
+
+TEST(Json, RefusesTextAfterTheValueButNotWhiteSpace) {
+  for (const char* text : {"{}\n{}", "[1][2]", "1 2", "\"a\"b", "{}}", "null,", "12x"}) {
+    const Result<Value> read = read_json(text);
+    ASSERT_FALSE(read.ok()) << text;
+    EXPECT_NE(read.error().hint.find("JSON Lines"), std::string::npos) << text;
+    EXPECT_TRUE(read_json(text, {.ignores_rest = true}).ok()) << text;
+  }
+  EXPECT_EQ(*read_json(" 7 \t\r\n\n"), Value(7));
+}
+
+TEST(Json, ReadsHalfASurrogatePairAsTheReplacementCharacter) {
+  EXPECT_EQ(*read_json(R"("cut \ud83d")"), Value("cut \uFFFD"));
+  EXPECT_EQ(*read_json(R"("\uDE00\ud83d\ud83d\ude00\ud83d\n\\ud83d")"),
+            Value("\uFFFD\uFFFD\U0001F600\uFFFD\n\\ud83d"));
+  EXPECT_NE(read_json(R"(["\ud83d",x])").error().what.find("at byte 10"), std::string::npos);
+}
+
+TEST(Json, RefusesAResultAboveTheLimit) {
+  const JsonRules small{.bytes_max = 20'000};
+  for (const std::string item : {"0", "[]", "{}", R"({"":0})"}) {
+    std::string text = "[";
+    for (int i = 0; i < 100; ++i) text += item + ",";
+    EXPECT_TRUE(read_json(text + "0]", small).ok()) << item;
+    for (int i = 0; i < 500; ++i) text += item + ",";
+    EXPECT_EQ(read_json(text + "0]", small).error().what,
+              "the JSON needs more than 20000 bytes of memory");
+  }
+  EXPECT_TRUE(read_json(R"("\")" + std::string(10'000, '[') + '"', small).ok());
+}
+
 TEST(Json, WritesBytesAsBase64AndTimesAsIso) {
   EXPECT_EQ(to_json(Value(Bytes(std::string("a")))), "\"YQ==\"");
   EXPECT_EQ(to_json(Value(Bytes(std::string("abcd")))), "\"YWJjZA==\"");
@@ -73,7 +110,7 @@ TEST(Json, PassesOverAByteOrderMark) {
 }
 
 TEST(Json, ReadsMessagesAsJacksonDoes) {
-  EXPECT_EQ(to_json(*read_json(R"({"a":1,"b":2,"a":{"c":3}} and more)")), R"({"a":{"c":3},"b":2})");
+  EXPECT_EQ(to_json(*read_json(R"({"a":1,"b":2,"a":{"c":3}})")), R"({"a":{"c":3},"b":2})");
   std::string large = "{";
   for (int i = 0; i < 100; ++i) large += "\"k" + std::to_string(i) + "\":0,";
   const Result<Value> read = read_json(large + R"("k70":7,"k1":8})");

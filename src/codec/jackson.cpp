@@ -1,6 +1,7 @@
 #include "codec/jackson.hpp"
 
 #include <algorithm>
+#include <cmath>
 
 #include "base/utf8.hpp"
 
@@ -19,8 +20,8 @@ constexpr Feature kFeatures[] = {
     {"WRITE_SINGLE_ELEM_ARRAYS_UNWRAPPED", &Jackson::unwraps_single},
     {"WRITE_DATES_AS_TIMESTAMPS", &Jackson::times_as_numbers},
     {"ACCEPT_SINGLE_VALUE_AS_ARRAY", &Jackson::single_as_list},
-    {"FAIL_ON_TRAILING_TOKENS", &Jackson::strict},
-    {"FAIL_ON_READING_DUP_TREE_KEY", &Jackson::strict},
+    {"FAIL_ON_TRAILING_TOKENS", &Jackson::refuses_rest},
+    {"FAIL_ON_READING_DUP_TREE_KEY", &Jackson::unique_keys},
     {"FAIL_ON_UNKNOWN_PROPERTIES"},
     {"FAIL_ON_IGNORED_PROPERTIES"},
     {"FAIL_ON_EMPTY_BEANS"},
@@ -50,7 +51,25 @@ size_t longest_text(const Value& value) {
   return out;
 }
 
+bool all_finite(const Value& value) {
+  if (const double* real = value.as_real()) return std::isfinite(*real);
+  if (const List* list = value.as_list()) return std::ranges::all_of(*list, all_finite);
+  const Object* const object = value.as_object();
+  return !object || std::ranges::all_of(*object, all_finite, &Object::Entry::second);
+}
+
 }  // namespace
+
+OptionSpec json_size_option() {
+  OptionSpec out = result_size_option();
+  out.fallback = "1GB";  // records need five times their text
+  return out;
+}
+
+Result<void> check_finite(const Value& value) {
+  if (all_finite(value)) return {};
+  return Error(ErrorKind::data, "the body holds NaN or an infinity, which JSON cannot express");
+}
 
 void Jackson::add_options(ConfigSpec& spec, const std::string& content_type) {
   const OptionSpec options[] = {
@@ -103,7 +122,9 @@ std::optional<Jackson> Jackson::read(const Config& config, BuildContext& context
                                     LoadCause::unsupported);
         return std::nullopt;
       }
-      if (found->flag) out.*found->flag = option == "enableFeatures";
+      const bool enables = option == "enableFeatures";
+      if (found->flag) out.*found->flag = enables;
+      if (enables && found->flag == &Jackson::refuses_rest) out.unique_keys = true;
     }
   }
   return out;

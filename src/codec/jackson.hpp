@@ -16,8 +16,9 @@ struct Jackson {
   bool unwraps_single = false;
   bool times_as_numbers = false;
   bool single_as_list = false;
-  bool strict = false;
-  size_t text_max = 0;  // 0: no limit
+  bool unique_keys = false;
+  bool refuses_rest = true;  // text after the value
+  size_t text_max = 0;       // 0: no limit
 
   static void add_options(ConfigSpec& spec, const std::string& content_type);
   static std::optional<Jackson> read(const Config& config, BuildContext& context);  // or reports
@@ -25,6 +26,11 @@ struct Jackson {
   Value before_writing(const Value& value) const;
   Result<Value> after_reading(Result<Value> value) const;
 };
+
+// maxResultSize of the JSON formats.
+OptionSpec json_size_option();
+// Fails for NaN and the infinities, which JSON has no words for.
+Result<void> check_finite(const Value& value);
 
 // The Java class of such a value, which Jackson takes as the name of the root.
 std::string_view java_name(const Value& value);

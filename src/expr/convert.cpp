@@ -4,6 +4,7 @@
 
 #include "base/utf8.hpp"
 #include "drom/base/json.hpp"
+#include "expr/compare.hpp"
 
 namespace drom::expr {
 namespace {
@@ -99,6 +100,15 @@ bool is_instance(const Value& value, TypeName type) {
 std::optional<int64_t> to_whole(const Value& value) {
   if (const auto whole = value.to_int()) return whole;
   if (!value.is_number()) return std::nullopt;
+  // A double would round the digits before the point too.
+  if (const Decimal* const decimal = value.as_decimal()) {
+    const std::string_view digits = decimal->digits;
+    if (is_numeric(digits) && digits.find_first_of("eE") == std::string_view::npos)
+      return Value(digits.substr(0, digits.find('.'))).to_int();
+    const double near = value.to_double().value_or(0);
+    if (std::abs(near) >= 0x1p53 && Value(Value(near).to_int().value_or(0)) != value)
+      return std::nullopt;
+  }
   return Value(std::trunc(value.to_double().value_or(NAN))).to_int();
 }
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "drom/base/json.hpp"
+#include "base/json_rules.hpp"
 #include "expr/methods.hpp"
 
 namespace drom::expr {
@@ -28,6 +28,12 @@ Operand at_key(const Operand& value, std::string_view key) {
 Operand at_index(const Operand& value, size_t index) {
   const List* list = value->as_list();
   return part_of(value, list && index < list->size() ? &(*list)[index] : nullptr);
+}
+
+// The first value decides for a text of several, such as JSON Lines.
+bool lacks_field(const Result<Operand>& parsed, std::string_view text, std::string_view name) {
+  const Result<Value> first = parsed ? parsed->get() : read_json(text, {.ignores_rest = true});
+  return first && first->is_object() && !first->as_object()->find(name);
 }
 
 class Follower {
@@ -57,14 +63,13 @@ class Follower {
     Operand document = std::move(value_);
     if (holds_text(document.get())) {
       Result<Operand> parsed = document_of(frame_, document);
-      if (!parsed) return parsed;
       // `length` of a JSON text without such a field is the length of the text.
-      const bool absent = parsed->get().is_object() && !parsed->get().as_object()->find(step.name);
       if (step.kind == PathStep::Kind::field && step.method && !step.method->like_a_field &&
-          absent) {
+          lacks_field(parsed, document->letters(), step.name)) {
         value_ = std::move(document);
         return call(*step.method, step.arguments);
       }
+      if (!parsed) return parsed;
       document = std::move(*parsed);
     }
     value_ = std::move(document);

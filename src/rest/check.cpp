@@ -82,7 +82,7 @@ bool bind_json(Exchange& exchange) {
   if (!is_json(message.headers.text("Content-Type"), message.body.letters())) return true;
   Result<Value> parsed = read_json(message.body.letters());
   if (!parsed) {
-    refuse_request(exchange, 400, "the body is no JSON: " + parsed.error().what);
+    refuse_request(exchange, 400, "the body is no JSON: " + parsed.error().message());
     return false;
   }
   message.body = std::move(*parsed);

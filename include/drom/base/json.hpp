@@ -1,5 +1,6 @@
-// JSON text <-> Value. NaN is not allowed, depth is limited, and a leading byte order mark is
-// skipped. Errors are ErrorKind::data and name the byte offset. Any thread.
+// JSON text <-> Value. NaN and text after the value are not allowed, and depth and memory (1 GB)
+// are limited. A leading byte order mark is skipped, and half a surrogate pair becomes U+FFFD.
+// Errors are ErrorKind::data and name the byte offset and the line. Any thread.
 #pragma once
 
 #include <string>
@@ -11,10 +12,9 @@ namespace drom {
 
 inline constexpr size_t kJsonDepthMax = 64;
 
-// Strict RFC 8259: no trailing bytes, no duplicate keys.
+// Refuses duplicate keys.
 Result<Value> parse_json(std::string_view text, size_t depth_max = kJsonDepthMax);
-// Parses a message body leniently, like Camel's Jackson: the last duplicate key wins, and text
-// after the document is ignored.
+// For a message body: the last duplicate key wins, as in Camel's Jackson.
 Result<Value> read_json(std::string_view text);
 
 // Compact JSON. Bytes are written as text if Value::is_readable(), else in base64. Times are

@@ -1,9 +1,6 @@
 // JSON as a data format: value trees to text and back. Numbers keep their digits.
-#include <algorithm>
-#include <cmath>
-
+#include "base/json_rules.hpp"
 #include "codec/jackson.hpp"
-#include "drom/base/json.hpp"
 #include "drom/spi/data_format.hpp"
 #include "model/body_text.hpp"
 #include "spi/step_support.hpp"
@@ -11,23 +8,15 @@
 namespace drom {
 namespace {
 
-// JSON has no word for NaN and the infinities.
-bool all_finite(const Value& value) {
-  if (const double* real = value.as_real()) return std::isfinite(*real);
-  if (const List* list = value.as_list())
-    return std::all_of(list->begin(), list->end(), all_finite);
-  if (const Object* object = value.as_object())
-    return std::all_of(object->begin(), object->end(),
-                       [](const Object::Entry& entry) { return all_finite(entry.second); });
-  return true;
-}
-
 class JsonFormat final : public DataFormat {
  public:
-  explicit JsonFormat(const codec::Jackson& options) : options_(options) {}
+  JsonFormat(const codec::Jackson& options, size_t bytes_max)
+      : options_(options),
+        rules_{.unique_keys = options.unique_keys,
+               .ignores_rest = !options.refuses_rest,
+               .bytes_max = bytes_max} {}
   Result<Value> marshal(const Value& body) const override {
-    if (!all_finite(body))
-      return Error(ErrorKind::data, "the body holds NaN or an infinity, which JSON cannot express");
+    if (const Result<void> checked = codec::check_finite(body); !checked) return checked.error();
     Value tree = options_.before_writing(body);
     if (options_.wraps_root && !body.is_null()) {
       Object root;
@@ -38,10 +27,10 @@ class JsonFormat final : public DataFormat {
   }
   Result<Value> unmarshal(const Value& body) const override {
     if (!body.is_text() && !body.is_bytes()) return body;  // a tree already
-    Result<Value> read = parse(body.letters());
+    Result<Value> read = read_json(body.letters(), rules_);
     if (!read) {  // it can be UTF-16, as PowerShell writes it
       std::string decoded;
-      if (text_to_parse(body, decoded) && !decoded.empty()) read = parse(decoded);
+      if (text_to_parse(body, decoded) && !decoded.empty()) read = read_json(decoded, rules_);
     }
     if (!read && read.error().hint.empty() && !body.is_readable())
       read.error().hint = "it is no UTF-8: its sender must name the charset in the Content-Type";
@@ -52,11 +41,8 @@ class JsonFormat final : public DataFormat {
   }
 
  private:
-  Result<Value> parse(std::string_view text) const {
-    return options_.strict ? parse_json(text) : read_json(text);
-  }
-
   codec::Jackson options_;
+  JsonRules rules_;
 };
 
 ConfigSpec json_format_spec() {
@@ -74,6 +60,7 @@ ConfigSpec json_format_spec() {
       {.name = "namingStrategy",
        .doc = "Has no effect: as in Camel, the keys of maps stay as they are."},
       codec::flag_option("combineUnicodeSurrogates", "Has no effect: emoji are never escaped.", ""),
+      codec::json_size_option(),
   };
   codec::Jackson::add_options(spec, "application/json");
   spec.foreign.push_back({"schemaResolver", "send the message to json-validator to check it"});
@@ -84,7 +71,9 @@ ConfigSpec json_format_spec() {
 
 std::unique_ptr<DataFormat> make_json_format(const Config& config, BuildContext& context) {
   const std::optional<codec::Jackson> options = codec::Jackson::read(config, context);
-  return options ? std::make_unique<JsonFormat>(*options) : nullptr;
+  if (!options) return nullptr;
+  return std::make_unique<JsonFormat>(*options,
+                                      static_cast<size_t>(config.integer("maxResultSize")));
 }
 
 }  // namespace

@@ -218,6 +218,7 @@ class Rest(unittest.TestCase):
             ("GET", "/orders/7?parts=all&parts=some", None, {"X_Tenant": "a"}, 400, "'parts' has a value that is not"),
             ("POST", "/orders", "", {"Content_Type": "application/json"}, 400, "the body is missing"),
             ("POST", "/orders", "{", {"Content_Type": "application/json"}, 400, "the body is no JSON"),
+            ("POST", "/orders", "{}\n{}", {"Content_Type": "application/json"}, 400, "it is JSON Lines"),
             ("POST", "/orders", "x", {"Content_Type": "text/plain"}, 415, "media type"),
             ("GET", "/nothing", None, {}, 404, "no route has this path"),
         ):
