@@ -23,6 +23,7 @@ constexpr Target kTargets[] = {
     {"avro", "maxResultSize=4MB&container=true"},
     {"protobuf", "maxResultSize=4MB&instanceClass=Order&descriptorSet=" DROM_SOURCE_DIR
                  "/tests/routes/schemas/shop.desc"},
+    {"jsonLines", "maxResultSize=4MB"},
 };
 
 }  // namespace

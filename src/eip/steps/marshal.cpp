@@ -1,6 +1,7 @@
 // marshal and unmarshal: write and read the body in one of the registered data formats.
 #include "eip/lazy_rows.hpp"
 #include "eip/steps/marshal/through_variables.hpp"
+#include "eip/steps/marshal/written_rows.hpp"
 #include "spi/fetching_format.hpp"
 #include "spi/step_support.hpp"
 
@@ -12,17 +13,24 @@ using FormatPtr = std::unique_ptr<DataFormat>;
 class Marshal final : public Processor {
  public:
   explicit Marshal(FormatPtr format) : format_(std::move(format)) {}
+  bool takes_streams() const override {
+    const auto* const cutting = dynamic_cast<const CuttingFormat*>(format_.get());
+    return cutting && cutting->writes_in_parts();
+  }
   void run(Batch& batch, Scope&) override {
     for (Exchange& exchange : batch) {
-      Result<Value> written =
-          format_->marshal_with_headers(exchange.message.body, exchange.message.headers);
-      if (!written) {
-        exchange.fail(std::move(written.error()));
+      Message& message = exchange.message;
+      if (message.stream) {
+        message.stream = written_rows(message, *format_);
+      } else if (Result<Value> text =
+                     format_->marshal_with_headers(message.body, message.headers)) {
+        message.body = std::move(*text);
+      } else {
+        exchange.fail(std::move(text.error()));
         continue;
       }
-      exchange.message.body = std::move(*written);
       if (!format_->content_type().empty())
-        exchange.message.headers.set("Content-Type", format_->content_type());
+        message.headers.set("Content-Type", format_->content_type());
     }
   }
 
