@@ -139,7 +139,14 @@ std::optional<Value> JsonPathEvaluator::call(const JsonOperand& operand, const V
     if (first.path.definite()) return Value(int64_t{value ? 1 : 0});
     return Value(static_cast<int64_t>(value && value->as_list() ? value->as_list()->size() : 0));
   }
-  if (!value || operand.call == JsonOperand::Call::value) return value;
+  if (!value) return value;
+  if (operand.call == JsonOperand::Call::value) {
+    const bool several = first.kind == JsonOperand::Kind::path && !first.path.definite() &&
+                         first.path.function == JsonFunction::none;
+    if (!several) return value;
+    const List& found = *value->as_list();
+    return found.size() == 1 ? std::optional(found.front()) : std::nullopt;
+  }
   if (operand.call == JsonOperand::Call::length) {
     const auto size = size_of(*value);
     return size ? std::optional<Value>(*size) : std::nullopt;

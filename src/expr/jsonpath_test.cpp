@@ -117,6 +117,19 @@ TEST(JsonPath, Filters) {
           {"$.tags[?(@ == 'a')]", R"(["a"])"}});
 }
 
+TEST(JsonPath, ValueTakesTheOnlyMatch) {
+  const std::string_view items = R"([{"a":{"c":1}},{"c":1,"a":{"c":1}},{"c":[1]},{}])";
+  EXPECT_EQ(select("$[?value(@..c) == 1]", items), R"([{"a":{"c":1}}])");
+  EXPECT_EQ(select("$[?value(@..c) == [1]]", items), R"([{"c":[1]}])");
+  EXPECT_EQ(select("$[?value(@.c) == [1]]", items), R"([{"c":[1]}])");
+}
+
+TEST(JsonPath, ReadsUnicodeEscapes) {
+  EXPECT_EQ(select(R"($['\u00E9t\ud83d\ude00'])", "{\"\u00e9t\U0001F600\":1}"), "1");
+  for (const char* path : {R"($['\ud83d'])", R"($['\ude00\ude00'])", R"($['\u12'])", R"($['\u)"})
+    EXPECT_EQ(select(path), "4: the escape names no character");
+}
+
 TEST(JsonPath, AFilterAsksAnObjectForItsOwnMembers) {
   const std::string_view order = R"({"total":150,"name":"Ada","o":{"total":50},"p":{"total":500}})";
   const auto found = [&](std::string_view path) { return select(path, order); };
