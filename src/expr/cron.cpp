@@ -55,8 +55,8 @@ class CronParser {
     const size_t count = f.size();
     if (count < 5 || count > 7) return "it has " + std::to_string(count) + " fields, not 5 to 7";
     if (count == 5) f.insert(f.begin(), "0");
-    const bool quartz =
-        weekdays == Cron::Weekdays::by_syntax && (f[3] == "?" || f[5] == "?" || count == 7);
+    quartz_ = weekdays == Cron::Weekdays::by_syntax && (f[3] == "?" || f[5] == "?" || count == 7);
+    spring_ = !quartz_ && count > 5;
     for (const size_t i : {3U, 5U})
       if (f[i] == "?") f[i] = "*";
     out.either_day_ = count == 5 && !f[3].starts_with('*') && !f[5].starts_with('*');
@@ -66,8 +66,9 @@ class CronParser {
     for (const std::string_view item : split_fields(f[3], ",")) day_of_month(item, out);
     out.months_ = list(f[4], kMonth);
     for (const std::string_view item : split_fields(f[5], ","))
-      day_of_week(item, quartz ? kQuartzWeekday : kWeekday, out);
+      day_of_week(item, quartz_ ? kQuartzWeekday : kWeekday, out);
     out.years_ = list(count == 7 ? f[6] : "*", kYear);
+    out.ignores_a_step_ = ignores_a_step_;
     return problem_;
   }
 
@@ -88,10 +89,18 @@ class CronParser {
   Cron::Set range(std::string_view text, const Field& field) {
     const int count = field.high - field.low + 1;
     const size_t cycle = field.names == kDayNames ? 7 : static_cast<size_t>(count);
-    const size_t slash = text.find('/');
-    const size_t step = slash == kNone ? 1 : value(text.substr(slash + 1), {"step", 1, count}) + 1;
+    size_t slash = text.find('/');
+    size_t step = slash == kNone ? 1 : value(text.substr(slash + 1), {"step", 1, count}) + 1;
     text = text.substr(0, slash);
-    size_t first = 0;
+    if (quartz_ && slash != kNone && !text.empty() && text[0] >= 'A') {
+      ignores_a_step_ = true;
+      slash = kNone;
+      step = 1;
+    }
+    // Spring's week runs from Monday to Sunday, and that of a crontab from Sunday.
+    const bool from_monday = spring_ && &field == &kWeekday;
+    if (from_monday && text == "SUN") text = "7";
+    size_t first = from_monday ? 1 : 0;
     size_t last = static_cast<size_t>(count) - 1;
     if (text != "*" && slash != 0) {
       const size_t dash = text.find('-');
@@ -138,6 +147,9 @@ class CronParser {
     }
   }
 
+  bool quartz_ = false;
+  bool spring_ = false;
+  bool ignores_a_step_ = false;
   std::string problem_;
 };
 

@@ -26,6 +26,9 @@ class Cron {
   // for all 24 hours follows elapsed time instead.
   std::optional<WallTime> next(WallTime time) const;
 
+  // True if it has a step behind a name, as in MON/2, which Quartz does not read.
+  bool ignores_a_step() const { return ignores_a_step_; }
+
  private:
   friend class CronParser;
   using Seconds = std::chrono::sys_seconds;
@@ -42,6 +45,7 @@ class Cron {
   Set workdays_, workdays_before_last_;  // 15W; LW, L-3W
   std::array<std::bitset<6>, 7> weeks_;  // from Sunday: the first to fifth of a month, the last
   bool either_day_ = false;              // crontab: the day of the month or the day of the week
+  bool ignores_a_step_ = false;
   std::shared_ptr<const TimeZone> zone_;
 };
 

@@ -162,6 +162,11 @@ Result<std::unique_ptr<Endpoint>> complete(cron::Trigger trigger, const char* sc
   if (config.has(schedule)) {
     Result<expr::Cron> parsed = expr::Cron::parse(config.text(schedule), config.text(zone));
     if (!parsed) return parsed.error();
+    if (parsed->ignores_a_step())
+      context.diagnostics().warning(
+          "E0511", config.where(schedule),
+          "as in Quartz, a step behind a name has no effect: MON/2 is MON",
+          "list the days or months, as in MON,WED,FRI");
     trigger.schedule = std::move(*parsed);
   }
   trigger.catch_up = trigger.catch_up && config.flag("catchUp");

@@ -41,6 +41,24 @@ TEST(Cron, ReadsCrontabQuartzAndSpring) {
   EXPECT_EQ(runs("0 * * * 1-5", "2016-02-29T11:00"), "2016-02-29T12:00 2016-02-29T13:00");
 }
 
+TEST(Cron, StepsThroughTheWeekAsEachDialectDoes) {
+  // 1 June 2024 is a Saturday.
+  const std::pair<const char*, const char*> cases[] = {
+      {"0 6 * * */2", "2024-06-01T06:00 2024-06-02T06:00"},
+      {"0 0 6 ? * */2", "2024-06-01T06:00 2024-06-02T06:00"},
+      {"0 0 6 * * */2", "2024-06-02T06:00 2024-06-03T06:00"},
+      {"0 0 6 * * MON/2", "2024-06-02T06:00 2024-06-03T06:00"},
+      {"0 0 6 * * SUN/2", "2024-06-02T06:00 2024-06-09T06:00"},
+      {"0 0 6 * * SUN-TUE/2", "2024-06-02T06:00 2024-06-04T06:00"},
+      {"0 0 6 ? * 2/2", "2024-06-03T06:00 2024-06-05T06:00"},
+      {"0 0 6 ? * MON/2", "2024-06-03T06:00 2024-06-10T06:00"},
+      {"0 0 6 ? * MON-FRI/2", "2024-06-03T06:00 2024-06-04T06:00"}};
+  for (const auto& [text, expected] : cases)
+    EXPECT_EQ(runs(text, "2024-06-01T00:00"), expected) << text;
+  EXPECT_TRUE(expr::Cron::parse("0 0 6 1 JAN/3 ?", "UTC")->ignores_a_step());
+  EXPECT_FALSE(expr::Cron::parse("0 0 6 1 1/3 ?", "UTC")->ignores_a_step());
+}
+
 TEST(Cron, RunsASkippedTimeAtTheClockChange) {
   EXPECT_EQ(runs("0,30 2 * * *", "2022-03-26T12:00", "Europe/Zurich"),
             "2022-03-27T01:00 2022-03-28T00:00");
