@@ -83,12 +83,20 @@ class Jq final : public SandboxedExpression, public Selection {
     const Value* const field = plain_field(*document);
     Result<Value> outputs =
         field ? Value(List{*field}) : call(std::move(*document), exchange, scope);
-    if (!outputs) return outputs;
+    if (!outputs) return with_advice(std::move(outputs.error()));
     if (use_ == ExpressionUse::predicate) return Value(holds(outputs->list()));
     Value out = one_or_all(std::move(*outputs));
     const bool wrap = lists_ || type_ == expr::TypeName::list;
     if (wrap && !out.is_list() && !out.is_null()) return Value(List{std::move(out)});
     return out;
+  }
+
+  Error with_advice(Error error) const {
+    if (error.what.starts_with("jq needs more than") && text_.find("gsub") != std::string::npos)
+      error.hint =
+          "gsub of jq 1.6 does not end at an empty match, so write \\\\s+ for \\\\s*; else " +
+          error.hint;
+    return error;
   }
 
   // Spares the commonest programs the child process. Null: libjq decides.

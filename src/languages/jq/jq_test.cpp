@@ -20,6 +20,7 @@ TEST_F(Jq, YieldsNullOneValueOrAList) {
          {R"("no" | halt_error)", "data: jq: no"},
          {"nope(1)", "refused: jq: nope/1 is not defined in line 1"}});
   check(Value(), {{".", "data: jq needs JSON"}});
+  check("1\n2", {{".", "data: not valid JSON: something follows"}});
   check(Bytes("\xEF\xBB\xBF[1]\r\n"), {{".[0]", "1"}});
 }
 
@@ -54,11 +55,63 @@ TEST_F(Jq, KeepsOrRefusesLargeIntegers) {
          {".a + 1", "data: jq would round"},
          {".a + .b", "data: jq would round"},
          {".a % 10", "data: jq would round"},
-         {".a == .b", "data: jq would round"},
+         {".a == .b", "false"},
+         {R"((.a | tostring) == "9007199254740993")", "true"},
+         {".a - .b", "data: jq would round"},
+         {".a | length", "data: jq would round"},
          {".a == 9007199254740993", "refused: jq would round"}});
   check("4000000001",
         {{". * .", "data: jq would round"},
          {R"("9007199254740993" | tonumber | tostring)", "data: jq: a number of 2^53"}});
+}
+
+TEST_F(Jq, SortsAndWritesLongIds) {
+  check(
+      R"([{"id":1000000000000000001},{"id":999999999999999999},{"id":7},{"id":1000000000000000000}])",
+      {{"sort_by(.id) | map(.id)",
+        "[7,999999999999999999,1000000000000000000,1000000000000000001]"},
+       {"unique_by(.id) | length", "4"},
+       {"max_by(.id) | tojson", R"("{\"id\":1000000000000000001}")"},
+       {R"([.[0].id, "a", .[2].id] | @csv, @tsv, @sh, join("\""))",
+        R"(["1000000000000000001,\"a\",7","1000000000000000001\ta\t7","1000000000000000001 'a' 7",)"
+        R"("1000000000000000001\"a\"7"])"},
+       {".[1].id | @base64 | @base64d", R"("999999999999999999")"}});
+  check("[-9007199254740993,-9007199254740992,-9007199254740995]",
+        {{"sort", "[-9007199254740995,-9007199254740993,-9007199254740992]"}});
+  check(R"([9007199254740993,"\ufdd0,1\ufdd0"])", {{"tojson", "data: jq would round"}});
+}
+
+TEST_F(Jq, KeepsTheDigitsOfLongFractions) {
+  check(
+      R"({"a":2.718281828459045235,"b":1.000000000000000001,"c":1e-400,"n":1})",
+      {{"{a, b, c, n, m: 1}",
+        R"({"a":2.718281828459045235,"b":1.000000000000000001,"c":1e-400,"n":1,"m":1})"},
+       {R"~("\(.a) and \(.b), \(.n)")~", R"("2.718281828459045235 and 1.000000000000000001, 1")"},
+       {"[.a, .b] | @csv, tojson",
+        R"(["2.718281828459045235,1.000000000000000001","[2.718281828459045235,1.000000000000000001]"])"},
+       {R"~(select(.a < 3) | [.a * 2, "\(.a * 2)", (.a | floor), .a])~",
+        R"([5.43656365691809,"5.43656365691809",2,2.718281828459045235])"},
+       {".b > .n", "data: jq would round"},
+       {".b - .n", "data: jq would round"}});
+  check("0.29999999999999999", {{".", "0.29999999999999999"}, {". == 0.3", "true"}});
+  check("[0.100000000000000002,0.100000000000000001]",
+        {{"sort", "[0.100000000000000001,0.100000000000000002]"},
+         {"unique", "data: jq would round"}});
+  check(R"({"text":"0.123456789012345678","json":"[0.123456789012345678,null]"})",
+        {{".text | tonumber", "0.123456789012345678"},
+         {".json | fromjson", "[0.123456789012345678,null]"}});
+}
+
+TEST_F(Jq, HasPickAndAbsInEveryVersion) {
+  check(R"({"a":{"b":-2,"c":1},"d":3})",
+        {{"pick(.a.b)", R"({"a":{"b":-2}})"}, {".a.b | abs", "2"}});
+}
+
+TEST_F(Jq, NamesItsVersionInASyntaxError) {
+  ExpressionError error;
+  EXPECT_FALSE(registry.languages().compile({"jq", "", {}, nullptr, {}}, "if", use,
+                                            testing::MapProperties(), problems, error));
+  EXPECT_TRUE(error.hint.starts_with("this is jq 1.")) << error.hint;
 }
 
 TEST_F(Jq, ReachesNothingOutside) {

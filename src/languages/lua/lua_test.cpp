@@ -29,6 +29,14 @@ TEST_F(Lua, ReturnsUntouchedDataAsItWas) {
         R"({"z":1.10,"n":null,"o":{},"l":[null,1],"big":123456789012345678901,"i":9007199254740995})"}});
 }
 
+TEST_F(Lua, KeepsOrRefusesTheDigitsOfAMovedFraction) {
+  check(*parse_json(R"({"a":2.718281828459045235,"b":1.000000000000000001,"c":0.10000000000000001,
+                        "d":0.123456789012345678,"e":0.123456789012345679})"),
+        {{"{body.a, body.a * 2, body.c}", "[2.718281828459045235,5.43656365691809,0.1]"},
+         {"body.b", "data: lua would round"},
+         {"body.d", "data: lua would round"}});
+}
+
 TEST_F(Lua, RefusesWhatIsNoValue) {
   check(Value(), {{"{1, a = 2}", "data: lua: a message cannot hold a table whose keys"},
                   {"{1, nil, 3}", "data: lua: a message cannot hold a table whose keys"},

@@ -1,5 +1,6 @@
 #include "languages/lua/values.hpp"
 
+#include <charconv>
 #include <cmath>
 #include <set>
 
@@ -17,6 +18,46 @@ Error cannot(const std::string& what, std::string hint = {}) {
 
 void push_text(lua_State* state, std::string_view text) {
   lua_pushlstring(state, text.data(), text.size());
+}
+
+// Pushes the registry's key for the decimal that came as this float.
+void push_origin_key(lua_State* state, double number) {
+  push_text(state, "float " + Value(number).to_text());
+}
+
+// A float cannot hold all digits of a long decimal, so the registry keeps them for its way back. Its
+// entry is false if the float alone does not tell them.
+void note_origin(lua_State* state, const std::string& digits, double number) {
+  constexpr size_t kSafeDigits = 15;
+  if (digits.size() <= kSafeDigits) return;
+  const std::string shortest = Value(number).to_text();
+  const Value decimal = Decimal{digits};
+  // The script itself can make a float such as 1.0.
+  const bool common = shortest.size() <= kSafeDigits;
+  char full[32];  // C writes 0.1 as 0.10000000000000001
+  char* const end = std::to_chars(full, std::end(full), number, std::chars_format::general, 17).ptr;
+  if (common && (decimal == Value(number) || decimal == Value(Decimal{std::string(full, end)})))
+    return;
+  push_origin_key(state, number);
+  lua_pushvalue(state, -1);
+  const bool other = lua_rawget(state, LUA_REGISTRYINDEX) != LUA_TNIL &&
+                     Value(Decimal{std::string(text_at(state, -1))}) != decimal;
+  lua_pop(state, 1);
+  common || other ? lua_pushboolean(state, 0) : push_text(state, digits);
+  lua_rawset(state, LUA_REGISTRYINDEX);
+}
+
+Result<Value> read_float(lua_State* state) {
+  const double number = lua_tonumber(state, -1);
+  if (!std::isfinite(number))
+    return cannot("an infinite number or NaN", "look for a division by zero");
+  push_origin_key(state, number);
+  const int type = lua_rawget(state, LUA_REGISTRYINDEX);
+  if (type == LUA_TBOOLEAN)
+    return Error(ErrorKind::data, "lua would round the digits of a long fraction",
+                 "leave the field in its place, or copy it with jq");
+  const Value origin = Decimal{std::string(text_at(state, -1))};
+  return type == LUA_TSTRING && origin != Value(number) ? origin : Value(number);
 }
 
 void push_table(lua_State* state, const Value& value) {
@@ -99,8 +140,7 @@ Result<Value> read(lua_State* state, const Value* before, size_t depth) {
     case LUA_TBOOLEAN: return Value(lua_toboolean(state, -1) != 0);
     case LUA_TNUMBER:
       if (lua_isinteger(state, -1)) return Value(lua_tointeger(state, -1));
-      if (std::isfinite(lua_tonumber(state, -1))) return Value(lua_tonumber(state, -1));
-      return cannot("an infinite number or NaN", "look for a division by zero");
+      return read_float(state);
     case LUA_TSTRING: {
       const std::string_view text = text_at(state, -1);
       return find_invalid_utf8(text) == std::string_view::npos ? Value(text)
@@ -131,7 +171,10 @@ void push(lua_State* state, const Value& value) {
     return push_text(state, value.is_readable() ? value.letters() : value.raw());
   const std::string text = value.to_text();
   const bool fraction = value.is_number() && text.find_first_of(".eE") != std::string::npos;
-  if (const auto real = value.to_double(); real && fraction) return lua_pushnumber(state, *real);
+  if (const auto real = value.to_double(); real && fraction) {
+    note_origin(state, text, *real);
+    return lua_pushnumber(state, *real);
+  }
   if (const auto whole = value.to_int(); whole && value.is_number())
     return lua_pushinteger(state, *whole);
   push_text(state, text);  // a time, or an integer that a float would round
