@@ -74,23 +74,25 @@ Names ConsumerNames::derived_names(const ConsumerName& consumer) const {
 }
 
 bool ConsumerNames::is_used(const IdempotentRepository& repository, const std::string& name) const {
-  return std::ranges::any_of(consumers_, [&](const ConsumerName& one) {
-    return &one.repository == &repository && one.name == name;
-  });
+  const auto [first, end] = by_name_.equal_range(name);
+  return std::any_of(first, end,
+                     [&](const auto& one) { return &one.second->repository == &repository; });
 }
 
 // Sources can differ in nothing but their host. Their consumers must not share keys.
 void ConsumerNames::derive_names() {
+  if (!by_name_.empty()) return;
+  std::set<std::string> taken;
+  std::map<std::string, int> uses;
   for (ConsumerName& consumer : consumers_) {
-    if (!consumer.name.empty()) continue;
-    const std::string base = derived_names(consumer).front();
-    const auto is_taken = [this](const std::string& name) {
-      return std::ranges::any_of(
-          consumers_, [&](const ConsumerName& one) { return one.derived && one.name == name; });
-    };
-    std::string name = base;
-    for (int i = 2; is_taken(name); ++i) name = base + "#" + std::to_string(i);
-    consumer.name = std::move(name);
+    if (consumer.name.empty()) {
+      const std::string base = derived_names(consumer).front();
+      do {
+        const int use = ++uses[base];
+        consumer.name = use == 1 ? base : base + "#" + std::to_string(use);
+      } while (!taken.insert(consumer.name).second);
+    }
+    by_name_.emplace(consumer.name, &consumer);
   }
 }
 
@@ -114,13 +116,14 @@ async<Result<void>> ConsumerNames::settle(ConsumerName& consumer) {
   // Messages that wait for the repository settle it side by side.
   if (std::exchange(consumer.settled, true)) co_return Result<void>();
   if (former) {
+    former_.insert(former->begin(), former->end());
     consumer.former = std::move(*former);
     co_return Result<void>();
   }
   log_.warn(consumer.route, "cannot find the former names of '" + consumer.name +
                                 "', so only its position counts: " + former.error().message());
   if (!is_used(consumer.repository, position_of(consumer)))
-    consumer.former.push_back(position_of(consumer));
+    former_.insert(consumer.former.emplace_back(position_of(consumer)));
   co_return Result<void>();
 }
 
@@ -153,8 +156,10 @@ async<Result<Names>> ConsumerNames::former_names(const ConsumerName& consumer) {
     };
     return is_aliased(one.name) || std::ranges::any_of(derived_names(one), is_aliased);
   };
+  const bool aliased = std::ranges::any_of(
+      *aliases, [&](const std::string& one) { return one.ends_with(alias("", position)); });
   if (has_run || is_used(consumer.repository, position) ||
-      std::ranges::any_of(consumers_, owns_position))
+      (aliased && std::ranges::any_of(consumers_, owns_position)))
     co_return out;
   const Result<std::optional<bool>> keys = co_await stored.has_keys(position);
   if (!keys) co_return keys.error();
@@ -185,15 +190,10 @@ async<> ConsumerNames::report_stranded(const ConsumerName& consumer) {
     };
     if (std::ranges::none_of(*aliases, is_anothers)) suspects.push_back(std::move(position));
   }
-  const auto is_read = [this](const std::string& name) {
-    return std::ranges::any_of(consumers_, [&](const ConsumerName& one) {
-      return one.name == name || std::ranges::count(one.former, name) > 0;
-    });
-  };
   std::string stranded;
   const std::set<std::string> distinct(suspects.begin(), suspects.end());
   for (const std::string& name : distinct) {
-    if (is_read(name)) continue;
+    if (by_name_.contains(name) || former_.contains(name)) continue;
     const Result<std::optional<bool>> keys = co_await stored.has_keys(name);
     if (!keys || !*keys) break;
     if (**keys) stranded += (stranded.empty() ? "'" : " or '") + name + "'";

@@ -47,7 +47,9 @@ class ConsumerNames {
   Log& log_;
   StoredKeys unknown_;  // for a repository without that interface
   std::list<ConsumerName> consumers_;
-  std::list<ConsumerName> others_;  // whose names do not matter
+  std::list<ConsumerName> others_;                           // whose names do not matter
+  std::multimap<std::string, const ConsumerName*> by_name_;  // filled by derive_names()
+  std::set<std::string> former_;                             // of all consumers
 };
 
 }  // namespace drom

@@ -10,9 +10,8 @@ InboxChecks& InboxChecks::of(BuildContext& context) {
 
 void InboxChecks::add(Inbox inbox, size_t first_call, BuildContext& context) {
   inbox.in_unit = context.in_unit();
-  inbox.route = &RouteGraph::current(context);
   inbox.calls = {first_call, RouteGraph::of(context).next_call()};
-  inboxes_.push_back(std::move(inbox));
+  inboxes_[&RouteGraph::current(context)].push_back(std::move(inbox));
 }
 
 void InboxChecks::report(BuildContext& context) {
@@ -26,33 +25,35 @@ void InboxChecks::report(BuildContext& context) {
   for (const auto& [id, route] : graph.routes()) {
     // Only a caller tells whether a called route has a transaction.
     if (route.endpoint) visits.push_back({&route, false, nullptr, !route.is_inline});
-    if (!named.contains(route.source)) unnamed.push_back(&route);
+    if (route.is_inline && !named.contains(route.source)) unnamed.push_back(&route);
   }
+  std::set<Visit> seen(visits.begin(), visits.end());
   for (size_t i = 0; i < visits.size(); ++i) {
     const Visit visit = visits[i];
+    const std::list<Inbox>& inboxes = inboxes_[visit.route];
     if (visit.has_source && !visit.in_unit) warn_of_eager_keys(visit, context.diagnostics());
     for (size_t at = visit.route->calls.begin; at < visit.route->calls.end; ++at) {
       const RouteGraph::Call& call = graph.calls()[at];
       if (!call.joins) continue;
       const bool in_unit = visit.in_unit || call.in_unit;
       const auto own =
-          std::ranges::find_if(inboxes_, [at](const Inbox& one) { return one.calls.contains(at); });
+          std::ranges::find_if(inboxes, [at](const Inbox& one) { return one.calls.contains(at); });
       const Inbox* inbox = visit.inbox;
-      if (own != inboxes_.end() && (visit.in_unit || own->in_unit)) inbox = &*own;
+      if (own != inboxes.end() && (visit.in_unit || own->in_unit)) inbox = &*own;
       if (inbox && in_unit && !call.deferred.empty())
         warn_of_send(*inbox, call.deferred, context.diagnostics());
       for (const auto* const called :
            call.source.empty() ? unnamed : graph.consumers(call.source)) {
         const Visit next{called, in_unit, in_unit ? inbox : nullptr, visit.has_source};
-        if (called->is_inline && std::ranges::count(visits, next) == 0) visits.push_back(next);
+        if (called->is_inline && seen.insert(next).second) visits.push_back(next);
       }
     }
   }
 }
 
 void InboxChecks::warn_of_eager_keys(const Visit& visit, Diagnostics& diagnostics) {
-  for (const Inbox& inbox : inboxes_) {
-    if (inbox.route != visit.route || inbox.in_unit || !inbox.eager_by_default) continue;
+  for (const Inbox& inbox : inboxes_[visit.route]) {
+    if (inbox.in_unit || !inbox.eager_by_default) continue;
     if (!reported_.insert(&inbox).second) continue;
     diagnostics.warning(
         "E0512", inbox.where,

@@ -20,7 +20,6 @@ class InboxChecks {
     bool eager_by_default = false;
     // Set by add().
     bool in_unit = false;
-    const RouteGraph::Route* route = nullptr;
     RouteGraph::Range calls = {};
   };
 
@@ -37,13 +36,13 @@ class InboxChecks {
     bool in_unit;
     const Inbox* inbox;  // whose key is in the open transaction
     bool has_source = true;
-    bool operator==(const Visit&) const = default;
+    auto operator<=>(const Visit&) const = default;
   };
 
   void warn_of_eager_keys(const Visit& visit, Diagnostics& diagnostics);
   void warn_of_send(const Inbox& inbox, const std::string& uri, Diagnostics& diagnostics);
 
-  std::list<Inbox> inboxes_;  // inner ones first
+  std::map<const RouteGraph::Route*, std::list<Inbox>> inboxes_;  // inner ones first
   std::set<const Inbox*> reported_;
 };
 

@@ -32,12 +32,18 @@ void keep_originals(const std::vector<BuiltRoute>& routes, BuildContext& context
   for (const BuiltRoute& route : routes)
     if (all || route.runner->wants_original()) users.insert(route.runner->id());
   if (users.empty()) return;
-  const auto uses = [&](const auto& reached) { return users.contains(reached.first); };
-  for (const BuiltRoute& route : routes) {
-    const std::string& id = route.runner->id();
-    if (users.contains(id) || std::ranges::any_of(RouteGraph::of(context).reach(id, true), uses))
-      route.runner->keep_original();
-  }
+  const RouteGraph& graph = RouteGraph::of(context);
+  const bool callable = std::ranges::any_of(
+      users, [&](const std::string& id) { return graph.routes().at(id).is_inline; });
+  const RouteGraph::Bits leads = graph.pass_to_callers(
+      [&](const RouteGraph::Route& route) {
+        return users.contains(route.id) || (callable && route.computes_targets) ? 1U : 0U;
+      },
+      [&](size_t call, const RouteGraph::Route& called) {
+        return called.is_inline && graph.calls()[call].is_fixed();
+      });
+  for (const BuiltRoute& route : routes)
+    if (leads.at(&graph.routes().at(route.runner->id())) != 0) route.runner->keep_original();
 }
 
 }  // namespace
@@ -66,19 +72,18 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
   return routes;
 }
 
-std::string Planner::name_route(const RouteSpec& spec, const ContextSpec& context) {
+std::string Planner::name_route(const RouteSpec& spec) {
   if (!spec.id.empty()) return spec.id;
-  for (size_t i = 1; i <= context.routes.size() + 1; ++i) {
-    std::string id = "route" + std::to_string(i);
+  while (true) {
+    std::string id = "route" + std::to_string(++route_number_);
     if (route_ids_.insert(id).second) return id;
   }
-  return "route";
 }
 
 BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& context) {
   Diagnostics& problems = context_.diagnostics();
   BuiltRoute out;
-  const std::string id = name_route(spec, context);
+  const std::string id = name_route(spec);
   ConsumerNames::of(context_);  // its start must precede that of a server, which takes requests
   step_ids_.clear();
   step_numbers_.clear();

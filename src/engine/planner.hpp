@@ -33,7 +33,7 @@ class Planner {
   using Configurations = std::vector<const RouteConfigurationSpec*>;
 
   BuiltRoute build_route(const RouteSpec& spec, const ContextSpec& context);
-  std::string name_route(const RouteSpec& spec, const ContextSpec& context);
+  std::string name_route(const RouteSpec& spec);
   std::vector<const RouteConfigurationSpec*> configurations_of(const RouteSpec& spec,
                                                                const ContextSpec& context);
   std::unique_ptr<RoutePolicy> build_policy(const RouteSpec& spec, const ContextSpec& context,
@@ -53,6 +53,7 @@ class Planner {
   std::vector<RouteSpec> added_routes_;
   std::set<std::string, std::less<>> route_ids_, step_ids_;
   std::map<std::string, int> step_numbers_;
+  size_t route_number_ = 0;
 };
 
 }  // namespace drom

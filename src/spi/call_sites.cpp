@@ -67,8 +67,6 @@ void CallSites::follow(size_t send, bool all, Reach& out, Visited& visited) cons
   if (!one.producer) return;
   if (const auto* const receiver = interface_of<Receiver>(*one.producer)) {
     if (!all) return;
-    out.message_ids = out.message_ids || receiver->traits_.message_ids;
-    out.third_party = out.third_party || receiver->traits_.third_party;
     out.targets.insert(receiver->endpoint_);
     if (!receiver->traits_.service.empty()) out.targets.insert(receiver->service_);
     if (!receiver->traits_.stores || !receiver->traits_.message_ids || out.ends_at_stores) return;
@@ -89,8 +87,31 @@ CallSites::Reach CallSites::reach(Range range, bool ends_at_stores) const {
   return out;
 }
 
-CallSites::Reach CallSites::of_route(const std::string& id) const {
-  return reach(graph_.routes().at(id).calls);
+CallSites::Receivers CallSites::of_route(const std::string& id) {
+  constexpr unsigned kAny = 1, kMessageIds = 2, kThirdParty = 4;
+  const auto receiver_of = [this](size_t send) {
+    Producer* const producer = graph_.calls()[send].producer;
+    return producer ? interface_of<Receiver>(*producer) : nullptr;
+  };
+  const auto own = [&](const RouteGraph::Route& route) {
+    unsigned out = 0;
+    for (size_t i = route.calls.begin; i < route.calls.end; ++i) {
+      if (graph_.calls()[i].kind == RouteGraph::Call::Kind::computed)
+        out |= kAny | kMessageIds | kThirdParty;
+      if (const auto* const receiver = receiver_of(i))
+        out |= kAny | (receiver->traits_.message_ids ? kMessageIds : 0) |
+               (receiver->traits_.third_party ? kThirdParty : 0);
+    }
+    return out;
+  };
+  const auto passes = [&](size_t send, const RouteGraph::Route&) {
+    const auto* const receiver = receiver_of(send);
+    return receiver ? receiver->traits_.stores && receiver->traits_.message_ids
+                    : graph_.calls()[send].producer != nullptr;
+  };
+  if (receivers_.empty()) receivers_ = graph_.pass_to_callers(own, passes);
+  const unsigned bits = receivers_.at(&graph_.routes().at(id));
+  return {(bits & kAny) != 0, (bits & kMessageIds) != 0, (bits & kThirdParty) != 0};
 }
 
 const CallSites::Targets& CallSites::of_block(const AsyncProcessor* block) {

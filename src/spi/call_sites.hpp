@@ -21,12 +21,11 @@ class CallSites {
   using Targets = std::set<uint64_t>;
   // Stand for whatever a computed URI names.
   static constexpr uint64_t kAnyEndpoint = 2, kAnyService = 3;
-  struct Reach {
-    Targets targets;
+  // What the sends of a route lead to, also through other routes.
+  struct Receivers {
+    bool any = false;
     bool message_ids = false;
     bool third_party = false;
-    bool ends_at_stores = false;  // set by the caller
-    bool computed = false;        // a URI that a message decides
   };
 
   // While it lives, the sends that are built may run late or be skipped in a later attempt: a
@@ -70,7 +69,7 @@ class CallSites {
   void add_block(const AsyncProcessor& block, size_t begin) { blocks_[&block] = {begin, next()}; }
 
   // The rest needs all routes.
-  Reach of_route(const std::string& id) const;
+  Receivers of_route(const std::string& id);
   const Targets& of_block(const AsyncProcessor* block);
   // What the queue's readers reach. It has the queue's own endpoint only if they lead back to it.
   const Targets& behind(const std::string& queue);
@@ -81,6 +80,11 @@ class CallSites {
 
  private:
   using Range = RouteGraph::Range;
+  struct Reach {
+    Targets targets;
+    bool ends_at_stores = false;  // set by the caller
+    bool computed = false;        // a URI that a message decides
+  };
   struct Earlier {
     Range sends;                  // from the route's body to the step
     std::vector<Range> excluded;  // those of other alternatives
@@ -93,6 +97,7 @@ class CallSites {
 
   RouteGraph& graph_;
   std::map<std::string, std::set<uint64_t>> set_headers_;  // by route
+  RouteGraph::Bits receivers_;
   std::vector<Range> excluded_;
   std::unordered_map<uint64_t, Earlier> steps_;
   std::map<const AsyncProcessor*, Range> blocks_;

@@ -20,6 +20,70 @@ bool reads_store(const RouteGraph::Route& route) {
          (route.endpoint && interface_of<StoredSource>(*route.endpoint));
 }
 
+// Over all ways by which a message gets to a place.
+struct Ways {
+  bool stored = false;  // some come from a store
+  bool sole = false;    // all do, with no other send before or after
+  bool last = false;    // all do, and then end their message
+  bool in_saga = false;
+  bool operator==(const Ways&) const = default;
+};
+
+// Passes the ways from callers to the routes that they call. Facts only turn true, so each call is
+// visited a few times, and a cycle of routes proves nothing about itself.
+class WayFinder {
+ public:
+  explicit WayFinder(const RouteGraph& graph) : graph_(graph), of_call_(graph.next_call()) {
+    for (size_t i = 0; i < graph.next_call(); ++i) {
+      if (graph.calls()[i].producer) ++into_[graph.calls()[i].source].calls;
+      open_.push_back(i);
+    }
+    while (!open_.empty()) {
+      const size_t call = open_.back();
+      open_.pop_back();
+      if (graph.calls()[call].producer) update(call);
+    }
+  }
+
+  Ways to(const RouteGraph::Route& route, const StepPosition& at) {
+    Ways out = reads_store(route) || at.block != StepPosition::Block::route
+                   ? Ways{true, true, true, at.block == StepPosition::Block::saga}
+                   : into_[route.source].ways();
+    out.sole = out.sole && at.first && at.last;
+    out.last = out.last && at.last;
+    return out;
+  }
+
+ private:
+  // Counts the calls to one source, and those for which each fact holds.
+  struct Tally {
+    size_t calls = 0, stored = 0, sole = 0, last = 0, in_saga = 0;
+    Ways ways() const {
+      return {stored > 0, stored > 0 && sole == calls, stored > 0 && last == calls, in_saga > 0};
+    }
+  };
+
+  void update(size_t index) {
+    const RouteGraph::Call& call = graph_.calls()[index];
+    const Ways now = to(*call.caller, call.position);
+    const Ways was = std::exchange(of_call_[index], now);
+    Tally& tally = into_[call.source];
+    const Ways before = tally.ways();
+    tally.stored += now.stored != was.stored ? 1 : 0;
+    tally.sole += now.sole != was.sole ? 1 : 0;
+    tally.last += now.last != was.last ? 1 : 0;
+    tally.in_saga += now.in_saga != was.in_saga ? 1 : 0;
+    if (tally.ways() == before) return;
+    for (const RouteGraph::Route* const called : graph_.consumers(call.source))
+      for (size_t i = called->calls.begin; i < called->calls.end; ++i) open_.push_back(i);
+  }
+
+  const RouteGraph& graph_;
+  std::vector<Ways> of_call_;
+  std::map<std::string_view, Tally> into_;
+  std::vector<size_t> open_;
+};
+
 }  // namespace
 
 void mark_delivery(Exchange& exchange, const Scope& scope, Delivering what) {
@@ -56,32 +120,11 @@ std::shared_ptr<const Delivering> Deliveries::add_send(BuildContext& context, Wr
   return result;
 }
 
-// NOLINTNEXTLINE(misc-no-recursion): `open` ends a cycle of routes
-Deliveries::Ways Deliveries::ways_to(const RouteGraph& graph, const Place& place,
-                                     std::vector<const RouteGraph::Route*>& open) {
-  const StepPosition& at = place.position;
-  Ways out{.stored = reads_store(*place.route) || at.block != StepPosition::Block::route,
-           .in_saga = at.block == StepPosition::Block::saga};
-  if (!out.stored && std::ranges::count(open, place.route) == 0) {
-    open.push_back(place.route);
-    for (const RouteGraph::Call& call : graph.calls()) {
-      if (!call.producer || call.source != place.route->source) continue;
-      const Ways outer = ways_to(graph, {call.caller, call.position}, open);
-      out = {out.stored || outer.stored, out.sole && outer.sole, out.last && outer.last,
-             out.in_saga || outer.in_saga};
-    }
-    open.pop_back();
-  }
-  out.sole = out.sole && out.stored && at.first && at.last;
-  out.last = out.last && out.stored && at.last;
-  return out;
-}
-
 void Deliveries::finish(BuildContext& context) {
+  WayFinder finder(RouteGraph::of(context));
   for (const Send& send : sends_) {
     if (!send.written.asks) continue;
-    std::vector<const RouteGraph::Route*> open;
-    const Ways ways = ways_to(RouteGraph::of(context), send.place, open);
+    const Ways ways = finder.to(*send.place.route, send.place.position);
     const Written& written = send.written;
     send.result->carries_body = ways.sole && !written.computed_query;
     // The answer of a saga's action is the input of its next step.

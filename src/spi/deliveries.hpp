@@ -67,16 +67,6 @@ class Deliveries {
     Written written;
     std::shared_ptr<Delivering> result;
   };
-  // Over all ways by which a message gets to a place.
-  struct Ways {
-    bool stored = false;  // some come from a store
-    bool sole = true;     // all do, with no other send before or after
-    bool last = true;     // all do, and then end their message
-    bool in_saga = false;
-  };
-  static Ways ways_to(const RouteGraph& graph, const Place& place,
-                      std::vector<const RouteGraph::Route*>& open);
-
   std::vector<Send> sends_;
 };
 

@@ -14,24 +14,49 @@ Holders& Holders::of(BuildContext& context) {
   return context.shared<Holders>([&] { return std::make_shared<Holders>(context.shard(), graph); });
 }
 
+void Holders::index() const {
+  if (indexed_ == steps.size()) return;
+  const size_t routes_before = by_route_.size();
+  for (; indexed_ < steps.size(); ++indexed_)
+    by_route_[steps[indexed_]->facts().route].push_back(indexed_);
+  if (by_route_.size() == routes_before) return;
+  const RouteGraph::Bits leads = graph_.pass_to_callers(
+      [this](const RouteGraph::Route& route) { return by_route_.contains(route.id) ? 1U : 0U; },
+      [this](size_t call, const RouteGraph::Route& called) {
+        return called.is_inline && graph_.calls()[call].is_fixed();
+      });
+  leading_.clear();
+  for (const auto& [route, bits] : leads)
+    if (route->is_inline && bits != 0) leading_.push_back(route);
+}
+
+std::span<const size_t> Holders::steps_of(std::string_view route) const {
+  index();
+  const auto found = by_route_.find(route);
+  if (found == by_route_.end()) return {};
+  return found->second;
+}
+
 std::vector<HolderFacts> Holders::behind(const std::string& route, bool computed) const {
   std::vector<HolderFacts> out;
   if (steps.empty()) return out;
-  const std::map<std::string, Upstream> reached = graph_.reach(route, computed);
-  for (const Holder* const step : steps) {
-    const auto at = reached.find(step->facts().route);
-    if (at == reached.end() || step->facts().durable) continue;
-    out.push_back(step->facts());
-    out.back().upstream = out.back().upstream | at->second;
+  index();
+  std::map<size_t, Upstream> reached;
+  for (const auto& [id, upstream] : graph_.reach(route, computed, leading_))
+    for (const size_t step : steps_of(id)) reached[step] = upstream;
+  for (const auto& [step, upstream] : reached) {
+    if (steps[step]->facts().durable) continue;
+    out.push_back(steps[step]->facts());
+    out.back().upstream = out.back().upstream | upstream;
   }
   return out;
 }
 
 bool Holders::any_behind(RouteGraph::Range calls) const {
-  return std::ranges::any_of(graph_.routes(), [&](const auto& one) {
-    const auto& [id, route] = one;
-    return route.is_inline && graph_.sends_to(calls, route) && !behind(id, false).empty();
-  });
+  for (const RouteGraph::Call& call : graph_.calls().subspan(calls.begin, calls.end - calls.begin))
+    for (const RouteGraph::Route* const route : graph_.consumers(call.source))
+      if (call.is_fixed() && route->is_inline && !behind(route->id, false).empty()) return true;
+  return false;
 }
 
 void Holders::return_stale() {
@@ -61,8 +86,7 @@ async<bool> Holders::finish(const HoldSource* source, SteadyTime deadline) {
 }
 
 void Holders::route_stopped(std::string_view route) {
-  for (Holder* const step : steps)
-    if (step->facts().route == route) step->flush(nullptr);
+  for (const size_t step : steps_of(route)) steps[step]->flush(nullptr);
 }
 
 async<> Holders::close() {

@@ -61,8 +61,15 @@ class Holders {
   uint64_t groups_ended = 0;
 
  private:
+  void index() const;
+  // Indexes of `steps`.
+  std::span<const size_t> steps_of(std::string_view route) const;
+
   Clock& clock_;
   const RouteGraph& graph_;
+  mutable std::map<std::string, std::vector<size_t>, std::less<>> by_route_;
+  mutable std::vector<const RouteGraph::Route*> leading_;  // inline routes that lead to a step
+  mutable size_t indexed_ = 0;
 };
 
 }  // namespace drom

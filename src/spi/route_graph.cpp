@@ -26,17 +26,19 @@ RouteOrigin origin_of(const RouteGraph::Route& route) {
 std::vector<RouteOrigin> outside_sources(const RouteGraph& graph, const RouteGraph::Route& route,
                                          bool computed) {
   std::vector<const RouteGraph::Route*> found = {&route};
+  std::set<const RouteGraph::Route*> seen = {&route};
+  const auto add = [&](const RouteGraph::Route* caller) {
+    if (caller->endpoint && seen.insert(caller).second) found.push_back(caller);
+  };
   std::vector<RouteOrigin> out;
-  for (size_t i = 0; i < found.size(); ++i) {
+  for (size_t i = 0; i < found.size(); ++i) {  // NOLINT(modernize-loop-convert): it grows
     if (RouteOrigin origin = origin_of(*found[i]); !origin.is_internal) {
       if (i > 0) out.push_back(std::move(origin));
       continue;
     }
-    for (const auto& [id, caller] : graph.routes()) {
-      if (!caller.endpoint || std::ranges::count(found, &caller) > 0) continue;
-      if (graph.sends_to(caller.calls, *found[i]) || (computed && caller.computes_targets))
-        found.push_back(&caller);
-    }
+    for (const size_t call : graph.calls_to(found[i]->source))
+      if (graph.calls()[call].is_fixed()) add(graph.calls()[call].caller);
+    if (std::exchange(computed, false)) std::ranges::for_each(graph.computing(), add);
   }
   std::ranges::sort(out, {}, [](const RouteOrigin& one) {
     return std::pair(!one.has_subscriber, std::string_view(one.name));
@@ -93,18 +95,49 @@ void RouteGraph::begin_body(Route& route) const {
 }
 
 void RouteGraph::finish() {
-  for (bool changed = true; std::exchange(changed, false);) {
-    for (auto& [id, route] : routes_) {
-      const Downstream before = route.downstream;
-      for (size_t i = route.body; i < route.calls.end; ++i) {
+  for (size_t i = 0; i < calls_.size(); ++i) calls_to_[calls_[i].source].push_back(i);
+  for (const auto& [id, route] : routes_) {
+    if (route.computes_targets) computing_.push_back(&route);
+    if (route.is_inline) inline_.push_back(&route);
+  }
+  const Bits facts = pass_to_callers(
+      [](const Route& route) {
+        return (route.downstream.opens_unit ? 1U : 0U) | (route.downstream.splits_stream ? 2U : 0U);
+      },
+      [this](size_t i, const Route& called) {
         const Call& call = calls_[i];
-        if (call.kind != Call::Kind::written && call.kind != Call::Kind::computed) continue;
-        for (const Route* const called : consumers(call.source))
-          if (called->is_inline) route.downstream = route.downstream | called->downstream;
-      }
-      changed = changed || route.downstream != before;
+        return called.is_inline && i >= call.caller->body &&
+               (call.kind == Call::Kind::written || call.kind == Call::Kind::computed);
+      });
+  for (auto& [id, route] : routes_)
+    route.downstream = {(facts.at(&route) & 1U) != 0, (facts.at(&route) & 2U) != 0};
+}
+
+RouteGraph::Bits RouteGraph::pass_to_callers(
+    const std::function<unsigned(const Route&)>& own,
+    const std::function<bool(size_t call, const Route& called)>& pass) const {
+  Bits out;
+  std::vector<const Route*> open;
+  for (const auto& [id, route] : routes_) {
+    out[&route] = own(route);
+    if (route.endpoint) open.push_back(&route);
+  }
+  // The calls to a source are visited once for each new bit, however many routes consume it.
+  std::map<std::string_view, unsigned> passed;
+  while (!open.empty()) {
+    const Route& called = *open.back();
+    open.pop_back();
+    const unsigned bits = out[&called] & ~passed[called.source];
+    if (bits == 0) continue;
+    passed[called.source] |= bits;
+    for (const size_t call : calls_to(called.source)) {
+      const Route* const caller = calls_[call].caller;
+      if ((bits & ~out[caller]) == 0 || !pass(call, called)) continue;
+      out[caller] |= bits;
+      if (caller->endpoint) open.push_back(caller);
     }
   }
+  return out;
 }
 
 std::span<const RouteGraph::Route* const> RouteGraph::consumers(std::string_view source) const {
@@ -113,26 +146,35 @@ std::span<const RouteGraph::Route* const> RouteGraph::consumers(std::string_view
   return found->second;
 }
 
-bool RouteGraph::sends_to(Range range, const Route& target) const {
-  return std::ranges::any_of(
-      calls().subspan(range.begin, range.end - range.begin),
-      [&](const Call& call) { return call.is_fixed() && call.source == target.source; });
+std::span<const size_t> RouteGraph::calls_to(std::string_view source) const {
+  const auto found = calls_to_.find(source);
+  if (found == calls_to_.end()) return {};
+  return found->second;
 }
 
 std::map<std::string, Upstream> RouteGraph::reach(const std::string& route, bool computed) const {
+  return reach(route, computed, inline_);
+}
+
+std::map<std::string, Upstream> RouteGraph::reach(const std::string& route, bool computed,
+                                                  std::span<const Route* const> candidates) const {
   std::map<std::string, Upstream> out = {{route, {}}};
   if (!routes_.contains(route)) return out;
   std::vector<std::string> open = {route};
+  bool guessed = false;  // all computed calls reach the same routes
   while (!open.empty()) {
     const Route& caller = routes_.at(open.back());
     const Upstream upstream = out[open.back()] | caller.upstream;
     open.pop_back();
-    for (const auto& [id, called] : routes_) {
-      if (!called.is_inline) continue;
-      const bool may = caller.computes_targets && (computed || !named_.contains(called.source));
-      if ((may || sends_to(caller.calls, called)) && out.emplace(id, upstream).second)
-        open.push_back(id);
-    }
+    std::set<std::string_view> ids;
+    for (size_t i = caller.calls.begin; i < caller.calls.end; ++i)
+      for (const Route* const called : consumers(calls_[i].source))
+        if (called->is_inline && calls_[i].is_fixed()) ids.insert(called->id);
+    if (caller.computes_targets && !std::exchange(guessed, true))
+      for (const Route* const called : candidates)
+        if (computed || !named_.contains(called->source)) ids.insert(called->id);
+    for (const std::string_view id : ids)
+      if (out.emplace(id, upstream).second) open.emplace_back(id);
   }
   return out;
 }
@@ -141,10 +183,11 @@ std::vector<std::string> RouteGraph::origin_names(const std::string& route) cons
   const Route& own = routes_.at(route);
   const std::string own_name = origin_of(own).name;
   std::vector<std::string> out;
+  std::set<std::string> seen;
   for (const bool computed : {false, true}) {
     for (const RouteOrigin& source : outside_sources(*this, own, computed)) {
       std::string name = source.name + ">" + own_name;
-      if (std::ranges::count(out, name) == 0) out.push_back(std::move(name));
+      if (seen.insert(name).second) out.push_back(std::move(name));
     }
   }
   out.push_back(own_name);

@@ -2,6 +2,7 @@
 // facts while they are made. Questions about other routes need all routes. Event loop thread.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <set>
 #include <span>
@@ -24,11 +25,6 @@ struct Upstream {
 struct Downstream {
   bool opens_unit = false;
   bool splits_stream = false;
-
-  Downstream operator|(Downstream other) const {
-    return {opens_unit || other.opens_unit, splits_stream || other.splits_stream};
-  }
-  bool operator==(const Downstream&) const = default;
 };
 
 // Where a step stands among the sends of its route.
@@ -96,7 +92,7 @@ class RouteGraph {
   // The result lives as long as the graph.
   Route& add_route(Route route);
   void begin_body(Route& route) const;
-  // Passes the downstream facts on to the callers.
+  // Indexes the calls, and passes the downstream facts on to the callers.
   void finish();
 
   const std::map<std::string, Route, std::less<>>& routes() const { return routes_; }
@@ -105,11 +101,20 @@ class RouteGraph {
   size_t next_call() const { return calls_.size(); }
   // The routes that consume `source`, inline or from a queue.
   std::span<const Route* const> consumers(std::string_view source) const;
-  // True if a fixed call in `range` sends to the source of `target`.
-  bool sends_to(Range range, const Route& target) const;
+  // The indexes of the calls to `source`. They are known after finish(), as are the next two.
+  std::span<const size_t> calls_to(std::string_view source) const;
+  // The routes that compute a target.
+  std::span<const Route* const> computing() const { return computing_; }
+  // Gives each route its `own` bits, and those of all routes that it reaches by calls that `pass`.
+  using Bits = std::map<const Route*, unsigned>;
+  Bits pass_to_callers(const std::function<unsigned(const Route&)>& own,
+                       const std::function<bool(size_t call, const Route& called)>& pass) const;
   // The route and those that it calls inline, each with the facts of its callers. A computed call
   // reaches the routes that no step names, and with `computed` all.
   std::map<std::string, Upstream> reach(const std::string& route, bool computed) const;
+  // The same, but a computed call can reach only `candidates`.
+  std::map<std::string, Upstream> reach(const std::string& route, bool computed,
+                                        std::span<const Route* const> candidates) const;
   // Names a route by where its messages come from, for stored state that must keep its owner when
   // routes are reordered or move to another host. The best name is first. A called route has one
   // for each source that leads to it, so a further caller leaves the earlier names in the list.
@@ -119,6 +124,8 @@ class RouteGraph {
   std::map<std::string, Route, std::less<>> routes_;
   std::map<std::string, std::vector<const Route*>, std::less<>> consumers_;
   std::vector<Call> calls_;
+  std::map<std::string, std::vector<size_t>, std::less<>> calls_to_;
+  std::vector<const Route*> computing_, inline_;
   std::set<std::string> named_;  // the sources of all fixed calls
 };
 

@@ -9,11 +9,11 @@ namespace drom {
 
 std::unique_ptr<CallOrigins> CallOrigins::of_route(const std::string& id, const std::string& uri,
                                                    BuildContext& context) {
-  const CallSites::Reach reach = CallSites::of(context).of_route(id);
-  if (reach.targets.empty()) return nullptr;
+  const CallSites::Receivers receivers = CallSites::of(context).of_route(id);
+  if (!receivers.any) return nullptr;
   auto out = std::make_unique<CallOrigins>();
-  out->message_ids_ = reach.message_ids || reach.computed;
-  out->third_party_ = reach.third_party || reach.computed;
+  out->message_ids_ = receivers.message_ids;
+  out->third_party_ = receivers.third_party;
   // Two routes that read one message make different calls.
   out->reader_ = id + '\n' + uri;
   out->names_.push_back({std::string(kEventId)});

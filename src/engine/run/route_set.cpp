@@ -50,8 +50,10 @@ void RouteSet::start_loops() {
 
 void RouteSet::report_start() {
   if (!s_.source_known || s_.stop.stopping()) return;
-  for (const auto& route : routes_)
-    if (route->auto_startup && !route->commanded && route->phase != Phase::running) return;
+  for (; opened_ < routes_.size(); ++opened_) {
+    const Route& route = *routes_[opened_];
+    if (route.auto_startup && !route.commanded && route.phase != Phase::running) return;
+  }
   std::exchange(s_.source_known, nullptr)();
 }
 

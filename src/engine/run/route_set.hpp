@@ -74,6 +74,7 @@ class RouteSet final : public RouteControl {
   Holders& holders_;
   milliseconds stop_timeout_;
   std::vector<std::unique_ptr<Route>> routes_;
+  size_t opened_ = 0;  // the start report no longer waits for the routes before this one
   WaitList changed_;
 };
 
