@@ -1,5 +1,6 @@
 #include "spi/steering.hpp"
 
+#include <algorithm>
 #include <map>
 
 #include "spi/call_sites.hpp"
@@ -26,18 +27,23 @@ std::string finding(const std::string& name) {
 
 }  // namespace
 
-void check_steering(BuildContext& context, const std::string& name, const Location& where) {
+std::string check_steering(BuildContext& context, const std::string& name, const Location& where,
+                           std::string_view constant) {
   Diagnostics& out = context.diagnostics();
   for (const std::string& scheme : context.registry().component_names()) {
     for (const SteeringHeader& header : context.registry().component(scheme)->steering) {
       if (!matches(name, header)) continue;
+      const auto* const obeys = context.registry().find<ObeysConstant>(header.prefix);
+      const auto is_it = [&](const std::string& value) { return iequals(value, constant); };
+      if (obeys && iequals(name, header.prefix) && std::ranges::any_of(obeys->values, is_it))
+        return obeys->mark;
       if (header.with_bridge)
         out.warning("E0510", where,
                     "'" + name + "' steers " + scheme + ": only with bridgeEndpoint",
                     header.instead);
       else
         out.error("E0510", where, finding(name), header.instead);
-      return;
+      return {};
     }
   }
   CallSites::of(context).add_header(context.route_id(), name);
@@ -45,6 +51,7 @@ void check_steering(BuildContext& context, const std::string& name, const Locati
   seen.set.try_emplace(name, where);
   for (const auto& [prefix, header] : seen.refused)
     if (matches(name, header)) out.error("E0510", where, finding(name), header.instead);
+  return {};
 }
 
 Result<void> refuse_steering(BuildContext& context, const SteeringHeader& header) {

@@ -15,6 +15,7 @@
 #include "spi/call_record.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
+#include "spi/steering.hpp"
 
 namespace drom::http {
 namespace {
@@ -54,6 +55,7 @@ class HttpProducer final : public Producer,
                            public RemoteCall,
                            public BoundedCall,
                            public Receiver,
+                           public KeptForm,
                            public DeliveryAware {
  public:
   HttpProducer(std::shared_ptr<HttpClient> client, std::shared_ptr<TokenSource> tokens,
@@ -87,6 +89,10 @@ class HttpProducer final : public Producer,
     Scope scope{shard_.clock, shard_.log, shard_.rng, shard_.env, "", ""};
     const Result<Outgoing> out = begin_request(options_, exchange, scope);
     return out && can_repeat(options_, *out, exchange.message.headers);
+  }
+  void prepare_to_keep(Message& message) const override {
+    const std::string method = written_method(message.headers);
+    if (!method.empty()) message.headers.set(kKeptMethod, Value(method));
   }
   bool leaves_body() const override {
     return options_.method.empty() && options_.url.path.find('?') != std::string::npos &&
@@ -441,11 +447,16 @@ namespace drom {
 void register_http_connector(Registry& registry) {
   constexpr const char* kTarget = "write the target with toD, where ${...} may stand";
   ComponentInfo info{"http", http::producer_spec, http::make, {"https"}};
-  info.steering = {{"CamelHttpMethod", "say httpMethod at the endpoint", true},
-                   {"CamelHttpUri", kTarget, true},
-                   {"CamelHttpPath", kTarget, true},
-                   {"CamelHttpQuery", kTarget, true}};
+  info.steering = {
+      {"CamelHttpMethod", "set it to a constant, or say httpMethod at the endpoint", true},
+      {"CamelHttpUri", kTarget, true},
+      {"CamelHttpPath", kTarget, true},
+      {"CamelHttpQuery", kTarget, true}};
   registry.add(std::move(info));
+  registry.bind("CamelHttpMethod",
+                std::make_shared<ObeysConstant>(ObeysConstant{
+                    http::kWrittenMethod,
+                    {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE"}}));
   registry.bind("http", std::make_shared<LeavesBody>(LeavesBody{http::leaves_body_with}));
 }
 

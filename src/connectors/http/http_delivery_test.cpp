@@ -43,6 +43,50 @@ INSTANTIATE_TEST_SUITE_P(
             "aggregationStrategy: UseLatest, aggregationRepository: groups, steps: [{to: '@/got?code=1'}]}}"}),
     [](const auto& way) { return way.param.name; });
 
+class WrittenMethod : public DeliveryToAQuery {};
+
+TEST_P(WrittenMethod, IsSent) {
+  bean("name: sagas, type: drom.sqlSagaService");
+  route("direct:in", "{setHeader: {name: CamelHttpMethod, constant: put}}, " + GetParam().steps);
+  start("outbox: sends");
+  send("direct:in", "order");
+  EXPECT_EQ(got(1, ""), Texts{"order"});
+  EXPECT_EQ(got(1, "CamelHttpMethod"), Texts{"PUT"});
+}
+
+INSTANTIATE_TEST_SUITE_P(
+    All, WrittenMethod,
+    ::testing::Values(
+        Way{"Plain", "", "{to: '@/got?code=1'}"},
+        Way{"Split", "", "{split: {simple: '${body}', steps: [{toD: '@/got/${body}'}]}}"},
+        Way{"Captured", "",
+            "{transacted: {steps: [{to: 'outbox:other'}, {to: {uri: '@/got', pattern: InOnly}}]}}"},
+        Way{"Saga", "",
+            "{saga: {name: s, correlation: {constant: one}, steps: [{sagaStep: {name: a, action: "
+            "'@/got'}}]}}"}),
+    [](const auto& way) { return way.param.name; });
+
+TEST_F(HttpDelivery, AValueStaysInItsSegmentWithEscapeSlashes) {
+  route("direct:in", "{toD: {uri: '@/got/${body}', escapeSlashes: true}}");
+  start();
+  send("direct:in", "a/b");
+  EXPECT_EQ(got(1, "CamelHttpPath"), Texts{"/got/a%2Fb"});
+}
+
+// The number of ways doubles with each route, so no test of each way would end.
+TEST_F(HttpDelivery, IsFoundBehindManyBranchingRoutes) {
+  route("outbox:events", "{to: 'direct:0'}");
+  for (int i = 0; i < 40; ++i) {
+    const std::string next = "steps: [{to: 'direct:" + std::to_string(i + 1) + "'}]";
+    route("direct:" + std::to_string(i),
+          "{choice: {when: [{simple: '${body} == 1', " + next + "}], otherwise: {" + next + "}}}");
+  }
+  route("direct:40", "{to: '@/got?code=1'}");
+  start();
+  send("outbox:events", "order");
+  EXPECT_EQ(got(1, ""), Texts{"order"});
+}
+
 TEST_F(HttpDelivery, ADeadLetterCarriesItsBody) {
   yaml += "- errorHandler: {deadLetterChannel: {deadLetterUri: '@/got?code=1'}}\n";
   route("direct:in", "{throwException: {exceptionType: data, message: bad}}");

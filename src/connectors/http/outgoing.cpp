@@ -1,6 +1,7 @@
 #include "connectors/http/outgoing.hpp"
 
 #include <algorithm>
+#include <cctype>
 
 #include "model/header_nature.hpp"
 #include "model/typed_body.hpp"
@@ -115,13 +116,23 @@ Result<void> make_multipart(const ProducerOptions& options, const Exchange& exch
 
 }  // namespace
 
+std::string written_method(const Headers& headers) {
+  std::string out(headers.text(kKeptMethod));
+  for (const Headers::Entry& entry : headers)
+    if (entry.origin == HeaderOrigin::route && iequals(entry.first, "CamelHttpMethod"))
+      out = entry.second.raw() == headers.text(kWrittenMethod) ? entry.second.raw() : "";
+  for (char& c : out) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
+  return parse_method(out) == Method::unknown ? "" : out;
+}
+
 Result<Outgoing> begin_request(const ProducerOptions& options, const Exchange& exchange,
                                Scope& scope) {
   Outgoing out;
   out.client = &options.client;
   out.path = options.url.path;
   const Value& body = exchange.message.body;
-  out.method = options.method;
+  out.method = options.method.empty() ? written_method(exchange.message.headers) : options.method;
+  const bool chosen = !out.method.empty();
   out.host = options.host_header;
   Result<void> taken = take_request(options, exchange.message.headers, out);
   if (!taken) return std::move(taken.error());
@@ -140,7 +151,7 @@ Result<Outgoing> begin_request(const ProducerOptions& options, const Exchange& e
   Result<void> steered = refuse_steering(options, exchange.message.headers, out);
   if (!steered) return std::move(steered.error());
   out.takes_body = has_body(options, out.method, empty);
-  if (!empty && !out.takes_body && options.method.empty())
+  if (!empty && !out.takes_body && !chosen)
     out.lost_body = options.bridge && exchange.message.headers.find("CamelHttpMethod")
                         ? LostBody::bridged_method
                         : LostBody::query;

@@ -60,4 +60,12 @@ enum class Redirected : uint8_t {
 // method and body. Credentials, the client's certificate among them, stay with the first origin.
 Redirected redirect(const Response& response, Outgoing& out);
 
+// Both names are stored with messages. The first repeats a constant that a step has given
+// CamelHttpMethod; the second replaces that header in an outbox, which does not keep it.
+inline constexpr const char* kWrittenMethod = "drom.writtenMethod";
+inline constexpr const char* kKeptMethod = "drom.keptMethod";
+
+// The method that the route has chosen by a constant; else empty.
+std::string written_method(const Headers& headers);
+
 }  // namespace drom::http

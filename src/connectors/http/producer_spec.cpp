@@ -312,9 +312,10 @@ ConfigSpec producer_spec() {
   spec.doc =
       "Sends each exchange as an HTTP request; the answer becomes its message, with the headers of "
       "the answer and CamelHttpResponseCode. Options that are not listed here are query parameters "
-      "and are sent on. Unlike Camel, no header of the message chooses the target, the path or the "
-      "method: say httpMethod, and use toD for targets that vary. Where a step has set "
-      "CamelHttpMethod, CamelHttpUri, CamelHttpPath or CamelHttpQuery to choose another request "
+      "and are sent on. Unlike Camel, no header of the message chooses the target or the path: "
+      "use toD for targets that vary. CamelHttpMethod chooses the method only if a step has set it to "
+      "a constant. Where a step has set it otherwise, or CamelHttpUri, CamelHttpPath or "
+      "CamelHttpQuery, to choose another request "
       "than the one that would go out, none does (not with bridgeEndpoint, which goes by them). "
       "Other headers are sent, but for those of the connection, of the engine (Camel*, kafka.* and "
       "the like), Accept-Encoding, and what no step has set: credentials of the caller (option "

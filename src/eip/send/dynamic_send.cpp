@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/secrets.hpp"
 #include "eip/send/java_options.hpp"
 #include "observe/counters.hpp"
 #include "observe/timed_producer.hpp"
@@ -19,6 +20,7 @@ class DynamicSend final : public AsyncProcessor {
     std::vector<std::string> allowed;  // empty: the scheme is written in the template
     bool ignore_invalid = false;
     SendOptions send;
+    bool warns_of_slash = false;
   };
   DynamicSend(Options options, std::shared_ptr<ProducerCache> producers, Durations& took)
       : options_(std::move(options)), producers_(std::move(producers)), took_(took) {}
@@ -29,7 +31,15 @@ class DynamicSend final : public AsyncProcessor {
 
  private:
   async<> send_one(Exchange& exchange, Scope& scope) {
-    Result<std::string> uri = options_.uri.fill(exchange, scope.eval());
+    bool split = false;
+    Result<std::string> uri = options_.uri.fill(exchange, scope.eval(), &split);
+    if (split && uri.ok() && std::exchange(options_.warns_of_slash, false))
+      scope.log.warn(
+          scope.route,
+          "a '/' in a value has added a segment to the path of " +
+              mask_secrets(options_.uri.text()) +
+              ": write escapeSlashes=true if the value is one name, or false to end this "
+              "warning");
     if (uri.ok() && !options_.allowed.empty()) uri = checked(std::move(*uri));
     if (!uri) {
       exchange.fail(std::move(uri.error()));
@@ -130,6 +140,10 @@ void add_dynamic_send_options(ConfigSpec& spec) {
              "How many endpoints are kept open; the ones not used for longest are closed. 0 means "
              "1000, -1 keeps none.",
              "1000"));
+  spec.options.push_back(option(
+      "escapeSlashes", OptionType::boolean,
+      "Whether a `/` in a value for the path of a URL is sent as %2F, so that the value cannot "
+      "choose another resource. Unset, it stays, and the log warns once."));
   add_component_tuning(spec);
   spec.scalar = "uri";
   spec.parameters = true;
@@ -167,8 +181,10 @@ Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions s
       guarded_uri(spec, config, config.list("allowedSchemes"), context);
   if (!uri) return Step();
   note_computed_send(config.text("uri"), spec.parameters, config.where("uri"), send, context);
+  const bool decided = config.given("escapeSlashes");
+  if (decided && config.flag("escapeSlashes")) uri->escape_slashes();
   DynamicSend::Options options{std::move(*uri), config.list("allowedSchemes"),
-                               config.flag("ignoreInvalidEndpoint"), std::move(send)};
+                               config.flag("ignoreInvalidEndpoint"), std::move(send), !decided};
   auto producers =
       std::make_shared<ProducerCache>(context, UriAuthor::message, cache_size_of(config));
   RouteGraph::Call* const call = RouteGraph::last_call(context);

@@ -161,8 +161,10 @@ std::optional<UriTemplate> UriTemplate::compile(std::string_view uri,
   return out;
 }
 
-Result<std::string> UriTemplate::fill(const Exchange& exchange, const EvalScope& scope) const {
+Result<std::string> UriTemplate::fill(const Exchange& exchange, const EvalScope& scope,
+                                      bool* split) const {
   std::string out;
+  bool upward = false;
   for (const Piece& piece : pieces_) {
     if (!piece.expression) {
       out += piece.literal;
@@ -174,9 +176,14 @@ Result<std::string> UriTemplate::fill(const Exchange& exchange, const EvalScope&
     if (piece.place == Place::host && text.find_first_of(kNotInHosts) != std::string::npos)
       return Error(ErrorKind::rejected, "a value in the host of a URL would end it",
                    "write the ':' or '/' after the host in the route, before the value");
-    append_escaped(out, text, separators(piece.place));
+    const bool slashes = piece.place == Place::url_path && text.find('/') != std::string::npos;
+    if (slashes && !escapes_slashes_ && split) *split = true;
+    // Some servers decode a path before they resolve it.
+    upward = upward ||
+             (slashes && ("/" + text + "/").find("/../") != std::string::npos && escapes_slashes_);
+    append_escaped(out, text, slashes && escapes_slashes_ ? "?#%/" : separators(piece.place));
   }
-  if (upward_segments(out) > dots_)
+  if (upward || upward_segments(out) > dots_)
     return Error(ErrorKind::rejected, "a value in the URI of toD leads upward by '..'",
                  "let the message fill in a name, not a path");
   return out;

@@ -30,7 +30,11 @@ class UriTemplate {
   // True if an expression appears in the value of this option.
   bool fills_option(std::string_view name) const;
   // Fails with `rejected` if a value escapes its folder, or with the error of an expression.
-  Result<std::string> fill(const Exchange& exchange, const EvalScope& scope) const;
+  // `split` is set if a `/` in a value has added a segment to the path of a URL.
+  Result<std::string> fill(const Exchange& exchange, const EvalScope& scope,
+                           bool* split = nullptr) const;
+  // From here on, a value in the path of a URL stays within its segment. Load time.
+  void escape_slashes() { escapes_slashes_ = true; }
 
  private:
   enum class Place : uint8_t { start, path, host, url_path, query };
@@ -48,6 +52,7 @@ class UriTemplate {
   std::string scheme_;
   size_t dots_ = 0;  // ".." segments in the template itself
   bool fills_path_ = false;
+  bool escapes_slashes_ = false;
   std::vector<std::string> filled_;  // options that contain an expression
 };
 

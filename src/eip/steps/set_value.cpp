@@ -206,13 +206,35 @@ Assignment read(const StepSpec& spec, const Config& config, bool named, BuildCon
   return out;
 }
 
+// Empty unless the value is written in the route.
+std::string constant_of(const StepSpec& spec, const Config& config) {
+  const OptionText* const option = spec.find("expression");
+  const std::string& text = config.text("expression");
+  const std::string language = option ? option->expression.language : "";
+  const bool plain = language == "simple" && text.find('$') == std::string::npos;
+  return plain || language == "constant" ? text : "";
+}
+
+// False: reported.
+template <class Target>
+bool add_assignment(const StepSpec& spec, const Config& config, bool named, BuildContext& context,
+                    std::vector<Assignment>& out) {
+  std::string mark;
+  if constexpr (std::is_same_v<Target, ToHeader>)
+    mark = check_steering(context, config.text("name"), config.where("name"),
+                          constant_of(spec, config));
+  const ExpressionPtr value = out.emplace_back(read(spec, config, named, context)).value;
+  if (!mark.empty()) out.push_back({Name(mark, spec.where, context), value, nullptr});
+  return value != nullptr;
+}
+
 template <class Target, bool kNamed>
 Step make_set(const StepSpec& spec, const Config& config, BuildContext& context) {
-  if constexpr (std::is_same_v<Target, ToHeader>)
-    check_steering(context, config.text("name"), config.where("name"));
-  Assignment assignment = read(spec, config, kNamed, context);
-  if (!assignment.value) return Step();
-  return Step(std::make_unique<SetValue<Target>>(std::move(assignment)));
+  std::vector<Assignment> assignments;
+  if (!add_assignment<Target>(spec, config, kNamed, context, assignments)) return Step();
+  if (assignments.size() > 1)
+    return Step(std::make_unique<SetSeveral<Target>>(std::move(assignments)));
+  return Step(std::make_unique<SetValue<Target>>(std::move(assignments.front())));
 }
 
 template <class Target>
@@ -226,9 +248,7 @@ Step make_set_several(const StepSpec& spec, const Config&, BuildContext& context
   for (const StepSpec& clause : spec.clauses) {
     if (is_disabled(clause, context)) continue;
     const Config config = clause_config(clause_spec, clause, context);
-    if (kHeaders) check_steering(context, config.text("name"), config.where("name"));
-    assignments.push_back(read(clause, config, true, context));
-    if (!assignments.back().value) return Step();
+    if (!add_assignment<Target>(clause, config, true, context, assignments)) return Step();
   }
   return Step(std::make_unique<SetSeveral<Target>>(std::move(assignments)));
 }

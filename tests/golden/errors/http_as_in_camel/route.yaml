@@ -7,7 +7,7 @@
 - from:
     uri: timer:tick
     steps:
-      - setHeader: { name: CamelHttpMethod, constant: PUT }
+      - setHeader: { name: CamelHttpMethod, header: method }
       - setHeaders:
           headers:
             - { name: CamelHttpPath, constant: /a }
