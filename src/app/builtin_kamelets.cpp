@@ -40,7 +40,53 @@ void add_database(const std::string& name, const std::string& port, std::vector<
                  .beans = bean});
 }
 
+// Copies the first of two headers that the message has.
+std::string copy_header(const std::string& to, const std::string& first,
+                        const std::string& second) {
+  std::string out = "{choice: {when: [";
+  for (const std::string& from : {first, second})
+    out += "{simple: '${header[" + from + "]} != null', steps: [{setHeader: {name: " + to +
+           ", header: " + from + "}}]}, ";
+  return out + "]}}, ";
+}
+
+void add_brokers(std::vector<Kamelet>& out) {
+  const std::string kafka =
+      "uri: 'kafka:{{topic}}', parameters: {brokers: '{{bootstrapServers}}', " +
+      passed(
+          "saslAuthType, saslUsername, saslPassword, oauthClientId, oauthClientSecret, "
+          "oauthTokenEndpointUri, oauthScope, sslTruststoreLocation, sslTruststorePassword, "
+          "sslKeystoreLocation, sslKeystorePassword, sslKeyPassword");
+  out.push_back({"kafka-source", "topic, bootstrapServers, consumerGroup", "",
+                 kafka + "groupId: '{{consumerGroup}}', " +
+                     passed("autoCommitEnable, allowManualCommit, pollOnError, autoOffsetReset, "
+                            "topicIsPattern") +
+                     "}"});
+  out.push_back({"kafka-sink", "topic, bootstrapServers",
+                 copy_header("CamelKafkaKey", "key", "ce-key") +
+                     copy_header("CamelKafkaPartitionKey", "partition-key", "ce-partitionkey") +
+                     "{to: {" + kafka + "}}}"});
+  const std::string required = "host, port, exchangeName";
+  const std::string bean =
+      "{name: broker, type: drom.rabbitmq, properties: {" + passed("username, password") +
+      "uri: '{{protocol:amqp}}://{{host}}:{{port}}', virtualHost: '{{vhost:/}}'}}";
+  const std::string rabbit =
+      "uri: 'spring-rabbitmq:{{exchangeName}}', parameters: {connectionFactory: '{{broker}}', " +
+      passed("routingKey, queues");
+  out.push_back({"spring-rabbitmq-source", required, "",
+                 rabbit + "autoDeclare: '{{autoDeclare:false}}'}", bean});
+  out.push_back({.names = "spring-rabbitmq-sink",
+                 .required = required,
+                 .steps = "{to: {" + rabbit + passed("autoDeclareProducer") + "}}}",
+                 .beans = bean});
+}
+
 std::vector<Kamelet> kamelets() {
+  const std::string secured =
+      "{to: {uri: '{{url}}', parameters: {" +
+      passed(
+          "authMethod, authUsername, authPassword, authenticationPreemptive, oauth2ClientId, "
+          "oauth2ClientSecret, oauth2TokenEndpoint, oauth2Scope");
   const std::string kafka =
       "uri: 'kafka:{{topic}}', parameters: {brokers: '{{bootstrapServers}}', ";
   const std::string message = "{setBody: {constant: '{{message}}'}}, ";
@@ -52,6 +98,10 @@ std::vector<Kamelet> kamelets() {
        header_step("Accept", "{{contentType:application/json}}") + "{to: '{{url}}'}",
        "uri: 'timer:fetch?period={{period:10000}}'"},
       {"http-sink", "url", "{to: {uri: '{{url}}', parameters: {httpMethod: '{{method:POST}}'}}}"},
+      {"http-secured-source", "url",
+       header_step("Accept", "{{contentType:application/json}}") + secured + "}}}",
+       "uri: 'timer:fetch?period={{period:10000}}'"},
+      {"http-secured-sink", "url", secured + "httpMethod: '{{method:POST}}'}}}"},
       {"webhook-source", "", "", "uri: 'platform-http:/{{subpath:webhook}}'"},
       // showStreams is accepted without effect: bodies are always shown.
       {"log-sink, log-action", "",
@@ -75,6 +125,7 @@ std::vector<Kamelet> kamelets() {
       {"json-serialize-action", "",
        "{marshal: {json: {}}}, " + header_step("Content-Type", "application/json")},
   };
+  add_brokers(out);
   add_database("postgresql", "5432", out);
   add_database("mysql", "3306", out);
   add_database("mariadb", "3306", out);
@@ -87,7 +138,7 @@ std::string parameters_of(const std::string& body, const std::string& required) 
   for (size_t at = 0; (at = body.find("{{", at)) != std::string::npos;) {
     at = body.find_first_not_of("{?", at);
     const std::string name = body.substr(at, body.find_first_of(":}", at) - at);
-    if (name == "templateId" || name == "database") continue;
+    if (name == "templateId" || name == "database" || name == "broker") continue;
     const bool needed = std::ranges::count(split_list(required), name) > 0;
     out += "{name: " + name + (needed ? "}, " : ", required: false}, ");
   }

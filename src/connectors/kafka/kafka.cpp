@@ -1,6 +1,7 @@
 #include "connectors/kafka/kafka.hpp"
 
 #include "connectors/kafka/kafka_endpoint.hpp"
+#include "connectors/kafka/kafka_login.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
@@ -46,6 +47,10 @@ class KafkaEndpoint final : public Endpoint, public NamedSource {
     if (context_.will_start()) fit = settings->check(RD_KAFKA_CONSUMER, uri_);
     if (!fit) return fit.error();
     warn_source(config_, context_.diagnostics());
+    if (config_.flag("allowManualCommit"))
+      for (const std::string name : {"ManualCommit", "BatchManualCommit"})
+        context_.registry().bind_processor("org.apache.camel.component.kafka." + name,
+                                           [](Exchange&) {});
     return kafka::make_consumer(context_.shard(), *options, std::move(*settings),
                                 shared_.transactions, shared_.board,
                                 RouteGraph::current(context_).downstream);
@@ -111,6 +116,7 @@ Result<std::unique_ptr<Endpoint>> make_kafka(const Config& config, BuildContext&
   }
   Result<Options> options = read_options(config, factory, Role::none);
   if (!options) return options.error();
+  warn_of_idle_login(config, *options, context.diagnostics());
   const Shard services = context.shard();
   const auto make = [&] {
     auto out = std::make_shared<SharedTransactions>();
@@ -144,8 +150,17 @@ ConfigSpec header_deserializer_spec() {
   return spec;
 }
 
-Result<void> make_header_deserializer(const std::string& name, const Config&,
-                                      BuildContext& context) {
+ConfigSpec commit_factory_spec() {
+  ConfigSpec spec;
+  spec.name = "org.apache.camel.component.kafka.consumer.DefaultKafkaManualCommitFactory";
+  spec.title = "Kafka manual commit factory";
+  spec.doc =
+      "A bean of Camel's Kafka kamelets. It does nothing, because offsets are committed when their records are done.";
+  spec.example = "- beans:\n    - name: commits\n      type: " + spec.name + "\n";
+  return spec;
+}
+
+Result<void> make_idle_bean(const std::string& name, const Config&, BuildContext& context) {
   context.registry().bind_processor(name, [](Exchange&) {});
   return {};
 }
@@ -155,21 +170,23 @@ Result<void> make_header_deserializer(const std::string& name, const Config&,
 
 void register_kafka_connector(Registry& registry) {
   constexpr const char* kTopic = "choose the topic at the step: `toD: kafka:${header.topic}`";
-  constexpr const char* kPartition = "write partitionKey at the endpoint";
   constexpr const char* kTime = "leave it out: a record has the time at which it is sent";
   ComponentInfo info{"kafka", kafka::endpoint_spec, kafka::make_kafka};
   info.message_id_headers = {"kafka.topic", "kafka.partition", "kafka.offset", "kafka.timestamp"};
   info.steering = {
-      {"kafka.OVERRIDE_TOPIC", kTopic},    {"CamelKafkaOverrideTopic", kTopic},
-      {"kafka.PARTITION_KEY", kPartition}, {"CamelKafkaPartitionKey", kPartition},
-      {"kafka.OVERRIDE_TIMESTAMP", kTime}, {"CamelKafkaOverrideTimestamp", kTime},
+      {"kafka.OVERRIDE_TOPIC", kTopic},
+      {"CamelKafkaOverrideTopic", kTopic},
+      {"kafka.OVERRIDE_TIMESTAMP", kTime},
+      {"CamelKafkaOverrideTimestamp", kTime},
   };
   registry.add(std::move(info));
   registry.add(BeanInfo{"drom.kafka", kafka::bean_spec, kafka::make_bean, {}});
+  registry.add(BeanInfo{
+      kafka::commit_factory_spec().name, kafka::commit_factory_spec, kafka::make_idle_bean, {}});
   registry.add(
       BeanInfo{kafka::header_deserializer_spec().name,
                kafka::header_deserializer_spec,
-               kafka::make_header_deserializer,
+               kafka::make_idle_bean,
                {"org.apache.camel.kamelets.utils.serialization.kafka.KafkaHeaderDeserializer"}});
 }
 

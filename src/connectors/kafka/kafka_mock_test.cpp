@@ -194,6 +194,18 @@ TEST_F(KafkaMock, ARecordThatIsRefusedLeavesItsRoomToOthers) {
   EXPECT_TRUE(sent_to(0));
 }
 
+TEST_F(KafkaMock, AStepChoosesThePartitionByCamelsHeader) {
+  Producer& to = producer(name, {});
+  const auto fails = [&](const char* header, HeaderOrigin origin) {
+    Exchange exchange = with_body(Value("x"));
+    exchange.message.headers.set(header, 99, origin);
+    return send(to, std::move(exchange)).failed();
+  };
+  EXPECT_FALSE(fails("CamelKafkaPartitionKey", HeaderOrigin::parameter));
+  EXPECT_TRUE(fails("CamelKafkaPartitionKey", HeaderOrigin::route));
+  EXPECT_TRUE(fails("kafka.PARTITION_KEY", HeaderOrigin::route));
+}
+
 TEST_F(KafkaMock, ATransactionThatTookTooLongIsToldAsThat) {
   Producer& to = producer(name, {{"transactionalIdPrefix", "t"}, {"transactionTimeoutMs", "1s"}});
   Consumer& from = source();

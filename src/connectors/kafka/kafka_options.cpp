@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/to_number.hpp"
+#include "connectors/kafka/kafka_login.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "net/stream/tls_options.hpp"
 
@@ -68,10 +69,23 @@ constexpr std::array kReserved = {
     Reserved{"transactional.id", "write transactionalIdPrefix"},
 };
 
-Settings common_settings(const Reader& r, const net::ClientTls& tls) {
+Result<Login> read_login(const Reader& r, const Config& config, const std::string& uri) {
+  Login out{
+      r.text("securityProtocol"), r.text("saslMechanism"), {}, {}, r.given("securityProtocol")};
+  if (r.has("saslUsername")) out.username = r.text("saslUsername");
+  if (r.has("saslPassword")) out.password = r.text("saslPassword");
+  if (Result<void> read = read_camels_login(config, out); !read) return read.error();
+  if (out.protocol.starts_with("SASL") && out.mechanism != "GSSAPI" &&
+      (!out.username || !out.password))
+    return Error(ErrorKind::config, uri + " lacks saslUsername or saslPassword",
+                 "securityProtocol " + out.protocol + " needs both");
+  return out;
+}
+
+Settings common_settings(const Reader& r, const net::ClientTls& tls, const Login& login) {
   Settings out = {
       {"bootstrap.servers", r.text("brokers")},
-      {"security.protocol", r.text("securityProtocol")},
+      {"security.protocol", login.protocol},
       {"socket.timeout.ms", r.ms("socketTimeoutMs")},
       {"topic.metadata.refresh.interval.ms", r.ms("metadataMaxAgeMs")},
       {"reconnect.backoff.ms", r.ms("reconnectBackoffMs")},
@@ -88,15 +102,16 @@ Settings common_settings(const Reader& r, const net::ClientTls& tls) {
                                        std::pair("ssl.key.location", tls.key_file),
                                        std::pair("ssl.key.password", tls.key_password)})
     if (!value.empty()) out.emplace_back(setting, value);
-  if (r.text("securityProtocol").ends_with("SSL"))
+  out.insert(out.end(), login.stores.begin(), login.stores.end());
+  if (login.protocol.ends_with("SSL"))
     out.emplace_back("ssl.endpoint.identification.algorithm",
                      r.text("sslEndpointIdentificationAlgorithm"));
-  if (r.text("securityProtocol").starts_with("SASL")) {
-    out.emplace_back("sasl.mechanisms", r.text("saslMechanism"));
-    if (r.text("saslMechanism").starts_with("SCRAM") && rd_kafka_version() < kScramSince)
+  if (login.protocol.starts_with("SASL")) {
+    out.emplace_back("sasl.mechanisms", login.mechanism);
+    if (login.mechanism.starts_with("SCRAM") && rd_kafka_version() < kScramSince)
       out.emplace_back("debug", kFeatureLog);
-    if (r.has("saslUsername")) out.emplace_back("sasl.username", r.text("saslUsername"));
-    if (r.has("saslPassword")) out.emplace_back("sasl.password", r.text("saslPassword"));
+    if (login.username) out.emplace_back("sasl.username", *login.username);
+    if (login.password) out.emplace_back("sasl.password", *login.password);
   }
   return out;
 }
@@ -254,6 +269,7 @@ Result<void> read_consumer(const Reader& r, const Config& config, Options& out) 
   out.group = r.text("groupId");
   out.commits = config.given("autoCommitEnable") ? config.flag("autoCommitEnable")
                                                  : config.flag("enableAutoCommit");
+  out.commits = out.commits || config.flag("allowManualCommit");
   out.keeps_start = !r.given("autoOffsetReset") && config.text("seekTo").empty();
   out.commit_interval = config.duration("autoCommitIntervalMs");
   out.poll_max = static_cast<size_t>(config.integer("maxPollRecords"));
@@ -356,11 +372,8 @@ Result<Options> read_options(const Config& config, const ConnectionFactory* fact
   if (out.topics.empty()) return Error(ErrorKind::config, "kafka: names no topic");
   for (const std::string& topic : out.topics)
     if (Result<void> fine = check_topic(topic); !out.pattern && !fine) return fine.error();
-  if (r.text("securityProtocol").starts_with("SASL") &&
-      (r.text("saslMechanism") == "PLAIN" || r.text("saslMechanism").starts_with("SCRAM")) &&
-      (!r.has("saslUsername") || !r.has("saslPassword")))
-    return Error(ErrorKind::config, out.uri + " lacks saslUsername or saslPassword",
-                 "securityProtocol " + r.text("securityProtocol") + " needs both");
+  const Result<Login> login = read_login(r, config, out.uri);
+  if (!login) return login.error();
   Result<std::vector<int32_t>> partitions = read_partitions(config.list("partitionNumber"));
   if (!partitions) return partitions.error();
   out.assigned = std::move(*partitions);
@@ -374,7 +387,7 @@ Result<Options> read_options(const Config& config, const ConnectionFactory* fact
   for (const Config* const layer : {factory ? &factory->config : &config, &config})
     if (Result<void> read = net::read_tls(*layer, tls, net::kSslLocationNames); !read)
       return read.error();
-  out.consumer_settings = out.producer_settings = common_settings(r, tls);
+  out.consumer_settings = out.producer_settings = common_settings(r, tls, *login);
   consumer_settings(r, config, out.consumer_settings);
   producer_settings(r, out, out.producer_settings);
   Result<Settings> more = additional(r, config);
@@ -389,8 +402,9 @@ Result<Options> read_options(const Config& config, const ConnectionFactory* fact
 
 Result<void> check_consumer(const Options& options) {
   if (options.group.empty())
-    return Error(ErrorKind::config, "a route cannot start with " + options.uri + " without groupId",
-                 "add groupId=NAME; consumers with the same groupId share the partitions");
+    return Error(
+        ErrorKind::config, "a route cannot start with " + options.uri + " without groupId",
+        "add groupId=NAME (consumerGroup of a kamelet); consumers with the same groupId share the partitions");
   if (options.pattern && !options.assigned.empty())
     return Error(ErrorKind::config, "topicIsPattern and partitionNumber exclude each other");
   if (options.seek.kind == SeekTo::Kind::offset && options.assigned.size() != 1)

@@ -229,12 +229,49 @@ TEST_F(KafkaOptions, WhatCamelHasAndWeHaveNotIsRefusedWithWhatToWriteInstead) {
   register_kafka_connector(harness.registry());
   for (const auto& [name, hint] :
        {std::pair("saslJaasConfig", "saslUsername"), std::pair("sslTruststoreLocation", "PEM"),
-        std::pair("allowManualCommit", "leave it out"), std::pair("linger", "did you mean")}) {
+        std::pair("useIterator", "leave it out"), std::pair("linger", "did you mean")}) {
     const auto made = drom::testing::try_endpoint(
         harness, "kafka", {{"topic", "t"}, {"brokers", "a:1"}, {name, "x"}});
     ASSERT_FALSE(made.ok()) << name;
     EXPECT_NE(made.error().hint.find(hint), std::string::npos) << made.error().message();
   }
+}
+
+TEST_F(KafkaOptions, CamelsAuthTypeChoosesProtocolAndMechanism) {
+  const auto login = [&](Texts options) {
+    options.insert(options.end(),
+                   {{"brokers", "a:1"}, {"saslUsername", "u"}, {"saslPassword", "p"}});
+    const Result<Options> read_ones = read(options);
+    if (!read_ones) return read_ones.error().what;
+    return setting(read_ones->producer_settings, "security.protocol") + " " +
+           setting(read_ones->producer_settings, "sasl.mechanisms");
+  };
+  EXPECT_EQ(login({{"saslAuthType", "NONE"}}), "PLAINTEXT (none)");
+  EXPECT_EQ(login({{"saslAuthType", "NONE"}, {"securityProtocol", "SASL_SSL"}}), "SASL_SSL PLAIN");
+  EXPECT_EQ(login({{"saslAuthType", "SSL"}}), "SSL (none)");
+  EXPECT_EQ(login({{"sslTruststoreLocation", "ca.pem"}}), "SSL (none)");
+  EXPECT_EQ(login({{"saslAuthType", "SCRAM_SHA_512"}}), "SASL_SSL SCRAM-SHA-512");
+  EXPECT_EQ(login({{"saslAuthType", "PLAIN"}, {"securityProtocol", "SASL_PLAINTEXT"}}),
+            "SASL_PLAINTEXT PLAIN");
+  EXPECT_EQ(login({{"saslAuthType", "OAUTH"}}), "saslAuthType OAUTH is not supported");
+  EXPECT_EQ(login({{"saslAuthType", "AWS_MSK_IAM"}}), "saslAuthType AWS_MSK_IAM is not supported");
+}
+
+TEST_F(KafkaOptions, AJaasLineGivesUserAndPassword) {
+  const Result<Options> options =
+      read({{"brokers", "a:1"},
+            {"securityProtocol", "SASL_SSL"},
+            {"saslJaasConfig",
+             R"(a.PlainLoginModule required password="x username=\"y;" username = 'ada';)"}});
+  ASSERT_TRUE(options.ok()) << options.error().message();
+  EXPECT_EQ(setting(options->consumer_settings, "sasl.username"), "ada");
+  EXPECT_EQ(setting(options->consumer_settings, "sasl.password"), "x username=\"y;");
+}
+
+TEST_F(KafkaOptions, ManualCommitsHappenWhenARecordIsDone) {
+  EXPECT_TRUE(
+      read({{"brokers", "a:1"}, {"autoCommitEnable", "false"}, {"allowManualCommit", "true"}})
+          ->commits);
 }
 
 TEST_F(KafkaOptions, AGroupIsRequiredOfASourceOnly) {

@@ -3,6 +3,18 @@
 #include "connectors/kafka/kafka_sender.hpp"
 
 namespace drom::kafka {
+namespace {
+
+// Only a step can have set it: these names are dropped from what arrives.
+const Value* partition_header(const Headers& headers) {
+  for (const Headers::Entry& entry : headers)
+    if (entry.origin == HeaderOrigin::route && (iequals(entry.first, "CamelKafkaPartitionKey") ||
+                                                iequals(entry.first, "kafka.PARTITION_KEY")))
+      return &entry.second;
+  return nullptr;
+}
+
+}  // namespace
 
 Result<Sender::Place> Sender::place_of(const Exchange& exchange, const Options& target,
                                        const Scope& scope) const {
@@ -15,8 +27,10 @@ Result<Sender::Place> Sender::place_of(const Exchange& exchange, const Options& 
     out.key = inherited_key(exchange);
   }
   out.partition = target.fixed_partition.value_or(RD_KAFKA_PARTITION_UA);
-  if (target.partition) {
-    Result<Value> value = target.partition->evaluate(exchange, scope.eval());
+  const Value* const header = partition_header(exchange.message.headers);
+  if (target.partition || (header && !target.fixed_partition)) {
+    Result<Value> value =
+        target.partition ? target.partition->evaluate(exchange, scope.eval()) : *header;
     if (!value) return std::move(value.error());
     const auto number = value->to_int();
     const bool none = value->is_null() || value->to_text().empty();  // a missing header

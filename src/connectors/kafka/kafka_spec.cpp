@@ -1,3 +1,4 @@
+#include "connectors/kafka/kafka_login.hpp"
 #include "connectors/kafka/kafka_options.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "net/stream/tls_options.hpp"
@@ -230,7 +231,8 @@ std::vector<OptionSpec> producer_options() {
        .example = "${header.orderId}"},
       {.name = "partitionKey",
        .type = OptionType::expression,
-       .doc = "Number of the partition to write to; wins over the key.",
+       .doc =
+           "Number of the partition to write to; wins over the key. Without this option it is the header CamelKafkaPartitionKey, if a step has set it.",
        .example = "${header.partition}"},
       choice("nullBody", "What a message without a body becomes: a tombstone or an empty record.",
              "tombstone", {"tombstone", "empty"}),
@@ -279,29 +281,34 @@ std::vector<OptionSpec> camels_options() {
            "converts each value to it.",
            "order.avsc"),
       text("keySchema", "The same for keys."),
+      flag("allowManualCommit",
+           "Offsets are committed when their records are done, also with enableAutoCommit=false. "
+           "Camel's beans ManualCommit and BatchManualCommit then exist, and do nothing.",
+           "false"),
+      text("kafkaManualCommitFactory", "Has no effect: see allowManualCommit."),
+      choice("pollOnError", "Has no effect: what cannot be read is tried again.", "",
+             {"ERROR_HANDLER", "RECONNECT", "RETRY"}),
       flag("specificAvroReader", "Has no effect: valueSchema replaces the generated class.", ""),
   };
 }
 
 std::vector<ForeignOption> foreign_options() {
   std::vector<ForeignOption> out = {
-      {"allowManualCommit", "leave it out: offsets are committed when records are done"},
       {"batchWithIndividualHeaders", "leave it out: all records of a list get the same headers"},
       {"deliveryTimeoutMs", "write messageTimeoutMs"},
       {"fetchMaxBytes", "write maxPartitionFetchBytes, or windowBytes"},
       {"headerFilterStrategy", "leave it out, and use removeHeaders before the send"},
       {"maxInFlightRequest", "write maxInFlight"},
       {"partitionAssignor", "write partitionAssignmentStrategy"},
-      {"pollOnError", "leave it out: what cannot be read is tried again"},
       {"producerBatchSize", "write batchSize"},
-      {"saslJaasConfig", "write saslUsername and saslPassword"},
       {"sslContextParameters", "write sslCaLocation, sslCertificateLocation and sslKeyLocation"},
       {"sslEndpointAlgorithm", "write sslEndpointIdentificationAlgorithm"},
-      {"sslKeystoreLocation", "write sslCertificateLocation and sslKeyLocation, PEM files"},
-      {"sslKeystorePassword", "write sslKeyPassword"},
-      {"sslTruststoreLocation", "write sslCaLocation, a PEM file"},
+      {"sslTruststorePassword", "leave it out: sslTruststoreLocation is a PEM file"},
       {"useIterator", "leave it out: a list as body is a record for each element"},
   };
+  for (const char* const name :
+       {"oauthClientId", "oauthClientSecret", "oauthTokenEndpointUri", "oauthScope"})
+    out.push_back({name, "there is no OAuth login; use SCRAM, PLAIN or a client certificate"});
   for (const char* const name : {"bridgeErrorHandler",
                                  "checkCrcs",
                                  "commitTimeoutMs",
@@ -315,7 +322,6 @@ std::vector<ForeignOption> foreign_options() {
                                  "headerSerializer",
                                  "interceptorClasses",
                                  "kafkaClientFactory",
-                                 "kafkaManualCommitFactory",
                                  "kerberosBeforeReloginMinTime",
                                  "kerberosConfigLocation",
                                  "kerberosInitCmd",
@@ -338,12 +344,9 @@ std::vector<ForeignOption> foreign_options() {
                                  "sslCipherSuites",
                                  "sslEnabledProtocols",
                                  "sslKeymanagerAlgorithm",
-                                 "sslKeystoreType",
                                  "sslProtocol",
                                  "sslProvider",
                                  "sslTrustmanagerAlgorithm",
-                                 "sslTruststorePassword",
-                                 "sslTruststoreType",
                                  "subscribeConsumerBackoffInterval",
                                  "subscribeConsumerBackoffMaxAttempts",
                                  "subscribeConsumerTopicMustExists",
@@ -408,6 +411,7 @@ ConfigSpec endpoint_spec() {
   append(spec.options, consumer_options());
   append(spec.options, producer_options());
   append(spec.options, camels_options());
+  append(spec.options, camels_login_options());
   spec.free_prefixes = {std::string(kEachSetting)};
   spec.foreign = foreign_options();
   spec.example =

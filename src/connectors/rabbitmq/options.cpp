@@ -4,6 +4,7 @@
 
 #include "base/to_number.hpp"
 #include "config/simple_text.hpp"
+#include "net/http/wire/http_text.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::rabbitmq {
@@ -62,9 +63,39 @@ Result<void> read_broker(const Config& config, Broker& out) {
   return {};
 }
 
+Result<void> read_uri(std::string_view text, Broker& out) {
+  const Error wrong(ErrorKind::config, "uri is no address of a broker",
+                    "write amqp://HOST:PORT/VHOST or amqps://HOST:PORT/VHOST, without a query");
+  out.tls = text.starts_with("amqps://");
+  if ((!out.tls && !text.starts_with("amqp://")) || text.find('?') != std::string_view::npos)
+    return wrong;
+  text.remove_prefix(text.find("//") + 2);
+  bool fine = true;
+  const auto decode = [&](std::string_view part, std::string& to) {
+    const std::optional<std::string> decoded = http::percent_decode(part, false);
+    fine = fine && decoded;
+    if (decoded && !part.empty()) to = *decoded;
+  };
+  if (const size_t slash = text.find('/'); slash != std::string_view::npos) {
+    decode(text.substr(slash + 1), out.virtual_host);
+    text = text.substr(0, slash);
+  }
+  if (const size_t at = text.rfind('@'); at != std::string_view::npos) {
+    const size_t colon = std::min(text.find(':'), at);
+    decode(text.substr(0, colon), out.username);
+    if (colon < at) decode(text.substr(colon + 1, at - colon - 1), out.password);
+    text.remove_prefix(at + 1);
+  }
+  Result<Address> address = read_address(text);
+  if (!address || !fine) return wrong;
+  out.addresses = {std::move(*address)};
+  return {};
+}
+
 Result<void> make_bean(const std::string& name, const Config& config, BuildContext& context) {
   auto broker = std::make_shared<Broker>();
-  Result<void> read = read_broker(config, *broker);
+  Result<void> read = config.has("uri") ? read_uri(config.text("uri"), *broker) : Result<void>();
+  if (read) read = read_broker(config, *broker);
   if (!read) return read;
   if (config.has("addresses") && (config.has("host") || config.has("port")))
     return Error(ErrorKind::config, "host and port have no effect beside addresses",

@@ -60,13 +60,16 @@ ConfigSpec broker_spec() {
                           .doc = "The port of that broker.",
                           .minimum = 1,
                           .maximum = 65535});
+  spec.options.push_back({.name = "uri",
+                          .doc = "One broker as amqp://user:password@host:port/vhost, with TLS as "
+                                 "amqps://. The other options win over its parts.",
+                          .secret = true});
   spec.foreign = {
       {"channelCacheSize", "leave it out"},
       {"connectionTimeout", "write connectTimeout"},
       {"publisherConfirmType", "leave it out: every send waits for its confirm"},
       {"publisherReturns", "leave it out: a message that reaches no queue is an error"},
       {"requestedHeartBeat", "write heartbeat"},
-      {"uri", "write addresses, username, password and virtualHost"},
   };
   spec.example =
       "- beans:\n"

@@ -131,6 +131,21 @@ TEST_F(RabbitOptions, TheBrokerOfTheBeanStaysWhenOnlyItsTlsIsSetButNotForOtherHo
             "s3cret");
 }
 
+TEST_F(RabbitOptions, TheUriOfTheBeanGivesBrokerLoginAndTls) {
+  OptionText uri;
+  uri.name = "uri";
+  uri.text = "amqps://ada:p%40ss@mq:5999/%2Fshop";
+  const BeanInfo bean = rabbitmq::broker_bean();
+  Diagnostics problems;
+  const Config config = Config::validate(bean.spec(), {uri}, Location(), harness, problems);
+  ASSERT_TRUE(bean.make("broker", config, harness).ok());
+  const rabbitmq::Broker broker = read({}).broker;
+  EXPECT_TRUE(broker.tls);
+  EXPECT_EQ(broker.username + " " + broker.password + " " + broker.virtual_host, "ada p@ss /shop");
+  EXPECT_EQ(broker.addresses.at(0).host, "mq");
+  EXPECT_EQ(broker.addresses.at(0).port, 5999);
+}
+
 TEST_F(RabbitOptions, ProducersThatDifferOnlyInWhatAMessageHasShareAConnection) {
   for (const char* declared : {"false", "true"}) {
     const Options common = {{"autoDeclareProducer", declared}};

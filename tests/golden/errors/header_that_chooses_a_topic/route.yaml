@@ -5,5 +5,5 @@
         - setHeader: { name: kafka.OVERRIDE_TOPIC, constant: orders }
         - setHeaders:
             headers:
-              - { name: CamelKafkaPartitionKey, constant: 1 }
+              - { name: CamelKafkaOverrideTimestamp, constant: 1 }
         - to: log:out
