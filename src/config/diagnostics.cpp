@@ -100,7 +100,7 @@ std::string Location::text() const {
 void Diagnostics::add(Diagnostic problem) {
   if (problem.severity == Severity::error) ++errors_;
   problem.what = mask_secrets(problem.what);
-  problem.hint = mask_secrets(problem.hint);
+  problem.hint = mask_hint(problem.hint);
   items_.push_back(std::move(problem));
 }
 

@@ -59,7 +59,44 @@ bool in_web_query(std::string_view text, size_t at) {
   return text.substr(begin, at - begin).find("://") != std::string_view::npos;
 }
 
-void mask_named(std::string& text, bool in_tokenize) {
+// A value that only stands for one: `...`, NAME, <name>, true.
+bool is_sample(std::string_view value) {
+  value = value.substr(0, value.find_last_not_of(",.;)`") + 1);
+  return value.starts_with('<') || value == "true" || value == "false" ||
+         value.find_first_not_of("ABCDEFGHIJKLMNOPQRSTUVWXYZ_") == std::string_view::npos;
+}
+
+enum class Text : uint8_t { data, tokenize, hint };
+
+// The range of the secret that follows the name text[at, end); empty if there is none.
+std::pair<size_t, size_t> secret_after(std::string_view text, size_t at, size_t end, Text kind) {
+  auto [from, to] = value_range(text, end);
+  const std::string_view value = text.substr(from, to - from);
+  const size_t quote = value.starts_with('"') || value.starts_with('\'') ? 1 : 0;
+  if (value.empty() || is_placeholder(value.substr(quote))) return {};
+  const std::string_view before = text.substr(0, at);
+  const size_t open = before.find_last_of("{} \n\"&=");
+  const bool opened = open != std::string_view::npos && before.substr(0, open + 1).ends_with("{{");
+  const size_t close = opened ? text.substr(0, to).find("}}", open) : std::string_view::npos;
+  if (close != std::string_view::npos && close >= from) {
+    // Inside a placeholder only a default can be a secret, and {{secret:name}} has none yet.
+    const bool function = text.substr(at, end - at) == "secret" && at - open <= 2;
+    if (function || text.substr(from, close - from) == "default") return {};
+    return {from, std::min(to, close)};
+  }
+  // "bean 'tokens': it has no url" is a sentence, {'token': 'x'} is data.
+  const bool subject = text.substr(end).starts_with("': ") && quote == 0 && at > 2 &&
+                       before.ends_with(" '") && is_name_char(text[at - 3]);
+  if (subject) return {};
+  if (kind != Text::hint) return {from, to};
+  const bool in_data = before.ends_with('?') || before.ends_with('&') || before.ends_with('"');
+  const bool assigned = text[end] == '=' && value.find('/') == std::string_view::npos;
+  if (is_sample(value) || !(in_data || assigned)) return {};
+  return {from, to};
+}
+
+void mask_named(std::string& text, Text kind) {
+  bool in_tokenize = kind == Text::tokenize;
   for (size_t at = 0; at < text.size();) {
     if (!is_name_char(text[at])) {
       if (text[at] == '}' && !text.substr(at + 1, 1).starts_with('"')) in_tokenize = false;
@@ -75,12 +112,9 @@ void mask_named(std::string& text, bool in_tokenize) {
                            (name == "token" || name == "endToken" || name == "includeTokens");
     if (!separator &&
         (is_secret_name(name) || (is_secret_parameter(name) && in_web_query(text, at)))) {
-      auto [from, to] = value_range(text, end);
-      const size_t quote = from < to && (text[from] == '"' || text[from] == '\'') ? 1 : 0;
-      if (from < to && !is_placeholder(std::string_view(text).substr(from + quote))) {
-        mask(text, from, to);
-        end = to;
-      }
+      const auto [from, to] = secret_after(text, at, end, kind);
+      mask(text, from, to);
+      end = std::max(end, to);
     }
     at = end;
   }
@@ -124,10 +158,17 @@ bool is_secret_parameter(std::string_view name) { return name == "key" || is_sec
 
 std::string mask_secrets(std::string_view text) { return mask_secrets(text, {}); }
 
+std::string mask_hint(std::string_view hint) {
+  std::string out(hint);
+  mask_userinfo(out);
+  mask_named(out, Text::hint);
+  return out;
+}
+
 std::string mask_secrets(std::string_view line, std::string_view parent) {
   std::string out(line);
   mask_userinfo(out);
-  mask_named(out, parent == "tokenize");
+  mask_named(out, parent == "tokenize" ? Text::tokenize : Text::data);
   return out;
 }
 

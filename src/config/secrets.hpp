@@ -18,6 +18,9 @@ bool is_secret_parameter(std::string_view name);
 // readable.
 std::string mask_secrets(std::string_view text);
 
+// For the hint of a diagnostic, which is advice: `token: NAME` and `password=...` stay readable.
+std::string mask_hint(std::string_view hint);
+
 // For a line of YAML below the key `parent`. The tokens of `tokenize` are separators, not secrets.
 std::string mask_secrets(std::string_view line, std::string_view parent);
 

@@ -42,6 +42,19 @@ TEST(Secrets, AreMaskedInYamlAndJson) {
 TEST(Secrets, OfPlaceholdersStayReadable) {
   EXPECT_EQ(mask_secrets("password: \"{{db.password}}\""), "password: \"{{db.password}}\"");
   EXPECT_EQ(mask_secrets("x?password={{p}}&y=1"), "x?password={{p}}&y=1");
+  EXPECT_EQ(mask_secrets("to: {{secret:chat/url}} # b"), "to: {{secret:chat/url}} # b");
+  EXPECT_EQ(mask_secrets("a: {{env:TOKEN:abc}}/x"), "a: {{env:TOKEN:***}}/x");
+}
+
+TEST(Secrets, AdviceAndSentencesStayReadable) {
+  for (const char* hint : {"set it, or write {{env:HOOK_SECRET:default}}",
+                           "define it by -D db.password=..., or write {{db.password:default}}",
+                           "Example: password: guest", "set drom.vault.secret.folder=/run/secrets",
+                           "write authBearerToken=TOKEN, or a login"})
+    EXPECT_EQ(mask_hint(hint), hint);
+  EXPECT_EQ(mask_hint("try http://u:pw@h/?token=a/b"), "try http://u:**@h/?token=***");
+  EXPECT_EQ(mask_secrets("bean 'tokens': it has no url"), "bean 'tokens': it has no url");
+  EXPECT_EQ(mask_secrets("{'a': 1, 'token': 12}"), "{'a': 1, 'token': ***");
 }
 
 }  // namespace
