@@ -22,7 +22,8 @@ Page say(int status, std::string text) {
 
 }  // namespace
 
-BreakerOrders::BreakerOrders(BuildContext& context) : context_(context) {
+BreakerOrders::BreakerOrders(BuildContext& context, PageMask& mask)
+    : context_(context), mask_(mask) {
   const std::string token = resolved_property(context.properties(), kManagementToken).value_or("");
   if (token.size() >= kTokenMin)
     authorization_ = "Bearer " + token;
@@ -48,9 +49,9 @@ Page BreakerOrders::operator()(const http::Request& request) const {
   using enum Breaker::State;
   for (const Breaker::State state : {forced_open, closed, forced_closed}) {
     if (field("state") != to_string(state)) continue;
-    const Result<void> set =
-        BreakerBoard::of(context_).set(field("name"), state, context_.clock().steady());
-    if (!set) return say(404, set.error().message());
+    const Result<void> set = BreakerBoard::of(context_).set(mask_.original(field("name")), state,
+                                                            context_.clock().steady());
+    if (!set) return say(404, mask_.masked(set.error().message()));
     const std::string news = "the breaker '" + field("name") + "' is " + to_string(state);
     context_.log().warn("management", news + " by an operator's order");
     return say(200, news);

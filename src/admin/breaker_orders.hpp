@@ -3,6 +3,7 @@
 #pragma once
 
 #include "admin/page.hpp"
+#include "admin/page_mask.hpp"
 #include "drom/spi/build_context.hpp"
 #include "net/http/wire/message_reader.hpp"
 
@@ -12,12 +13,13 @@ inline constexpr const char* kManagementToken = "drom.management.token";
 
 class BreakerOrders {
  public:
-  explicit BreakerOrders(BuildContext& context);
+  BreakerOrders(BuildContext& context, PageMask& mask);
   // The body is {"name": ..., "state": "held open" | "closed" | "held closed"}.
   Page operator()(const http::Request& request) const;
 
  private:
   BuildContext& context_;
+  PageMask& mask_;
   std::string authorization_;  // empty: all orders are refused
 };
 

@@ -3,8 +3,10 @@
 #include <boost/asio/io_context.hpp>
 
 #include "admin/breaker_orders.hpp"
+#include "admin/page_mask.hpp"
 #include "config/secrets.hpp"
 #include "drom/base/json.hpp"
+#include "engine/engine_properties.hpp"
 #include "observe/exposition.hpp"
 #include "observe/health.hpp"
 #include "observe/metrics.hpp"
@@ -18,10 +20,6 @@ namespace {
 using http::HttpServer;
 
 using MakePage = std::function<Page(const http::Request&)>;
-
-Page health_page(const HealthReport& report) {
-  return Page{report.up() ? 200 : 503, "application/json", report.json()};
-}
 
 // Any response proves that the event loop is running.
 HealthReport liveness(const TaskFailures& failures) {
@@ -55,21 +53,25 @@ class Management {
   Management(Engine& engine, http::ServerSettings settings)
       : counters_(engine.counters()),
         board_(SampleBoard::of(engine.context())),
+        mask_(
+            std::bind_front(&EngineProperties::masked_label,
+                            &dynamic_cast<const EngineProperties&>(engine.context().properties()))),
         server_(std::make_shared<HttpServer>(engine.io(), engine.clock(), engine.log(),
                                              std::move(settings))) {
     process_.version = DROM_VERSION;
     process_.started = engine.clock().wall();
-    add("/health/live", [&engine] { return health_page(liveness(TaskFailures::of(engine.io()))); });
+    add("/health/live",
+        [this, &engine] { return health_page(liveness(TaskFailures::of(engine.io()))); });
     add("/health/startup", [this] { return health_page(startup(counters_)); });
     add("/health/ready", [this] { return health_page(readiness(counters_, board_)); });
     add("/health", [this] { return health_page(readiness(counters_, board_)); });
     add("/metrics", [this] { return metrics(); });
     BuildContext& context = engine.context();
-    add("/breakers", [&context] {
-      return Page{200, "application/json",
-                  to_json(Value(BreakerBoard::of(context).list(context.clock().steady())))};
+    add("/breakers", [this, &context] {
+      const Value list(BreakerBoard::of(context).list(context.clock().steady()));
+      return Page{200, "application/json", mask_.apply(to_json(list), true)};
     });
-    add("/breakers/state", http::Method::post, BreakerOrders(context));
+    add("/breakers/state", http::Method::post, BreakerOrders(context, mask_));
   }
 
   const std::shared_ptr<HttpServer>& server() const { return server_; }
@@ -92,13 +94,19 @@ class Management {
     }
   }
 
+  Page health_page(const HealthReport& report) {
+    return Page{report.up() ? 200 : 503, "application/json", mask_.apply(report.json(), false)};
+  }
+
   Page metrics() {
     process_.resident_bytes = resident_memory_bytes();
-    return Page{200, Exposition::kContentType, metrics_text(process_, counters_, board_)};
+    return Page{200, Exposition::kContentType,
+                mask_.apply(metrics_text(process_, counters_, board_), true)};
   }
 
   const Counters& counters_;
   const SampleBoard& board_;
+  PageMask mask_;
   ProcessFigures process_;
   std::vector<std::unique_ptr<PageSink>> sinks_;
   std::shared_ptr<HttpServer> server_;

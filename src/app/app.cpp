@@ -1,46 +1,15 @@
 #include "drom/app.hpp"
 
-#include <algorithm>
 #include <cstdio>
 
-#include "admin/breaker_orders.hpp"
 #include "admin/management.hpp"
-#include "config/properties.hpp"
+#include "app/property_files.hpp"
 #include "dsl/yaml_reader.hpp"
-#include "resilience/policies.hpp"
-#include "rt/environment.hpp"
 #include "rt/files/text_file.hpp"
 
 namespace drom {
 
 namespace {
-
-// Property names are free, except those of the engine, which must be known ones.
-void refuse_typos(const PropertyTable& table, Diagnostics& diagnostics) {
-  std::vector<std::string> known = http::server_property_names();
-  known.insert(known.end(), {kManagementToken, Policies::kStandardProperty});
-  for (const std::string& name : table.names())
-    if ((name.starts_with("drom.http.") || name.starts_with("drom.management.") ||
-         name.starts_with("drom.resilience.")) &&
-        std::ranges::find(known, name) == known.end())
-      diagnostics.error("E0212", Location(), "there is no property " + name,
-                        did_you_mean(name, known));
-}
-
-std::shared_ptr<PropertyTable> read_properties(
-    const std::vector<std::pair<std::string, std::string>>& defines,
-    const std::vector<std::string>& folders, Diagnostics& diagnostics) {
-  auto table = std::make_shared<PropertyTable>(environment_variable);
-  for (const auto& [name, value] : defines) table->define(name, value);
-  for (const std::string& folder : folders) {
-    const std::string file =
-        folder == "." ? "application.properties" : folder + "/application.properties";
-    const std::optional<std::string> text = file::read_text(file);
-    if (text) table->read(*text, file, diagnostics);
-  }
-  refuse_typos(*table, diagnostics);
-  return table;
-}
 
 struct CommandLine {
   EngineOptions options;
@@ -126,6 +95,8 @@ int App::run() {
     std::fputs(engine_->diagnostics().render().c_str(), stderr);
     return 78;
   }
+  for (const Diagnostic& problem : engine_->diagnostics().items())
+    if (problem.code == "E0217") engine_->log().warn("drom", problem.what + ": " + problem.hint);
   return serve();
 }
 

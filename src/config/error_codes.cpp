@@ -65,6 +65,10 @@ constexpr ErrorCode kCodes[] = {
     {"E0216", "JSON from pieces of text",
      "A warning: a `simple` text that looks like JSON has an expression between quotes. A quote in "
      "its value ends the text there; the language `json` escapes values."},
+    {"E0217", "setting without effect",
+     "A warning: a `camel.*` property that nothing reads. It is misspelt, or Dromedary lacks what it sets."},
+    {"E0218", "login or TLS that would not happen",
+     "A `camel.*` property asks for a login or for TLS, and nothing reads it. Running without it would be unsafe."},
     // The form of the DSL.
     {"E0301", "unknown item",
      "The top level of a route file is a list of `route`, `from`, `routeConfiguration`, "

@@ -18,8 +18,10 @@ namespace drom {
 class PropertyList {
  public:
   virtual ~PropertyList() = default;
-  virtual std::vector<std::string> names() const = 0;  // all but the environment
+  // In the order of precedence; of the environment, only settings.
+  virtual std::vector<std::string> names() const = 0;
   virtual bool is_from_file(std::string_view key) const = 0;
+  virtual Location where(std::string_view key) const = 0;  // empty unless it is from a file
 };
 
 class PropertyTable final : public PropertySource, public PropertyList {
@@ -30,6 +32,8 @@ class PropertyTable final : public PropertySource, public PropertyList {
   explicit PropertyTable(Environment environment = {});
 
   void define(std::string name, std::string value);  // -D; the last one wins
+  // Lists this variable of the environment in names().
+  void list_variable(std::string name) { variables_.push_back(std::move(name)); }
   // Adds the entries of a .properties text; earlier files take precedence. Syntax errors are
   // reported with their location in `file`.
   void read(std::string_view text, const std::string& file, Diagnostics& diagnostics);
@@ -41,12 +45,24 @@ class PropertyTable final : public PropertySource, public PropertyList {
   bool is_from_file(std::string_view key) const override {
     return files_.contains(key) && !defines_.contains(key);
   }
+  Location where(std::string_view key) const override;
 
  private:
   Environment environment_;
   std::map<std::string, std::string, std::less<>> defines_;
   std::map<std::string, std::string, std::less<>> files_;
+  std::map<std::string, Location, std::less<>> places_;
+  std::vector<std::string> file_names_, variables_;
 };
+
+// True if the value is an optional placeholder without a value, which drops the option.
+bool is_unset(const OptionText& option, const PropertySource& properties);
+
+// The rest of a setting's name behind `prefix`, however it is spelt: behind "camel.route-template.",
+// of camel.routeTemplate.x and CAMEL_ROUTE_TEMPLATE_X. nullopt: it has another prefix.
+std::optional<std::string_view> setting_below(std::string_view name, std::string_view prefix);
+// Equal for all spellings of a setting's name.
+std::string folded_setting(std::string_view name);
 
 struct PropertyEntry {
   std::string name;

@@ -2,6 +2,7 @@
 #include <set>
 
 #include "config/option_value.hpp"
+#include "config/properties.hpp"
 #include "config/resource.hpp"
 #include "config/secrets.hpp"
 #include "config/suggest.hpp"
@@ -326,6 +327,7 @@ class ConfigBuilder {
   }
 
   void unknown(const OptionText& written) {
+    if (is_unset(written, properties_)) return;
     for (const ForeignOption& foreign : spec_.foreign) {
       const bool meant = foreign.name.ends_with('.') ? written.name.starts_with(foreign.name)
                                                      : written.name == foreign.name;

@@ -4,8 +4,10 @@
 #include <array>
 
 #include "config/option_value.hpp"
+#include "config/properties.hpp"
 #include "config/uri_text.hpp"
 #include "engine/catalog/catalog.hpp"
+#include "engine/engine_properties.hpp"
 
 namespace drom {
 namespace {
@@ -48,6 +50,16 @@ void add_component_options(const std::string& component, const ConfigSpec& spec,
   for (const OptionSpec& option : spec.options)
     if (!option.path) look(option.name);
   for (const ForeignOption& option : spec.foreign) look(option.name);
+  // Names that only a list of the settings can give: configuration.brokers, arg.queue.x-expires.
+  const auto* const listed = dynamic_cast<const EngineProperties*>(&properties);
+  if (!listed) return;
+  for (const std::string& setting : listed->settings()) {
+    const auto written = setting_below(setting, "camel.component." + component);
+    const std::string name = written ? component_option(spec, *written) : "";
+    const auto same = [&](const OptionText& option) { return same_option(option.name, name); };
+    if (name.empty() || std::ranges::any_of(options, same)) continue;
+    options.push_back(option_text(name, properties.property(setting).value_or(""), where));
+  }
 }
 
 }  // namespace
@@ -55,6 +67,21 @@ void add_component_options(const std::string& component, const ConfigSpec& spec,
 std::string path_option(const ConfigSpec& spec) {
   const auto found = std::ranges::find(spec.options, true, &OptionSpec::path);
   return found == spec.options.end() ? std::string() : found->name;
+}
+
+std::string component_option(const ConfigSpec& spec, std::string_view written) {
+  written = setting_below(written, "configuration").value_or(written);
+  const std::string folded = folded_setting(written);
+  for (const OptionSpec& option : spec.options)
+    if (!option.path && folded_setting(option.name) == folded) return option.name;
+  for (const std::string& prefix : spec.free_prefixes) {
+    std::optional<std::string_view> rest = setting_below(written, prefix);
+    // The name of a variable has lost its dots and its case.
+    if (!rest || rest->empty() || written.find_first_of(".[") == std::string_view::npos) continue;
+    if (rest->starts_with('[') && rest->ends_with(']')) rest = rest->substr(1, rest->size() - 2);
+    return prefix + std::string(*rest);
+  }
+  return {};
 }
 
 std::vector<OptionText> endpoint_options(const EndpointUri& uri,
@@ -72,7 +99,9 @@ std::vector<OptionText> endpoint_options(const EndpointUri& uri,
   for (const auto& [name, value] : uri.query)
     if (!is_foreign(name)) out.push_back(option_text(name, value, where));
   for (const OptionText& parameter : parameters) {
-    if (is_foreign(parameter.name)) continue;
+    // An unset option leaves its place to the component's. The path has an error of its own.
+    const bool unset = !same_option(parameter.name, path) && is_unset(parameter, properties);
+    if (unset || is_foreign(parameter.name)) continue;
     out.push_back(parameter);
     if (path == "httpUri" && same_option(parameter.name, path))
       complete_url(uri.scheme, properties, out.back());

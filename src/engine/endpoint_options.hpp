@@ -17,6 +17,9 @@ std::vector<OptionText> endpoint_options(const EndpointUri& uri,
                                          const ComponentInfo& component, const ConfigSpec& spec,
                                          const PropertySource& properties, const Location& where);
 
+// The option that camel.component.NAME.`written` sets; empty if there is none.
+std::string component_option(const ConfigSpec& spec, std::string_view written);
+
 // The options of the stub that replaces an endpoint: only its name. `path_option` is the real
 // endpoint's option after `scheme:`, which a route can also write as a parameter.
 std::vector<OptionText> stub_options(const EndpointUri& uri,

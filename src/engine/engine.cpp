@@ -6,6 +6,7 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <csignal>
+#include <list>
 #include <optional>
 
 #include "drom/rt/body_stream.hpp"
@@ -13,6 +14,7 @@
 #include "engine/context.hpp"
 #include "engine/engine_env.hpp"
 #include "engine/prepare/prepare.hpp"
+#include "engine/prepare/settings_check.hpp"
 #include "engine/run/route_set.hpp"
 #include "engine/stand_ins.hpp"
 #include "engine/start_when_there.hpp"
@@ -177,7 +179,12 @@ void Engine::Impl::log_start() {
   if (!serving) return;
   const Listening& listening =
       context->shared<Listening>([] { return std::make_shared<Listening>(); });
-  log->info("drom", start_report(routes.started(), listening.servers));
+  std::vector<RouteAtStart> list = routes.started();
+  // Before the report shortens them: a part of a secret would not be recognised.
+  std::list<std::string> sources;
+  for (RouteAtStart& route : list)
+    route.source = sources.emplace_back(properties->masked(std::string(route.source)));
+  log->info("drom", start_report(list, listening.servers));
 }
 
 async<> Engine::Impl::stop() {
@@ -322,6 +329,7 @@ bool Engine::build() {
   for (BuiltRoute& route : impl_->context->planner().build(impl_->spec))
     impl_->routes.add(std::move(route));
   impl_->context->endpoints().verify();
+  check_settings(impl_->spec, *impl_->properties, *impl_->context);
   impl_->properties->mask_since(std::move(earlier), impl_->diagnostics);
   return !impl_->diagnostics.has_errors();
 }

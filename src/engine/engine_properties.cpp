@@ -1,15 +1,76 @@
 #include "engine/engine_properties.hpp"
 
+#include <algorithm>
+
 #include "config/option_value.hpp"
 #include "config/placeholder_functions.hpp"
 #include "config/properties.hpp"
+#include "config/secrets.hpp"
 #include "config/uri_text.hpp"
+#include "drom/base/json.hpp"
 
 namespace drom {
 namespace {
 
 // Shorter values occur in other text by chance, and masking them there would reveal them.
 constexpr size_t kMaskedMin = 4;
+// For what is a secret only by a guess: a part of one, or a property with a telling name.
+constexpr size_t kGuessedMin = 8;
+
+// Names in other groups are partly the user's: camel.variable.a-b is not camel.variable.ab.
+bool has_fixed_name(std::string_view setting) {
+  constexpr std::string_view kGroups[] = {
+      "camel.main", "camel.springboot", "camel.server",       "camel.management",
+      "camel.ssl",  "camel.component",  "camel.resilience4j", "camel.faulttolerance"};
+  return std::ranges::any_of(
+      kGroups, [&](std::string_view group) { return setting_below(setting, group).has_value(); });
+}
+
+// `slack.token` and API_KEY, but not `token.url`.
+bool names_a_secret(std::string_view name) {
+  const std::string folded = folded_setting(name);
+  constexpr std::string_view kEndings[] = {"password", "passwd",    "passphrase", "token",
+                                           "secret",   "secretkey", "apikey",     "accesskey"};
+  return std::ranges::any_of(kEndings, [&](std::string_view one) { return folded.ends_with(one); });
+}
+
+std::string percent_encoded(std::string_view text, std::string_view signs) {
+  constexpr std::string_view kHex = "0123456789ABCDEF";
+  std::string out;
+  for (const char c : text) {
+    const auto byte = static_cast<unsigned char>(c);
+    if (byte < 0x80 && signs.find(c) == std::string_view::npos)
+      out += c;
+    else
+      out += {'%', kHex[byte >> 4U], kHex[byte & 15U]};
+  }
+  return out;
+}
+
+// Adds the forms in which messages and labels show `secret`.
+void add_forms(const std::string& secret, std::set<std::string>& out) {
+  const std::string quoted = in_quotes(secret);  // messages shorten long values
+  const std::string json = to_json(Value(secret));
+  out.insert({secret, escape_option_value(secret), percent_encoded(secret, " %#?"),
+              percent_encoded(secret, " "), quoted.substr(1, quoted.size() - 2),
+              json.substr(1, json.size() - 2)});
+  // An endpoint shows its URL without login, default port and query values.
+  // lint: allow(plugin-name) the grammar of web addresses
+  const size_t scheme = std::min(secret.find("http://"), secret.find("https://"));
+  if (scheme == std::string::npos) return;
+  const std::string url = secret.substr(0, secret.find_first_of("?#\r\n"));
+  const std::string path = url.substr(std::min(url.find('/', scheme + 8), url.size()));
+  if (url.size() >= kGuessedMin) out.insert(url);
+  if (path.size() >= kGuessedMin) out.insert({path, percent_encoded(path, " ")});
+}
+
+std::string without(const std::set<std::string>& secrets, std::string text) {
+  const std::string original = text;  // secrets can overlap
+  for (const std::string& secret : secrets)
+    for (size_t at = 0; (at = original.find(secret, at)) != std::string::npos; at += secret.size())
+      text.replace(at, secret.size(), secret.size(), '*');
+  return text;
+}
 
 class MaskingLog final : public Log {
  public:
@@ -49,14 +110,59 @@ std::set<std::string> EngineProperties::names() const {
   return out;
 }
 
+Location EngineProperties::where(std::string_view name) const {
+  const auto* const list = dynamic_cast<const PropertyList*>(given_.get());
+  return list ? list->where(name) : Location();
+}
+
+void EngineProperties::begin_settings() {
+  const auto* const list = dynamic_cast<const PropertyList*>(given_.get());
+  std::vector<std::string> all = list ? list->names() : std::vector<std::string>();
+  for (const auto& [name, value] : own_) all.push_back(name);
+  for (const std::string& name : all) {
+    if (!setting_below(name, "camel")) continue;
+    settings_.push_back(name);
+    if (has_fixed_name(name)) spellings_.emplace(folded_setting(name), name);
+  }
+}
+
+bool EngineProperties::was_read(std::string_view setting) const {
+  const std::lock_guard lock(notes_mutex_);
+  return read_.contains(folded_setting(setting));
+}
+
+void EngineProperties::note_read(std::string_view prefix) const {
+  const std::lock_guard lock(notes_mutex_);
+  read_.insert(folded_setting(prefix));
+}
+
+void EngineProperties::note_if_secret(std::string_view name,
+                                      const std::optional<std::string>& value) const {
+  if (!value || value->size() < kGuessedMin || !names_a_secret(name)) return;
+  const std::lock_guard lock(notes_mutex_);
+  if (!named_secrets_.contains(*value)) add_forms(*value, named_secrets_);
+}
+
 std::optional<std::string> EngineProperties::property(std::string_view key) const {
+  const bool setting = !settings_.empty() && key.starts_with("camel.");
+  const auto written = setting ? spellings_.find(folded_setting(key)) : spellings_.end();
+  std::optional<std::string> value = find(written == spellings_.end() ? key : written->second);
+  if (value && setting) note_read(key);
+  note_if_secret(key, value);
+  return value;
+}
+
+std::optional<std::string> EngineProperties::find(std::string_view key) const {
   if (auto value = given_->property(key)) return value;
   const auto found = own_.find(key);
   return found == own_.end() ? std::nullopt : std::optional(found->second);
 }
 
 std::optional<std::string> EngineProperties::environment(std::string_view name) const {
-  if (auto value = given_->environment(name)) return value;
+  if (auto value = given_->environment(name)) {
+    note_if_secret(name, value);
+    return value;
+  }
   const auto found = own_.find("env:" + std::string(name));
   return found == own_.end() ? std::nullopt : std::optional(found->second);
 }
@@ -92,19 +198,21 @@ std::optional<Result<std::string>> EngineProperties::call(std::string_view funct
   const std::lock_guard lock(mutex_);
   if (!value) value = vaults_.read(std::string(function), name);
   if (function == "configmap" || !value->ok() || (*value)->size() < kMaskedMin) return value;
-  const std::string quoted = in_quotes(**value);  // messages shorten long values
-  secrets_.insert({**value, escape_option_value(**value), quoted.substr(1, quoted.size() - 2)});
+  add_forms(**value, secrets_);
   has_secrets_ = true;
   return value;
 }
 
 std::string EngineProperties::masked(std::string text) const {
   const std::lock_guard lock(mutex_);
-  const std::string original = text;  // secrets can overlap
-  for (const std::string& secret : secrets_)
-    for (size_t at = 0; (at = original.find(secret, at)) != std::string::npos; at += secret.size())
-      text.replace(at, secret.size(), secret.size(), '*');
-  return text;
+  return without(secrets_, std::move(text));
+}
+
+std::string EngineProperties::masked_label(std::string text) const {
+  text = masked(std::move(text));
+  if (text.find(':') == std::string::npos) return text;
+  const std::lock_guard lock(notes_mutex_);
+  return without(named_secrets_, std::move(text));
 }
 
 std::shared_ptr<Log> EngineProperties::masking(std::shared_ptr<Log> log) const {

@@ -55,7 +55,8 @@ HealthReport readiness(const Counters& counters, const SampleBoard& board) {
   for (const auto& [id, route] : counters.routes())
     if (route.state != RouteState::off) out.checks.push_back({"route:" + id, why_not_ready(route)});
   for (const auto& [owner, source] : board.sources())
-    if (source.why_not_ready) out.checks.push_back({source.health_name, source.why_not_ready()});
+    if (source.why_not_ready)
+      out.checks.push_back({source.health_name, mask_secrets(source.why_not_ready())});
   return out;
 }
 

@@ -4,9 +4,11 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 namespace drom {
 
 std::optional<std::string> environment_variable(std::string_view name);
+std::vector<std::string> environment_names();
 
 }  // namespace drom

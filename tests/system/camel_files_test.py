@@ -82,8 +82,9 @@ class Kamelets(Folder):
         for name, values in (("postgresql", database), ("mysql", database), ("mariadb", database), ("http", "url=http://127.0.0.1/a?b=c"),
                              ("kafka-not-secured", "topic=t&bootstrapServers=127.0.0.1:1")):
             text = route(f"{{to: 'kamelet:{name}-sink?{values}'}}", f"kamelet:{name}-source?{values}")
-            self.write("application.properties", "camel.kamelet.kafka-not-secured-source.consumer-group=g")
+            self.write("application.properties", f"camel.kamelet.{name}-source.consumer-group=g" if "kafka" in name else "")
             self.assertEqual(self.validate(0, text), "OK\n")
+        self.write("application.properties", "")
         steps = "{kamelet: json-serialize-action}, {kamelet: 'delay-action?milliseconds=1'}"
         self.assertEqual(self.validate(0, route(steps, "kamelet:webhook-source")), "OK\n")
 

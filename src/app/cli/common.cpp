@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <set>
 
+#include "app/property_files.hpp"
 #include "config/properties.hpp"
 #include "config/suggest.hpp"
 #include "engine/catalog/catalog.hpp"
@@ -27,10 +28,6 @@ LogLevel parse_log_level(const std::string& text) {
   return LogLevel::info;
 }
 
-bool is_yaml(const fs::path& path) {
-  return path.extension() == ".yaml" || path.extension() == ".yml";
-}
-
 // Records which properties the files request while loading.
 class AskedProperties final : public PropertySource, public PropertyList {
  public:
@@ -45,6 +42,7 @@ class AskedProperties final : public PropertySource, public PropertyList {
   }
   std::vector<std::string> names() const override { return list().names(); }
   bool is_from_file(std::string_view key) const override { return list().is_from_file(key); }
+  Location where(std::string_view key) const override { return list().where(key); }
   // Stops recording, because engine threads read properties from here on.
   std::set<std::string, std::less<>> loaded() {
     loading_ = false;
@@ -65,12 +63,30 @@ void warn_of_unused(const Defines& defines, const std::set<std::string, std::les
   std::string texts;  // ${properties:name} is only requested at run time
   for (const std::string& file : files) texts += file::read_text(file).value_or("");
   for (const auto& [name, value] : defines) {
-    if (name.starts_with("drom.")) continue;  // of the program itself, which knows them all
+    // The engine checks its own settings.
+    if (name.starts_with("drom.") || name.starts_with("camel.")) continue;
     if (asked.contains(name) || texts.find(name) != std::string::npos) continue;
     const std::vector<std::string> known(asked.begin(), asked.end());
     const std::string hint = near_candidate(name, known) ? "; " + did_you_mean(name, known) : "";
     std::fprintf(stderr, "warning: -D %s: no file asks for this property%s\n", name.c_str(),
                  hint.c_str());
+  }
+}
+
+void note_unread_properties(Inputs& inputs) {
+  if (inputs.property_files.empty()) return;
+  Diagnostics ignored;  // loading reports them
+  const auto properties = load_properties(inputs.defines, inputs.folders, ignored);
+  std::set<fs::path> read;
+  for (const std::string& file : property_files(*properties, inputs.folders))
+    read.insert(fs::path(file).lexically_normal());
+  for (const fs::path file : inputs.property_files) {
+    if (read.contains(file.lexically_normal())) continue;
+    const bool beside =
+        read.contains((file.parent_path() / "application.properties").lexically_normal());
+    inputs.notes.push_back({file.string() + " is skipped: " +
+                            (beside ? "camel.main.profile does not name it"
+                                    : "no route file lies in or below its folder")});
   }
 }
 
@@ -82,41 +98,17 @@ bool is_scheme(const std::string& name) {
 
 }  // namespace
 
-std::vector<std::string> folders_of(const std::vector<std::string>& files) {
-  std::vector<std::string> out;
-  for (const std::string& file : files) {
-    std::string folder = fs::path(file).parent_path().string();
-    if (folder.empty()) folder = ".";
-    if (std::find(out.begin(), out.end(), folder) == out.end()) out.push_back(folder);
-  }
-  return out;
+bool expand(const std::vector<std::string>& names, Wanted wanted, FoundFiles& out) {
+  const Result<void> found = find_files(names, wanted, out);
+  if (found) return true;
+  print_notes(out.notes);
+  std::fprintf(stderr, "error: %s\n", found.error().message().c_str());
+  return false;
 }
 
-bool expand(const std::vector<std::string>& names, Wanted wanted, std::vector<std::string>& out) {
-  for (const std::string& name : names) {
-    std::error_code ec;
-    if (!fs::is_directory(name, ec)) {
-      if (!fs::exists(name, ec)) {
-        std::fprintf(stderr, "error: no such file: %s\n", name.c_str());
-        return false;
-      }
-      out.push_back(name);
-      continue;
-    }
-    std::vector<std::string> found;
-    for (const auto& entry : fs::recursive_directory_iterator(name, ec))
-      if (entry.is_regular_file() && is_yaml(entry.path()) &&
-          entry.path().stem().string().ends_with("_test") == (wanted == Wanted::tests))
-        found.push_back(entry.path().string());
-    if (found.empty()) {
-      std::fprintf(stderr, "error: no %s.yaml file in folder %s\n",
-                   wanted == Wanted::tests ? "*_test" : "", name.c_str());
-      return false;
-    }
-    std::sort(found.begin(), found.end());
-    out.insert(out.end(), found.begin(), found.end());
-  }
-  return true;
+void print_notes(const std::vector<FileNote>& notes) {
+  for (const FileNote& note : notes)
+    std::fprintf(stderr, "%s: %s\n", note.warning ? "warning" : "note", note.text.c_str());
 }
 
 void add_file_options(CLI::App& verb, FileOptions& options, bool logging) {
@@ -174,7 +166,9 @@ int read_inputs(const FileOptions& options, Inputs& out) {
   }
   if (names.empty()) names = options.files;
   if (!split_defines(texts, out.defines)) return kUsage;
-  return expand(names, Wanted::routes, out.files) ? kOk : kNoInput;
+  if (!expand(names, Wanted::routes, out)) return out.is_unsafe ? kConfig : kNoInput;
+  note_unread_properties(out);
+  return kOk;
 }
 
 std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine_options,
@@ -182,15 +176,19 @@ std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine
   Inputs inputs;
   exit_code = read_inputs(options, inputs);
   if (exit_code != kOk) return nullptr;
-  const auto& [files, defines, stubs] = inputs;
+  const std::vector<std::string>& files = inputs.files;
   Diagnostics problems;
   const auto properties =
-      std::make_shared<AskedProperties>(load_properties(defines, folders_of(files), problems));
+      std::make_shared<AskedProperties>(load_properties(inputs.defines, inputs.folders, problems));
   engine_options.properties = properties;
-  engine_options.stub_schemes = stubs;
+  engine_options.stub_schemes = inputs.stubs;
   if (!engine_options.log)
     engine_options.log = make_log(parse_log_level(options.log_level),
                                   options.log_format == "json" ? LogFormat::json : LogFormat::text);
+  for (const FileNote& note : inputs.notes) {
+    const LogLevel level = note.warning ? LogLevel::warn : LogLevel::info;
+    if (engine_options.log->enabled(level)) engine_options.log->write(level, "drom", note.text);
+  }
   auto app = std::make_unique<App>(std::move(engine_options));
   bool fine = !problems.has_errors();
   print_problems(problems);
@@ -201,7 +199,7 @@ std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine
   // Build even after an invalid file, so that all errors are reported at once.
   const bool built = app->build();
   print_problems(app->engine().diagnostics());
-  warn_of_unused(defines, properties->loaded(), files);
+  warn_of_unused(inputs.defines, properties->loaded(), files);
   if (fine && built) return app;
   exit_code = kConfig;
   return nullptr;

@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "app/route_files.hpp"
 #include "drom/app.hpp"
 
 namespace CLI {
@@ -29,10 +30,9 @@ inline constexpr int kConfig = 78;
 // Runs `drom` and returns the exit code. Called by main() of drom and drom-chaos.
 int run_program(int argc, char** argv);
 
-// Expands folders to their YAML files, sorted by name. Files ending in _test.yaml are tests, the
-// others routes. Prints an error and returns false if a file is missing.
-enum class Wanted : uint8_t { routes, tests };
-bool expand(const std::vector<std::string>& names, Wanted wanted, std::vector<std::string>& out);
+// find_files(). Prints an error, with the notes, and returns false if it fails.
+bool expand(const std::vector<std::string>& names, Wanted wanted, FoundFiles& out);
+void print_notes(const std::vector<FileNote>& notes);
 
 struct FileOptions {
   std::vector<std::string> files;    // YAML files or folders
@@ -58,14 +58,12 @@ using Defines = std::vector<std::pair<std::string, std::string>>;
 bool split_defines(const std::vector<std::string>& texts, Defines& out);
 
 // What the file options mean, with folders expanded.
-struct Inputs {
-  std::vector<std::string> files;
+struct Inputs : FoundFiles {
   Defines defines;
   std::vector<std::string> stubs;
 };
 // Returns kOk, or an exit code after it has printed the error.
 int read_inputs(const FileOptions& options, Inputs& out);
-std::vector<std::string> folders_of(const std::vector<std::string>& files);
 
 // Each verb adds itself to the command line; the code to exit with is stored in `exit_code` when
 // the verb was called.

@@ -18,8 +18,8 @@ struct RunOptions {
   int management_port = -1;  // none
 };
 
-// Notices that a route file was saved. Compares sizes and times of change; editors that replace the
-// file are seen as well.
+// Notices that a route file was saved. Compares names, sizes and times of change; editors that
+// replace the file are seen as well.
 class Watch {
  public:
   explicit Watch(std::vector<std::string> names) : names_(std::move(names)), seen_(look()) {}
@@ -31,20 +31,14 @@ class Watch {
   }
 
  private:
-  using Stamp = std::pair<fs::file_time_type, uintmax_t>;
+  using Stamp = std::tuple<fs::path, fs::file_time_type, uintmax_t>;
   std::vector<Stamp> look() const {
     std::vector<Stamp> out;
-    for (const std::string& name : names_) {
-      std::error_code ec;
-      if (fs::is_directory(name, ec)) {
-        for (const auto& entry : fs::recursive_directory_iterator(name, ec))
-          if (entry.is_regular_file(ec))
-            out.emplace_back(entry.last_write_time(ec), entry.file_size(ec));
-      } else {
-        const auto time = fs::last_write_time(name, ec);
-        out.emplace_back(time, ec ? 0 : fs::file_size(name, ec));
-      }
-    }
+    std::error_code ec;
+    for (const std::string& name : names_)
+      for (const fs::path& file :
+           fs::is_directory(name, ec) ? files_below(name) : std::vector<fs::path>{name})
+        out.emplace_back(file, fs::last_write_time(file, ec), fs::file_size(file, ec));
     return out;
   }
   std::vector<std::string> names_;

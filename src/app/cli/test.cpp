@@ -15,11 +15,12 @@ struct TestOptions {
 };
 
 int test(const TestOptions& options) {
-  std::vector<std::string> files;
-  if (!expand(options.files, Wanted::tests, files)) return kNoInput;
+  FoundFiles found;
+  if (!expand(options.files, Wanted::tests, found)) return kNoInput;
+  print_notes(found.notes);
   size_t passed = 0, failed = 0;
   bool wrong = false;
-  for (const std::string& file : files) {
+  for (const std::string& file : found.files) {
     const RouteTestReport report = run_route_tests(file, options.filter, options.fail_once);
     std::fputs(report.errors.c_str(), stderr);
     wrong = wrong || !report.errors.empty();

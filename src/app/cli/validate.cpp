@@ -19,10 +19,22 @@ EngineOptions checking() {
   return out;
 }
 
+// Those of the folders that hold `file`, the nearest first.
+std::vector<std::string> folders_over(const std::string& file, const Inputs& inputs) {
+  const std::string own = std::filesystem::path(file).parent_path().string();
+  std::vector<std::string> out = {own.empty() ? "." : own};
+  for (const std::string& folder : inputs.folders)
+    if (folder != own && file.starts_with(folder + "/")) out.push_back(folder);
+  std::sort(out.begin() + 1, out.end(), std::greater<>());
+  return out;
+}
+
 void survey(const std::vector<std::string>& files, const Inputs& inputs, Summary& summary) {
   Diagnostics problems;
   EngineOptions options = checking();
-  options.properties = load_properties(inputs.defines, folders_of(files), problems);
+  options.properties = load_properties(
+      inputs.defines, files.size() == 1 ? folders_over(files.front(), inputs) : inputs.folders,
+      problems);
   options.stub_schemes = inputs.stubs;
   options.stub_schemes.emplace_back("*");
   App app(std::move(options));
@@ -36,6 +48,7 @@ int validate(const ValidateOptions& options) {
   Inputs inputs;
   int exit_code = read_inputs(options.files, inputs);
   if (exit_code != kOk) return exit_code;
+  print_notes(inputs.notes);
   const bool stubs = std::ranges::count(inputs.stubs, "*") > 0;
   Summary summary;
   if (options.each) {

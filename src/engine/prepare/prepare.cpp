@@ -7,6 +7,7 @@
 #include "engine/context.hpp"
 #include "engine/prepare/beans.hpp"
 #include "engine/prepare/kamelets.hpp"
+#include "engine/prepare/route_settings.hpp"
 #include "engine/prepare/walk.hpp"
 #include "engine/stand_ins.hpp"
 #include "spi/step_support.hpp"
@@ -93,12 +94,15 @@ void drop_absent_configurations(RouteSpec& route, const ContextSpec& spec, Build
 
 void prepare(ContextSpec& spec, EngineProperties& properties, EngineContext& context) {
   for (const OptionText& property : spec.properties) properties.set(property.name, property.text);
+  properties.begin_settings();
   for (const BeanSpec& bean : spec.beans) properties.describe(bean);
   for (const ExpanderInfo& expander : context.registry().expanders())
     expander.expand(spec, properties, context.diagnostics());
+  add_templated_routes_of_settings(spec, properties, context);
   Templates templates(spec, properties, context);
   templates.add_templated_routes();
   apply_preconditions(spec, context);
+  select_routes(spec, context);
   expand_kamelets(spec, templates, context);
   for (RouteSpec& route : spec.routes) {
     resolve_id(route.id, context);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/option_value.hpp"
+#include "config/properties.hpp"
 #include "config/suggest.hpp"
 #include "engine/catalog/catalog.hpp"
 #include "engine/prepare/locals.hpp"
@@ -98,12 +99,9 @@ void Templates::report_unknown(const TemplateUse& use) {
 
 // Adds the values that properties give. False: a required one is missing.
 bool Templates::complete(const RouteTemplateSpec& source, TemplateUse& use) {
-  std::erase_if(use.values, [&](const OptionText& value) {
-    Diagnostics problems;
-    return value.text.starts_with("{{?") &&
-           !resolve_placeholders(value.text, properties_, {}, problems) && !problems.has_errors();
-  });
+  std::erase_if(use.values, [&](const OptionText& value) { return is_unset(value, properties_); });
   const std::string prefix = "camel.kamelet." + use.name + ".";
+  properties_.note_read(prefix);
   bool fine = true;
   for (const TemplateParameter& parameter : source.parameters) {
     const std::string& name = parameter.name;
@@ -111,7 +109,7 @@ bool Templates::complete(const RouteTemplateSpec& source, TemplateUse& use) {
     if (OptionText* const value = find_text(use.values, dashed(name))) value->name = name;
     for (const std::string& scope : {prefix + use.route_id + ".", prefix})
       for (const std::string& key : {scope + name, scope + dashed(name)})
-        if (!find_text(use.values, name) && properties_.property(key))
+        if (properties_.property(key) && !find_text(use.values, name))
           set_text(use.values, name, "{{" + key + "}}", use.where);
     if (!parameter.required || parameter.fallback || find_text(use.values, name)) continue;
     context_.diagnostics().error("E0209", use.where,
