@@ -3,6 +3,7 @@
 #include "eip/steps/marshal/through_variables.hpp"
 #include "eip/steps/marshal/written_rows.hpp"
 #include "spi/fetching_format.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -125,6 +126,8 @@ Step make_step(const StepSpec& spec, const Config& config, BuildContext& context
   std::unique_ptr<Processor> plain;
   if constexpr (conversion == Conversion::marshal) {
     plain = std::make_unique<Marshal>(std::move(format));
+    // A source streams a large body only for a route that can take it in pieces.
+    if (plain->takes_streams()) RouteGraph::current(context).downstream.splits_stream = true;
   } else {
     plain = std::make_unique<Unmarshal>(std::move(format), config.flag("allowNullBody"));
   }
