@@ -109,17 +109,10 @@ std::string Walk::binary(const Value& value) {
 }
 
 std::pair<Value&, bool> ObjectBuilder::slot(std::string_view key) {
-  constexpr size_t kLinearMax = 32;
-  if (object_.size() < kLinearMax) {
-    if (Value* const found = object_.find(key)) return {*found, false};
-  } else {
-    if (places_.empty())
-      for (const auto& entry : object_) places_.emplace(entry.first, std::ssize(places_));
-    const auto [place, is_new] = places_.emplace(key, std::ssize(object_));
-    if (!is_new) return {object_.begin()[place->second].second, false};
-  }
+  if (Value* const found = object_.find(key)) return {*found, false};
   object_.append(std::string(key), Value());
-  return {std::prev(object_.end())->second, true};
+  // A mutable iterator would suspend the object's hash table.
+  return {const_cast<Value&>(std::prev(std::as_const(object_).end())->second), true};
 }
 
 double widened(float number) {

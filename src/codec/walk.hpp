@@ -5,7 +5,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <vector>
 
 #include "drom/base/value.hpp"
@@ -60,7 +59,7 @@ class Walk {
   std::optional<Error> error_;
 };
 
-// Builds an object in linear time, however many keys it has.
+// Builds an object whose keys can come again.
 class ObjectBuilder {
  public:
   // The value of `key`, valid until the next call, and whether it is new.
@@ -70,7 +69,6 @@ class ObjectBuilder {
 
  private:
   Object object_;
-  std::unordered_map<std::string, ptrdiff_t> places_;  // large objects only
 };
 
 // The double with the float's shortest digits: 0.1, not 0.10000000149.

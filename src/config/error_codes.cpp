@@ -62,9 +62,10 @@ constexpr ErrorCode kCodes[] = {
     {"E0215", "looks like a misspelt option",
      "A warning: parameters that are no options of `http:` become the query of its URL, and this "
      "one is nearly the name of an option."},
-    {"E0216", "JSON from pieces of text",
+    {"E0216", "JSON or XML from pieces of text",
      "A warning: a `simple` text that looks like JSON has an expression between quotes. A quote in "
-     "its value ends the text there; the language `json` escapes values."},
+     "its value ends the text there; the language `json` escapes values. XML from `simple` is not "
+     "escaped either; marshal a map with `jacksonXml`."},
     {"E0217", "setting without effect",
      "A warning: a `camel.*` property that nothing reads. It is misspelt, or Dromedary lacks what it sets."},
     {"E0218", "login or TLS that would not happen",

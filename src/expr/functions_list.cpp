@@ -112,7 +112,14 @@ Result<Operand> split(const Call& c) {
       c.size() > 0 ? c.text(c.size() - 1) : Result<std::string>(std::string(","));
   if (!separator) return separator.error();
   std::string buffer;
-  return Operand(Value(parts_of(text_of(value->get(), buffer), *separator)));
+  std::string_view text = text_of(value->get(), buffer);
+  std::string lines;  // they end with LF or CRLF
+  if (*separator == "\n" && text.find("\r\n") != std::string_view::npos) {
+    for (size_t i = 0; i < text.size(); ++i)
+      if (!text.substr(i).starts_with("\r\n")) lines += text[i];
+    text = lines;
+  }
+  return Operand(Value(parts_of(text, *separator)));
 }
 
 Result<Operand> size(const Call& c) {

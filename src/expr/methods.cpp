@@ -85,7 +85,9 @@ Result<Value> matches(const Value& self, Arguments arguments) {
 }
 
 Result<Value> split_method(const Value& self, Arguments arguments) {
-  const Result<Regex> regex = Regex::compile(arguments[0].to_text());
+  const std::string pattern = arguments[0].to_text();
+  const bool cuts_lines = pattern == "\n" || pattern == "\\n";  // which end with LF or CRLF
+  const Result<Regex> regex = Regex::compile(cuts_lines ? "\r?\n" : pattern);
   if (!regex) return regex.error();
   const auto limit = arguments.size() > 1 ? arguments[1].to_int() : std::optional(int64_t{0});
   if (!limit) return data_error("the limit of split() is a whole number");

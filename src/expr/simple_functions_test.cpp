@@ -94,6 +94,13 @@ TEST_F(Functions, OfNothing) {
           {"${isEmpty(' ')}", "true"}});
 }
 
+TEST_F(Functions, LinesLoseTheCarriageReturnOfTheirEnd) {
+  body("a\r\nb\rc\nd\r\n");
+  expect({{"${split('\\n')}", R"(["a","b\rc","d"])"},
+          {"${body.split('\\n')}", R"(["a","b\rc","d"])"},
+          {"${body.split('[\\n]')}", R"(["a\r","b\rc","d\r"])"}});
+}
+
 TEST_F(Functions, SplitTakesPlainTextAndDropsEmptyEnds) {
   body("a.b|c,,d,,");
   expect({{"${split('.')}", R"(["a","b|c,,d,,"])"},

@@ -49,11 +49,12 @@ class StreamedFile final : public LoadableStream {
 
   async<Result<Value>> load() override {
     if (*size() > rules_.body_max)
-      co_return Error(ErrorKind::data,
-                      "'" + shown_ + "' is larger than " + std::to_string(rules_.body_max) +
-                          " bytes, and a step or useOriginalMessage needs all of it",
-                      "read it by a streaming split only, with lazyLoad for csv, and set another "
-                      "body behind the split; or raise maxBodySize");
+      co_return Error(
+          ErrorKind::data,
+          "'" + shown_ + "' is larger than " + std::to_string(rules_.body_max) +
+              " bytes, and a step or useOriginalMessage needs all of it",
+          "read it by a streaming split only, with lazyLoad for csv and jsonLines, and set another "
+          "body behind the split; or raise maxBodySize");
     Result<std::string> bytes = co_await next_block(*this, *size());
     if (!bytes) co_return std::move(bytes.error());
     ReadText text = read_body(std::move(*bytes), rules_.charset);

@@ -1,7 +1,7 @@
 #include "connectors/outbox/kept_headers.hpp"
 
+#include "base/json_rules.hpp"
 #include "config/secrets.hpp"
-#include "drom/base/json.hpp"
 #include "durable/stored_message.hpp"
 #include "model/header_nature.hpp"
 
@@ -130,8 +130,9 @@ Result<void> restore_local_headers(Exchange& exchange) {
 }
 
 void hide_credentials(Value& row_headers) {
-  Result<Value> headers =
-      row_headers.is_object() ? Result<Value>(row_headers) : read_json(row_headers.letters());
+  Result<Value> headers = row_headers.is_object()
+                              ? Result<Value>(row_headers)
+                              : read_json(row_headers.letters(), {.ignores_rest = true});
   if (!headers || !headers->is_object()) return;
   for (const std::string_view name : {kSent, kExact}) {
     if (!headers->as_object()->find(name)) continue;

@@ -20,7 +20,7 @@ inline bool same_text(const std::string& a, const std::string& b) {
   if (size != b.size()) return false;
   if (size >= 8 && size <= 16) return same_ends<8>(a.data(), b.data(), size);
   if (size > 16 && size <= 32) return same_ends<16>(a.data(), b.data(), size);
-  return a == b;
+  return &a == &b || a == b;  // copies of a long text share it
 }
 
 // Can be false for equal entries.
