@@ -90,10 +90,7 @@ class HttpProducer final : public Producer,
     const Result<Outgoing> out = begin_request(options_, exchange, scope);
     return out && can_repeat(options_, *out, exchange.message.headers);
   }
-  void prepare_to_keep(Message& message) const override {
-    const std::string method = written_method(message.headers);
-    if (!method.empty()) message.headers.set(kKeptMethod, Value(method));
-  }
+  void prepare_to_keep(Message& message) const override { keep_steering(message.headers); }
   bool leaves_body() const override {
     return options_.method.empty() && options_.url.path.find('?') != std::string::npos &&
            !options_.get_with_body && !options_.bridge && !options_.multipart &&

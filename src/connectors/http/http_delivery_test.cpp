@@ -66,6 +66,18 @@ INSTANTIATE_TEST_SUITE_P(
             "'@/got'}}]}}"}),
     [](const auto& way) { return way.param.name; });
 
+TEST_F(HttpDelivery, ACapturedSendRefusesASetPathAsADirectOneDoes) {
+  route("direct:in",
+        "{setHeader: {name: CamelHttpPath, constant: /a}}, {transacted: {steps: [{to: "
+        "'outbox:other'}, {to: {uri: '@/got', pattern: InOnly}}]}}");
+  EXPECT_NE(build("outbox: sends").find("E0510"), std::string::npos);
+  ASSERT_TRUE(engine.start_now().ok());
+  send("direct:in", "order");
+  const auto refused = [&] { return log->contains("CamelHttpPath, which steers no request"); };
+  EXPECT_TRUE(engine.drive_until(refused, milliseconds(120'000)));
+  EXPECT_EQ(mock("got").count(), 0U);
+}
+
 TEST_F(HttpDelivery, AValueStaysInItsSegmentWithEscapeSlashes) {
   route("direct:in", "{toD: {uri: '@/got/${body}', escapeSlashes: true}}");
   start();

@@ -63,22 +63,36 @@ Result<void> take_request(const ProducerOptions& options, const Headers& headers
   return {};
 }
 
+// Stored with messages, in place of the headers that an outbox does not keep.
+constexpr std::string_view kKeptSteering = "drom.steering.";
+
+// Method, Uri, Path or Query if a step has set Camel's header for it; else empty.
+std::string_view steered_part(const Headers::Entry& entry) {
+  if (entry.origin != HeaderOrigin::route) return {};
+  const std::string_view name = entry.first;
+  for (const std::string_view prefix : {std::string_view("CamelHttp"), kKeptSteering}) {
+    if (!iequals(name.substr(0, prefix.size()), prefix)) continue;
+    for (const std::string_view part : {"Method", "Uri", "Path", "Query"})
+      if (iequals(name.substr(prefix.size()), part)) return part;
+  }
+  return {};
+}
+
 // In Camel these headers control the request. Ignoring them would send a different request than the
 // author intended, so fail instead.
 Result<void> refuse_steering(const ProducerOptions& options, const Headers& headers,
                              const Outgoing& out) {
   if (options.bridge) return {};
   for (const Headers::Entry& entry : headers) {
-    const std::string_view name = entry.first;
-    if (entry.origin != HeaderOrigin::route || !iequals(name.substr(0, 9), "CamelHttp")) continue;
-    const std::string_view what = name.substr(9);
+    const std::string what(steered_part(entry));
+    if (what.empty()) continue;
     const Value& value = entry.second;
-    const bool method =
-        iequals(what, "Method") && options.method.empty() && !iequals(value.to_text(), out.method);
-    const bool target = iequals(what, "Uri") || iequals(what, "Path") || iequals(what, "Query");
-    if (!method && (!target || value.to_text().empty())) continue;
+    const bool method = iequals(what, "Method");
+    if (method ? !options.method.empty() || iequals(value.to_text(), out.method)
+               : value.to_text().empty())
+      continue;
     return Error(ErrorKind::config,
-                 "a step has set the header " + entry.first + ", which steers no request",
+                 "a step has set the header CamelHttp" + what + ", which steers no request",
                  method ? "say httpMethod=" + value.to_text() + " at the endpoint"
                         : "write the target with toD, where ${...} may stand in the URL");
   }
@@ -114,8 +128,7 @@ Result<void> make_multipart(const ProducerOptions& options, const Exchange& exch
   return {};
 }
 
-}  // namespace
-
+// The method that the route has chosen by a constant; else empty.
 std::string written_method(const Headers& headers) {
   std::string out(headers.text(kKeptMethod));
   for (const Headers::Entry& entry : headers)
@@ -123,6 +136,21 @@ std::string written_method(const Headers& headers) {
       out = entry.second.raw() == headers.text(kWrittenMethod) ? entry.second.raw() : "";
   for (char& c : out) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   return parse_method(out) == Method::unknown ? "" : out;
+}
+
+}  // namespace
+
+void keep_steering(Headers& headers) {
+  Headers kept;
+  if (const std::string method = written_method(headers); !method.empty())
+    kept.append(kKeptMethod, Value(method));
+  for (const Headers::Entry& entry : headers) {
+    const std::string part(steered_part(entry));
+    if (part.empty() || entry.second.to_text().empty()) continue;
+    // An address can hold credentials.
+    kept.set(std::string(kKeptSteering) + part, part == "Method" ? entry.second : Value("set"));
+  }
+  for (const auto& [name, value] : kept) headers.set(name, value);
 }
 
 Result<Outgoing> begin_request(const ProducerOptions& options, const Exchange& exchange,

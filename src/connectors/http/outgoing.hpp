@@ -65,7 +65,8 @@ Redirected redirect(const Response& response, Outgoing& out);
 inline constexpr const char* kWrittenMethod = "drom.writtenMethod";
 inline constexpr const char* kKeptMethod = "drom.keptMethod";
 
-// The method that the route has chosen by a constant; else empty.
-std::string written_method(const Headers& headers);
+// Notes what steps have set of Camel's control headers, so that a send from an outbox obeys or
+// refuses them as a direct one does.
+void keep_steering(Headers& headers);
 
 }  // namespace drom::http
