@@ -196,11 +196,12 @@ TEST_P(LogModeDb, ADelayedRowWaitsAndHoldsNobodyBack) {
   });
   producer = make_producer(services(*database), options);
   ASSERT_TRUE(harness.run(producer->open()).ok());
-  for (int i = 1; i <= 3; ++i) send(std::to_string(i), "k");
+  send("1", "k");
   start();
-  ASSERT_TRUE(wait_for(2));
-  EXPECT_EQ(bodies("k"), (std::vector<std::string>{"1", "3"}));
+  ASSERT_TRUE(wait_for(1));  // a slow start would outlast the delay
+  for (const char* body : {"2", "3"}) send(body, "k");
   ASSERT_TRUE(wait_for(3));
+  EXPECT_EQ(bodies("k"), (std::vector<std::string>{"1", "3", "2"}));
   EXPECT_TRUE(drained());
 }
 

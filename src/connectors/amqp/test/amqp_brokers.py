@@ -96,7 +96,8 @@ class AnyBroker:
 
 class JmsBroker(AnyBroker):
     def dead(self):
-        while not (message := self.get(self.dead_letters)).body.startswith(self.name):
+        """The queue also has the dead letters of other tests, which can be bytes."""
+        while not str((message := self.get(self.dead_letters)).body).startswith(self.name):
             pass
         return message.body[len(self.name):]
 
