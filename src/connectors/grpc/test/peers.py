@@ -25,6 +25,7 @@ if "DROM_GRPC_PYTHON" not in os.environ:
     os.execve(python, [python, "-B", *sys.argv], {**os.environ, "DROM_GRPC_PYTHON": "1", "GRPC_ENABLE_FORK_SUPPORT": "0"})
 
 PROGRAM = os.path.abspath(sys.argv.pop(1))
+os.environ["TSAN_OPTIONS"] = f"{os.environ.get('TSAN_OPTIONS', '')} suppressions={HERE / 'tsan.supp'}"
 grpc = importlib.import_module("grpc")
 messages, services = grpc.protos_and_services("shop.proto")
 Order, Code = messages.Order, grpc.StatusCode
