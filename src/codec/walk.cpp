@@ -115,11 +115,4 @@ std::pair<Value&, bool> ObjectBuilder::slot(std::string_view key) {
   return {const_cast<Value&>(std::prev(std::as_const(object_).end())->second), true};
 }
 
-double widened(float number) {
-  char digits[32];
-  double out = number;
-  std::from_chars(digits, std::to_chars(digits, std::end(digits), number).ptr, out);
-  return static_cast<float>(out) == number ? out : number;  // rounding twice can miss it
-}
-
 }  // namespace drom::codec

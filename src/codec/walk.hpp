@@ -71,7 +71,4 @@ class ObjectBuilder {
   Object object_;
 };
 
-// The double with the float's shortest digits: 0.1, not 0.10000000149.
-double widened(float number);
-
 }  // namespace drom::codec

@@ -5,12 +5,11 @@
 #pragma once
 
 #include <algorithm>
-#include <array>
-#include <charconv>
 #include <cmath>
 #include <limits>
 #include <map>
 
+#include "base/widened.hpp"
 #include "drom/model/headers.hpp"
 
 namespace drom {
@@ -62,14 +61,6 @@ inline std::optional<double> exact_double(const Value& value) {
   const bool is_short =
       digits.size() <= kSafeDigits && digits.find_first_of("eE") == std::string::npos;
   return is_short || Value(*near).to_text() == digits ? near : std::nullopt;
-}
-
-// The double with the float's shortest digits: 0.1f becomes 0.1.
-inline double widened(float number) {
-  std::array<char, 32> text{};
-  double out = number;
-  std::from_chars(text.data(), std::to_chars(text.begin(), text.end(), number).ptr, out);
-  return out;
 }
 
 inline std::optional<float> exact_float(const Value& value) {

@@ -2,6 +2,7 @@
 #include <bit>
 
 #include "base/utf8.hpp"
+#include "base/widened.hpp"
 #include "codec/avro/branches.hpp"
 #include "codec/walk.hpp"
 #include "config/option_value.hpp"
@@ -192,7 +193,7 @@ class Reader {
       case Kind::int32: return with_logical(walk_.integer(number(), INT32_MIN, INT32_MAX), type);
       case Kind::int64: return with_logical(number(), type);
       case Kind::float32:
-        return codec::widened(std::bit_cast<float>(static_cast<uint32_t>(little_endian(4))));
+        return widened(std::bit_cast<float>(static_cast<uint32_t>(little_endian(4))));
       case Kind::float64: return std::bit_cast<double>(little_endian(8));
       case Kind::bytes: return binary(take(number()), type);
       case Kind::fixed: return binary(take(type.size), type);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cmath>
 
+#include "base/widened.hpp"
 #include "codec/protobuf/convert.hpp"
 #include "codec/protobuf/editions.hpp"
 #include "codec/type_name.hpp"
@@ -192,8 +193,7 @@ class Decoder {
       case Field::CPPTYPE_INT64: return wide(get(&R::GetInt64, &R::GetRepeatedInt64));
       case Field::CPPTYPE_UINT64: return wide(get(&R::GetUInt64, &R::GetRepeatedUInt64));
       case Field::CPPTYPE_DOUBLE: return real(get(&R::GetDouble, &R::GetRepeatedDouble));
-      case Field::CPPTYPE_FLOAT:
-        return real(codec::widened(get(&R::GetFloat, &R::GetRepeatedFloat)));
+      case Field::CPPTYPE_FLOAT: return real(widened(get(&R::GetFloat, &R::GetRepeatedFloat)));
       case Field::CPPTYPE_BOOL: return get(&R::GetBool, &R::GetRepeatedBool);
       case Field::CPPTYPE_ENUM: {
         if (index < 0)

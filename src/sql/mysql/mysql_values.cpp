@@ -1,11 +1,10 @@
 #include "sql/mysql/mysql_values.hpp"
 
-#include <array>
-#include <charconv>
 #include <chrono>
 #include <cmath>
 #include <cstring>
 
+#include "base/widened.hpp"
 #include "drom/base/json.hpp"
 
 namespace drom::sql {
@@ -64,15 +63,6 @@ Value moment(const MYSQL_TIME& t, enum_field_types type, const SessionZone* zone
   const WallTime local(sys_days(date) + hours(t.hour) + minutes(t.minute) + seconds(t.second) +
                        microseconds(t.second_part));
   return zone ? zone->to_moment(local) : local;
-}
-
-// A FLOAT of 0.1 is 0.1, not the double nearest to it that has more digits.
-double widen(float number) {
-  std::array<char, 32> digits;
-  const auto written = std::to_chars(digits.data(), digits.data() + digits.size(), number);
-  double out = number;
-  std::from_chars(digits.data(), written.ptr, out);
-  return out;
 }
 
 bool is_json(const MYSQL_FIELD& field) {
@@ -233,7 +223,7 @@ Result<Value> MysqlColumns::value(MYSQL_STMT* statement, unsigned index) {
         return Value(Decimal{std::to_string(static_cast<uint64_t>(column.number))});
       return Value(column.number);
     case Form::real: return Value(column.real);
-    case Form::small_real: return Value(widen(column.small));
+    case Form::small_real: return Value(widened(column.small));
     case Form::moment: return moment(column.time, column.type, zone_);
     default: break;
   }
