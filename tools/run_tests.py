@@ -104,7 +104,6 @@ def main() -> int:
     parser.add_argument("--jobs", type=int, default=len(os.sched_getaffinity(0)), help="how many cores the tests may keep busy")
     parser.add_argument("--tests", default="", help="regular expression of ctest names")
     parser.add_argument("--cases", help="GoogleTest filter")
-    parser.add_argument("--label", help="regular expression of ctest labels")
     parser.add_argument("--quick", action="store_true", help="only unit and text tests, without servers; build quick_tests for it")
     parser.add_argument("--sanitized", action="store_true", help="the tests for a sanitizer build; a report of any process is a failure")
     parser.add_argument("--write-costs", action="store_true", help="record the times of the tests that pass")
@@ -121,7 +120,6 @@ def main() -> int:
              for part in schedule.parts_of(test, {} if args.cases else rules["parts"].get(test.name, {}))]
     selected = [test for test in tests
                 if any(re.search(args.tests, name) for name in (test.name, test.whole))
-                and (not args.label or any(re.search(args.label, label) for label in test.properties.get("LABELS", [])))
                 and (not args.quick or schedule.is_quick(test, rules))
                 and (not args.sanitized or schedule.is_sanitized(test, rules))]
 

@@ -100,7 +100,14 @@ void PollOptions::declare(std::vector<OptionSpec>& options) {
   options.insert(options.end(), own.begin(), own.end());
 }
 
-Result<PollOptions> PollOptions::read(const Config& config) {
+void warn_of_ignored_step(const expr::Cron& cron, const Location& where, Diagnostics& problems) {
+  if (cron.ignores_a_step())
+    problems.warning("E0511", where,
+                     "as in Quartz, a step behind a name has no effect: MON/2 is MON",
+                     "list the days or months, as in MON,WED,FRI");
+}
+
+Result<PollOptions> PollOptions::read(const Config& config, Diagnostics& problems) {
   PollOptions out;
   out.initial_delay = read_delay(config, "initialDelay");
   out.delay = read_delay(config, "delay");  // lint: allow(plugin-name) an option
@@ -126,6 +133,7 @@ Result<PollOptions> PollOptions::read(const Config& config) {
       expr::Cron::parse(config.text("scheduler.cron"), config.text("scheduler.timeZone"),
                         scheduler == "spring" ? from_monday : by_syntax);
   if (!cron) return cron.error();
+  warn_of_ignored_step(*cron, config.where("scheduler.cron"), problems);
   out.cron = std::move(*cron);
   return out;
 }

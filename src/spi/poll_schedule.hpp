@@ -8,9 +8,12 @@
 
 namespace drom {
 
+// Warns if the schedule has a step that Quartz does not read.
+void warn_of_ignored_step(const expr::Cron& cron, const Location& where, Diagnostics& problems);
+
 struct PollOptions {
   static void declare(std::vector<OptionSpec>& options);
-  static Result<PollOptions> read(const Config& config);
+  static Result<PollOptions> read(const Config& config, Diagnostics& problems);
   // Each poll is due at once.
   static PollOptions on_demand() {
     PollOptions options;

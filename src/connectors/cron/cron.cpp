@@ -3,6 +3,7 @@
 
 #include "connectors/cron/cron_consumer.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/poll_schedule.hpp"
 #include "sql/data_source.hpp"
 
 namespace drom {
@@ -162,11 +163,7 @@ Result<std::unique_ptr<Endpoint>> complete(cron::Trigger trigger, const char* sc
   if (config.has(schedule)) {
     Result<expr::Cron> parsed = expr::Cron::parse(config.text(schedule), config.text(zone));
     if (!parsed) return parsed.error();
-    if (parsed->ignores_a_step())
-      context.diagnostics().warning(
-          "E0511", config.where(schedule),
-          "as in Quartz, a step behind a name has no effect: MON/2 is MON",
-          "list the days or months, as in MON,WED,FRI");
+    warn_of_ignored_step(*parsed, config.where(schedule), context.diagnostics());
     trigger.schedule = std::move(*parsed);
   }
   trigger.catch_up = trigger.catch_up && config.flag("catchUp");

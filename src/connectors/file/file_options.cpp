@@ -190,7 +190,7 @@ Result<ConsumerOptions> consumer_options(const Config& config, BuildContext& con
   if (!out.charset.empty() && !is_known_charset(out.charset))
     return config_error("the charset '" + out.charset + "' is not known",
                         "write utf-8, iso-8859-1, windows-1252, utf-16le or another name of iconv");
-  Result<PollOptions> polling = PollOptions::read(config);
+  Result<PollOptions> polling = PollOptions::read(config, context.diagnostics());
   if (!polling) return polling.error();
   out.polling = std::move(*polling);
   if (const int64_t max = config.integer("maxMessagesPerPoll"); max > 0)

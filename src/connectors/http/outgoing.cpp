@@ -64,6 +64,7 @@ Result<void> take_request(const ProducerOptions& options, const Headers& headers
 }
 
 // Stored with messages, in place of the headers that an outbox does not keep.
+constexpr const char* kKeptMethod = "drom.keptMethod";
 constexpr std::string_view kKeptSteering = "drom.steering.";
 
 // Method, Uri, Path or Query if a step has set Camel's header for it; else empty.

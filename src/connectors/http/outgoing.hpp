@@ -60,10 +60,8 @@ enum class Redirected : uint8_t {
 // method and body. Credentials, the client's certificate among them, stay with the first origin.
 Redirected redirect(const Response& response, Outgoing& out);
 
-// Both names are stored with messages. The first repeats a constant that a step has given
-// CamelHttpMethod; the second replaces that header in an outbox, which does not keep it.
+// Repeats a constant that a step has given CamelHttpMethod. The name is stored with messages.
 inline constexpr const char* kWrittenMethod = "drom.writtenMethod";
-inline constexpr const char* kKeptMethod = "drom.keptMethod";
 
 // Notes what steps have set of Camel's control headers, so that a send from an outbox obeys or
 // refuses them as a direct one does.

@@ -93,7 +93,7 @@ ConfigSpec scheduler_spec() {
 }
 
 Result<std::unique_ptr<Endpoint>> make_scheduler(const Config& config, BuildContext& context) {
-  const Result<PollOptions> options = PollOptions::read(config);
+  const Result<PollOptions> options = PollOptions::read(config, context.diagnostics());
   if (!options) return options.error();
   const auto consumer = [config, options, &context] {
     return std::make_unique<SchedulerConsumer>(config, *options, context.clock());

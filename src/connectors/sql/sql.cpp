@@ -249,7 +249,7 @@ Result<std::unique_ptr<Endpoint>> make_sql(const Config& config, BuildContext& c
   if (options.needs_row && options.batch)
     return Error(ErrorKind::config, "failIfNoRow cannot be with batch",
                  "use split, with the statement in it");
-  Result<PollOptions> polling = PollOptions::read(config);
+  Result<PollOptions> polling = PollOptions::read(config, context.diagnostics());
   if (!polling) return std::move(polling.error());
   options.polling = std::move(*polling);
   options.messages_per_poll_max = static_cast<size_t>(config.integer("maxMessagesPerPoll"));

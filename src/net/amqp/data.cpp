@@ -4,7 +4,7 @@
 #include <set>
 
 #include "base/utf8.hpp"
-#include "spi/header_types.hpp"
+#include "base/widened.hpp"
 
 namespace drom::amqp {
 namespace {
