@@ -106,13 +106,13 @@ class Recorder final : public sql::Database {
       for (const ColumnGroup& group : kColumns)
         for (const char* column : group.names)
           out.rows.push_back(
-              {params.back(), column, group.types[static_cast<size_t>(dialect_)], false});
+              {params.back(), column, group.types[static_cast<size_t>(dialect_)], false, Value()});
     } else if (has("SELECT resource")) {
       return out;
     } else if (has("orders__\"")) {
       out.rows.emplace_back(1, "outbox_orders__billing");
     } else if (has("SELECT v.id, v.state")) {
-      out.rows = {{1, "dead", 0}, {2, "parked", 0}};
+      out.rows = {{1, "dead", 0, 1}, {2, "parked", 0, 2}};
     } else if (!has("__\"") && !has("TimeZone") && !has("innodb_lock_waits")) {
       out.rows.emplace_back(kColExtras, Value(1));
     }
@@ -152,10 +152,13 @@ std::vector<std::pair<std::string, TableShape>> shapes() {
   numbers.available = numbers.sent = {"epoch"};
   numbers.status = {"attempts"};
   numbers.sent_value = "2";
+  TableShape named = mapped;
+  named.event_id = {"event_id"};
   return {{"drom", own_shape("outbox_orders")},
           {"debezium", debezium},
           {"mapped", mapped},
-          {"mapped without a key", numbers}};
+          {"mapped without a key", numbers},
+{"mapped without a counter", named}};
 }
 
 class GoldenSql : public ::testing::TestWithParam<Dialect> {

@@ -71,6 +71,7 @@ void OutboxRelay::give_up_expired(RelayRow row, SteadyTime now) {
   mark.attempts = row.attempts;
   mark.error = "expired before it was sent";
   mark.key = std::move(row.key);
+  mark.name = std::move(row.name);
   ++load_[static_cast<size_t>(row.bucket)];
   if (sent_.empty() && failed_.empty()) marks_since_ = now;
   failed_.push_back(std::move(mark));
@@ -104,6 +105,11 @@ void OutboxRelay::on(relay::Take take, SteadyTime now, RelayEffects& out) {
         continue;
       }
     }
+    if (in_flight_.contains(row.id)) {  // ids of a foreign table can repeat; a later read has it
+      drop_buffered(row.key);
+      read_around_ = true;
+      continue;
+    }
     if (row.expires_at <= now) {
       give_up_expired(std::move(row), now);
       continue;
@@ -114,9 +120,7 @@ void OutboxRelay::on(relay::Take take, SteadyTime now, RelayEffects& out) {
     }
     const std::optional<int64_t> token = lease_.token(row.bucket);
     DROM_ASSERT(token);
-    const auto [at, is_new] =
-        in_flight_.emplace(row.id, InFlight{row.bucket, *token, row.attempts, row.age, row.key});
-    DROM_ASSERT(is_new);
+    in_flight_.emplace(row.id, InFlight{row.bucket, *token, row.attempts, row.age, row.key, std::move(row.name)});
     ++load_[static_cast<size_t>(row.bucket)];
     out.rows.push_back(std::move(row));
   }
@@ -159,7 +163,7 @@ void OutboxRelay::settle(relay::Settled settled, SteadyTime now) {
   switch (settled.fate) {
     case relay::Fate::done:
       if (sent_.empty() && failed_.empty()) marks_since_ = now;
-      sent_.push_back({settled.id, row.bucket, row.token});
+      sent_.push_back({settled.id, row.bucket, row.token, std::move(row.name)});
       target_.sent(now);
       return;
     case relay::Fate::released: {
@@ -200,6 +204,7 @@ void OutboxRelay::fail(relay::Settled settled, InFlight row, SteadyTime now) {
   mark.error = std::move(settled.error);
   mark.event = std::move(settled.event);
   mark.key = std::move(row.key);
+  mark.name = std::move(row.name);
   if (sent_.empty() && failed_.empty()) marks_since_ = now;
   failed_.push_back(std::move(mark));
 }

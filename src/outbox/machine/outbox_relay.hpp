@@ -65,6 +65,7 @@ struct RelayRow {
   std::optional<milliseconds> expires_in;  // when it was read, by the database's clock
   milliseconds age{0};                     // when it was read
   List columns;                            // opaque to the machine
+  std::string name = {};                   // the same; handed to the row's mark
 
   SteadyTime expires_at = SteadyTime::max();  // set by the machine
 };
@@ -103,6 +104,7 @@ struct SentMark {
   int64_t id = 0;
   int bucket = 0;
   int64_t token = 0;
+  std::string name = {};
 };
 
 struct FailedMark {
@@ -117,6 +119,7 @@ struct FailedMark {
   std::string error;
   std::string key;
   std::string event;
+  std::string name = {};
 };
 
 struct ReadRequest {
@@ -172,6 +175,7 @@ class OutboxRelay {
     int attempts;
     milliseconds age;
     std::string key;
+    std::string name;
   };
   enum class Trip : uint8_t { none, lease, data, release };
 

@@ -5,7 +5,7 @@
 
 #include "outbox/operate/admin.hpp"
 #include "outbox/table/check.hpp"
-#include "outbox/table/local_times.hpp"
+#include "outbox/table/row_ids.hpp"
 #include "outbox/table/sql.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "outbox/table/view.hpp"
@@ -43,8 +43,8 @@ class Verifier {
     }
     shape_ = std::move(*shape);
     add(Level::ok, "table", "table " + shape_.table + " has the columns that are needed");
-    const std::optional<Error> zone = co_await zone_warning(database_, shape_);
-    if (zone) add(Level::warning, "table", zone->what, zone->hint);
+    const std::vector<Error> warnings = co_await table_warnings(database_, shape_);
+    for (const Error& warning : warnings) add(Level::warning, "table", warning.what, warning.hint);
     for (auto check : {&Verifier::indexes, &Verifier::leases, &Verifier::states, &Verifier::lag,
                        &Verifier::disk}) {
       Result<void> done = co_await (this->*check)();
@@ -65,11 +65,12 @@ class Verifier {
 
   // An index that starts with the column that orders the rows lets a read find due rows first.
   async<Result<void>> indexes() {
-    const std::string column = shape_.foreign() ? shape_.sequence.name : "id";
+    const Column& order = shape_.by_name() ? shape_.created : shape_.sequence;
+    const std::string column = !shape_.foreign() ? "id" : order ? order.name : shape_.event_id.name;
     Result<std::vector<sql::CatalogIndex>> found =
         co_await sql::read_indexes(database_, shape_.sql_table);
     if (!found) co_return std::move(found.error());
-    bool ordered = false, due = false, waiting = shape_.foreign();
+    bool ordered = shape_.by_name() && (!order || sent_ == SentPolicy::mark), due = false, waiting = shape_.foreign();
     const Column& mark = shape_.sent ? shape_.sent : shape_.status;
     const std::string marked_by = shape_.foreign() ? mark.name : "status";
     for (const auto& [first, partial] : *found) {
@@ -88,9 +89,11 @@ class Verifier {
   }
 
   std::string create_index(const std::string& columns) const {
-    const bool named = syntax_.mysql();  // MySQL requires an index name
-    return std::string("CREATE INDEX ") + (named ? "drom_due " : "") + "ON " + shape_.sql_table +
-           " " + columns + ";";
+    // Only PostgreSQL makes up a name. Those of SQLite are unique in the database.
+    const std::string name = syntax_.postgres() ? ""
+                             : syntax_.mysql()  ? "drom_due "
+                                                : sql::without_schema(shape_.table) + "_due ";
+    return "CREATE INDEX " + name + "ON " + shape_.sql_table + " " + columns + ";";
   }
 
   void report_indexes(const std::string& column, bool ordered, bool due, bool waiting) {
@@ -144,21 +147,23 @@ class Verifier {
 
   async<Result<void>> states() {
     if (shape_.foreign()) {
+      // PostgreSQL answers NOT IN quickly only for a small set.
+      const std::string id = id_sql(syntax_, shape_, "t");
+      const std::string troubled = "(SELECT y.row_id FROM drom_trouble AS y)";
+      const std::string unsent = "(SELECT " + id + " FROM " + shape_.sql_table + " AS t WHERE " +
+                                 unsent_sql(syntax_, shape_, "t") + " AND " + id + " IN " + troubled + ")";
       List params;
       params.push_back(shape_.table);
       Result<sql::Rows> orphans = co_await ask(
           "SELECT count(*) FROM drom_trouble AS x WHERE x.resource = " +
-              syntax_.cast("$1", "text") + " AND NOT EXISTS (SELECT 1 FROM " + shape_.sql_table +
-              " AS t WHERE " + column_sql(syntax_, shape_.sequence, "t") + " = x.row_id AND " +
-              unsent_sql(syntax_, shape_, "t") + ")",
+              syntax_.cast("$1", "text") + " AND x.row_id NOT IN " + unsent,
           std::move(params));
       if (!orphans) co_return std::move(orphans.error());
       if (const int64_t n = sql::integer(orphans->rows.at(0)[0]); n > 0)
         add(Level::warning, "states",
             "drom_trouble holds " + count_of(n, "row") + " of events that are gone or sent",
-            "DELETE FROM drom_trouble WHERE resource = '" + shape_.table +
-                "' AND row_id NOT IN (SELECT " + column_sql(syntax_, shape_.sequence, "t") +
-                " FROM " + shape_.sql_table + " AS t);");
+            "DELETE FROM drom_trouble WHERE resource = '" + shape_.table + "' AND row_id NOT IN (SELECT " +
+                id + " FROM " + shape_.sql_table + " AS t);");
     } else {
       List none;
       Result<sql::Rows> odd = co_await ask(

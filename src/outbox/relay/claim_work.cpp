@@ -5,7 +5,6 @@
 #include "outbox/relay/sql_store.hpp"
 #include "outbox/relay/stranded.hpp"
 #include "outbox/table/check.hpp"
-#include "outbox/table/local_times.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -37,8 +36,8 @@ class ClaimWork {
     shape_ = std::move(*shape);
     const bool first = !std::exchange(opened_before_, true);
     if (first && r_.options.foreign) {
-      const std::optional<Error> warning = co_await zone_warning(r_.database, shape_);
-      if (warning) r_.log.warn(r_.options.uri, warning->message());
+      const std::vector<Error> warnings = co_await table_warnings(r_.database, shape_);
+      for (const Error& warning : warnings) r_.log.warn(r_.options.uri, warning.message());
     } else if (first && !r_.options.is_queue) {
       unread_ = co_await unread_tables(r_, r_.options.table);
     }

@@ -1,5 +1,6 @@
 #include "outbox/relay/sent_purge.hpp"
 
+#include "outbox/table/row_ids.hpp"
 #include "outbox/table/sql.hpp"
 
 namespace drom::outbox {
@@ -21,9 +22,21 @@ SentPurge::SentPurge(sql::Database& database, const TableShape& shape, milliseco
   const Column sent = shape.foreign() ? shape.sent : own("sent_at");
   const Column created = shape.foreign() ? shape.created : own("created_at");
   if (!sent || sent.kind == ColumnKind::boolean) return;
+  if (shape.by_name()) {
+    const std::string old = "NOT " + unsent_sql(syntax, shape, "") + " AND " + aged(syntax, sent);
+    const std::string lookup = lookup_sql(syntax, shape, "");
+    const auto look = [&](const std::string& where) {
+      return syntax.fill("SELECT {name}, CASE WHEN {old} THEN 1 ELSE 0 END FROM {table} WHERE {where} ORDER BY {lookup} LIMIT $2{bigint}",
+          {{"name", entry_sql(syntax, shape, "")}, {"old", old}, {"table", shape.sql_table}, {"where", where}, {"lookup", lookup}});
+    };
+    look_first_ = look(syntax.cast("$1", "text") + " IS NULL AND " + lookup + " IS NOT NULL");
+    look_ = look(lookup + " > " + lookup_of(shape, syntax.cast("$1", "text")));
+    remove_ = delete_listed(syntax, shape.sql_table, listed_rows(syntax, shape, ""), "NOT " + unsent_sql(syntax, shape, ""));
+    return;
+  }
   const sql::Words words = {
       {"table", shape.sql_table},
-      {"id", shape.foreign() ? column_sql(syntax, shape.sequence, "") : "id"},
+      {"id", id_sql(syntax, shape, "")},
       {"sent", shape.foreign() ? "NOT " + unsent_sql(syntax, shape, "") : "status = 'sent'"},
       {"sent_aged", aged(syntax, sent)},
       // Without a creation time any row can be old.
@@ -42,6 +55,10 @@ SentPurge::SentPurge(sql::Database& database, const TableShape& shape, milliseco
 async<Result<SentPurge::Done>> SentPurge::run(int64_t max) {
   Done done;
   if (look_.empty()) co_return done;
+  if (!look_first_.empty()) {
+    Result<Done> named = co_await run_by_name(max);
+    co_return named;
+  }
   List where{from_, max, retention_ms_};
   Result<sql::Rows> rows = co_await database_.execute(look_, std::move(where));
   if (!rows) co_return std::move(rows.error());
@@ -55,6 +72,27 @@ async<Result<SentPurge::Done>> SentPurge::run(int64_t max) {
     done.deleted = static_cast<size_t>(removed->affected);
   }
   go_on(looked, upto, seen[2].to_int().value_or(0) != 0, max, done);
+  co_return done;
+}
+
+// Names say nothing about the age, so every row is looked at.
+async<Result<SentPurge::Done>> SentPurge::run_by_name(int64_t max) {
+  List where{after_, max, retention_ms_};
+  const std::string& look = after_.is_null() ? look_first_ : look_;
+  Result<sql::Rows> rows = co_await database_.execute(look, std::move(where));
+  if (!rows) co_return std::move(rows.error());
+  List old;
+  for (const List& row : rows->rows)
+    if (row[1].to_int() == 1) old.push_back(row[0]);
+  Done done;
+  if (!old.empty()) {
+    List names{row_list(database_.dialect(), std::move(old))};
+    Result<sql::Rows> removed = co_await database_.execute(remove_, std::move(names));
+    if (!removed) co_return std::move(removed.error());
+    done.deleted = static_cast<size_t>(removed->affected);
+  }
+  done.more = std::ssize(rows->rows) == max;
+  after_ = done.more ? rows->rows.back()[0] : Value();
   co_return done;
 }
 

@@ -26,6 +26,7 @@ class SentPurge {
   async<Result<Done>> run(int64_t max);
 
  private:
+  async<Result<Done>> run_by_name(int64_t max);
   void go_on(int64_t looked, int64_t upto, bool aged, int64_t max, Done& done);
 
   static constexpr int64_t kFront = std::numeric_limits<int64_t>::min();
@@ -34,6 +35,9 @@ class SentPurge {
   int64_t retention_ms_;
   std::string look_;    // $1 after this id, $2 limit, $3 retention in ms; empty: no time of sending
   std::string remove_;  // $1 after this id, $2 up to this id, $3 retention in ms
+  // In a table without a counter, $1 is a name and $1 of remove_ a list of them.
+  std::string look_first_;  // $1 is null
+  Value after_;             // the last name that this scan has seen
   int64_t from_ = kFront;
   int64_t skip_ = 0;          // size of the skip before from_
   int64_t walk_to_ = kFront;  // no skipping up to this id

@@ -10,6 +10,7 @@
 #include "outbox/relay/subscriber_feed.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/message.hpp"
+#include "outbox/table/row_ids.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "rt/failpoint.hpp"
 #include "sql/column.hpp"
@@ -40,6 +41,22 @@ const char* failing_after(const DataTrip& trip) {
   return nullptr;
 }
 
+// An index of SQLite compares times as texts, and writers can spell them in several ways.
+void sort_by_creation(std::vector<List>& rows) {
+  std::vector<std::pair<WallTime, size_t>> order;
+  order.reserve(rows.size());
+  for (const List& row : rows) {
+    const Result<WallTime> at = to_moment(row[kColCreatedAt]);
+    if (!at) return;
+    order.emplace_back(*at, order.size());
+  }
+  std::ranges::sort(order);
+  std::vector<List> sorted;
+  sorted.reserve(rows.size());
+  for (const auto& [at, index] : order) sorted.push_back(std::move(rows[index]));
+  rows = std::move(sorted);
+}
+
 class OutboxStore final : public RelayStore {
  public:
   OutboxStore(sql::Database& database, Clock& clock, StoreOptions options)
@@ -62,6 +79,9 @@ class OutboxStore final : public RelayStore {
   async<LeaseAnswer> leave(Error* failure) override;
 
  private:
+  Value entry_of(const auto& mark) const {
+    return options_.shape.by_name() ? Value(mark.name) : Value(mark.id);
+  }
   void add_sent_marks(const std::vector<SentMark>& marks, std::vector<sql::Command>& commands,
                       std::vector<size_t>& counted) const;
   void add_dead_copies(const std::vector<FailedMark>& marks,
@@ -144,10 +164,10 @@ async<LeaseAnswer> OutboxStore::leave(Error* failure) {
 void OutboxStore::add_sent_marks(const std::vector<SentMark>& marks,
                                  std::vector<sql::Command>& commands,
                                  std::vector<size_t>& counted) const {
-  std::map<int64_t, std::vector<int64_t>> by_token;
-  for (const SentMark& mark : marks) by_token[mark.token].push_back(mark.id);
-  for (const auto& [token, ids] : by_token) {
-    const std::string list = id_list(database_.dialect(), ids);
+  std::map<int64_t, List> by_token;
+  for (const SentMark& mark : marks) by_token[mark.token].push_back(entry_of(mark));
+  for (auto& [token, entries] : by_token) {
+    const std::string list = row_list(database_.dialect(), std::move(entries));
     const List params{list, options_.shape.table, options_.owner, token};
     for (const std::string& copy : copies_) commands.push_back({copy, params});
     counted.push_back(commands.size());
@@ -176,7 +196,7 @@ sql::Command OutboxStore::failed_marks(const std::vector<FailedMark>& marks) con
   list.reserve(marks.size());
   for (const FailedMark& mark : marks) {
     Object entry;
-    entry.append("id", mark.id);
+    entry.append("id", entry_of(mark));
     entry.append("token", mark.token);
     entry.append("status", status_of(mark.to));
     entry.append("attempts", mark.attempts);
@@ -331,7 +351,16 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
   if (!jump && rows.size() < trip.read->max && clock_.steady() - began >= options_.slow_read &&
       !options_.shape.foreign() && options_.shape.ordering == Ordering::key)
     blocked_.read_was_slow();
+  const auto twice = std::ranges::adjacent_find(rows, {}, [](const List& row) { return sql::integer(row[kColId]); });
+  if (twice != rows.end() && options_.shape.sequence) {  // one mark would change both rows
+    *failure = Error(ErrorKind::config,
+                     "two rows of table " + options_.shape.table + " hold " + (*twice)[kColId].to_text() + " in column " + options_.shape.sequence.name,
+                     "sequenceColumn must be unique in the table; without a counter, createdColumn orders the rows");
+    answer.ok = false;
+    co_return answer;
+  }
   answer.rows.reserve(rows.size());
+  if (options_.shape.by_name() && syntax_.sqlite()) sort_by_creation(rows);
   for (List& row : rows) {
     RelayRow out;
     out.id = sql::integer(row[kColId]);
@@ -342,6 +371,10 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
       out.expires_in = milliseconds(*ms);
     if (const Result<WallTime> at = to_moment(row[kColCreatedAt]))
       out.age = std::chrono::duration_cast<milliseconds>(clock_.wall() - *at);
+    if (options_.shape.by_name()) {
+      out.name = row.back().to_text();
+      row.pop_back();
+    }
     out.columns = std::move(row);
     answer.rows.push_back(std::move(out));
   }

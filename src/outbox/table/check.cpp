@@ -4,6 +4,8 @@
 
 #include "outbox/table/local_times.hpp"
 #include "outbox/table/prepare.hpp"
+#include "outbox/table/row_ids.hpp"
+#include "outbox/table/row_order.hpp"
 #include "outbox/table/sql.hpp"
 #include "sql/dialect/catalog.hpp"
 
@@ -80,28 +82,31 @@ class Resolver {
             " ";
   }
 
-  // The column that orders the rows: the one named, else an integer id, else `seq`.
+  // The counter: the column named, else an integer id, else `seq`, else none.
   std::optional<Error> take_sequence(TableShape& shape) {
-    if (!shape.sequence) {
-      const CatalogColumn* id = shape.event_id ? table_.find(shape.event_id.name) : nullptr;
-      const bool by_id = id && id->kind == ColumnKind::integer;
-      shape.sequence.name = by_id ? id->name : "seq";
-    }
-    const CatalogColumn* found = table_.find(shape.sequence.name);
+    const CatalogColumn* id = shape.event_id ? table_.find(shape.event_id.name) : nullptr;
+    const bool by_id = id && id->kind == ColumnKind::integer;
+    const std::string name = shape.sequence ? shape.sequence.name : by_id ? id->name : "seq";
+    const CatalogColumn* found = shape.by_name() ? nullptr : table_.find(name);
     if (found && found->kind == ColumnKind::integer) {
       shape.sequence = Column{found->name, found->kind};
       return std::nullopt;
     }
+    if (!shape.sequence && id) {
+      shape.id_of_name = id_of_name(syntax_, *id);
+      return std::nullopt;
+    }
+    const std::string ddl =
+        counter_ddl(syntax_, table_.sql_name, !found ? name : found->name == "seq" ? "seq2" : "seq");
     if (found)
       return Error(ErrorKind::config,
                    "column " + found->name + " of table " + table_.sql_name + " is of type " +
-                       found->type + " and cannot order its rows",
-                   "name an integer column that the database counts up: sequenceColumn=...; " +
-                       sequence_ddl(found->name == "seq" ? "seq2" : "seq"));
+                       found->type + " and cannot order its rows as sequenceColumn",
+                   "leave the option out, and the time of creation orders them; or add a counter: " + ddl);
     return Error(
         ErrorKind::config,
         "table " + table_.sql_name + " has no integer column that orders its rows (sequenceColumn)",
-        sequence_ddl(shape.sequence.name));
+        ddl);
   }
 
   std::optional<Error> error() const {
@@ -113,16 +118,6 @@ class Resolver {
   }
 
  private:
-  std::string sequence_ddl(std::string_view name) const {
-    if (syntax_.postgres())
-      return alter(syntax_, table_, name, "bigserial") + " CREATE INDEX ON " + table_.sql_name +
-             " (" + syntax_.quoted(name) + ");";
-    if (syntax_.mysql())
-      return alter(syntax_, table_, name, "bigint NOT NULL AUTO_INCREMENT UNIQUE");
-    return "create the table anew with " + syntax_.quoted(name) +
-           " INTEGER PRIMARY KEY AUTOINCREMENT";
-  }
-
   const Syntax& syntax_;
   const CatalogTable& table_;
   std::string missing_, ddl_;
@@ -310,6 +305,8 @@ async<Result<TableShape>> prepare_shape(sql::Database& database, TableShape shap
   Result<TableShape> resolved = resolve(Syntax::of(database.dialect()), std::move(shape), *table);
   if (!resolved) co_return resolved;
   if (resolved->foreign()) {
+    resolved = co_await choose_order(database, std::move(*resolved));
+    if (!resolved) co_return resolved;
     Result<void> zoned = co_await require_zone(database, *resolved);
     if (!zoned) co_return std::move(zoned.error());
     Result<void> companions = co_await prepare_companions(database, create);
@@ -323,6 +320,13 @@ async<Result<TableShape>> prepare_shape(sql::Database& database, TableShape shap
     if (!archive) co_return std::move(archive.error());
   }
   co_return resolved;
+}
+
+async<std::vector<Error>> table_warnings(sql::Database& database, TableShape shape) {
+  std::vector<Error> out = co_await order_warnings(database, shape);
+  std::optional<Error> zone = co_await zone_warning(database, shape);
+  if (zone) out.push_back(std::move(*zone));
+  co_return out;
 }
 
 async<Error> explain(sql::Database& database, TableShape shape, SentPolicy sent, Error failure) {

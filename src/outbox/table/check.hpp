@@ -13,6 +13,9 @@ namespace drom::outbox {
 async<Result<TableShape>> prepare_shape(sql::Database& database, TableShape shape, SentPolicy sent,
                                         bool create);
 
+// What the owner of a foreign table should know, at the start and from `drom outbox verify`.
+async<std::vector<Error>> table_warnings(sql::Database& database, TableShape shape);
+
 // After a failed statement: an error of kind config when the table has lost what the shape needs,
 // else `failure` as it is.
 async<Error> explain(sql::Database& database, TableShape shape, SentPolicy sent, Error failure);

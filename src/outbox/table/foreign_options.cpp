@@ -94,6 +94,12 @@ void read_common(const Config& config, Reader& reader, TableShape& shape) {
                       "name the column that holds them"));
 }
 
+void read_trace(Column column, ForeignTable& out) {
+  if (!column) return;
+  out.event.trace = out.shape.extras.size();
+  out.shape.extras.push_back(std::move(column));
+}
+
 ForeignTable mapped_table(const Config& config, Reader& reader) {
   ForeignTable out;
   TableShape& shape = out.shape;
@@ -113,6 +119,7 @@ ForeignTable mapped_table(const Config& config, Reader& reader) {
     out.event.placed.push_back({PlacedField::Placement::header, name, shape.extras.size()});
     shape.extras.push_back(reader.named("headerColumns", name, false));
   }
+  read_trace(reader.column("traceColumn", true), out);
   return out;
 }
 
@@ -169,6 +176,7 @@ ForeignTable debezium_table(const Config& config, Reader& reader) {
   const bool optional = !config.flag("table.fields.additional.error.on.missing");
   for (const std::string& field : config.list("table.fields.additional.placement"))
     place(field, optional, reader, out);
+  read_trace(reader.column("tracing.span.context.field", true), out);
   event.tombstone_on_empty = config.flag("route.tombstone.on.empty.payload");
   event.expand_json = config.flag("table.expand.json.payload");
   event.keep_nulls = config.text("table.json.payload.null.behavior") == "optional_bytes";
@@ -240,12 +248,13 @@ std::vector<OptionSpec> mapping_options() {
   OptionSpec headers = column("headerColumns",
                               "With format=mapped: columns that travel as headers of their own "
                               "name.",
-                              "", "tenant,traceparent");
+                              "", "tenant,region");
   headers.type = OptionType::list;
   return {
       column("sequenceColumn",
              "With another format than drom: the integer column, counted up by the database, that "
-             "orders the rows; by default the id where it is an integer, else seq.",
+             "orders the rows; by default the id where it is an integer, else seq. Without such a "
+             "column the time of creation orders them.",
              "", "seq"),
       column("idColumn", "With format=mapped: the identity of the event.", "id", "Id"),
       column("keyColumn", "With format=mapped: the key; events of one key are delivered in order.",
@@ -258,7 +267,10 @@ std::vector<OptionSpec> mapping_options() {
       column("topicColumn",
              "With format=mapped: where the event goes, readable as ${header.outbox.topic}.", "",
              "Topic"),
-      column("createdColumn", "With format=mapped: when the row was written; for display only.", "",
+      column("traceColumn",
+             "With format=mapped: the W3C trace context, sent as the header traceparent. The default "
+             "column may be missing.", "traceparent", "TraceId"),
+      column("createdColumn", "With format=mapped: when the row was written. It orders the rows of a table without a counter.", "",
              "CreatedAt"),
       column("availableColumn",
              "With another format than drom: the row waits until this time, a time or "
@@ -304,7 +316,8 @@ std::vector<OptionSpec> debezium_options() {
       column("table.field.event.key", "Debezium: the key of the event.", "aggregateid"),
       column("table.field.event.type", "Debezium: the type of the event.", "type"),
       column("table.field.event.timestamp",
-             "Debezium: the time of the event, readable as ${header.outbox.createdAt}.", "",
+             "Debezium: the time of the event, readable as ${header.outbox.createdAt}. It orders "
+"the rows of a table without a counter.", "",
              "created_at"),
       column("table.field.event.payload", "Debezium: the event itself.", "payload"),
       column("table.field.event.schema.version",
@@ -326,6 +339,9 @@ std::vector<OptionSpec> debezium_options() {
              "Debezium: the topic, readable as ${header.outbox.topic}; groups of the expression as "
              "$1 or ${name}.",
              "outbox.event.${routedByValue}", "events.${routedByValue}"),
+      column("tracing.span.context.field",
+             "Debezium: the trace context, sent as the header traceparent. The default column may "
+             "be missing.", "tracingspancontext"),
       flag("route.tombstone.on.empty.payload",
            "Debezium: whether an empty payload becomes a tombstone (a null body); a null payload "
            "always is one.",

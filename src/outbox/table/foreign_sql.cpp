@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "outbox/table/mysql.hpp"
+#include "outbox/table/row_ids.hpp"
 #include "outbox/table/sql.hpp"
 #include "sql/leases.hpp"
 
@@ -61,22 +62,22 @@ WHERE {unsent}{buckets}
   AND NOT {busy_ids} AND coalesce({key}, '') NOT IN {busy_keys}
   AND NOT EXISTS (SELECT 1 FROM drom_trouble AS w
     WHERE w.resource = {resource} AND w.next_attempt_at IS NOT NULL AND {waits}
-      AND w.row_id < {id} AND NOT {blocker_past}{fence})
-ORDER BY {id} LIMIT $3{bigint})";
-  std::string extras;
-  for (const Column& column : shape.extras) extras += ", " + time_sql(syntax, column, "t");
-  const std::string id = column_sql(syntax, shape.sequence, "t");
+      AND {before} AND NOT {blocker_past}{fence})
+{order} LIMIT $3{bigint})";
+  const std::string id = id_sql(syntax, shape, "t");
   return syntax.fill(
       text, {{"with", now.with()},
              {"moment", now.from()},
              {"waits", waits_for(shape.ordering, "w.key = {key} AND w.key <> ''")},
              {"bucket", bucket_sql(syntax, shape, "t")},
-             {"event_id", text_sql(syntax, shape.event_id ? shape.event_id : shape.sequence, "t")},
+             {"event_id", event_id_sql(syntax, shape, "t")},
              {"type", text_sql(syntax, shape.type, "t")},
              {"payload", payload_sql(syntax, shape.payload)},
              {"headers", text_sql(syntax, shape.headers, "t")},
              {"created", time_sql(syntax, shape.created, "t")},
-             {"extras", extras},
+             {"extras", foreign_extras(syntax, shape)},
+{"before", foreign_is_before(syntax, shape)},
+{"order", foreign_order(syntax, shape)},
              {"table", shape.sql_table},
              {"resource", resource_literal(shape)},
              {"unsent", unsent_sql(syntax, shape, "t")},
@@ -98,9 +99,7 @@ ORDER BY {id} LIMIT $3{bigint})";
 
 // Which rows a mark may change: not sent yet, in a bucket that this relay holds under this token.
 std::string mark_condition(const Syntax& syntax, const TableShape& shape) {
-  const std::string id =
-      shape.foreign() ? column_sql(syntax, shape.sequence, "") : std::string("id");
-  return syntax.in_ids(id, "$1") + " AND " + unsent_sql(syntax, shape, "") + " AND " +
+  return is_listed(syntax, listed_rows(syntax, shape, "")) + " AND " + still_unsent_sql(syntax, shape, "") + " AND " +
          is_leased(syntax, bucket_sql(syntax, shape, ""));
 }
 
@@ -126,10 +125,10 @@ void add_archive(const Syntax& syntax, const TableShape& shape, Statements& out)
 std::string foreign_mark_failed(const Syntax& syntax, const TableShape& shape) {
   return syntax.fill(
       R"(INSERT INTO drom_trouble AS x (resource, row_id, key, status, attempts, next_attempt_at, last_error)
-SELECT {resource}, m.id, {key}, m.status, m.attempts,
+SELECT {resource}, {id}, {key}, m.status, m.attempts,
   CASE m.status WHEN 'due' THEN {retry_at} WHEN 'parked' THEN {never} END, m.error
 FROM {marks}, {table} AS t
-WHERE {id} = m.id AND {unsent} AND EXISTS (SELECT 1 FROM drom_lease AS l
+WHERE {lookup} = {marked} AND {unsent} AND EXISTS (SELECT 1 FROM drom_lease AS l
   WHERE l.resource = $2{text} AND l.bucket = {bucket} AND l.owner = $3{text} AND l.token = m.token)
 ON CONFLICT (resource, row_id) DO UPDATE SET key = excluded.key, status = excluded.status,
   attempts = excluded.attempts, next_attempt_at = excluded.next_attempt_at,
@@ -138,14 +137,45 @@ ON CONFLICT (resource, row_id) DO UPDATE SET key = excluded.key, status = exclud
        {"key", text_sql(syntax, shape.key, "t")},
        {"retry_at", syntax.after_ms("m.delay")},
        {"never", syntax.never()},
-       {"marks", failed_marks_table(syntax)},
+       {"marks", failed_marks_table(syntax, shape.by_name())},
        {"table", shape.sql_table},
-       {"id", column_sql(syntax, shape.sequence, "t")},
-       {"unsent", unsent_sql(syntax, shape, "t")},
+       {"id", id_sql(syntax, shape, "t")},
+       {"lookup", lookup_sql(syntax, shape, "t")},
+       {"marked", lookup_of(shape, "m.id")},
+       {"unsent", still_unsent_sql(syntax, shape, "t")},
        {"bucket", bucket_sql(syntax, shape, "t")}});
 }
 
 }  // namespace
+
+std::string foreign_extras(const Syntax& syntax, const TableShape& shape) {
+  std::string out;
+  for (const Column& column : shape.extras) out += ", " + time_sql(syntax, column, "t");
+  return shape.by_name() ? out + ", " + entry_sql(syntax, shape, "t") : out;
+}
+
+// Hashes have no order, so a failed row holds back all other rows of its key.
+std::string foreign_is_before(const Syntax& syntax, const TableShape& shape) {
+  return shape.by_name() ? "true" : "w.row_id < " + id_sql(syntax, shape, "t");
+}
+
+std::string foreign_order(const Syntax& syntax, const TableShape& shape) {
+  const std::string lookup = lookup_sql(syntax, shape, "t");
+  if (!shape.by_name()) return "ORDER BY " + lookup;
+  // A row without an id could never be marked.
+  return "AND coalesce(" + lookup + " IS NOT NULL, false)" + (shape.order.empty() ? "" : " ORDER BY " + shape.order);
+}
+
+std::string end_trouble_statement(const Syntax& syntax, const TableShape& shape) {
+  std::string row = id_sql(syntax, shape, "t") + " = drom_trouble.row_id";
+  if (shape.by_name())
+    row += " AND " + (syntax.mysql() ? lookup_sql(syntax, shape, "t") + " = " + lookup_of(shape, "drom_ids.drom_id")
+                                     : is_listed(syntax, listed_rows(syntax, shape, "t")));
+  return delete_listed(syntax, "drom_trouble", listed_ids(syntax, shape, "drom_trouble.row_id"),
+                       "drom_trouble.resource = " + resource_literal(shape) +
+                           " AND NOT EXISTS (SELECT 1 FROM " + shape.sql_table + " AS t WHERE " +
+                           row + " AND " + still_unsent_sql(syntax, shape, "t") + ")");
+}
 
 std::string companion_ddl(Dialect dialect) {
   const Syntax& syntax = Syntax::of(dialect);
@@ -175,14 +205,7 @@ Statements make_statements(Dialect dialect, const TableShape& shape, SentPolicy 
     if (sent == SentPolicy::mark) out.mark_sent = mark_statement(syntax, shape);
     if (sent == SentPolicy::remove)
       out.mark_sent = "DELETE FROM " + shape.sql_table + " WHERE " + mark_condition(syntax, shape);
-    out.end_trouble = syntax.fill(
-        R"(DELETE FROM drom_trouble WHERE resource = {resource} AND {ids} AND NOT EXISTS
-  (SELECT 1 FROM {table} AS t WHERE {id} = drom_trouble.row_id AND {unsent}))",
-        {{"resource", resource_literal(shape)},
-         {"ids", syntax.in_ids("row_id", "$1")},
-         {"table", shape.sql_table},
-         {"id", column_sql(syntax, shape.sequence, "t")},
-         {"unsent", unsent_sql(syntax, shape, "t")}});
+    out.end_trouble = end_trouble_statement(syntax, shape);
     out.mark_failed = foreign_mark_failed(syntax, shape);
   }
   if (sent == SentPolicy::archive) add_archive(syntax, shape, out);

@@ -139,15 +139,7 @@ Result<Exchange> restore_debezium(const TableShape& shape, const EventShape& eve
   return exchange;
 }
 
-}  // namespace
-
-Result<Exchange> restore_foreign(const TableShape& shape, const EventShape& event, RelayRow row) {
-  constexpr size_t kOwn = kColExtras;
-  List extras(std::make_move_iterator(row.columns.begin() + kOwn),
-              std::make_move_iterator(row.columns.end()));
-  row.columns.resize(kOwn);
-  if (shape.format == TableFormat::debezium)
-    return restore_debezium(shape, event, std::move(row), std::move(extras));
+Result<Exchange> restore_mapped(const EventShape& event, RelayRow row, List extras) {
   Result<Exchange> exchange = restore(std::move(row));
   if (!exchange) return exchange;
   Headers& headers = exchange->message.headers;
@@ -155,6 +147,36 @@ Result<Exchange> restore_foreign(const TableShape& shape, const EventShape& even
     if (!extras[field.extra].is_null()) headers.set(field.alias, std::move(extras[field.extra]));
   if (event.topic && !extras[*event.topic].is_null())
     headers.append("outbox.topic", extras[*event.topic].to_text());
+  return exchange;
+}
+
+// The column holds a traceparent alone, or among Java properties (Debezium) or members of a JSON
+// object. W3C asks for the name in lower case, and receivers behind a broker compare it exactly.
+void add_trace(std::string_view text, Headers& headers) {
+  constexpr std::string_view kForm = "00-00000000000000000000000000000000-0000000000000000-00";
+  const auto fits = [](char c, char form) {
+    return form == '-' ? c == '-' : is_digit(c) || (c >= 'a' && c <= 'f');
+  };
+  std::string trace(std::ranges::search(text, kForm, fits).begin(), text.end());
+  trace.resize(std::min(trace.size(), kForm.size()));
+  if (trace.empty()) trace = headers.text("traceparent");
+  if (trace.empty()) return;
+  headers.erase("traceparent");
+  headers.append("traceparent", std::move(trace));
+}
+
+}  // namespace
+
+Result<Exchange> restore_foreign(const TableShape& shape, const EventShape& event, RelayRow row) {
+  constexpr size_t kOwn = kColExtras;
+  List extras(std::make_move_iterator(row.columns.begin() + kOwn),
+              std::make_move_iterator(row.columns.end()));
+  row.columns.resize(kOwn);
+  const Value trace = event.trace ? extras[*event.trace] : Value();
+  Result<Exchange> exchange = shape.format == TableFormat::debezium
+                                  ? restore_debezium(shape, event, std::move(row), std::move(extras))
+                                  : restore_mapped(event, std::move(row), std::move(extras));
+  if (exchange) add_trace(trace.raw(), exchange->message.headers);
   return exchange;
 }
 

@@ -27,6 +27,7 @@ struct EventShape {
   std::vector<PlacedField> placed;
   std::optional<size_t> topic;  // index in TableShape::extras
   std::optional<size_t> schema_version;
+  std::optional<size_t> trace;
   // Debezium only.
   std::optional<expr::Regex> topic_regex;
   std::string topic_replacement;

@@ -1,5 +1,6 @@
 #include "outbox/table/mysql.hpp"
 
+#include "outbox/table/row_ids.hpp"
 #include "sql/leases.hpp"
 
 namespace drom::outbox {
@@ -90,9 +91,7 @@ ORDER BY t.id LIMIT $3)",
 }
 
 std::string foreign_read_statement(const TableShape& shape, Reading reading) {
-  const std::string id = column_sql(kMysql, shape.sequence, "t");
-  std::string extras;
-  for (const Column& column : shape.extras) extras += ", " + time_sql(kMysql, column, "t");
+  const std::string id = id_sql(kMysql, shape, "t");
   return fill(
       R"(SELECT {id}, {bucket}, {event_id}, {key}, {type}, {payload}, NULL, {headers},
   coalesce(x.attempts, 0), {created}, NULL{extras}
@@ -102,18 +101,20 @@ WHERE {unsent}{buckets}
   AND NOT {busy_ids} AND coalesce({key}, '') NOT IN {busy_keys}
   AND NOT EXISTS (SELECT 1 FROM drom_trouble AS w
     WHERE w.resource = '{resource}' AND w.next_attempt_at IS NOT NULL AND {waits}
-      AND w.row_id < {id} AND NOT {blocker_past})
-ORDER BY {id} LIMIT $3)",
+      AND {before} AND NOT {blocker_past})
+{order} LIMIT $3)",
       {{"waits", waits_for(shape.ordering, "w.key = {key} AND length(w.key) > 0")},
        {"bucket", bucket_sql(kMysql, shape, "t")},
-       {"event_id", text_sql(kMysql, shape.event_id ? shape.event_id : shape.sequence, "t")},
+       {"event_id", event_id_sql(kMysql, shape, "t")},
        {"type", text_sql(kMysql, shape.type, "t")},
        {"payload", shape.payload.kind == ColumnKind::bytes
                        ? column_sql(kMysql, shape.payload, "t")
                        : text_sql(kMysql, shape.payload, "t")},  // JSON as it is written
        {"headers", text_sql(kMysql, shape.headers, "t")},
        {"created", time_sql(kMysql, shape.created, "t")},
-       {"extras", extras},
+       {"extras", foreign_extras(kMysql, shape)},
+{"before", foreign_is_before(kMysql, shape)},
+{"order", foreign_order(kMysql, shape)},
        {"table", shape.sql_table},
        {"resource", shape.table},
        {"unsent", unsent_sql(kMysql, shape, "t")},
@@ -137,25 +138,27 @@ ORDER BY {id} LIMIT $3)",
 std::string marks_with_leases(const TableShape& shape, std::string_view marks,
                               std::string_view token) {
   return fill(
-      "{marks} STRAIGHT_JOIN {table} AS t{hint} ON {id} = m.id STRAIGHT_JOIN drom_lease AS l "
+      "{marks} STRAIGHT_JOIN {table} AS t{hint} ON {id} = {marked} STRAIGHT_JOIN drom_lease AS l "
       "ON l.resource = $2 AND l.bucket = {bucket} AND l.owner = $3 AND l.token = {token}",
       {{"marks", std::string(marks)},
+{"entry", mysql_entry_type(shape.by_name())},
+{"marked", lookup_of(shape, "m.id")},
        {"table", shape.sql_table},
        {"hint", shape.foreign() ? "" : " FORCE INDEX (PRIMARY)"},
-       {"id", shape.foreign() ? column_sql(kMysql, shape.sequence, "t") : "t.id"},
+       {"id", lookup_sql(kMysql, shape, "t")},
        {"bucket", bucket_sql(kMysql, shape, "t")},
        {"token", std::string(token)}});
 }
 
-constexpr std::string_view kSentMarks = "JSON_TABLE($1, '$[*]' COLUMNS (id bigint PATH '$')) AS m";
+constexpr std::string_view kSentMarks = "JSON_TABLE($1, '$[*]' COLUMNS (id {entry} PATH '$')) AS m";
 constexpr std::string_view kFailedMarks =
-    "JSON_TABLE($1, '$[*]' COLUMNS (id bigint PATH '$.id', token bigint PATH '$.token', "
+    "JSON_TABLE($1, '$[*]' COLUMNS (id {entry} PATH '$.id', token bigint PATH '$.token', "
     "status varchar(8) CHARACTER SET utf8mb4 PATH '$.status', attempts int PATH '$.attempts', "
     "delay bigint PATH '$.delay', error text CHARACTER SET utf8mb4 PATH '$.error')) AS m";
 
 void add_mark_sent(const TableShape& shape, SentPolicy sent, Statements& out) {
   const std::string rows = marks_with_leases(shape, kSentMarks, "$4");
-  const std::string due = " WHERE " + unsent_sql(kMysql, shape, "t");
+  const std::string due = " WHERE " + still_unsent_sql(kMysql, shape, "t");
   if (sent == SentPolicy::mark) {
     out.mark_sent = "UPDATE " + rows + " SET " +
                     (shape.foreign() ? sent_changes(kMysql, shape, "t")
@@ -187,7 +190,7 @@ std::string mysql_mark_failed(const TableShape& shape) {
   // The assignments see those before them, so the status that decides comes last.
   return fill(
       R"(INSERT INTO drom_trouble (resource, row_id, `key`, status, attempts, next_attempt_at, last_error)
-SELECT '{resource}', m.id, {key}, m.status, m.attempts, {next}, m.error
+SELECT '{resource}', {id}, {key}, m.status, m.attempts, {next}, m.error
 FROM {rows} WHERE {unsent} /*M! LOCK IN SHARE MODE */ /*!80001 FOR SHARE OF t, l */
 ON DUPLICATE KEY UPDATE `key` = if(drom_trouble.status = 'due', VALUES(`key`), drom_trouble.`key`),
   attempts = if(drom_trouble.status = 'due', VALUES(attempts), drom_trouble.attempts),
@@ -198,7 +201,8 @@ ON DUPLICATE KEY UPDATE `key` = if(drom_trouble.status = 'due', VALUES(`key`), d
        {"key", text_sql(kMysql, shape.key, "t")},
        {"next", next_attempt()},
        {"rows", rows},
-       {"unsent", unsent_sql(kMysql, shape, "t")}});
+       {"id", id_sql(kMysql, shape, "t")},
+       {"unsent", still_unsent_sql(kMysql, shape, "t")}});
 }
 
 }  // namespace
@@ -216,11 +220,6 @@ std::string mysql_bucket(const std::string& key, const std::string& id) {
   return "(crc32(if(coalesce(length(" + key + "), 0) = 0, " + id + ", " + key + ")) & 63)";
 }
 
-std::string mysql_listed(const std::string& table, std::string_view id) {
-  return "JSON_TABLE($1, '$[*]' COLUMNS (drom_id bigint PATH '$')) AS drom_ids STRAIGHT_JOIN " +
-         table + " ON " + std::string(id) + " = drom_ids.drom_id";
-}
-
 std::string mysql_leased_rows(const TableShape& shape) {
   return marks_with_leases(shape, kSentMarks, "$4");
 }
@@ -231,11 +230,7 @@ Statements make_mysql_statements(const TableShape& shape, SentPolicy sent) {
     out.read_all = foreign_read_statement(shape, Reading::all);
     out.read_some = foreign_read_statement(shape, Reading::some);
     out.read_untried = foreign_read_statement(shape, Reading::untried);
-    out.end_trouble = delete_by_ids(
-        kMysql, "drom_trouble", "drom_trouble.row_id",
-        "drom_trouble.resource = '" + shape.table + "' AND NOT EXISTS (SELECT 1 FROM " +
-            shape.sql_table + " AS t WHERE " + column_sql(kMysql, shape.sequence, "t") +
-            " = drom_trouble.row_id AND " + unsent_sql(kMysql, shape, "t") + ")");
+    out.end_trouble = end_trouble_statement(kMysql, shape);
   } else {
     out.insert = "INSERT INTO " + shape.sql_table +
                  " (event_id, `key`, type, payload, payload_bytes, headers, available_at, "

@@ -17,8 +17,6 @@ Statements make_mysql_statements(const TableShape& shape, SentPolicy sent);
 
 // Of a row with this key, or by its id when it has none.
 std::string mysql_bucket(const std::string& key, const std::string& id);
-// The ids of $1 joined with the table: what an UPDATE or DELETE walks over.
-std::string mysql_listed(const std::string& table, std::string_view id);
 // The rows `t` of the list $1 whose buckets $3 holds with the token $4, for FROM.
 std::string mysql_leased_rows(const TableShape& shape);
 // Ends a SELECT of these rows. MySQL refuses to lock a JSON_TABLE, and MariaDB has no OF.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "outbox/table/mysql.hpp"
+#include "outbox/table/row_ids.hpp"
 #include "outbox/table/sql.hpp"
 
 namespace drom::outbox {
@@ -117,6 +118,12 @@ std::string unsent_sql(const Syntax& syntax, const TableShape& shape, std::strin
   return out + ")";
 }
 
+std::string still_unsent_sql(const Syntax& syntax, const TableShape& shape,
+                             std::string_view alias) {
+  const std::string unsent = unsent_sql(syntax, shape, alias);
+  return shape.by_name() ? "coalesce(" + unsent + ", false)" : unsent;
+}
+
 std::string sent_changes(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
   std::string out;
   for (const Column& column : {shape.sent, shape.status})
@@ -138,7 +145,7 @@ std::pair<std::string, std::string> archive_insert(const Syntax& syntax, const T
 
 std::string bucket_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
   if (!shape.foreign()) return prefix(alias) + "bucket";
-  const std::string id = column_sql(syntax, shape.sequence, alias);
+  const std::string id = id_sql(syntax, shape, alias);
   const std::string key = text_sql(syntax, shape.key, alias);
   if (syntax.postgres()) {
     if (!shape.key) return "(" + id + "::bigint & 63)::integer";

@@ -42,6 +42,9 @@ struct TableShape {
 
   // Foreign tables only. `sequence` orders the rows and names them; it is what ids mean.
   Column sequence;
+  // Instead of it, in a table without a counter (row_ids.hpp, row_order.hpp).
+  std::string id_of_name;  // SQL: the value of `event_id` in the row with the name {0}
+  std::string order;       // SQL over the alias `t`; empty: none
   Column event_id;
   Column key;
   Column type;
@@ -61,6 +64,7 @@ struct TableShape {
   std::vector<Column> all_columns;
 
   bool foreign() const { return format != TableFormat::drom; }
+  bool by_name() const { return !id_of_name.empty(); }
   bool marks() const { return sent || status; }
 };
 
@@ -79,6 +83,9 @@ bool is_local_time(const Syntax& syntax, const Column& column);
 std::string time_sql(const Syntax& syntax, const Column& column, std::string_view alias);
 // True for rows that have not been sent yet; our own table has `status`.
 std::string unsent_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
+// The same for rows that are found by their ids. It matches no index of due rows, which a planner
+// with old statistics would scan instead.
+std::string still_unsent_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 std::string bucket_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 // `column <= now`, by its kind.
 std::string past_sql(const Syntax& syntax, const Column& column, std::string_view alias);

@@ -131,21 +131,6 @@ std::string outbox_ddl(Dialect dialect, std::string_view table) {
 
 std::string wake_channel(std::string_view table) { return "outbox:" + std::string(table); }
 
-std::string delete_by_ids(const Syntax& syntax, const std::string& table, std::string_view id,
-                          const std::string& condition) {
-  if (syntax.mysql())
-    return "DELETE " + table + " FROM " + mysql_listed(table, id) + " WHERE " + condition;
-  return "DELETE FROM " + table + " WHERE " + syntax.in_ids(id, "$1") + " AND " + condition;
-}
-
-std::string update_by_ids(const Syntax& syntax, const std::string& table, std::string_view id,
-                          const std::string& changes, const std::string& condition) {
-  if (syntax.mysql())
-    return "UPDATE " + mysql_listed(table, id) + " SET " + changes + " WHERE " + condition;
-  return "UPDATE " + table + " SET " + changes + " WHERE " + syntax.in_ids(id, "$1") + " AND " +
-         condition;
-}
-
 std::string waits_for(Ordering ordering, std::string_view keyed) {
   switch (ordering) {
     case Ordering::none: return "1 = 0";
@@ -164,9 +149,9 @@ std::string_view status_of(FailedMark::To to) {
   return "due";
 }
 
-std::string failed_marks_table(const Syntax& syntax) {
+std::string failed_marks_table(const Syntax& syntax, bool by_name) {
   if (syntax.postgres())
-    return "jsonb_to_recordset($1::text::jsonb) AS m(id bigint, token bigint, status text, "
+    return "jsonb_to_recordset($1::text::jsonb) AS m(id " + std::string(by_name ? "text" : "bigint") + ", token bigint, status text, "
            "attempts integer, delay float8, error text)";
   return "(SELECT json_extract(value, '$.id') AS id, json_extract(value, '$.token') AS token, "
          "json_extract(value, '$.status') AS status, "

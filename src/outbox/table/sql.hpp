@@ -37,8 +37,8 @@ struct Statements {
   // As read_some, without rows that have failed, and rows that wait for one that has.
   std::string read_untried;
   std::string copy_sent;    // goes before mark_sent, same parameters; "" where not needed
-  std::string mark_sent;    // $1 ids, $2 resource, $3 owner, $4 token
-  std::string end_trouble;  // goes after mark_sent, $1 ids; "" where rows keep their own state
+  std::string mark_sent;    // $1 rows (row_ids.hpp), $2 resource, $3 owner, $4 token
+  std::string end_trouble;  // goes after mark_sent, $1 rows; "" where rows keep their own state
   std::string mark_failed;  // $1 JSON list of {id, token, status, attempts, delay, error}, $2, $3
 };
 
@@ -50,12 +50,16 @@ Statements make_statements(sql::Dialect dialect, const TableShape& shape, SentPo
 // read_some or read_untried of our own table, for the rows whose id is above $5.
 std::string above_floor(const Syntax& syntax, std::string read);
 
+// Statements::end_trouble of a foreign table.
+std::string end_trouble_statement(const Syntax& syntax, const TableShape& shape);
+
 // Creates drom_lease and drom_trouble, the companions of a foreign table.
 std::string companion_ddl(sql::Dialect dialect);
 // TABLE_archive, as written in statements.
 std::string archive_table(std::string_view sql_table);
 
-// The columns of read_all and read_some, followed by the shape's extras.
+// The columns of read_all and read_some, followed by the shape's extras, and by the row's name in
+// a table without a counter.
 enum RowColumn : size_t {
   kColId,
   kColBucket,
@@ -71,16 +75,15 @@ enum RowColumn : size_t {
   kColExtras,     // the first of them
 };
 
-// A DELETE or UPDATE of the rows whose `id` is in the list $1, found by their ids also where IN
-// would walk over the whole table; `condition` names columns without an alias.
-std::string delete_by_ids(const Syntax& syntax, const std::string& table, std::string_view id,
-                          const std::string& condition);
-std::string update_by_ids(const Syntax& syntax, const std::string& table, std::string_view id,
-                          const std::string& changes, const std::string& condition);
+// Parts of the read of a foreign table `t`: the columns after RowColumn, the condition that the
+// failed row `w` comes first, and what follows the conditions, up to LIMIT.
+std::string foreign_extras(const Syntax& syntax, const TableShape& shape);
+std::string foreign_is_before(const Syntax& syntax, const TableShape& shape);
+std::string foreign_order(const Syntax& syntax, const TableShape& shape);
 // Whether row `w` is one that row `t` has to wait for, given their keys; `keyed` compares these.
 std::string waits_for(Ordering ordering, std::string_view keyed);
 // The list of marks of mark_failed as a table `m`, and the status that a mark gives its row.
-std::string failed_marks_table(const Syntax& syntax);
+std::string failed_marks_table(const Syntax& syntax, bool by_name = false);
 std::string_view status_of(FailedMark::To to);
 // Which rows a read selects. retry_past() is its condition for a retry that is due.
 enum class Reading : uint8_t { all, some, untried };

@@ -1,5 +1,6 @@
 #include "outbox/table/view.hpp"
 
+#include "outbox/table/row_ids.hpp"
 #include "outbox/table/sql.hpp"
 
 namespace drom::outbox {
@@ -56,13 +57,17 @@ std::string foreign_state(const Syntax& syntax, const TableShape& shape) {
 
 std::string foreign_view(const Syntax& syntax, const TableShape& shape, const std::string& where) {
   const bool bytes = shape.payload.kind == ColumnKind::bytes;
+  std::string names;
+  if (shape.by_name())
+    names = ", " + entry_sql(syntax, shape, "t") + " AS entry, " + lookup_sql(syntax, shape, "t") +
+            " AS lookup, " + (shape.created ? column_sql(syntax, shape.created, "t") : lookup_sql(syntax, shape, "t")) + " AS place";
   return syntax.fill(
       R"((SELECT {id} AS id, {event_id} AS event_id, {key} AS {key_name}, {type} AS type, {state} AS state,
   coalesce(x.attempts, 0) AS attempts, {created} AS created_at, {available} AS available_at,
   x.next_attempt_at, {sent} AS sent_at, x.last_error, {bucket} AS bucket, {headers} AS headers,
-  {payload} AS payload, {payload_bytes} AS payload_bytes
+  {payload} AS payload, {payload_bytes} AS payload_bytes{names}
 FROM {table} AS t LEFT JOIN drom_trouble AS x ON x.resource = '{resource}' AND x.row_id = {id}{where}))",
-      {{"event_id", text_sql(syntax, shape.event_id ? shape.event_id : shape.sequence, "t")},
+      {{"event_id", event_id_sql(syntax, shape, "t")},
        {"key_name", syntax.quoted("key")},
        {"key", text_sql(syntax, shape.key, "t")},
        {"type", text_sql(syntax, shape.type, "t")},
@@ -77,7 +82,8 @@ FROM {table} AS t LEFT JOIN drom_trouble AS x ON x.resource = '{resource}' AND x
        {"table", shape.sql_table},
        {"resource", shape.table},
        {"where", where},
-       {"id", column_sql(syntax, shape.sequence, "t")}});
+       {"names", names},
+{"id", id_sql(syntax, shape, "t")}});
 }
 
 }  // namespace
@@ -89,6 +95,11 @@ std::string view_sql(const Syntax& syntax, const TableShape& shape) {
 std::string unsent_view_sql(const Syntax& syntax, const TableShape& shape) {
   const std::string where = " WHERE " + unsent_sql(syntax, shape, "t");
   return shape.foreign() ? foreign_view(syntax, shape, where) : own_view(syntax, shape, where);
+}
+
+ViewColumns view_columns(const TableShape& shape) {
+  if (shape.by_name()) return {"v.entry", "v.lookup", "v.place"};
+  return {"v.id", "v.id", "v.id"};
 }
 
 }  // namespace drom::outbox

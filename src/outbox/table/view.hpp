@@ -15,4 +15,12 @@ std::string view_sql(const Syntax& syntax, const TableShape& shape);
 // Only the rows that are not sent, found by the index of due rows.
 std::string unsent_view_sql(const Syntax& syntax, const TableShape& shape);
 
+// Columns of such a view `v`: those of row_ids.hpp, and the one that sorts the oldest row first.
+struct ViewColumns {
+  std::string entry;
+  std::string lookup;
+  std::string place;
+};
+ViewColumns view_columns(const TableShape& shape);
+
 }  // namespace drom::outbox

@@ -50,6 +50,8 @@ ColumnKind kind_of(Dialect dialect, const std::string& type) {
   return ColumnKind::unknown;
 }
 
+bool is_true(const Value& value) { return value == Value(true) || value == Value(1); }
+
 // Names of tables that begin with $1, whose case the database may have changed; $2 is a schema.
 std::string tables_statement(Dialect dialect, bool schema) {
   switch (dialect) {
@@ -80,11 +82,12 @@ const char* exists_statement(Dialect dialect) {
   return "SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = $1 COLLATE NOCASE";
 }
 
-// Returns name, condition or null, first column.
+// Returns name, condition or null, first column, and whether that column alone is unique.
 Command indexes_command(Dialect dialect, std::string table) {
   if (dialect == Dialect::postgres)
     return {
-        "SELECT i.indexrelid::regclass::text, pg_get_expr(i.indpred, i.indrelid), a.attname::text "
+        "SELECT i.indexrelid::regclass::text, pg_get_expr(i.indpred, i.indrelid), a.attname::text, "
+        "i.indisunique AND i.indnkeyatts = 1 "
         "FROM pg_index AS i JOIN pg_attribute AS a ON a.attrelid = i.indrelid AND a.attnum = "
         "i.indkey[0] WHERE i.indrelid = to_regclass($1::text) AND i.indisvalid",
         {table}};
@@ -92,13 +95,15 @@ Command indexes_command(Dialect dialect, std::string table) {
   if (dialect == Dialect::sqlite)
     return {
         "SELECT l.name, CASE WHEN l.partial THEN 'partial' END, (SELECT name FROM "
-        "pragma_index_xinfo(l.name) WHERE seqno = 0) FROM pragma_index_list($1) AS l UNION ALL "
-        "SELECT 'rowid', NULL, name FROM pragma_table_xinfo($1) WHERE pk = 1",
+        "pragma_index_xinfo(l.name) WHERE seqno = 0), l.\"unique\" AND (SELECT count(*) FROM "
+        "pragma_index_info(l.name)) = 1 FROM pragma_index_list($1) AS l UNION ALL "
+        "SELECT 'rowid', NULL, name, 0 FROM pragma_table_xinfo($1) WHERE pk = 1",
         {table}};
   const size_t dot = table.find('.');
   return {
-      "SELECT index_name, NULL, column_name FROM information_schema.statistics WHERE "
-      "table_schema = coalesce($1, database()) AND table_name = $2 AND seq_in_index = 1",
+      "SELECT index_name, NULL, max(if(seq_in_index = 1, column_name, NULL)), count(*) = 1 AND "
+      "max(non_unique) = 0 FROM information_schema.statistics WHERE table_schema = "
+      "coalesce($1, database()) AND table_name = $2 GROUP BY index_name",
       {dot == std::string::npos ? Value() : Value(table.substr(0, dot)), without_schema(table)}};
 }
 
@@ -138,9 +143,10 @@ async<Result<CatalogTable>> read_catalog(Database& database, std::string table) 
         is_quoted
             ? table
             : (dot == std::string::npos ? "" : syntax.quoted(schema) + ".") + syntax.quoted(name);
+    // With -1 a char(36) is a bpchar. Without it, it is a character, which holds only one.
     text =
         "SELECT coalesce(to_regclass($1::text), to_regclass($2::text))::text, a.attname::text, "
-        "format_type(a.atttypid, NULL), a.attgenerated <> '' FROM pg_attribute AS a WHERE "
+        "format_type(a.atttypid, -1), a.attgenerated <> '', NULL FROM pg_attribute AS a WHERE "
         "a.attrelid = coalesce(to_regclass($1::text), to_regclass($2::text)) AND a.attnum > 0 AND "
         "NOT a.attisdropped ORDER BY a.attnum";
     params = {exact, table};
@@ -148,15 +154,15 @@ async<Result<CatalogTable>> read_catalog(Database& database, std::string table) 
     std::erase(name, '`');
     std::erase(schema, '`');
     text =
-        "SELECT table_name, column_name, column_type, coalesce(generation_expression, '') <> '' "
-        "FROM information_schema.columns WHERE table_schema = coalesce($1, database()) AND "
+        "SELECT table_name, column_name, column_type, coalesce(generation_expression, '') <> '', "
+        "collation_name FROM information_schema.columns WHERE table_schema = coalesce($1, database()) AND "
         "table_name = $2 ORDER BY ordinal_position";
     params = {dot == std::string::npos ? Value() : Value(schema), name};
   } else {
     std::erase(name, '"');
     text =
         "SELECT (SELECT m.name FROM sqlite_master AS m WHERE m.name = $1 COLLATE NOCASE), "
-        "name, type, hidden IN (2, 3) FROM pragma_table_xinfo($1)";
+        "name, type, hidden IN (2, 3), NULL FROM pragma_table_xinfo($1)";
     params = {name};
   }
   Result<Rows> rows = co_await database.execute(std::move(text), std::move(params));
@@ -171,7 +177,8 @@ async<Result<CatalogTable>> read_catalog(Database& database, std::string table) 
     column.name = row[1].to_text();
     column.type = row[2].to_text();
     column.kind = kind_of(syntax.dialect, column.type);
-    column.generated = row[3] == Value(true) || row[3] == Value(1);
+    column.generated = is_true(row[3]);
+    column.collation = row[4].to_text();
     out.columns.push_back(std::move(column));
   }
   co_return out;
@@ -182,7 +189,7 @@ async<Result<std::vector<CatalogIndex>>> read_indexes(Database& database, std::s
   Result<Rows> rows = co_await database.execute(std::move(command.sql), std::move(command.params));
   if (!rows) co_return std::move(rows.error());
   std::vector<CatalogIndex> out;
-  for (const List& row : rows->rows) out.push_back({row[2].to_text(), !row[1].is_null()});
+  for (const List& row : rows->rows) out.push_back({row[2].to_text(), !row[1].is_null(), is_true(row[3])});
   co_return out;
 }
 

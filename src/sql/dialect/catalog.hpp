@@ -15,6 +15,7 @@ struct CatalogColumn {
   std::string type;  // as the database prints it
   ColumnKind kind = ColumnKind::unknown;
   bool generated = false;
+  std::string collation;  // MySQL only
 };
 
 struct CatalogTable {
@@ -28,6 +29,7 @@ struct CatalogTable {
 struct CatalogIndex {
   std::string first_column;
   bool partial = false;
+  bool unique_column = false;  // the index is unique and has no other column
 };
 
 async<Result<bool>> table_exists(Database& database, std::string table);

@@ -10,6 +10,7 @@
 #include "sql/driver_error.hpp"
 #include "sql/sqlite/sqlite_clock.hpp"
 #include "sql/sqlite/sqlite_error.hpp"
+#include "sql/sqlite/sqlite_names.hpp"
 #include "sql/sqlite/sqlite_time.hpp"
 
 namespace drom::sql {
@@ -147,6 +148,7 @@ Result<std::unique_ptr<SqliteConnection>> SqliteConnection::open(const SqliteOpt
   sqlite3_busy_handler(db, on_busy, self.get());
   sqlite3_progress_handler(db, kStepsPerCheck, on_progress, self.get());
   add_time_function(db);
+  add_name_functions(db);
   std::string pragmas =
       "PRAGMA foreign_keys = ON; PRAGMA synchronous = " + options.synchronous + ";";
   // WAL lets readers work beside the writer. A reader opens as a writer would, because WAL needs

@@ -1,0 +1,242 @@
+// The actions of admin.hpp that change rows.
+#include <algorithm>
+
+#include "outbox/operate/admin.hpp"
+#include "outbox/operate/selection.hpp"
+#include "outbox/table/row_ids.hpp"
+#include "outbox/table/sql.hpp"
+#include "outbox/table/view.hpp"
+#include "sql/column.hpp"
+
+namespace drom::outbox {
+namespace {
+
+constexpr int64_t kChunk = 5000;
+constexpr milliseconds kPause{20};
+
+// The states that an action applies to, and its statements.
+struct Rule {
+  std::vector<std::string> states;
+  std::vector<std::string> statements;  // $1 rows; the first one counts
+};
+
+std::string park_statement(const Syntax& syntax, const TableShape& shape) {
+  return syntax.fill(
+      R"(INSERT INTO drom_trouble (resource, row_id, {key_name}, status, next_attempt_at)
+SELECT '{resource}', {id}, {key}, 'parked', {never} FROM {table} AS t WHERE {ids} AND {unsent} {on_conflict})",
+      {{"key_name", syntax.quoted("key")},
+       {"resource", shape.table},
+       {"key", text_sql(syntax, shape.key, "t")},
+       {"never", syntax.never()},
+       {"table", shape.sql_table},
+       {"ids", is_listed(syntax, listed_rows(syntax, shape, "t"))},
+       {"unsent", still_unsent_sql(syntax, shape, "t")},
+       {"on_conflict", syntax.on_conflict("resource, row_id") +
+                           " status = " + syntax.inserted("status") +
+                           ", next_attempt_at = " + syntax.inserted("next_attempt_at")},
+       {"id", id_sql(syntax, shape, "t")}});
+}
+
+Rule rule_of(const Syntax& syntax, const TableShape& shape, Action action) {
+  const bool foreign = shape.foreign();
+  const Listed id = listed_rows(syntax, shape, "");
+  const Listed row_id = listed_ids(syntax, shape, "row_id");
+  const auto trouble = [&](const std::string& also) {
+    return delete_listed(syntax, "drom_trouble", row_id,
+                         "resource = '" + shape.table + "'" + also);
+  };
+  const auto change = [&](const std::string& changes, const std::string& states) {
+    return update_listed(syntax, shape.sql_table, id, changes, "status IN " + states);
+  };
+  const std::string reset = "status = 'due', attempts = 0, next_attempt_at = NULL";
+  switch (action) {
+    case Action::retry:
+      return {{"dead", "parked", "waiting"},
+              {foreign ? trouble("") : change(reset, "('due', 'dead', 'parked')")}};
+    case Action::unpark:
+      return {{"parked"},
+              {foreign ? trouble(" AND status = 'parked'") : change(reset, "('parked')")}};
+    case Action::revive: {
+      const std::string now = syntax.now();
+      if (foreign)
+        return {{"dead"},
+                {update_listed(syntax, "drom_trouble", row_id,
+                               "status = 'due', next_attempt_at = " + now,
+                               "status = 'dead' AND resource = '" + shape.table + "'")}};
+      return {{"dead"},
+              {change("status = 'due', next_attempt_at = NULL",
+                      "('dead') AND (expires_at IS NULL OR NOT " + syntax.is_past("expires_at") +
+                          ")")}};
+    }
+    case Action::discard: {
+      Rule out{{"due", "waiting", "dead", "parked"}, {}};
+      out.statements.push_back(
+          delete_listed(syntax, shape.sql_table, id,
+                        foreign ? still_unsent_sql(syntax, shape, "") : "status <> 'sent'"));
+      if (foreign) out.statements.push_back(end_trouble_statement(syntax, shape));
+      return out;
+    }
+    case Action::park: {
+      Rule out{{"due", "waiting", "dead"}, {}};
+      out.statements.push_back(
+          foreign ? park_statement(syntax, shape)
+                  : change("status = 'parked', next_attempt_at = " + syntax.never(),
+                           "('due', 'dead')"));
+      return out;
+    }
+  }
+  return {};
+}
+
+bool has(const std::vector<std::string>& list, const std::string& text) {
+  return std::ranges::find(list, text) != list.end();
+}
+
+std::string listed(const std::vector<std::string>& words) {
+  std::string out;
+  for (size_t i = 0; i < words.size(); ++i)
+    out += (i == 0 ? "" : i + 1 == words.size() ? " or " : ", ") + words[i];
+  return out;
+}
+
+// The id, state, age and entry (row_ids.hpp) of the next rows after the entry `last`, or null.
+async<Result<sql::Rows>> next_rows(sql::Database& database, const TableShape& shape, std::string view,
+                                   Where where, Value last) {
+  const Syntax& syntax = Syntax::of(database.dialect());
+  const ViewColumns columns = view_columns(shape);
+  if (!last.is_null())
+    where.add(columns.lookup + " > " +
+              lookup_of(shape, syntax.cast(where.bind(std::move(last)), shape.by_name() ? "text" : "bigint")));
+  std::string text = "SELECT v.id, v.state, " + syntax.age_ms("v.created_at") + ", " + columns.entry +
+                     " FROM " + view + " AS v" + where.text + " AND " + columns.lookup + " IS NOT NULL ORDER BY " + columns.lookup +
+                     " LIMIT " + std::to_string(kChunk);
+  return database.execute(std::move(text), std::move(where.params));
+}
+
+async<Result<int64_t>> apply(sql::Database& database, std::vector<std::string> statements,
+                             List entries) {
+  const int64_t rows_max = std::ssize(entries);
+  const std::string rows = row_list(database.dialect(), std::move(entries));
+  std::vector<sql::Command> commands;
+  for (std::string& text : statements)
+    commands.push_back({std::move(text), {rows}});
+  Result<std::vector<sql::Rows>> done = co_await database.execute_all(std::move(commands));
+  if (!done) co_return std::move(done.error());
+  // MySQL counts an overwritten row twice.
+  co_return std::min<int64_t>(done->front().affected, rows_max);
+}
+
+// Reports the given ids that do not exist or whose state does not allow the action.
+void tell_refused(const std::vector<int64_t>& ids, const std::map<int64_t, std::string>& found,
+                  const Rule& rule, Action action, Changed& out) {
+  for (const int64_t id : ids) {
+    const auto at = found.find(id);
+    if (at == found.end()) {
+      out.refused.push_back("there is no row " + std::to_string(id));
+    } else if (!has(rule.states, at->second)) {
+      out.refused.push_back("row " + std::to_string(id) + " is " + at->second + "; " +
+                            std::string(name_of(action)) + " takes rows that are " +
+                            listed(rule.states));
+    }
+  }
+}
+
+}  // namespace
+
+std::string_view name_of(Action action) {
+  switch (action) {
+    case Action::retry:
+    case Action::revive: return "retry";
+    case Action::discard: return "discard";
+    case Action::park: return "park";
+    case Action::unpark: return "unpark";
+  }
+  return "";
+}
+
+std::vector<std::string> states_for(Action action) {
+  return rule_of(sql::kSqlite, own_shape("any"), action).states;
+}
+
+async<Result<Changed>> change(sql::Database& database, Clock& clock, TableShape shape,
+                              Action action, Selection selection) {
+  const Rule rule = rule_of(Syntax::of(database.dialect()), shape, action);
+  if (!selection.state.empty() && !has(rule.states, selection.state))
+    co_return Error(ErrorKind::rejected, std::string(name_of(action)) + " takes rows that are " +
+                                             listed(rule.states) + ", not " + selection.state);
+  const Syntax& syntax = Syntax::of(database.dialect());
+  Where where;
+  add_selection(syntax, where, selection);
+  if (selection.ids.empty() && selection.state.empty()) {
+    std::string in;
+    for (const std::string& state : rule.states) in += (in.empty() ? "'" : ", '") + state + "'";
+    where.add("v.state IN (" + in + ")");
+  }
+  // A sent row matters only to say why its id is refused.
+  const std::string view = selection.ids.empty() ? unsent_view_sql(syntax, shape) : view_sql(syntax, shape);
+  Changed out;
+  std::map<int64_t, std::string> found;
+  Value last;
+  while (true) {
+    Result<sql::Rows> chunk = co_await next_rows(database, shape, view, where, last);
+    if (!chunk) co_return std::move(chunk.error());
+    List entries;
+    for (const List& row : chunk->rows) {
+      if (!selection.ids.empty()) found.emplace(sql::integer(row[0]), row[1].to_text());
+      last = row[3];
+      if (!has(rule.states, row[1].to_text())) continue;
+      entries.push_back(last);
+      if (const auto written = age(row[2])) out.ages.push_back(*written);
+    }
+    if (!entries.empty()) {
+      Result<int64_t> done = co_await apply(database, rule.statements, std::move(entries));
+      if (!done) co_return std::move(done.error());
+      out.rows += *done;
+    }
+    if (std::ssize(chunk->rows) < kChunk) break;
+    co_await clock.sleep(kPause);
+  }
+  tell_refused(selection.ids, found, rule, action, out);
+  database.signal(wake_channel(shape.table));
+  co_return out;
+}
+
+async<Result<int64_t>> purge(sql::Database& database, Clock& clock, TableShape shape,
+                             std::string state, std::optional<milliseconds> older_than) {
+  const Syntax& syntax = Syntax::of(database.dialect());
+  const bool sent = state == "sent";
+  if (!sent && state != "dead")
+    co_return Error(ErrorKind::rejected, "purge takes rows that are sent or dead, not " + state,
+                    "`drom outbox discard` deletes rows that were never sent");
+  std::vector<std::string> statements;
+  // The DELETE checks the state again, because a dead row can have become due meanwhile.
+  std::string still = "status = '" + state + "'";
+  if (shape.foreign())
+    still = sent ? "NOT " + unsent_sql(syntax, shape, "")
+                 : id_sql(syntax, shape, "") + " IN (SELECT x.row_id FROM drom_trouble AS x WHERE x.resource = '" +
+                       shape.table + "' AND x.status = 'dead')";
+  statements.push_back(delete_listed(syntax, shape.sql_table, listed_rows(syntax, shape, ""), still));
+  if (shape.foreign())
+    statements.push_back(end_trouble_statement(syntax, shape));
+  Where where;
+  where.add("v.state = " + syntax.cast(where.bind(state), "text"));
+  if (older_than) add_older(syntax, where, sent ? "v.sent_at" : "v.created_at", *older_than);
+  const std::string view = view_sql(syntax, shape);
+  int64_t total = 0;
+  Value last;
+  while (true) {
+    Result<sql::Rows> chunk = co_await next_rows(database, shape, view, where, last);
+    if (!chunk) co_return std::move(chunk.error());
+    if (chunk->rows.empty()) co_return total;
+    List entries;
+    for (const List& row : chunk->rows) entries.push_back(row[3]);
+    last = entries.back();
+    Result<int64_t> done = co_await apply(database, statements, std::move(entries));
+    if (!done) co_return std::move(done.error());
+    total += *done;
+    if (std::ssize(chunk->rows) < kChunk) co_return total;
+    co_await clock.sleep(kPause);
+  }
+}
+
+}  // namespace drom::outbox

@@ -1,0 +1,28 @@
+// An operator's selection of rows, as SQL over the view `v` of an outbox. Pure.
+#pragma once
+
+#include "outbox/operate/admin.hpp"
+
+namespace drom::outbox {
+
+// Conditions and their parameters.
+struct Where {
+  std::string text;
+  List params;
+
+  std::string bind(Value value) {
+    params.push_back(std::move(value));
+    return "$" + std::to_string(params.size());
+  }
+  void add(const std::string& condition) {
+    text += (text.empty() ? " WHERE " : " AND ") + condition;
+  }
+};
+
+std::string from_view(const Syntax& syntax, const TableShape& shape);
+void add_older(const Syntax& syntax, Where& where, std::string_view column, milliseconds older_than);
+void add_selection(const Syntax& syntax, Where& where, const Selection& selection);
+// Reads a column of Syntax::age_ms.
+std::optional<milliseconds> age(const Value& value);
+
+}  // namespace drom::outbox

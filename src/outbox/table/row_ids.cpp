@@ -1,0 +1,120 @@
+#include "outbox/table/row_ids.hpp"
+
+#include "drom/base/json.hpp"
+
+namespace drom::outbox {
+namespace {
+
+// 53 bits, so that ids survive tools that read JSON numbers as doubles. drom_trouble stores the
+// result. MySQL 9.6 has no md5().
+std::string hash_of_name(const Syntax& syntax, const std::string& name) {
+  if (syntax.postgres()) return "(hashtextextended(" + name + ", 0) & 9007199254740991)";
+  if (syntax.sqlite()) return "drom_hash(" + name + ")";
+  return "CAST((crc32(reverse(" + name + ")) & 2097151) << 32 | crc32(" + name + ") AS SIGNED)";
+}
+
+std::string with_name(const std::string& pattern, const std::string& name) {
+  return sql::fill(pattern, {{"0", name}});
+}
+
+// The rows of $1 joined with the table.
+std::string mysql_listed(const std::string& table, const Listed& listed) {
+  const bool by_name = !listed.of_name.empty();
+  const std::string entry = "drom_ids.drom_id";
+  return "JSON_TABLE($1, '$[*]' COLUMNS (drom_id " + mysql_entry_type(by_name) +
+         " PATH '$')) AS drom_ids STRAIGHT_JOIN " + table + " ON " + listed.column + " = " +
+         (by_name ? with_name(listed.of_name, entry) : entry);
+}
+
+}  // namespace
+
+std::string lookup_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
+  if (!shape.foreign()) return alias.empty() ? "id" : std::string(alias) + ".id";
+  return column_sql(syntax, shape.by_name() ? shape.event_id : shape.sequence, alias);
+}
+
+std::string entry_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
+  const std::string column = lookup_sql(syntax, shape, alias);
+  if (!shape.by_name()) return column;
+  // In SQLite each row can hold a value of another type, which a literal preserves.
+  return syntax.sqlite() ? "quote(" + column + ")" : text_sql(syntax, shape.event_id, alias);
+}
+
+std::string id_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
+  const std::string entry = entry_sql(syntax, shape, alias);
+  return shape.by_name() ? hash_of_name(syntax, entry) : entry;
+}
+
+std::string lookup_of(const TableShape& shape, const std::string& entry) {
+  return shape.by_name() ? with_name(shape.id_of_name, entry) : entry;
+}
+
+std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
+  const std::string text = text_sql(syntax, shape.event_id ? shape.event_id : shape.sequence, alias);
+  if (!shape.by_name() || !syntax.sqlite()) return text;
+  const std::string column = lookup_sql(syntax, shape, alias);
+  return "CASE typeof(" + column + ") WHEN 'blob' THEN lower(hex(" + column + ")) ELSE " + text +
+         " END";
+}
+
+// An index serves only a comparison in the type and collation of its column.
+std::string id_of_name(const Syntax& syntax, const sql::CatalogColumn& column) {
+  if (syntax.sqlite()) return "drom_unquote({0})";
+  if (syntax.postgres()) return "CAST({0} AS " + column.type + ")";
+  if (column.kind == ColumnKind::bytes) return "unhex({0})";
+  if (column.type == "uuid") return "CAST({0} AS uuid)";
+  if (column.collation.empty()) return "{0}";
+  const std::string charset = column.collation.substr(0, column.collation.find('_'));
+  return "CONVERT({0} USING " + charset + ") COLLATE " + column.collation;
+}
+
+Listed listed_rows(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
+  return {lookup_sql(syntax, shape, alias), shape.id_of_name};
+}
+
+Listed listed_ids(const Syntax& syntax, const TableShape& shape, std::string column) {
+  return {std::move(column), shape.by_name() ? hash_of_name(syntax, "{0}") : ""};
+}
+
+std::string is_listed(const Syntax& syntax, const Listed& listed) {
+  if (listed.of_name.empty()) return syntax.in_ids(listed.column, "$1");
+  const std::string value = with_name(listed.of_name, "drom_ids.value");
+  if (syntax.postgres())
+    return "(" + listed.column + " = ANY(ARRAY(SELECT " + value +
+           " FROM jsonb_array_elements_text($1::text::jsonb) AS drom_ids(value))))";
+  return "(" + listed.column + " IN (SELECT " + value + " FROM " +
+         (syntax.sqlite() ? "json_each($1)"
+                          : "JSON_TABLE($1, '$[*]' COLUMNS (value " + mysql_entry_type(true) +
+                                " PATH '$'))") +
+         " AS drom_ids))";
+}
+
+std::string delete_listed(const Syntax& syntax, const std::string& table, const Listed& listed,
+                          const std::string& condition) {
+  if (syntax.mysql())
+    return "DELETE " + table + " FROM " + mysql_listed(table, listed) + " WHERE " + condition;
+  return "DELETE FROM " + table + " WHERE " + is_listed(syntax, listed) + " AND " + condition;
+}
+
+std::string update_listed(const Syntax& syntax, const std::string& table, const Listed& listed,
+                          const std::string& changes, const std::string& condition) {
+  if (syntax.mysql())
+    return "UPDATE " + mysql_listed(table, listed) + " SET " + changes + " WHERE " + condition;
+  return "UPDATE " + table + " SET " + changes + " WHERE " + is_listed(syntax, listed) + " AND " +
+         condition;
+}
+
+// InnoDB indexes at most 3072 bytes of a column.
+std::string mysql_entry_type(bool by_name) {
+  return by_name ? "varchar(6144) CHARACTER SET utf8mb4" : "bigint";
+}
+
+std::string row_list(sql::Dialect dialect, List entries) {
+  if (entries.empty() || entries.front().is_text()) return to_json(Value(std::move(entries)));
+  std::vector<int64_t> ids;
+  ids.reserve(entries.size());
+  for (const Value& entry : entries) ids.push_back(entry.to_int().value_or(0));
+  return sql::id_list(dialect, ids);
+}
+
+}  // namespace drom::outbox

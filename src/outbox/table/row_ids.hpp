@@ -1,0 +1,49 @@
+// How statements identify the rows of an outbox. Every row has an integer id. In a table without a
+// counter that id is a hash of the row's name, which is its id column as a text; lists of rows then
+// hold names, because no index leads from the hash to the row. Pure; any thread.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "outbox/table/shape.hpp"
+#include "sql/dialect/catalog.hpp"
+
+namespace drom::outbox {
+
+// SQL over the alias, or none. Shapes must be resolved (check.hpp).
+std::string id_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
+// The column by which a row is found: the counter, or else the id column.
+std::string lookup_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
+// What a list holds for a row: the id, or else the name.
+std::string entry_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
+// The value of lookup_sql() for an entry of a list.
+std::string lookup_of(const TableShape& shape, const std::string& entry);
+std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
+
+// TableShape::id_of_name for an id column.
+std::string id_of_name(const Syntax& syntax, const sql::CatalogColumn& column);
+
+// A column, to be matched with the list of rows in $1.
+struct Listed {
+  std::string column;
+  std::string of_name = {};  // its value for the name {0}; empty: the list holds ids
+};
+Listed listed_rows(const Syntax& syntax, const TableShape& shape, std::string_view alias);
+// `column` holds ids, as in drom_trouble.
+Listed listed_ids(const Syntax& syntax, const TableShape& shape, std::string column);
+std::string is_listed(const Syntax& syntax, const Listed& listed);
+// A DELETE or UPDATE of the listed rows, which finds them by an index also where IN would scan the
+// table. `condition` names columns without an alias.
+std::string delete_listed(const Syntax& syntax, const std::string& table, const Listed& listed,
+                          const std::string& condition);
+std::string update_listed(const Syntax& syntax, const std::string& table, const Listed& listed,
+                          const std::string& changes, const std::string& condition);
+// The type of an entry in a JSON_TABLE of MySQL.
+std::string mysql_entry_type(bool by_name);
+
+// The value to bind for $1, from entries: ids or names.
+std::string row_list(sql::Dialect dialect, List entries);
+
+}  // namespace drom::outbox

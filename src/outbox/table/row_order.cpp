@@ -1,0 +1,70 @@
+#include "outbox/table/row_order.hpp"
+
+#include <algorithm>
+
+#include "sql/dialect/catalog.hpp"
+
+namespace drom::outbox {
+
+// Rows with equal times go in storage order, which is mostly that of their insertion. An index
+// already returns them so, and a second sort key would make every read sort all of them.
+async<Result<TableShape>> choose_order(sql::Database& database, TableShape shape) {
+  if (!shape.by_name() || !shape.created) co_return shape;
+  const Syntax& syntax = Syntax::of(database.dialect());
+  shape.order = column_sql(syntax, shape.created, "t");
+  if (syntax.mysql()) {  // InnoDB stores rows by their primary key
+    shape.order += ", " + column_sql(syntax, shape.event_id, "t");
+    co_return shape;
+  }
+  Result<std::vector<sql::CatalogIndex>> indexes = co_await read_indexes(database, shape.sql_table);
+  if (!indexes) co_return std::move(indexes.error());
+  if (std::ranges::count(*indexes, shape.created.name, &sql::CatalogIndex::first_column) > 0)
+    co_return shape;
+  if (syntax.sqlite()) shape.order = "coalesce(drom_time(" + shape.order + "), " + shape.order + ")";
+  const std::string place = syntax.sqlite() ? "t.rowid" : "t.ctid";  // a view has neither
+  std::string text = "SELECT " + place + " FROM " + shape.sql_table + " AS t LIMIT 0";
+  List none;
+  Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(none));
+  if (!rows && !rows.error().refused()) co_return std::move(rows.error());
+  if (rows) shape.order += ", " + place;
+  co_return shape;
+}
+
+async<std::vector<Error>> order_warnings(sql::Database& database, TableShape shape) {
+  std::vector<Error> out;
+  if (!shape.by_name()) co_return out;
+  const Syntax& syntax = Syntax::of(database.dialect());
+  const bool debezium = shape.format == TableFormat::debezium;
+  if (!shape.created && shape.ordering != Ordering::none)
+    out.emplace_back(
+        ErrorKind::config,
+        "table " + shape.table +
+            " has neither a counter nor a time that orders its rows, so events can overtake each "
+            "other, also those of one key",
+        std::string("name a column with the time of creation (") +
+            (debezium ? "table.field.event.timestamp" : "createdColumn") +
+            "), set ordering=none, or add a counter: " +
+            counter_ddl(syntax, shape.sql_table, "seq"));
+  const auto indexes = co_await read_indexes(database, shape.sql_table);
+  const auto is_key = [&](const sql::CatalogIndex& index) {
+    return index.first_column == shape.event_id.name && index.unique_column && !index.partial;
+  };
+  if (indexes && std::ranges::none_of(*indexes, is_key))
+    out.emplace_back(ErrorKind::config,
+                     "column " + shape.event_id.name + " of table " + shape.table +
+                         " has no unique index: rows with equal ids count as one event",
+                     "CREATE UNIQUE INDEX " + sql::without_schema(shape.table) + "_id ON " +
+                         shape.sql_table + " (" + syntax.quoted(shape.event_id.name) + ");");
+  co_return out;
+}
+
+std::string counter_ddl(const Syntax& syntax, const std::string& sql_table, std::string_view name) {
+  const std::string column = syntax.quoted(name);
+  const std::string add = "ALTER TABLE " + sql_table + " ADD COLUMN " + column;
+  if (syntax.postgres())
+    return add + " bigserial; CREATE INDEX ON " + sql_table + " (" + column + ");";
+  if (syntax.mysql()) return add + " bigint NOT NULL AUTO_INCREMENT UNIQUE;";
+  return "create the table anew with " + column + " INTEGER PRIMARY KEY AUTOINCREMENT";
+}
+
+}  // namespace drom::outbox

@@ -1,0 +1,60 @@
+#include "sql/sqlite/sqlite_names.hpp"
+
+#include <sqlite3.h>
+
+#include <charconv>
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "base/to_number.hpp"
+
+namespace drom::sql {
+namespace {
+
+std::string_view name_of(sqlite3_value* value) {
+  const auto* const text = reinterpret_cast<const char*>(sqlite3_value_text(value));
+  return {text, static_cast<size_t>(sqlite3_value_bytes(value))};
+}
+
+// FNV-1a, folded.
+void drom_hash(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
+  uint64_t hash = 0xcbf29ce484222325;
+  for (const char c : name_of(values[0]))
+    hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+  sqlite3_result_int64(context, static_cast<int64_t>((hash ^ hash >> 53) & ((1ULL << 53) - 1)));
+}
+
+void drom_unquote(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
+  const std::string_view literal = name_of(values[0]);
+  std::string out;
+  int64_t integer = 0;
+  double real = 0;
+  if (literal.starts_with('\'')) {
+    for (size_t i = 1; i + 1 < literal.size(); i += literal[i] == '\'' ? 2 : 1) out += literal[i];
+    sqlite3_result_text64(context, out.data(), out.size(), SQLITE_TRANSIENT, SQLITE_UTF8);
+  } else if (literal.starts_with("X'")) {
+    for (size_t i = 2; i + 2 < literal.size(); i += 2) {
+      unsigned char byte = 0;
+      std::from_chars(&literal[i], &literal[i + 2], byte, 16);
+      out += static_cast<char>(byte);
+    }
+    sqlite3_result_blob64(context, out.data(), out.size(), SQLITE_TRANSIENT);
+  } else if (to_number(literal, integer)) {
+    sqlite3_result_int64(context, integer);
+  } else if (to_number(literal, real)) {
+    sqlite3_result_double(context, real);
+  }
+}
+
+}  // namespace
+
+void add_name_functions(sqlite3* db) {
+  constexpr int kFlags = SQLITE_UTF8 | SQLITE_DETERMINISTIC;
+  sqlite3_create_function_v2(db, "drom_hash", 1, kFlags, nullptr, drom_hash, nullptr, nullptr,
+                             nullptr);
+  sqlite3_create_function_v2(db, "drom_unquote", 1, kFlags, nullptr, drom_unquote, nullptr, nullptr,
+                             nullptr);
+}
+
+}  // namespace drom::sql
