@@ -73,7 +73,7 @@ class Verifier {
     bool ordered = shape_.by_name() && (!order || sent_ == SentPolicy::mark), due = false, waiting = shape_.foreign();
     const Column& mark = shape_.sent ? shape_.sent : shape_.status;
     const std::string marked_by = shape_.foreign() ? mark.name : "status";
-    for (const auto& [first, partial] : *found) {
+    for (const auto& [first, partial, unique] : *found) {
       const bool leads = first == column;
       ordered = ordered || leads;
       due = due || (leads && partial);
