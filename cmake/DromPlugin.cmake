@@ -10,6 +10,7 @@
 #   PACKAGES ...         Debian packages of that library; ./dev reads this line
 #   HEADERS prefix...    message headers that are dropped on input and never sent
 #   CAMEL Prefix=ours... Camel's names of these headers, for expressions
+#   RENAMED Prefix=ours  other products' names of them; an expression with one gets a hint
 #   EVENT_ID header      names a stored event; the ids of its calls derive from it (spi/call_id.hpp)
 #   SERVERS name...      test/NAME.sh: servers that the conformance suite starts for itself
 #   CHAOS name=kills...  campaigns of test/chaos.cpp, each on the server test/NAME.sh
@@ -26,9 +27,10 @@ function(drom_uses target part switch)
 endfunction()
 
 function(_drom_plugin kind name)
-  cmake_parse_arguments(arg "" "INCLUDE;USES;EVENT_ID" "LIBRARY;PACKAGES;HEADERS;CAMEL;SERVERS;CHAOS" ${ARGN})
+  cmake_parse_arguments(arg "" "INCLUDE;USES;EVENT_ID" "LIBRARY;PACKAGES;HEADERS;CAMEL;RENAMED;SERVERS;CHAOS" ${ARGN})
   set_property(GLOBAL APPEND PROPERTY DROM_HEADERS ${arg_HEADERS})
   set_property(GLOBAL APPEND PROPERTY DROM_CAMEL ${arg_CAMEL})
+  set_property(GLOBAL APPEND PROPERTY DROM_RENAMED ${arg_RENAMED})
   set_property(GLOBAL APPEND PROPERTY DROM_EVENT_ID ${arg_EVENT_ID})
   string(TOUPPER DROM_${arg_USES} layer)
   if(arg_USES AND NOT ${layer})
@@ -116,10 +118,13 @@ function(_drom_header_names)
   list(APPEND reserved nats.)  # of a connector to come
   list(REMOVE_DUPLICATES reserved)
   list(JOIN reserved "\", \"" reserved)
-  get_property(camel GLOBAL PROPERTY DROM_CAMEL)
-  list(SORT camel ORDER DESCENDING)  # a name before its prefixes
-  list(TRANSFORM camel REPLACE "(.+)=(.+)" "{\"\\1\", \"\\2\"}")
-  list(JOIN camel ", " camel)
+  foreach(table camel renamed)
+    string(TOUPPER DROM_${table} property)
+    get_property(pairs GLOBAL PROPERTY ${property})
+    list(SORT pairs ORDER DESCENDING)  # a name before its prefixes
+    list(TRANSFORM pairs REPLACE "(.+)=(.+)" "{\"\\1\", \"\\2\"}")
+    list(JOIN pairs ", " ${table})
+  endforeach()
   get_property(event_id GLOBAL PROPERTY DROM_EVENT_ID)
   configure_file(${PROJECT_SOURCE_DIR}/cmake/header_names.hpp.in
     ${PROJECT_BINARY_DIR}/include/generated/header_names.hpp @ONLY)

@@ -1,11 +1,13 @@
 #include "drom/config/language.hpp"
 
 #include <algorithm>
+#include <cctype>
 
 #include "config/language_specs.hpp"
 #include "config/resource.hpp"
 #include "config/simple_text.hpp"
 #include "expr/host.hpp"
+#include "generated/header_names.hpp"
 
 namespace drom {
 namespace {
@@ -46,6 +48,22 @@ class TableHost final : public expr::Host {
   const PropertySource& properties_;
   Diagnostics& diagnostics_;
 };
+
+// Only a warning: a sender can set a header of such a name.
+void warn_of_renamed_headers(std::string_view text, const Location& where, Diagnostics& out) {
+  for (const auto& [theirs, ours] : kRenamedPrefixes) {
+    const size_t at = text.find(theirs);
+    if (at == std::string_view::npos) continue;
+    std::string found(theirs);
+    std::string name(ours);
+    for (const unsigned char c : text.substr(at + theirs.size())) {
+      if (std::isalpha(c) == 0 && c != '.') break;
+      found += static_cast<char>(c);
+      name += static_cast<char>(name.ends_with('.') ? std::tolower(c) : c);
+    }
+    out.warning("E0207", where, "no connector sets the header " + found, "write " + name);
+  }
+}
 
 // An option of the type list is written once for each of its values.
 std::vector<OptionText> option_texts(const ExpressionSpec& written, const ConfigSpec& spec) {
@@ -111,6 +129,7 @@ ExpressionPtr Languages::compile(const ExpressionSpec& written, std::string_view
     error = {"there is no expression language '" + language + "'", suggest(language)};
     return nullptr;
   }
+  if (language != "constant") warn_of_renamed_headers(text, written.where, diagnostics);
   const ConfigSpec known = options(language);
   const size_t before = diagnostics.items().size();
   const Config config = Config::validate(known, option_texts(written, known), written.where,

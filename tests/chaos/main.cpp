@@ -165,8 +165,8 @@ int main(int argc, char** argv) {
   app.add_option(
          "--mode", options.mode,
          "Of the outbox on PostgreSQL; tableless: cdc, events without rows; subscribers: two of "
-         "them, one often down")
-      ->check(CLI::IsMember({"claim", "log", "cdc", "tableless", "subscribers"}))
+         "them, one often down; guid: a mapped table without a counter")
+      ->check(CLI::IsMember({"claim", "log", "cdc", "tableless", "subscribers", "guid"}))
       ->capture_default_str();
   app.add_option("--sink", options.sink,
                  "Where the relays deliver: a server of our own, or a broker that with_servers.sh "

@@ -26,7 +26,7 @@ constexpr const char* kRoutes = R"yaml(
             steps:
               - to: "sql:{count}?outputType=SelectOne&outputHeader=seq"
               - to: "sql:INSERT INTO ledger (event, tx, {key}, seq, hash, poison) VALUES (:#event, :#tx, :#key, :#${header.seq}, :#hash, :#poison)"
-              - to: "outbox:chaos?mode={writes}&type=routed&key=${body[key]}&eventId=${body[event]}"
+              - to: "{event}"
               - to:                    # kept in outbox_sends
                   uri: webhook:http://127.0.0.1:{{sink}}/hook
                   parameters: { allowPrivateAddresses: true, timeout: 600ms, connectTimeout: 500ms }
@@ -110,6 +110,16 @@ constexpr const char* kToBroker = R"yaml(        - to:
         - to: direct:apply
 )yaml";
 
+constexpr const char* kToOutbox =
+    "outbox:chaos?mode={writes}&type=routed&key=${body[key]}&eventId=${body[event]}";
+// A table without a counter. The sink knows an event by the header eventId.
+constexpr const char* kToGuidTable =
+    "sql:INSERT INTO outbox_chaos (eventid, key, payload, headers) VALUES (:#event, :#key, "
+    ":#${body}, json_build_object('seq', :#${header.seq}::bigint))";
+constexpr const char* kGuidColumns =
+    "format: mapped, keyColumn: key, headersColumn: headers, headerColumns: eventid, "
+    "createdColumn: created, sentColumn: sent, ";
+
 void put(std::string& text, const std::string& mark, const std::string& value) {
   for (size_t at = text.find(mark); at != std::string::npos; at = text.find(mark, at))
     text.replace(at, mark.size(), value);
@@ -139,8 +149,10 @@ std::string route_file(const Place& place, const Broker* broker) {
   put(out, "{properties}", properties);
   put(out, "{lease}", drom::to_string(kLease));
   const bool tableless = mode == "tableless";
-  const std::string plain = subscribers ? "claim" : mode;
-  put(out, "{subscriber}", subscribers ? "subscriber: steady, " : "");
+  const bool guid = mode == "guid";
+  const std::string plain = subscribers || guid ? "claim" : mode;
+  put(out, "{event}", guid ? kToGuidTable : kToOutbox);
+  put(out, "{subscriber}", subscribers ? "subscriber: steady, " : guid ? kGuidColumns : "");
   put(out, "{writes}", tableless ? "cdc&tableless=true" : plain);
   put(out, "{mode}", tableless ? "cdc" : plain);
   return out;

@@ -19,6 +19,16 @@ using Answer = std::unique_ptr<PGresult, Clear>;
 // What became of each event, whatever the mode.
 constexpr const char* kView =
     "CREATE VIEW events AS SELECT event_id, key, status FROM outbox_chaos;";
+// The time is taken while the writer holds the lock of its key, so it orders the key's events.
+constexpr const char* kGuidTable = R"(
+CREATE TABLE outbox_chaos (id uuid PRIMARY KEY DEFAULT gen_random_uuid(), eventid text, key text,
+  payload text, headers text, created timestamptz NOT NULL DEFAULT clock_timestamp(), sent timestamptz);
+CREATE INDEX ON outbox_chaos (created) WHERE sent IS NULL;
+CREATE VIEW events AS SELECT o.eventid AS event_id, o.key,
+    CASE WHEN o.sent IS NULL THEN coalesce(x.status, 'due') ELSE 'sent' END AS status
+  FROM outbox_chaos AS o LEFT JOIN drom_trouble AS x
+    ON x.row_id = hashtextextended(o.id::text, 0) & 9007199254740991;
+)";
 // An event that comes to a relay a second time, as after a kill, may be held a second time.
 constexpr const char* kHeldView = R"(
 CREATE VIEW held AS SELECT event_id, CASE WHEN bool_or(status = 'due') THEN 'due' ELSE max(status) END
@@ -74,6 +84,8 @@ const char* insert_statement(const std::string& mode) {
   if (mode == "claim" || mode == "subscribers")
     return "INSERT INTO outbox_chaos (event_id, key, type, payload, headers) VALUES ($1, $2, "
            "'direct', $3, $4)";
+  if (mode == "guid")
+    return "INSERT INTO outbox_chaos (eventid, key, payload, headers) VALUES ($1, $2, $3, $4)";
   if (mode == "tableless")
     return "SELECT pg_logical_emit_message(true, 'drom.outbox_chaos', "
            "json_build_object('event_id', "
@@ -90,18 +102,20 @@ class PostgresStore final : public Store {
   ~PostgresStore() override { PQfinish(connection_); }
 
   void create_schema() override {
-    const bool claims = mode_ == "claim" || subscribers();
+    const bool guid = mode_ == "guid";
+    const bool claims = mode_ == "claim" || guid || subscribers();
     const std::string ddl =
         "CREATE TABLE accounts (key text PRIMARY KEY, n bigint NOT NULL);"
         "CREATE TABLE ledger (event text PRIMARY KEY, tx text NOT NULL, key text NOT NULL, "
         "seq bigint NOT NULL, hash text NOT NULL, poison text NOT NULL);"
         "CREATE TABLE effects (event text NOT NULL);" +
-        outbox::outbox_ddl(sql::Dialect::postgres, "outbox_chaos") +
+(guid ? outbox::companion_ddl(sql::Dialect::postgres) : outbox::outbox_ddl(sql::Dialect::postgres, "outbox_chaos")) +
         outbox::outbox_ddl(sql::Dialect::postgres, "outbox_sends") + kPostgresLapses +
         (claims ? std::string() : outbox::log_ddl("outbox_chaos")) +
         (mode_ == "tableless" ? outbox::cdc_ddl("outbox_chaos", "drom_outbox_chaos") : "") +
         (claims ? "" : kHeldView) +
         (subscribers()          ? subscribers_ddl()
+         : guid ? kGuidTable
          : mode_ == "claim"     ? kView
          : mode_ == "tableless" ? kTablelessView
                                 : kLogView);

@@ -3,5 +3,6 @@ drom_connector(kafka
   PACKAGES librdkafka-dev
   HEADERS kafka.
   CAMEL CamelKafka=kafka.
+  RENAMED redbKafka.=kafka.
   SERVERS kafka
   CHAOS kafka=100)

@@ -6,53 +6,13 @@
 #include <array>
 
 #include "base/to_number.hpp"
+#include "connectors/kafka/kafka_delivery.hpp"
 #include "connectors/kafka/kafka_login.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "net/stream/tls_options.hpp"
 
 namespace drom::kafka {
 namespace {
-
-// The value of the endpoint, of the factory, or the default.
-class Reader {
- public:
-  Reader(const Config& endpoint, const ConnectionFactory* factory)
-      : endpoint_(endpoint), factory_(factory ? &factory->config : nullptr) {}
-
-  const Config& of(std::string_view name) const {
-    return factory_ && !endpoint_.given(name) ? *factory_ : endpoint_;
-  }
-  bool has(std::string_view name) const { return of(name).has(name); }
-  bool given(std::string_view name) const {
-    return endpoint_.given(name) || (factory_ && factory_->given(name));
-  }
-  const std::string& text(std::string_view name) const { return of(name).text(name); }
-  // Prefers the endpoint's option under its Camel name.
-  const std::string& text(std::string_view name, std::string_view camels) const {
-    return endpoint_.given(camels) ? endpoint_.text(camels) : text(name);
-  }
-  std::string ms(std::string_view name) const {
-    return std::to_string(of(name).duration(name).count());
-  }
-  milliseconds duration(std::string_view name) const { return of(name).duration(name); }
-  int64_t integer(std::string_view name) const { return of(name).integer(name); }
-  bool flag(std::string_view name) const { return of(name).flag(name); }
-  const std::vector<std::string>& list(std::string_view name) const { return of(name).list(name); }
-
- private:
-  const Config& endpoint_;
-  const Config* factory_;
-};
-
-std::string acks(const Reader& r) {
-  const std::string& written = r.text("acks", "requestRequiredAcks");
-  return written == "-1" ? "all" : written;
-}
-
-// It is on by default; asking for fewer acknowledgements switches it off.
-bool idempotent(const Reader& r) {
-  return r.flag("enableIdempotence") && (acks(r) == "all" || r.given("enableIdempotence"));
-}
 
 // Settings that users cannot override, because the connector's guarantees depend on them.
 struct Reserved {
@@ -148,13 +108,13 @@ void consumer_settings(const Reader& r, const Config& config, Settings& out) {
   if (r.has("groupInstanceId")) out.emplace_back("group.instance.id", r.text("groupInstanceId"));
 }
 
-void producer_settings(const Reader& r, const Options& options, Settings& out) {
+void producer_settings(const Reader& r, const Delivery& delivery, const Options& options, Settings& out) {
   // A record that is larger than the buffer would wait indefinitely.
   const int64_t buffer = std::max(r.integer("bufferMemorySize"), r.integer("maxRequestSize"));
   out.insert(out.end(), {
-                            {"acks", acks(r)},
-                            {"enable.idempotence", idempotent(r) ? "true" : "false"},
-                            {"message.send.max.retries", std::to_string(r.integer("retries"))},
+                            {"acks", delivery.acks},
+                            {"enable.idempotence", delivery.idempotent ? "true" : "false"},
+                            {"message.send.max.retries", std::to_string(delivery.retries)},
                             {"linger.ms", r.ms("lingerMs")},
                             {"batch.size", std::to_string(r.integer("batchSize"))},
                             {"compression.type", r.text("compressionType", "compressionCodec")},
@@ -164,7 +124,7 @@ void producer_settings(const Reader& r, const Options& options, Settings& out) {
                             {"request.timeout.ms", r.ms("requestTimeoutMs")},
                             {"message.max.bytes", std::to_string(r.integer("maxRequestSize"))},
                             {"max.in.flight.requests.per.connection",
-                             std::to_string(r.integer("maxInFlight"))},
+                             std::to_string(delivery.max_in_flight)},
                             {"queue.buffering.max.kbytes", std::to_string((buffer + 1023) / 1024)},
                             {"queue.buffering.max.messages", "100000"},
                             // Maps keys to the same partitions as the Java client.
@@ -272,7 +232,8 @@ Result<void> read_consumer(const Reader& r, const Config& config, Options& out) 
   out.commits = out.commits || config.flag("allowManualCommit");
   out.keeps_start = !r.given("autoOffsetReset") && config.text("seekTo").empty();
   out.commit_interval = config.duration("autoCommitIntervalMs");
-  out.poll_max = static_cast<size_t>(config.integer("maxPollRecords"));
+  const auto records = static_cast<size_t>(config.integer("maxPollRecords"));
+  if (records > 0) out.poll_max = records;
   out.batching = config.flag("batching");
   out.batch_wait = config.duration("batchingIntervalMs");
   out.poll_timeout = config.duration("pollTimeoutMs");
@@ -282,7 +243,7 @@ Result<void> read_consumer(const Reader& r, const Config& config, Options& out) 
       std::max(config.duration("retryBackoffMaxMs"), out.policy.retry.initial);
   out.consumers = static_cast<size_t>(config.integer("consumersCount"));
   out.window = static_cast<size_t>(config.integer("window"));
-  out.sizes_given = config.given("window") || config.given("maxPollRecords");
+  out.sizes_given = config.given("window") || (config.given("maxPollRecords") && records > 0);
   if (out.batching) out.window = std::max(out.window, out.poll_max);
   if (!out.batching && out.batch_wait.count() > 0)
     return Error(ErrorKind::config, "batchingIntervalMs needs batching=true",
@@ -297,15 +258,13 @@ Result<void> read_consumer(const Reader& r, const Config& config, Options& out) 
 
 // transacted=true without a prefix: one for this process, so that all its endpoints can share a
 // transaction. With settings that allow none, it only says that a send waits for its block.
-std::string transaction_prefix(const Reader& r, const Config& config, std::string_view instance) {
-  for (const char* const name : {"transactionalIdPrefix", "transactionalId"})
-    if (!config.text(name).empty()) return config.text(name);
+std::string transaction_prefix(const Delivery& delivery, const Config& config, std::string_view instance) {
+  if (!delivery.transaction_prefix.empty()) return delivery.transaction_prefix;
   const bool wanted = config.given("transacted") && config.flag("transacted");
-  return wanted && acks(r) == "all" && idempotent(r) ? std::string(instance) + "-kafka"
-                                                     : std::string();
+  return wanted && delivery.idempotent ? std::string(instance) + "-kafka" : std::string();
 }
 
-Result<void> read_producer(const Reader& r, const Config& config, std::string_view instance,
+Result<void> read_producer(const Reader& r, const Config& config, const Delivery& delivery, std::string_view instance,
                            Options& out) {
   out.key = config.expression("key");
   out.partition = config.expression("partitionKey");
@@ -313,21 +272,12 @@ Result<void> read_producer(const Reader& r, const Config& config, std::string_vi
   out.record_metadata = config.flag("recordMetadata");
   out.empty_for_null = config.text("nullBody") == "empty";
   out.defers = !config.given("transacted") || config.flag("transacted");
-  out.transaction_prefix = transaction_prefix(r, config, instance);
+  out.transaction_prefix = transaction_prefix(delivery, config, instance);
   out.transaction_timeout = r.duration("transactionTimeoutMs");
-  if (!out.transaction_prefix.empty() && (acks(r) != "all" || !idempotent(r)))
-    return Error(ErrorKind::config, "a transaction needs acks=all and enableIdempotence=true",
-                 "leave both out, they are the defaults; or leave out transactionalIdPrefix");
-  if (!idempotent(r)) return {};
-  if (acks(r) != "all")
-    return Error(ErrorKind::config, "acks=" + acks(r) + " and enableIdempotence exclude each other",
-                 "use acks=all, or enableIdempotence=false");
-  // A broker that does not know the producer would write the second request without the first one,
-  // and librdkafka would report both as written (decision 11).
-  if (r.integer("maxInFlight") > 1 || r.integer("retries") < 1)
-    return Error(ErrorKind::config,
-                 "enableIdempotence needs maxInFlight=1, and retries of at least 1",
-                 "leave both out, or use enableIdempotence=false");
+  out.target_warnings = delivery.warnings;
+  if (!out.transaction_prefix.empty() && !delivery.idempotent)
+    return Error(ErrorKind::config, "a transaction needs enableIdempotence=true",
+                 "leave it out, that is the default; or leave out transactionalIdPrefix");
   return {};
 }
 
@@ -380,7 +330,10 @@ Result<Options> read_options(const Config& config, const ConnectionFactory* fact
   Result<void> source = read_consumer(r, config, out);
   if (source) source = check_consumer_times(r);
   if (!source && (role == Role::source || role == Role::both)) return source.error();
-  Result<void> target = read_producer(r, config, instance, out);
+  Result<Settings> more = additional(r, config);
+  if (!more) return more.error();
+  const Delivery delivery = read_delivery(r, config, *more);
+  Result<void> target = read_producer(r, config, delivery, instance, out);
   if (target) target = check_producer_times(r, !out.transaction_prefix.empty());
   if (!target && (role == Role::target || role == Role::both)) return target.error();
   net::ClientTls tls;
@@ -389,9 +342,7 @@ Result<Options> read_options(const Config& config, const ConnectionFactory* fact
       return read.error();
   out.consumer_settings = out.producer_settings = common_settings(r, tls, *login);
   consumer_settings(r, config, out.consumer_settings);
-  producer_settings(r, out, out.producer_settings);
-  Result<Settings> more = additional(r, config);
-  if (!more) return more.error();
+  producer_settings(r, delivery, out, out.producer_settings);
   const auto is_serde = [](const auto& setting) { return is_serde_setting(setting.first); };
   std::ranges::copy_if(*more, std::back_inserter(out.serde_settings), is_serde);
   std::erase_if(*more, is_serde);
@@ -421,7 +372,12 @@ Result<void> check_producer(const Options& options) {
 }
 
 void warn_source(const Config& config, Diagnostics& problems) {
-  if (config.given("maxPollRecords") && !config.flag("batching"))
+  const bool single = config.integer("maxPollRecords") == 0;
+  if (single && config.flag("batching"))
+    problems.warning("E0511", config.where("maxPollRecords"),
+                     "maxPollRecords=0 asks for single records, but batching=true makes batches of up to 500",
+                     "leave out one of them");
+  if (config.given("maxPollRecords") && !single && !config.flag("batching"))
     problems.warning("E0511", config.where("maxPollRecords"),
                      "maxPollRecords makes no batches: every record is an exchange of its own",
                      "batching=true makes one exchange of up to so many records");
@@ -433,6 +389,7 @@ void warn_source(const Config& config, Diagnostics& problems) {
 }
 
 void warn_target(const Config& config, const Options& options, Diagnostics& problems) {
+  for (const Warning& one : options.target_warnings) problems.warning("E0511", one.where, one.what, one.hint);
   if (config.given("transacted") && config.flag("transacted") && options.transaction_prefix.empty())
     problems.warning("E0511", config.where("transacted"),
                      "transacted=true makes no Kafka transaction without acks=all and "

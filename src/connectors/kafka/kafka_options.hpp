@@ -31,6 +31,12 @@ struct SeekTo {
 
 class Serde;
 
+struct Warning {
+  Location where;
+  std::string what;
+  std::string hint;
+};
+
 struct Options {
   std::string uri;  // for texts and metrics
   std::vector<std::string> topics;
@@ -69,6 +75,7 @@ struct Options {
   bool defers = true;  // a send inside `transacted` waits for the commit
   std::string transaction_prefix;
   milliseconds transaction_timeout{60'000};
+  std::vector<Warning> target_warnings;
 };
 
 // A bean: its options, for endpoints to override one by one.

@@ -291,11 +291,7 @@ TEST_F(KafkaOptions, WhatCannotBeIsRefusedWithAHint) {
            {{"brokers", "a"}, {"additionalProperties", "fetch.min.bytes"}},
            {{"brokers", "a"}, {"additionalProperties", "enable.auto.commit=true"}},
            {{"brokers", "a"}, {"securityProtocol", "SASL_SSL"}, {"saslUsername", "u"}},
-           {{"brokers", "a"}, {"acks", "1"}, {"enableIdempotence", "true"}},
-           {{"brokers", "a"}, {"acks", "1"}, {"transactionalIdPrefix", "x"}},
            {{"brokers", "a"}, {"enableIdempotence", "false"}, {"transactionalIdPrefix", "x"}},
-           {{"brokers", "a"}, {"maxInFlight", "2"}},
-           {{"brokers", "a"}, {"retries", "0"}},
            {{"brokers", "a"}, {"sessionTimeoutMs", "6s"}, {"heartbeatIntervalMs", "6s"}},
            {{"brokers", "a"}, {"sessionTimeoutMs", "6m"}},
            {{"brokers", "a"}, {"messageTimeoutMs", "1s"}, {"lingerMs", "1s"}},
@@ -332,7 +328,7 @@ TEST_F(KafkaOptions, ATopicHasANameThatKafkaTakes) {
 // Routes of Camel say all options at one endpoint, or at the component.
 TEST_F(KafkaOptions, ThoseOfTheOtherRoleAreNotJudged) {
   const Config of_targets =
-      config(endpoint_spec(), {{"topic", "t"}, {"brokers", "b:1"}, {"maxInFlight", "5"}});
+      config(endpoint_spec(), {{"topic", "t"}, {"brokers", "b:1"}, {"lingerMs", "5m"}});
   EXPECT_TRUE(read_options(of_targets, nullptr, Role::source).ok());
   EXPECT_FALSE(read_options(of_targets, nullptr, Role::target).ok());
   const Config of_sources =
@@ -380,6 +376,46 @@ TEST_F(KafkaOptions, WhatDoesNothingAtASourceIsWarnedOf) {
   EXPECT_EQ(warnings({{"maxPollRecords", "5"}}), 1u);
   EXPECT_EQ(warnings({{"maxPollRecords", "5"}, {"batching", "true"}}), 0u);
   EXPECT_EQ(warnings({{"transacted", "true"}}), 1u);
+  EXPECT_EQ(warnings({{"maxPollRecords", "0"}}), 0u);
+  EXPECT_EQ(warnings({{"maxPollRecords", "0"}, {"batching", "true"}}), 1u);
+}
+
+TEST_F(KafkaOptions, TheWordsOfDotNetClientsAreUnderstood) {
+  const Result<Options> options = read({{"brokers", "b:1"}, {"autoOffsetReset", "Error"}, {"maxPollRecords", "0"}, {"transactionIdPrefix", "x"}});
+  ASSERT_TRUE(options.ok());
+  EXPECT_EQ(setting(options->consumer_settings, "auto.offset.reset"), "error");
+  EXPECT_EQ(options->poll_max, 500U);
+  EXPECT_EQ(options->transaction_prefix, "x");
+}
+
+TEST_F(KafkaOptions, WeakerDeliveryIsObeyedOrRunsMoreSafelyAndSaysWhich) {
+  struct Case {
+    Texts written;
+    const char* name;
+    const char* runs;
+    const char* warning;
+  };
+  const char* const flight = "max.in.flight.requests.per.connection";
+  for (Case one : std::vector<Case>{
+           {{{"maxInFlight", "5"}}, flight, "1", "runs as 1"},
+           {{{"maxInFlight", "5"}, {"acks", "Leader"}}, flight, "1", "runs as 1"},
+           {{{"maxInFlight", "5"}, {"enableIdempotence", "false"}}, flight, "5", "overtake"},
+           {{{"additionalProperties", "max.in.flight=3"}}, "max.in.flight", "3", "overtake"},
+           {{{"acks", "Leader"}}, "acks", "1", "out of order"},
+           {{{"acks", "None"}}, "acks", "0", "can be lost"},
+           {{{"acks", "1"}, {"enableIdempotence", "true"}}, "acks", "all", "runs as acks=all"},
+           {{{"acks", "1"}, {"transactionalIdPrefix", "x"}}, "acks", "all", "a transaction needs"},
+           {{{"retries", "0"}}, "message.send.max.retries", "1", "runs as 1"}}) {
+    one.written.insert(one.written.end(), {{"topic", "t"}, {"brokers", "b:1"}});
+    const Config written = config(endpoint_spec(), one.written);
+    const Result<Options> options = read_options(written, nullptr, Role::target);
+    ASSERT_TRUE(options.ok()) << one.warning;
+    EXPECT_EQ(setting(options->producer_settings, one.name), one.runs) << one.warning;
+    Diagnostics problems;
+    warn_target(written, *options, problems);
+    EXPECT_NE(problems.render().find(one.warning), std::string::npos) << problems.render();
+  }
+  EXPECT_TRUE(read({{"brokers", "b:1"}, {"acks", "All"}, {"retries", "3"}})->target_warnings.empty());
 }
 
 TEST_F(KafkaOptions, SeveralPartitionsChooseNoneForATarget) {

@@ -92,7 +92,7 @@ std::vector<OptionSpec> network_options() {
       wait("reconnectBackoffMaxMs", "The longest such pause; it doubles with every failure.", "1s",
            0, kHour),
       number("maxInFlight",
-             "Requests to one broker that may be unanswered at once (producer); more than 1 needs "
+             "Requests to one broker that may be unanswered at once (producer); more than 1 gives up the order per key, and runs as 1 unless "
              "enableIdempotence=false.",
              "1", 1, 1'000'000),
       {.name = "additionalProperties",
@@ -106,9 +106,9 @@ std::vector<OptionSpec> shared_consumer_options() {
   return {
       text("groupId", "The consumer group; a source must have one.", "billing"),
       choice("autoOffsetReset",
-             "Where a group begins in a partition that it has no committed offset for; none is an "
-             "error.",
-             "latest", {"latest", "earliest", "none"}),
+             "Where a group begins in a partition that it has no committed offset for; none and error "
+             "fail there.",
+             "latest", {"latest", "earliest", "none", "error"}),
       text("groupInstanceId",
            "Makes this member static: it keeps its partitions over a restart within the session "
            "timeout. Unique within the group."),
@@ -129,8 +129,8 @@ std::vector<OptionSpec> shared_consumer_options() {
 
 std::vector<OptionSpec> shared_producer_options() {
   return {
-      choice("acks", "Who must have a record before it counts as sent; all (-1) is the safe one.",
-             "all", {"all", "-1", "1", "0"}),
+      choice("acks", "Who must have a record before it counts as sent; all (-1), the safe one, leader (1) or none (0).",
+             "all", {"all", "-1", "1", "0", "leader", "none"}),
       flag("enableIdempotence",
            "Whether repeats inside the client are recognised by the broker, so that order and "
            "number of the records stay right; needs acks=all.",
@@ -178,8 +178,8 @@ std::vector<OptionSpec> consumer_options() {
       number(
           "maxPollRecords",
           "How many records one look takes at most: of a batch in batch mode, else of those that "
-          "may share a transaction (2000 there, unless this or window is given).",
-          "500", 1, 100'000),
+          "may share a transaction (2000 there, unless this or window is given). 0 is the default.",
+          "500", 0, 100'000),
       wait("batchingIntervalMs",
            "Batch mode: how long to wait for a batch to be full after its first record came.",
            "0ms", 0),
@@ -267,6 +267,7 @@ std::vector<OptionSpec> camels_options() {
       choice("compressionCodec", "Camel's name of compressionType.", "",
              {"none", "gzip", "snappy", "lz4", "zstd"}),
       {.name = "transactionalId", .doc = "Camel's name of transactionalIdPrefix."},
+      {.name = "transactionIdPrefix", .doc = "redb.Route's name of transactionalIdPrefix."},
       {.name = "autoCommitEnable",
        .type = OptionType::boolean,
        .doc = "Camel's name of enableAutoCommit."},

@@ -33,6 +33,16 @@ Result<std::optional<std::string>> property(const ExpressionPtr& expression, std
   return std::optional<std::string>(std::move(text));
 }
 
+// Of the event that an outbox relays. A step can change it in the header eventType.
+std::optional<std::string> event_type(const Headers& headers) {
+  const Value* type = headers.find("outbox.type");
+  if (!type) return std::nullopt;
+  if (const Value* const sent = headers.find("eventType")) type = sent;
+  std::string text = type->to_text();
+  if (text.empty() || text.size() > kShortMax) return std::nullopt;
+  return text;
+}
+
 // An upper bound on the encoded size; nullopt if nested too deeply.
 std::optional<size_t> room(const Value& value, int depth) {
   if (depth > kDepthMax) return std::nullopt;
@@ -159,6 +169,7 @@ Result<Outgoing> to_wire(const Exchange& exchange, const ProducerOptions& option
     if (id.size() > kShortMax) return too_long("the event id", id.size());
     if (!id.empty()) out.message_id = std::move(id);
   }
+  if (!options.type) out.type = event_type(headers);
   if (exchange.message.body.is_null() && !options.allow_null_body)
     return Error(ErrorKind::data, "the exchange has no body, and allowNullBody is false");
   const std::string_view fitting = take_body(exchange.message.body, out.body);

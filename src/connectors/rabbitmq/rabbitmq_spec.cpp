@@ -217,7 +217,7 @@ ConfigSpec endpoint_spec() {
           "false"),
       option("messageId", expression,
              "To: the message id; by default the id of the call, such as an event id."),
-      option("type", expression, "To: the type property.", "", "OrderPlaced"),
+      option("type", expression, "To: the type property; by default the type of the event that an outbox relays.", "", "OrderPlaced"),
       option("contentType", expression,
              "To: the content type; by default the header Content-Type, or what fits the body.", "",
              "application/json"),

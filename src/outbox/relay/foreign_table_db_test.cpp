@@ -23,18 +23,18 @@ TEST_P(ForeignDb, RelaysDebeziumsTableInTheOrderOfItsSequence) {
   EXPECT_TRUE(becomes("SELECT count(*) FROM outbox_orders", 0)) << "sent rows are deleted";
 }
 
-TEST_P(ForeignDb, ATableWithoutASequenceIsRefusedWithTheDdlThatMendsIt) {
+TEST_P(ForeignDb, AMissingSequenceColumnIsRefusedWithTheDdlThatMendsIt) {
   run("CREATE TABLE outbox_orders (id " +
       std::string(postgres() ? "uuid"
                   : mysql()  ? "char(36)"
                              : "TEXT") +
       " PRIMARY KEY, aggregatetype TEXT, aggregateid TEXT, type TEXT, payload TEXT)");
-  const Error error = refusal({{"format", "debezium"}});
+  const Error error = refusal({{"format", "debezium"}, {"sequenceColumn", "seq"}});
   EXPECT_NE(error.what.find("orders its rows"), std::string::npos);
   if (sqlite()) return;  // it cannot add one
   ASSERT_NE(error.hint.find("ADD COLUMN " + quote("seq")), std::string::npos) << error.hint;
   ASSERT_TRUE(harness.run(database->script(error.hint)).ok()) << "the hint is SQL that works";
-  start({{"format", "debezium"}});
+  start({{"format", "debezium"}, {"sequenceColumn", "seq"}});
 }
 
 TEST_P(ForeignDb, AnOrderByATimeIsRefused) {

@@ -1,0 +1,91 @@
+// How fast a relay drains 200,000 rows from a table with a GUID and a creation time, against the
+// same table with a counter as its id. Both have an index of their due rows. Promise: 80 %.
+#include "bare/stores.hpp"
+
+namespace drom::bench {
+namespace {
+
+struct Words {
+  const char* counter;
+  const char* guid;
+  const char* new_guid;
+  const char* time;
+  const char* created;  // of the row i: ten rows share a time
+  const char* series;
+};
+
+Words words_of(sql::Dialect dialect) {
+  if (dialect == sql::Dialect::postgres)
+    return {"bigint", "uuid", "gen_random_uuid()", "timestamptz",
+            "to_timestamp(1700000000 + i / 10)", "generate_series(1, {n}) AS i"};
+  if (dialect == sql::Dialect::mysql)
+    return {"bigint", "char(36) CHARACTER SET ascii", "concat(md5(i), '-abc')", "datetime(6)",
+            "from_unixtime(1700000000 + i DIV 10)", "(SELECT seq AS i FROM seq_1_to_{n}) AS s"};
+  return {"INTEGER", "TEXT", "hex(randomblob(18))", "TEXT",
+          "datetime(1700000000 + i / 10, 'unixepoch')",
+          "(WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {n}) SELECT i "
+          "FROM n)"};
+}
+
+void fill_table(BareDatabase& db, bool guid, size_t rows) {
+  const Words words = words_of(db.dialect());
+  const std::string order = guid ? "created" : "id";
+  std::string series = words.series;
+  series.replace(series.find("{n}"), 3, std::to_string(rows));
+  db.script("DROP TABLE IF EXISTS events");
+  db.script(std::string("CREATE TABLE events (id ") + (guid ? words.guid : words.counter) +
+            " PRIMARY KEY, payload text, created " + words.time + ", sent " + words.time + ")");
+  db.script(std::string("INSERT INTO events SELECT ") + (guid ? words.new_guid : "i") + ", '" +
+            std::string(200, 'x') + "', " + words.created + ", NULL FROM " + series);
+  db.script("CREATE INDEX events_due ON events " + (db.dialect() == sql::Dialect::mysql
+                                                        ? "(sent, " + order + ")"
+                                                        : "(" + order + ") WHERE sent IS NULL"));
+  if (db.dialect() == sql::Dialect::sqlite) db.script("PRAGMA wal_checkpoint(TRUNCATE)");
+  if (db.dialect() == sql::Dialect::mysql) db.script("ANALYZE TABLE events");
+  if (db.dialect() != sql::Dialect::postgres) return;
+  db.script("VACUUM ANALYZE events");
+  db.script("CHECKPOINT");
+}
+
+double drain(const StorePlace& place, bool guid, size_t rows) {
+  fill_table(*place.open(), guid, rows);
+  Engine engine;
+  register_builtin(engine.registry());
+  Routes routes;
+  size_t seen = 0;
+  routes.bean("db", place.bean_type, {{place.option, place.value}});
+  routes.from("outbox:bench?format=mapped&table=events&createdColumn=created&sentColumn=sent")
+      .process([&seen](Exchange&) { ++seen; });
+  engine.add(routes.take());
+  check(engine.build(), "the route", engine.diagnostics().render());
+  const auto start = std::chrono::steady_clock::now();
+  const Result<void> started = engine.start_now();
+  check(started.ok(), "start", started.ok() ? "" : started.error().what);
+  engine.drive_until([&seen, rows] { return seen >= rows; }, std::chrono::minutes(30));
+  engine.stop_now();  // the last marks
+  const double rate = static_cast<double>(rows) / seconds_since(start);
+  check(seen == rows, "the relay has not delivered every row once");
+  check(place.open()->number("SELECT count(*) FROM events WHERE sent IS NULL") == 0,
+        "not all rows are marked");
+  return rate;
+}
+
+}  // namespace
+}  // namespace drom::bench
+
+int main() {
+  using namespace drom::bench;
+  const Stores stores;
+  const size_t rows = scaled(200'000);
+  bool kept = true;
+  for (const StorePlace& place : stores.all()) {
+    Race race;
+    for (size_t round = 0; round < rounds(); ++round) {
+      race.bare.push_back(drain(place, false, rows));
+      race.engine.push_back(drain(place, true, rows));
+    }
+    place.open()->script("DROP TABLE events");
+    kept = race.report("GUID " + place.name, "rows/s", 0.8) && kept;
+  }
+  return kept ? 0 : 1;
+}
