@@ -12,7 +12,7 @@
 namespace drom::sql {
 namespace {
 
-std::string_view name_of(sqlite3_value* value) {
+std::string_view literal_of(sqlite3_value* value) {
   const auto* const text = reinterpret_cast<const char*>(sqlite3_value_text(value));
   return {text, static_cast<size_t>(sqlite3_value_bytes(value))};
 }
@@ -20,13 +20,13 @@ std::string_view name_of(sqlite3_value* value) {
 // FNV-1a, folded.
 void drom_hash(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
   uint64_t hash = 0xcbf29ce484222325;
-  for (const char c : name_of(values[0]))
+  for (const char c : literal_of(values[0]))
     hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
   sqlite3_result_int64(context, static_cast<int64_t>((hash ^ hash >> 53) & ((1ULL << 53) - 1)));
 }
 
 void drom_unquote(sqlite3_context* context, int /*count*/, sqlite3_value** values) {
-  const std::string_view literal = name_of(values[0]);
+  const std::string_view literal = literal_of(values[0]);
   std::string out;
   int64_t integer = 0;
   double real = 0;
