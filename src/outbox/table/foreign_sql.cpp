@@ -55,7 +55,7 @@ std::string foreign_read(const Syntax& syntax, const TableShape& shape, Reading 
   const std::string text =
       R"({with}SELECT {id}, {bucket}, {event_id}, {key}, {type}, {payload}, NULL, {headers},
   coalesce(x.attempts, 0), {created}, NULL{extras}
-FROM {moment}{table} AS t LEFT JOIN drom_trouble AS x
+FROM {table} AS t LEFT JOIN drom_trouble AS x
   ON x.resource = {resource} AND x.row_id = {id}
 WHERE {unsent}{buckets}
   AND (x.row_id IS NULL OR (x.status = 'due' AND (x.next_attempt_at IS NULL OR {next_past}))){available}
@@ -67,7 +67,6 @@ WHERE {unsent}{buckets}
   const std::string id = id_sql(syntax, shape, "t");
   return syntax.fill(
       text, {{"with", now.with()},
-             {"moment", now.from()},
              {"waits", waits_for(shape.ordering, "w.key = {key} AND w.key <> ''")},
              {"bucket", bucket_sql(syntax, shape, "t")},
              {"event_id", event_id_sql(syntax, shape, "t")},

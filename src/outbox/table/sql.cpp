@@ -19,7 +19,7 @@ std::string read_statement(const Syntax& syntax, const std::string& table, Readi
   const std::string text =
       R"({with}SELECT t.id, t.bucket, t.event_id, t.key, t.type, t.payload, t.payload_bytes, t.headers,
   t.attempts, t.created_at, {expires_in}
-FROM {moment}{table} AS t
+FROM {table} AS t
 WHERE t.status = 'due'{buckets}
   AND (t.next_attempt_at IS NULL OR {next_past})
   AND (t.available_at IS NULL OR {available_past})
@@ -29,7 +29,6 @@ WHERE t.status = 'due'{buckets}
 ORDER BY t.id LIMIT $3{bigint})";
   return syntax.fill(
       text, {{"with", now.with()},
-             {"moment", now.from()},
              {"table", table},
              {"waits", waits_for(ordering, "w.key = t.key AND w.key <> ''")},
              {"expires_in", syntax.ms_until("t.expires_at")},

@@ -25,7 +25,7 @@ constexpr Syntax kSqlite = {
         "- drom_time({0})) / 1000)",
     .one_moment = {"WITH moment(now) AS MATERIALIZED (SELECT "
                    "(CAST(round((julianday('now') - 2440587.5) * 86400000) AS INTEGER) * 1000))\n",
-                   "moment CROSS JOIN ", "(coalesce(drom_time({0}), 0) <= moment.now)"},
+                   "(coalesce(drom_time({0}), 0) <= (SELECT now FROM moment))"},
     .from_zone = "drom_utc({0}, {1})",
     .now_in_zone = "strftime('%Y-%m-%dT%H:%M:%fZ', 'now')",  // a text can name its zone
     .uuid =
@@ -53,7 +53,7 @@ constexpr Syntax kPostgres = {
         "(CASE WHEN isfinite({0}) THEN ceil(extract(epoch FROM {0} - now()) * 1000)::bigint "
         "WHEN {0} < now() THEN 0 END)",
     .age_ms = "(CASE WHEN isfinite({0}) THEN (extract(epoch FROM now() - {0}) * 1000)::bigint END)",
-    .one_moment = {"", "", "({0} <= now())"},
+    .one_moment = {"", "({0} <= now())"},
     .from_zone = "({0} AT TIME ZONE {1})",
     .now_in_zone = "(now() AT TIME ZONE {0})",
     .uuid = "gen_random_uuid()::text",
@@ -75,7 +75,7 @@ constexpr Syntax kMysql = {
     .is_past = "({0} <= utc_timestamp(3))",
     .ms_until = "(timestampdiff(MICROSECOND, utc_timestamp(3), {0}) DIV 1000)",
     .age_ms = "(timestampdiff(MICROSECOND, {0}, utc_timestamp(3)) DIV 1000)",
-    .one_moment = {"", "", "({0} <= utc_timestamp(3))"},
+    .one_moment = {"", "({0} <= utc_timestamp(3))"},
     .from_zone = "convert_tz({0}, {1}, '+00:00')",
     .now_in_zone = "convert_tz(utc_timestamp(3), '+00:00', {0})",
     .uuid = "CAST(uuid() AS CHAR)",

@@ -46,9 +46,9 @@ class Piece {
 
 // One clock reading for a whole SELECT. SQLite reads the clock again for each row that it returns,
 // so two comparisons with the same stored time could disagree. The servers read it once.
+// A join with the reading would make SQLite sort all rows instead of following an index.
 struct OneMoment {
   Piece<0> with;  // before SELECT
-  Piece<0> from;  // after FROM, before the first table
   Piece<1> is_past;
 };
 
