@@ -58,6 +58,10 @@ Steps& Steps::throttle(const Expr& expression, Here here) {
   return then("throttle", {}, {}, here).with("expression", expression);
 }
 
+Steps& Steps::delay(const Expr& time, Here here) {
+  return then("delay", {}, {}, here).with("expression", time);
+}
+
 Steps& Steps::poll(std::string uri, Here here) {
   return then("poll", {{"uri", std::move(uri)}}, {}, here);
 }
@@ -66,6 +70,12 @@ Steps& Steps::aggregate(const Expr& correlation, std::string strategy, const Blo
                         Here here) {
   return then("aggregate", {{"aggregationStrategy", std::move(strategy)}}, body, here)
       .with("correlationExpression", correlation);
+}
+
+Steps& Steps::aggregate(const Expr& correlation, Merge function, const Block& body, Here here) {
+  return then("aggregate", {}, body, here)
+      .correlation_expression(correlation)
+      .merge(std::move(function), {}, here);
 }
 
 Steps& Steps::loop(const Expr& count, const Block& body, Here here) {

@@ -10,13 +10,6 @@
 namespace drom {
 namespace {
 
-// The latest error wins, as in Camel.
-void carry_error(Exchange& to, Exchange& from) {
-  if (!from.failed()) return;
-  to.error_exhausted = from.error_exhausted;
-  to.fail(std::move(*from.error));
-}
-
 // A handled error also wins over later parts: the handler's reply is kept.
 Exchange latest(std::optional<Exchange> merged, Exchange part) {
   if (merged && merged->flow == Flow::stopped && merged->handled && !part.failed())
@@ -172,21 +165,30 @@ void register_beans_from(Registry& registry) {
   if constexpr (index + 1 < kBuiltIn.size()) register_beans_from<index + 1>(registry);
 }
 
-// Credentials stay out, because a body is logged, stored and sent without a filter.
 Value value_of(const Message& message) {
+  Object out;
+  out.append("body", message.body);
+  out.append("headers", visible_headers(message));
+  return out;
+}
+
+}  // namespace
+
+void carry_error(Exchange& to, Exchange& from) {
+  if (!from.failed()) return;
+  to.error_exhausted = from.error_exhausted;
+  to.fail(std::move(*from.error));
+}
+
+Object visible_headers(const Message& message) {
   Object headers;
   headers.ignore_case();
   for (const Headers::Entry& entry : message.headers)
     if (entry.origin != HeaderOrigin::server && !is_private_header(entry.first) &&
         !headers.find(entry.first))
       headers.append(entry.first, entry.second);
-  Object out;
-  out.append("body", message.body);
-  out.append("headers", std::move(headers));
-  return out;
+  return headers;
 }
-
-}  // namespace
 
 Result<void> Collector::add(Value& all, const Exchange& part) const {
   const Value& body = part.message.body;
@@ -249,6 +251,14 @@ MergeRule merge_rule(const Config& config, MergeRule fallback, BuildContext& con
                               "no aggregation strategy '" + written + "'",
                               did_you_mean(name, known));
   return {};
+}
+
+bool collects_a_list(std::string_view written, const Registry& registry) {
+  const std::string_view name = bean_name(written);
+  const MergeRule* const bean = registry.find<MergeRule>(name);
+  if (!bean && registry.find<AggregationStrategy>(name)) return false;
+  const std::optional<Collector> collector = bean ? bean->collector : built_in(name).collector;
+  return collector && collector->kind != Collector::Kind::text;
 }
 
 Result<Exchange> merge(const AggregationStrategy& strategy, std::optional<Exchange> merged,

@@ -30,6 +30,10 @@ struct MergeRule {
   std::optional<Collector> collector = {};  // does the same as `strategy` without copying parts
   bool grows = false;                       // the result is known to contain every body
   bool keeps_one = false;                   // the result is one of the parts
+  // These are of the clause `merge`.
+  bool only_replies = false;          // a handled or tolerated failure has no reply to merge
+  bool skips_failed = false;          // nor does any other failure fail the step
+  std::optional<Value> of_none = {};  // the body if nothing was merged
 };
 
 // The last reply wins.
@@ -41,6 +45,14 @@ MergeRule use_original();
 // ("#class:..." or the simple name). Returns `fallback` if the option is unset. A result without a
 // strategy means that an error was reported.
 MergeRule merge_rule(const Config& config, MergeRule fallback, BuildContext& context);
+
+// True if the strategy of this name makes a list.
+bool collects_a_list(std::string_view written, const Registry& registry);
+
+// Fails `to` if `from` has failed. The latest error wins, as in Camel.
+void carry_error(Exchange& to, Exchange& from);
+// Without credentials, because a body is logged, stored and sent without a filter.
+Object visible_headers(const Message& message);
 
 // The built-in strategies as bean types.
 void register_strategy_beans(Registry& registry);

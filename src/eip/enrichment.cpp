@@ -1,5 +1,6 @@
 #include "eip/enrichment.hpp"
 
+#include "eip/own_merge.hpp"
 #include "eip/send/java_options.hpp"
 #include "eip/send/written_targets.hpp"
 
@@ -24,8 +25,9 @@ void keep_message(Exchange& exchange, Exchange& resource, const MergeRule& rule)
 
 }  // namespace
 
-MergeRule enrich_rule(const Config& config, BuildContext& context) {
+MergeRule enrich_rule(const StepSpec& spec, const Config& config, BuildContext& context) {
   MergeRule rule = merge_rule(config, {}, context);
+  if (!use_own_merge(rule, spec, config, MergeOf::reply, context)) return {};
   if (rule.collector)
     context.diagnostics().warning(
         "E0511", config.where("aggregationStrategy"),
@@ -75,6 +77,7 @@ void add_enrich_options(ConfigSpec& spec) {
        .type = OptionType::boolean,
        .doc = "Goes on unchanged if the URI is no endpoint.",
        .fallback = "false"}};
+  add_merge_clause(spec, MergeOf::reply);
   add_component_tuning(spec);
   DynamicTargets::add_options(spec);
   spec.inline_expression = "expression";

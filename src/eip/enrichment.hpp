@@ -7,7 +7,7 @@
 namespace drom {
 
 // The option aggregationStrategy; without it the rule has no strategy.
-MergeRule enrich_rule(const Config& config, BuildContext& context);
+MergeRule enrich_rule(const StepSpec& spec, const Config& config, BuildContext& context);
 // Gives `exchange` the message, properties, variables and outcome of `result`.
 void take_result(Exchange& exchange, Exchange result);
 // Merges `resource` into `exchange` by the rule, which must have a strategy.

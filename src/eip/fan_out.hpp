@@ -34,7 +34,8 @@ struct FanOut {
 
   static void add_options(ConfigSpec& spec, Parts parts);
   // nullopt after a problem was reported.
-  static std::optional<FanOut> make(const Config& config, Parts parts, BuildContext& context);
+  static std::optional<FanOut> make(const StepSpec& spec, const Config& config, Parts parts,
+                                    BuildContext& context);
 
   // `original` receives the merged message, properties and variables, or the error. On error its
   // message stays as it was, unless the rules keep a failed result.

@@ -1,6 +1,7 @@
 // The options that split, multicast and recipientList share.
 #include "eip/fan_out.hpp"
 #include "eip/named_function.hpp"
+#include "eip/own_merge.hpp"
 #include "spi/background_work.hpp"
 
 namespace drom {
@@ -27,12 +28,24 @@ bool check(const Config& config, BuildContext& context) {
   return !timed || needs("timeout", "parallelProcessing");
 }
 
+// stopOnException reads like "all or nothing", but a timeout is no exception.
+void warn_of_half_answers(const Config& config, BuildContext& context) {
+  if (!config.flag("stopOnException") || config.duration("timeout").count() == 0 ||
+      config.given("failOnTimeout") || context.in_unit())
+    return;
+  context.diagnostics().warning(
+      "E0511", config.where("stopOnException"),
+      "stopOnException does not cover the timeout: the step can go on with half an answer",
+      "set failOnTimeout: true for all or nothing, or false to accept the replies so far");
+}
+
 // A source would acknowledge a one-way message whose late parts went nowhere. Only branches whose
 // replies are merged are a query, for which some replies can be enough.
-FanOut::OnTimeout timeout_rule(const Config& config, FanOut::Parts parts) {
+FanOut::OnTimeout timeout_rule(const StepSpec& spec, const Config& config, FanOut::Parts parts) {
   using enum FanOut::OnTimeout;
   if (config.given("failOnTimeout")) return config.flag("failOnTimeout") ? fail : go_on;
-  const bool query = parts == FanOut::Parts::branches && config.has("aggregationStrategy");
+  const bool query =
+      parts == FanOut::Parts::branches && (config.has("aggregationStrategy") || merge_clause(spec));
   return query ? go_on : fail_one_way;
 }
 
@@ -68,7 +81,7 @@ void FanOut::add_options(ConfigSpec& spec, Parts parts) {
        switch_option("failOnTimeout",
                      std::string("The timeout fails the step. In a transaction it always does. If "
                                  "the option is not written, it does for a one-way message") +
-                         (branches ? " without an aggregationStrategy." : ".")),
+                         (branches ? " without aggregationStrategy or merge." : ".")),
        switch_option("stopOnException",
                      "Ends at the first " + part + " that fails, and cancels the others." +
                          (branches ? "" : " A part that became a dead letter ends alone.")),
@@ -85,10 +98,12 @@ void FanOut::add_options(ConfigSpec& spec, Parts parts) {
                                 "Only the last part has CamelSplitSize."),
        switch_option("parallelAggregate", "Has no effect: it tunes Java threads."),
        switch_option("synchronous", "Has no effect: it tunes Java threads.")});
+  add_merge_clause(spec, branches ? MergeOf::branches : MergeOf::parts);
   spec.foreign.push_back({"executorService", "use parallelProcessing and maxDegreeOfParallelism"});
 }
 
-std::optional<FanOut> FanOut::make(const Config& config, Parts parts, BuildContext& context) {
+std::optional<FanOut> FanOut::make(const StepSpec& spec, const Config& config, Parts parts,
+                                   BuildContext& context) {
   FanOut out;
   const bool branches = parts == Parts::branches;
   const std::string_view strategy = bean_name(config.text("aggregationStrategy"));
@@ -97,13 +112,16 @@ std::optional<FanOut> FanOut::make(const Config& config, Parts parts, BuildConte
   out.rules.merge = out.rules.by_name
                         ? use_original()
                         : merge_rule(config, branches ? use_latest() : use_original(), context);
+  if (!use_own_merge(out.rules.merge, spec, config, branches ? MergeOf::branches : MergeOf::parts,
+                     context))
+    return std::nullopt;
   out.rules.pieces = !branches;
   out.rules.stop_on_exception = config.flag("stopOnException");
   out.rules.shares_unit_of_work = config.flag("shareUnitOfWork");
   const auto degree = static_cast<size_t>(config.integer("maxDegreeOfParallelism"));
   if (config.flag("parallelProcessing")) out.at_once = degree > 0 ? degree : kParallelDefault;
   out.timeout = config.duration("timeout");
-  out.on_timeout = timeout_rule(config, parts);
+  out.on_timeout = timeout_rule(spec, config, parts);
   out.background = &BackgroundWork::of(context);
   if (config.has("onPrepare")) {
     const ProcessFunction* const function = named_function(config, "onPrepare", context);
@@ -112,6 +130,7 @@ std::optional<FanOut> FanOut::make(const Config& config, Parts parts, BuildConte
     out.prepare->id = "onPrepare";
   }
   if (!check(config, context) || !out.rules.merge.strategy) return std::nullopt;
+  warn_of_half_answers(config, context);
   return out;
 }
 

@@ -95,7 +95,8 @@ bool Gathering::survives(size_t index, Exchange& failed) {
   }
   if (rules_.stop_on_exception || unit_ || failed.error->kind == ErrorKind::cancelled) return false;
   // A part that should have become a dead letter must not be dropped as a tolerated failure.
-  const bool tolerant = rules_.counts_failures() || (rules_.by_name && !has_caller_);
+  const bool tolerant =
+      rules_.counts_failures() || ((rules_.by_name || rules_.merge.skips_failed) && !has_caller_);
   if (tolerant && Handling::lacks_dead_letter(failed)) return false;
   if (!rules_.counts_failures()) return true;
   if (failed_ == rules_.failures_max) return false;
@@ -104,6 +105,7 @@ bool Gathering::survives(size_t index, Exchange& failed) {
       static_cast<double>(failed_) / static_cast<double>(std::max(arrived_, index + 1));
   if (rules_.failure_share_max > 0 && share >= rules_.failure_share_max) return false;
   failed.catch_error();
+  if (rules_.merge.only_replies) tolerated_.insert(index);
   return true;
 }
 
@@ -116,6 +118,16 @@ void Gathering::note_stop(const Exchange& part) {
   handling_->partial = !speaks_for_all(part);
 }
 
+// The body of such a part is the request, or half of the work.
+bool Gathering::leaves_out(size_t index, const Exchange& part) {
+  if (part.failed() && !rules_.merge.skips_failed) return false;
+  std::optional<std::string> why = why_no_reply(part);
+  if (tolerated_.erase(index) > 0) why = part.caught->what;
+  if (why && left_out_.size() < kListedFailuresMax)
+    left_out_.append(std::to_string(index), std::move(*why));
+  return why.has_value();
+}
+
 void Gathering::take(size_t index, Exchange& part) {
   if (closed_) return;
   if (part.flow == Flow::stopped) note_stop(part);
@@ -125,6 +137,7 @@ void Gathering::take(size_t index, Exchange& part) {
     return;
   }
   if (rules_.by_name) return named_.add(index, part);
+  if (rules_.merge.only_replies && leaves_out(index, part)) return;
   if (rules_.merge.keeps_original && !part.failed()) return;  // only errors are merged
   if (rules_.merge.collector && rules_.merge.collector->keeps_headers())
     headers_.push_back(part.message.headers);
@@ -157,6 +170,7 @@ void Gathering::finish(Exchange& original) {
   } else if (!leaves_whole_to_handler()) {
     take_result(original);
   }
+  if (rules_.merge.only_replies) original.properties.set("CamelBranchErrors", std::move(left_out_));
   if (handled_ && rules_.ends_when_handled() && !original.failed()) end_shared(original);
 }
 
@@ -169,13 +183,19 @@ bool Gathering::leaves_whole_to_handler() const {
 void Gathering::take_result(Exchange& original) {
   if (!merged_ || (rules_.merge.keeps_original && !ended_early_)) {
     if (rules_.by_name) named_.finish(original);
+    if (rules_.merge.of_none) {
+      original.message.body = *rules_.merge.of_none;
+      original.message.stream = nullptr;
+    }
     return;
   }
   copy_results(original, *merged_);
   // Strategies collect the pieces in the exchange of the first, which can have stopped.
   const bool holds_others =
       rules_.pieces && !ended_early_ && !rules_.merge.keeps_one && ended_ > 0 && ended_ < arrived_;
-  if (!holds_others || speaks_for_all(*merged_)) Handling::stop_like(original, *merged_);
+  const bool goes_on = rules_.merge.only_replies && !ended_early_ && ended_ < arrived_;
+  if (!goes_on && (!holds_others || speaks_for_all(*merged_)))
+    Handling::stop_like(original, *merged_);
   if (!headers_.empty() && !ended_early_)
     attach(original, std::make_shared<GroupedMessages>(
                          GroupedMessages{original.message.body, std::move(headers_)}));

@@ -9,6 +9,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 
 #include "eip/aggregation.hpp"
 #include "eip/merge_by_name.hpp"
@@ -58,6 +59,7 @@ class Gathering {
   void end_shared(Exchange& original);
   bool survives(size_t index, Exchange& failed);
   void note_stop(const Exchange& part);
+  bool leaves_out(size_t index, const Exchange& part);
   void take(size_t index, Exchange& part);
   Value account() const;
 
@@ -72,6 +74,8 @@ class Gathering {
   std::unique_ptr<Error> error_;  // ended the step
   std::vector<Headers> headers_;  // for GroupedMessages
   List failures_;
+  std::set<size_t> tolerated_;  // failed parts that wait for their turn; with only_replies
+  Object left_out_;             // the reasons, by index
   size_t next_ = 0;
   size_t arrived_ = 0;
   size_t failed_ = 0;

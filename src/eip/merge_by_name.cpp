@@ -6,19 +6,21 @@
 #include "drom/base/json.hpp"
 
 namespace drom {
-namespace {
 
-// JSON text is embedded as a document. "12" stays a text unless its sender declares it as JSON.
-Value document_of(Message& message) {
+Value document_of(const Message& message) {
   const std::string_view text = trimmed(message.body.letters());
   const bool declared = message.has_its_own_body() &&
                         message.headers.text("Content-Type").find("json") != std::string::npos;
   if (declared || text.starts_with('{') || text.starts_with('['))
     if (Result<Value> parsed = parse_json(text)) return std::move(*parsed);
-  return std::move(message.body);
+  return message.body;
 }
 
-}  // namespace
+std::optional<std::string> why_no_reply(const Exchange& part) {
+  if (part.failed()) return part.error->what;
+  if (!part.handled) return std::nullopt;
+  return part.caught ? part.caught->what : "an error handler has ended the branch";
+}
 
 MergeByName::MergeByName(std::vector<std::string> names) {
   for (std::string& name : names) fields_.push_back({.name = std::move(name)});
@@ -26,14 +28,8 @@ MergeByName::MergeByName(std::vector<std::string> names) {
 
 void MergeByName::add(size_t index, Exchange& branch) {
   Field& field = fields_[index];
-  if (branch.failed()) {
-    field.error = branch.error->what;
-  } else if (branch.handled) {
-    field.error = branch.caught ? branch.caught->what : "an error handler has ended the branch";
-  } else {
-    field.error.reset();
-    field.value = document_of(branch.message);
-  }
+  field.error = why_no_reply(branch);
+  if (!field.error) field.value = document_of(branch.message);
 }
 
 void MergeByName::finish(Exchange& original) {
@@ -68,7 +64,7 @@ Result<void> MergeByName::check(const std::vector<std::string>& names) {
                  name.empty() ? "branch " + std::to_string(seen.size() + 1) + " has no name"
                               : "two branches are called " + in_quotes(name),
                  "MergeByName needs an `id` on each step of a multicast, and recipients with "
-                 "different paths");
+                 "different paths or names, as in stock=direct:a");
   }
   return {};
 }

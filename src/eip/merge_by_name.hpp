@@ -6,6 +6,11 @@
 
 namespace drom {
 
+// The body, with JSON text parsed. "12" stays a text unless its sender declares it as JSON.
+Value document_of(const Message& message);
+// The error of a part that has failed, also if an error handler has handled it.
+std::optional<std::string> why_no_reply(const Exchange& part);
+
 class MergeByName {
  public:
   explicit MergeByName(std::vector<std::string> names);

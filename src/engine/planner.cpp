@@ -7,6 +7,7 @@
 #include "eip/consumer_names.hpp"
 #include "eip/from_variable.hpp"
 #include "eip/inbox_checks.hpp"
+#include "eip/merged_lists.hpp"
 #include "eip/unbatched.hpp"
 #include "engine/around/arounds.hpp"
 #include "engine/catalog/catalog.hpp"
@@ -66,6 +67,7 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
   RouteGraph::of(context_).finish();
   keep_originals(routes, context_);
   InboxChecks::of(context_).report(context_);
+  warn_of_scattered_lists(spec.routes, context_);
   Deliveries::of(context_).finish(context_);
   for (const BuiltRoute& route : routes)
     route.runner->set_origins(CallOrigins::of_route(route.runner->id(), route.uri, context_));

@@ -48,9 +48,9 @@ void define(Routes& routes) {
       .to("sql:INSERT INTO charges VALUES (:#id, 0, 'void') ON CONFLICT (id) "
           "DO UPDATE SET state = 'refunded' WHERE charges.state = 'charged'");
 
-  auto trouble = routes.from("direct:trouble").route_id("trouble");
-  trouble.add("delay", Here::current());
-  trouble.with("expression", constant("{{delay:0}}"))
+  routes.from("direct:trouble")
+      .route_id("trouble")
+      .delay(constant("{{delay:0}}"))
       .set_property("seed", simple("{{seed:1}} ${header.CamelHttpPath} ${body[customer]}"))
       .process(Dice())
       .filter(simple("${exchangeProperty.dice} < {{failurePercent:0}}"), [](Steps& steps) {

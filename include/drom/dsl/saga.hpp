@@ -2,7 +2,7 @@
 //
 //   named_saga(routes.from("direct:order"), "order", header("order"), [](SagaSteps& saga) {
 //     saga.step("charge", "direct:charge").compensation("direct:refund");
-//     saga.wait("packed").with("timeout", "30m");
+//     saga.wait("packed").timeout(30min);
 //     saga.step("ship", [](Steps& steps) { steps.process(ship); }).forward_only();
 //   });
 #pragma once
@@ -29,14 +29,13 @@ class SagaSteps {
     return *this;
   }
   SagaSteps& sleep(const std::string& name, milliseconds time, Here here = Here::current()) {
-    return wait(name, here)
-        .with("timeout", std::to_string(time.count()))
-        .with("onTimeout", "continue");
+    return wait(name, here).timeout(time).with("onTimeout", "continue");
   }
 
   // These set an option of the most recently added step.
   SagaSteps& compensation(std::string uri) { return with("compensation", std::move(uri)); }
   SagaSteps& completion(std::string uri) { return with("completion", std::move(uri)); }
+  SagaSteps& timeout(milliseconds time) { return with("timeout", std::to_string(time.count())); }
   SagaSteps& transacted() { return with("transacted", "true"); }
   SagaSteps& forward_only() { return with("forwardOnly", "true"); }
   SagaSteps& with(std::string option, std::string value) {
@@ -48,7 +47,7 @@ class SagaSteps {
   Steps& steps_;
 };
 
-// Adds the saga to `route`. with() and clause() of the result set its timeout and options.
+// Adds the saga to `route`. timeout() and clause() of the result set its timeout and options.
 inline Steps named_saga(Steps route, std::string name, const Expr& correlation,
                         const std::function<void(SagaSteps&)>& body, Here here = Here::current()) {
   const auto fill = [&body](Steps& steps) {

@@ -9,8 +9,8 @@
 //         c.otherwise([](Steps& s) { s.to("direct:small"); });
 //       });
 //
-// Names are Camel's in snake_case. Every option of a step, also those without a parameter here, can
-// be given by with(): `.split(jsonpath("$.items"), body).with("stopOnException", "true")`.
+// Names are Camel's in snake_case. Options follow their step: `.multicast(body).timeout(30s)`. Any
+// option, also one without a method here, can be given as text: `.with("timeout", "{{patience}}")`.
 #pragma once
 
 #include <concepts>
@@ -21,9 +21,12 @@
 #include <type_traits>
 #include <utility>
 
+#include "drom/spi/merge_function.hpp"
 #include "drom/spi/route_spec.hpp"
 
 namespace drom {
+
+using namespace std::chrono_literals;  // NOLINT: `30s` comes with `using namespace drom`
 
 using Here = std::source_location;
 
@@ -86,6 +89,7 @@ class Steps {
   Steps& remove_property(std::string name, Here here = Here::current());
   Steps& log(std::string message, Here here = Here::current());
   Steps& delay(milliseconds duration, Here here = Here::current());
+  Steps& delay(const Expr& time, Here here = Here::current());
   Steps& stop(Here here = Here::current());
   Steps& rollback(Here here = Here::current());
   Steps& throw_exception(std::string type, std::string message, Here here = Here::current());
@@ -171,6 +175,8 @@ class Steps {
   using Block = std::function<void(Steps&)>;
   Steps& aggregate(const Expr& correlation, std::string strategy, const Block& body,
                    Here here = Here::current());
+  Steps& aggregate(const Expr& correlation, Merge function, const Block& body,
+                   Here here = Here::current());
   Steps& loop(const Expr& count, const Block& body, Here here = Here::current());
   Steps& resequence(const Expr& position, const Block& body, Here here = Here::current());
   Steps& load_balance(const Block& targets, Here here = Here::current());
@@ -191,6 +197,47 @@ class Steps {
   Steps& id(std::string name);
   Steps& with(std::string option, std::string value);
   Steps& with(std::string option, Expr expression);
+
+  // Typed options of the most recently added step. A step that lacks one is an error at load time.
+  // `options` are those of the clause `merge`: {{"initial", "0"}, {"skipFailed", "true"}}.
+  Steps& merge(Merge function, Named options = {}, Here here = Here::current());
+  Steps& merge(const Expr& expression, Named options = {}, Here here = Here::current());
+  Steps& merge_by_name();
+  Steps& parallel();
+  template <std::integral N>
+    requires(!std::same_as<N, bool>)
+  Steps& parallel(N at_once) {
+    return parallel().with("maxDegreeOfParallelism", std::to_string(at_once));
+  }
+  // Of split, multicast and recipient_list; timeout also of poll, poll_enrich and saga.
+  Steps& aggregation_strategy(std::string name);
+  Steps& timeout(milliseconds time);
+  Steps& fail_on_timeout(bool on = true);
+  Steps& stop_on_exception(bool on = true);
+  Steps& share_unit_of_work(bool on = true);
+  Steps& streaming(bool on = true);
+  Steps& delimiter(std::string text);
+  Steps& max_failed_records(int64_t count);
+  // Of aggregate.
+  Steps& completion_size(int64_t count);
+  Steps& completion_size(const Expr& count);
+  Steps& completion_timeout(milliseconds time);
+  Steps& completion_interval(milliseconds time);
+  Steps& completion_predicate(const Expr& predicate);
+  Steps& force_completion_on_stop(bool on = true);
+  Steps& aggregation_repository(std::string name);
+  // Of throttle.
+  Steps& time_period(milliseconds time);
+  Steps& correlation_expression(const Expr& key);
+  Steps& reject_execution(bool on = true);
+  // Of saga.
+  Steps& compensation(std::string uri);
+  Steps& completion(std::string uri);
+  // Of sends and polls, of interceptors, and of validate.
+  Steps& variable_receive(std::string name);
+  Steps& on_when(const Expr& predicate);
+  Steps& message(std::string text);
+
   // Adds a custom step that was registered with Registry::add(StepInfo).
   StepSpec& add(std::string name, Here here);
 

@@ -3,6 +3,7 @@
 #include "net/stream/tls.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/list_items.hpp"
 #include "spi/steering.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -272,6 +273,7 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
 void register_azure_servicebus_connector(Registry& registry) {
   ComponentInfo info{servicebus::kScheme, servicebus::endpoint_spec, servicebus::make_endpoint};
   info.message_id_headers = {"amqp.servicebus.messageId", "amqp.servicebus.sequenceNumber"};
+  note_sends_list_items(registry, info);
   registry.add(std::move(info));
 }
 

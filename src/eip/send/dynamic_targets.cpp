@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "config/option_value.hpp"
 #include "eip/send/dynamic_send.hpp"
 #include "eip/send/written_targets.hpp"
 #include "observe/counters.hpp"
@@ -52,13 +53,16 @@ bool DynamicTargets::read_sources(const StepSpec& spec, const Config& config,
                                   BuildContext& context) {
   if (!check_schemes(allowed_, config.where("allowedSchemes"), context)) return false;
   if (const auto written = WrittenTargets::of(spec, config, context)) {
-    for (const std::string_view uri : cut_uris(written->text, options_.delimiter))
-      sources_.push_back({.fixed = std::string(uri)});
+    for (std::string_view uri : cut_uris(written->text, options_.delimiter)) {
+      std::string name = take_name(uri);
+      sources_.push_back({.fixed = std::string(uri), .name = std::move(name)});
+    }
     return true;
   }
   const std::string text = simple_text(spec, context).value_or("");
   const std::vector<std::string_view> pieces = cut_uris(text, options_.delimiter);
   const auto needs_trust = [&](std::string_view uri) {
+    take_name(uri);
     return begins_like_uri(uri) && !uri.starts_with("resource:") && !is_harmless(uri);
   };
   if (std::ranges::any_of(pieces, needs_trust))
@@ -72,6 +76,7 @@ bool DynamicTargets::read_sources(const StepSpec& spec, const Config& config,
 bool DynamicTargets::add_source(std::string_view text, const Location& where,
                                 BuildContext& context) {
   Source& source = sources_.emplace_back();
+  source.name = take_name(text);
   if (!begins_like_uri(text)) {
     source.computed = compile_template(text, where, context);
     return source.computed != nullptr;
@@ -80,27 +85,33 @@ bool DynamicTargets::add_source(std::string_view text, const Location& where,
   return source.pattern && check_template(*source.pattern, where, context);
 }
 
+std::string DynamicTargets::take_name(std::string_view& text) const {
+  return options_.named ? std::string(take_recipient_name(text)) : std::string();
+}
+
 bool DynamicTargets::is_harmless(std::string_view uri) const {
   const ComponentInfo* const component = registry_.component(scheme_of(uri));
   return component && component->stays_in_process() && uri.find('?') == std::string_view::npos;
 }
 
-Result<void> DynamicTargets::add_uri(std::string_view uri, const Exchange& exchange,
+Result<void> DynamicTargets::add_uri(std::string_view listed, const Exchange& exchange,
                                      std::vector<Target>& out) const {
   if (out.size() >= kTargetsMax)
     return Error(ErrorKind::rejected,
                  "the message names more than " + std::to_string(kTargetsMax) + " endpoints",
                  "split the list first");
+  std::string_view uri = listed;
+  const std::string name = take_name(uri);
   const std::string scheme(scheme_of(uri));
-  const bool written = WrittenTargets::has(exchange, uri, options_.delimiter);
+  const bool written = WrittenTargets::has(exchange, listed, options_.delimiter);
   if (written || is_harmless(uri) || std::ranges::find(allowed_, scheme) != allowed_.end()) {
-    out.push_back({std::string(uri), written ? UriAuthor::program : UriAuthor::message});
+    out.push_back({std::string(uri), written ? UriAuthor::program : UriAuthor::message, name});
     return {};
   }
   const ComponentInfo* const component = registry_.component(scheme);
   if (component && component->scheme == scheme &&
       component->in_process == InProcess::drops_options) {
-    out.push_back({std::string(uri.substr(0, uri.find('?'))), UriAuthor::message});
+    out.push_back({std::string(uri.substr(0, uri.find('?'))), UriAuthor::message, name});
     return {};
   }
   if (component)
@@ -118,6 +129,15 @@ Result<void> DynamicTargets::add_uri(std::string_view uri, const Exchange& excha
 
 Result<void> DynamicTargets::add_value(const Value& value, const Exchange& exchange,
                                        std::vector<Target>& out) const {
+  if (options_.named && value.is_object()) {
+    for (const auto& [name, uri] : *value.as_object()) {
+      if (uri.is_null()) continue;
+      const size_t index = out.size();
+      if (Result<void> added = add_uri(trimmed(uri.to_text()), exchange, out); !added) return added;
+      if (index < out.size()) out[index].name = name;
+    }
+    return {};
+  }
   const List* const list = value.as_list();
   for (size_t i = 0; i < (list ? list->size() : 1); ++i) {
     const std::string text = list ? (*list)[i].to_text() : value.to_text();
@@ -131,6 +151,7 @@ Result<std::vector<DynamicTargets::Target>> DynamicTargets::evaluate(const Excha
                                                                      const EvalScope& scope) const {
   std::vector<Target> out;
   for (const Source& source : sources_) {
+    const size_t first = out.size();
     if (source.computed) {
       Result<Value> value = source.computed->evaluate(exchange, scope);
       Result<void> added = value ? add_value(*value, exchange, out) : value.error();
@@ -142,6 +163,7 @@ Result<std::vector<DynamicTargets::Target>> DynamicTargets::evaluate(const Excha
     } else {
       out.push_back({source.fixed, UriAuthor::program});
     }
+    for (size_t i = first; i < out.size() && !source.name.empty(); ++i) out[i].name = source.name;
   }
   return out;
 }

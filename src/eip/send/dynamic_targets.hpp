@@ -20,10 +20,12 @@ class DynamicTargets {
   struct Options {
     std::string delimiter = {};   // between the URIs of a text; "" and "false": one URI
     bool ignore_invalid = false;  // skips a URI that is no endpoint, but not a forbidden one
+    bool named = false;           // takes NAME=URI, and an object of names and URIs
   };
   struct Target {
     std::string uri;  // may hold secrets
     UriAuthor author = UriAuthor::message;
+    std::string name = {};
   };
 
   // Adds allowedSchemes and cacheSize.
@@ -40,19 +42,21 @@ class DynamicTargets {
   async<Result<ProducerLease>> producer(const Target& target);
 
  private:
-  // A part of the expression: one member is set.
+  // A part of the expression: one of the first three is set.
   struct Source {
     std::string fixed = {};
     std::optional<UriTemplate> pattern = {};
     ExpressionPtr computed = {};
+    std::string name = {};
   };
 
   bool read_sources(const StepSpec& spec, const Config& config, BuildContext& context);
   bool add_source(std::string_view text, const Location& where, BuildContext& context);
+  std::string take_name(std::string_view& text) const;
   bool is_harmless(std::string_view uri) const;
   Result<void> add_value(const Value& value, const Exchange& exchange,
                          std::vector<Target>& out) const;
-  Result<void> add_uri(std::string_view uri, const Exchange& exchange,
+  Result<void> add_uri(std::string_view listed, const Exchange& exchange,
                        std::vector<Target>& out) const;
 
   Options options_;

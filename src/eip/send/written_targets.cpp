@@ -13,6 +13,14 @@ bool begins_like_uri(std::string_view text) {
   return end > 0 && end < text.size() && text[end] == ':';
 }
 
+std::string_view take_recipient_name(std::string_view& recipient) {
+  const size_t end = recipient.find_first_of("=:${");
+  if (end == 0 || end == std::string_view::npos || recipient[end] != '=') return {};
+  const std::string_view name = trimmed(recipient.substr(0, end));
+  recipient = trimmed(recipient.substr(end + 1));
+  return name;
+}
+
 std::vector<std::string_view> cut_uris(std::string_view text, std::string_view delimiter) {
   std::vector<std::string_view> out;
   for (size_t begin = 0; begin < text.size();) {
@@ -46,7 +54,9 @@ std::shared_ptr<WrittenTargets> WrittenTargets::of(const StepSpec& spec, const C
     const Result<Value> value = expression->evaluate(Exchange(), {context.env(), {}, {}});
     if (value) text = value->raw();
   }
-  if (!begins_like_uri(trimmed(text))) return nullptr;
+  std::string_view first = trimmed(text);
+  take_recipient_name(first);
+  if (!begins_like_uri(first)) return nullptr;
   return std::make_shared<WrittenTargets>(WrittenTargets{std::move(text)});
 }
 

@@ -22,6 +22,9 @@ std::optional<std::string> simple_text(const StepSpec& spec, BuildContext& conte
 // Cuts at `delimiter` outside of ${...}, trims, and drops empty pieces. "" never cuts.
 std::vector<std::string_view> cut_uris(std::string_view text, std::string_view delimiter);
 
+// Removes `NAME=` from the start of a recipient and returns the name; "" if there is none.
+std::string_view take_recipient_name(std::string_view& recipient);
+
 // True if `text` begins with a scheme and a colon.
 bool begins_like_uri(std::string_view text);
 

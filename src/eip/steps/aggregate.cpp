@@ -2,6 +2,7 @@
 // complete group. The message itself continues after the step.
 #include "durable/group_store.hpp"
 #include "eip/holding_step.hpp"
+#include "eip/own_merge.hpp"
 #include "eip/steps/aggregate/aggregate_options.hpp"
 #include "eip/steps/aggregate/group_content.hpp"
 #include "machines/aggregator.hpp"
@@ -263,6 +264,10 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
         config, "aggregationRepository", context,
         context.registry().names<durable::AggregationRepository>());
   Diagnostics& problems = context.diagnostics();
+  if (use_own_merge(o.merge, spec, config, MergeOf::parts, context) && !o.merge.strategy &&
+      !config.has("aggregationStrategy"))
+    problems.error("E0202", spec.where, "aggregate needs 'aggregationStrategy'",
+                   "name one, such as GroupedBody, or write an expression under `merge`");
   const AggregatorRules& rules = o.rules;
   const bool timed = o.timed();
   if (!timed && rules.size == 0 && !o.size && !o.predicate && !o.from_batch)

@@ -124,7 +124,7 @@ Step make_stored(const ClaimCheck::Options& options, const Config& config, Build
                         options.removes ? AfterCheckOut::remove : AfterCheckOut::keep, context);
 }
 
-Step make_claim_check(const StepSpec&, const Config& config, BuildContext& context) {
+Step make_claim_check(const StepSpec& spec, const Config& config, BuildContext& context) {
   const std::string& operation = config.text("operation");
   ClaimCheck::Options options{.keeps = operation == "Set" || operation == "Push",
                               .removes = operation != "Get",
@@ -139,7 +139,7 @@ Step make_claim_check(const StepSpec&, const Config& config, BuildContext& conte
   if (!filter)
     return refuse(config.where("filter"), filter.error().what, filter.error().hint, context);
   options.filter = std::move(*filter);
-  options.merge = enrich_rule(config, context);
+  options.merge = enrich_rule(spec, config, context);
   return Step(std::make_unique<ClaimCheck>(std::move(options)));
 }
 

@@ -104,7 +104,8 @@ Step make_enrich(const StepSpec& spec, const Config& config, BuildContext& conte
   std::shared_ptr<DynamicTargets> targets = DynamicTargets::make(
       spec, config, {.ignore_invalid = config.flag("ignoreInvalidEndpoint")}, context);
   if (!targets) return Step();
-  return Step(std::make_unique<Enrich>(std::move(targets), enrich_rule(config, context), config));
+  return Step(
+      std::make_unique<Enrich>(std::move(targets), enrich_rule(spec, config, context), config));
 }
 
 }  // namespace

@@ -66,7 +66,7 @@ ConfigSpec multicast_spec() {
 }
 
 Step make_multicast(const StepSpec& spec, const Config& config, BuildContext& context) {
-  std::optional<FanOut> fan_out = FanOut::make(config, FanOut::Parts::branches, context);
+  std::optional<FanOut> fan_out = FanOut::make(spec, config, FanOut::Parts::branches, context);
   const bool by_name = fan_out && fan_out->rules.by_name;
   NamedBranches branches;
   bool complete = fan_out.has_value();

@@ -199,7 +199,7 @@ Step make_poll(const StepSpec& spec, const Config& config, BuildContext& context
 
 Step make_poll_enrich(const StepSpec& spec, const Config& config, BuildContext& context) {
   Poll::Options options{.needs_message = !config.given("timeout"),
-                        .rule = enrich_rule(config, context),
+                        .rule = enrich_rule(spec, config, context),
                         .merges_errors = config.flag("aggregateOnException"),
                         .ignores_invalid = config.flag("ignoreInvalidEndpoint")};
   if (const int64_t size = config.integer("cacheSize"); size != 0)

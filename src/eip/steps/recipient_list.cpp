@@ -14,6 +14,7 @@ struct Recipient {
   std::string uri;  // without credentials and options
   ProducerLease producer;
   std::string place;  // in the list
+  std::string name;   // of its field in MergeByName
 };
 using Recipients = std::vector<std::shared_ptr<Recipient>>;
 
@@ -55,7 +56,7 @@ class Addressed final : public PartSource {
   }
   std::vector<std::string> names() const override {
     std::vector<std::string> out;
-    for (const auto& recipient : recipients_) out.push_back(MergeByName::name_of(recipient->uri));
+    for (const auto& recipient : recipients_) out.push_back(recipient->name);
     return out;
   }
 
@@ -93,6 +94,7 @@ class RecipientList final : public AsyncProcessor {
       if (!*producer) continue;
       Recipient& recipient = *recipients.emplace_back(std::make_shared<Recipient>());
       recipient.uri = std::string(scheme_of(target.uri)) + "://" + MergeByName::name_of(target.uri);
+      recipient.name = target.name.empty() ? MergeByName::name_of(target.uri) : target.name;
       recipient.place = std::to_string(recipients.size());
       recipient.producer = std::move(*producer);
     }
@@ -115,17 +117,19 @@ ConfigSpec recipient_list_spec() {
   spec.doc =
       "Sends a copy of the message to each endpoint that an expression names and merges the "
       "replies, by default by keeping the last. Failures are treated as in multicast.";
-  spec.options = {{.name = "expression",
-                   .type = OptionType::expression,
-                   .doc = "The endpoints: a list, or a text that is cut at the delimiter.",
-                   .required = true},
-                  {.name = "delimiter",
-                   .doc = "Separates the endpoints in a text; `false` leaves the text whole.",
-                   .fallback = ","},
-                  {.name = "ignoreInvalidEndpoints",
-                   .type = OptionType::boolean,
-                   .doc = "Skips a URI that is no endpoint.",
-                   .fallback = "false"}};
+  spec.options = {
+      {.name = "expression",
+       .type = OptionType::expression,
+       .doc =
+           "The endpoints: a list, or a text that is cut at the delimiter. NAME=URI names the field of a recipient in MergeByName, and so does the key in an object of URIs.",
+       .required = true},
+      {.name = "delimiter",
+       .doc = "Separates the endpoints in a text; `false` leaves the text whole.",
+       .fallback = ","},
+      {.name = "ignoreInvalidEndpoints",
+       .type = OptionType::boolean,
+       .doc = "Skips a URI that is no endpoint.",
+       .fallback = "false"}};
   DynamicTargets::add_options(spec);
   FanOut::add_options(spec, FanOut::Parts::branches);
   spec.inline_expression = "expression";
@@ -136,9 +140,10 @@ ConfigSpec recipient_list_spec() {
 Step make_recipient_list(const StepSpec& spec, const Config& config, BuildContext& context) {
   auto targets = DynamicTargets::make(spec, config,
                                       {.delimiter = config.text("delimiter"),
-                                       .ignore_invalid = config.flag("ignoreInvalidEndpoints")},
+                                       .ignore_invalid = config.flag("ignoreInvalidEndpoints"),
+                                       .named = true},
                                       context);
-  std::optional<FanOut> fan_out = FanOut::make(config, FanOut::Parts::branches, context);
+  std::optional<FanOut> fan_out = FanOut::make(spec, config, FanOut::Parts::branches, context);
   if (!targets || !fan_out) return Step();
   fan_out->rules.keeps_failed_result =
       !fan_out->rules.merge.keeps_original && !fan_out->rules.stop_on_exception;

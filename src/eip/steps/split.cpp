@@ -219,7 +219,7 @@ ConfigSpec split_spec() {
   spec.title = "Split";
   spec.doc =
       "Cuts a message into parts and runs its steps for each. The message that goes on after the "
-      "block is the original one, or what `aggregationStrategy` makes of the parts. A part that "
+      "block is the original one, or what `aggregationStrategy` or `merge` makes of the parts. A part that "
       "fails fails the whole step after the others had their turn; with stopOnException, or inside "
       "a transaction, the first failure ends it. Parts carry the properties CamelSplitIndex, "
       "CamelSplitSize and CamelSplitComplete.";
@@ -309,7 +309,7 @@ Step make_split(const StepSpec& spec, const Config& config, BuildContext& contex
   options.reads_entries = reads_entries(spec);
   options.streaming = config.flag("streaming");
   options.group = static_cast<size_t>(config.integer("group"));
-  std::optional<FanOut> fan_out = FanOut::make(config, FanOut::Parts::pieces, context);
+  std::optional<FanOut> fan_out = FanOut::make(spec, config, FanOut::Parts::pieces, context);
   options.children = context.build_pipeline(spec.steps);
   if (!options.children || !options.expression || !fan_out ||
       !read_failure_limits(config, fan_out->rules, context.diagnostics()))

@@ -29,7 +29,7 @@ constexpr Nearest kNearest[] = {
     {"MessageIdRepository", "use drom.sqlIdempotentRepository"},
     {"AggregationRepository", "use drom.sqlAggregationRepository, which survives a restart"},
     {"Aggregat",
-     "use a built-in strategy such as GroupedBody, or bind an AggregationStrategy in C++"},
+     "use a built-in strategy such as GroupedBody, an expression under `merge`, or bind an AggregationStrategy in C++"},
     {"Transaction", "leave it out: `transacted` needs no manager and no policy"},
     {"ManualCommit", "leave it out: an offset is committed when its route has succeeded"},
     {"HeaderFilter", "use `removeHeaders` before the endpoint"},

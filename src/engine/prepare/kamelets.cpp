@@ -147,7 +147,8 @@ class Expansion {
       std::string* const text = target_text(node, own, option);
       if (!text) continue;
       const std::string written = *text;
-      for (const std::string_view uri : cut_uris(written, delimiter_of(node, own))) {
+      for (std::string_view uri : cut_uris(written, delimiter_of(node, own))) {
+        if (option.is_expression) take_recipient_name(uri);
         const auto use =
             read_kamelet_uri(std::string(uri), node.parameters, option.where, context_);
         if (!use) continue;

@@ -1,6 +1,7 @@
 #include "eip/steps/aggregate/aggregate_spec.hpp"
 
 #include "eip/holding_step.hpp"
+#include "eip/own_merge.hpp"
 
 namespace drom {
 
@@ -17,9 +18,9 @@ ConfigSpec aggregate_spec() {
        .required = true},
       {.name = "aggregationStrategy",
        .type = OptionType::reference,
-       .doc = "How messages are merged: a bean, or the name of a built-in strategy.",
-       .example = "GroupedBody",
-       .required = true},
+       .doc =
+           "How messages are merged: a bean, or the name of a built-in strategy. Required without `merge`.",
+       .example = "GroupedBody"},
       {.name = "completionSize",
        .type = OptionType::integer,
        .doc = "Completes a group with this many messages."},
@@ -128,6 +129,7 @@ ConfigSpec aggregate_spec() {
   spec.foreign = {{"optimisticLockRetryPolicy", "leave it out: one thread owns the groups"},
                   {"timeoutCheckerExecutorService", "leave it out: waiting blocks no thread"},
                   {"strategyRef", "write aggregationStrategy"}};
+  add_merge_clause(spec, MergeOf::parts);
   spec.steps = StepsRule::optional;
   spec.example =
       "- aggregate:\n"
