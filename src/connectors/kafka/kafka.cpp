@@ -6,6 +6,7 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/list_items.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -179,6 +180,7 @@ void register_kafka_connector(Registry& registry) {
       {"kafka.OVERRIDE_TIMESTAMP", kTime},
       {"CamelKafkaOverrideTimestamp", kTime},
   };
+  note_sends_list_items(registry, info);
   registry.add(std::move(info));
   registry.add(BeanInfo{"drom.kafka", kafka::bean_spec, kafka::make_bean, {}});
   registry.add(BeanInfo{
