@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <mutex>
 
+#include "config/secrets.hpp"
 #include "config/yaml_tree.hpp"
 #include "drom/app.hpp"
 #include "drom/base/json.hpp"
@@ -23,12 +24,24 @@ namespace fs = std::filesystem;
 // deliver messages.
 constexpr milliseconds kPatience = std::chrono::seconds(30);
 
+constexpr size_t kShownLogLinesMax = 20;
+
 class KeptLog final : public Log {
  public:
   bool enabled(LogLevel) const override { return true; }
-  void write(LogLevel, std::string_view category, std::string_view message) override {
+  void write(LogLevel level, std::string_view category, std::string_view message) override {
     const std::lock_guard lock(mutex_);
     lines_.push_back("[" + std::string(category) + "] " + std::string(message));
+    if (level >= LogLevel::warn && ++warning_count_ <= kShownLogLinesMax)
+      warnings_.push_back((level == LogLevel::warn ? "log: WARN " : "log: ERROR ") + lines_.back());
+  }
+  // The first warnings and errors.
+  std::vector<std::string> warnings() const {
+    const std::lock_guard lock(mutex_);
+    std::vector<std::string> out = warnings_;
+    if (warning_count_ > out.size())
+      out.push_back("log: " + std::to_string(warning_count_ - out.size()) + " more");
+    return out;
   }
   bool contains(std::string_view text) const {
     const std::lock_guard lock(mutex_);
@@ -39,7 +52,8 @@ class KeptLog final : public Log {
 
  private:
   mutable std::mutex mutex_;
-  std::vector<std::string> lines_;
+  std::vector<std::string> lines_, warnings_;
+  size_t warning_count_ = 0;
 };
 
 // A temporary folder, removed after the test.
@@ -146,6 +160,7 @@ class TestRun {
     result.name = test_.find("name")->text;
     const YamlNode* const point = test_.find("failOnce");
     if (!start(point ? point->text : fail_once)) return false;
+    const std::vector<std::string> written_mocks = mocks(app_->registry()).names();
     for (const YamlEntry& entry : entries(test_.find("mocks"))) set_up_mock(entry);
     const Result<void> started = app_->engine().start_now();
     if (!started) {
@@ -157,7 +172,10 @@ class TestRun {
       for (const YamlNode& step : steps->items) perform(step);
     if (point) await_duplicate();
     expect();
+    note_unknown_mocks(written_mocks);
     app_->engine().stop_now();
+    if (!result.passed())
+      for (const std::string& line : log_->warnings()) result.notes.push_back(mask_secrets(line));
     return !problems_.has_errors();
   }
 
@@ -167,6 +185,16 @@ class TestRun {
     return node ? node->entries : kNone;
   }
   void problem(std::string text) { result_->problems.push_back(std::move(text)); }
+
+  // No error, because a computed URI can name a mock that rightly gets nothing.
+  void note_unknown_mocks(const std::vector<std::string>& written) {
+    for (const std::string& name : mocks(app_->registry()).names()) {
+      if (std::ranges::count(written, name) > 0 || mock(name).attempts() > 0) continue;
+      const std::string hint = did_you_mean(name, written);
+      result_->notes.push_back("warning: no route names the mock '" + name +
+                               "', and nothing was sent to it" + (hint.empty() ? "" : "; " + hint));
+    }
+  }
 
   void await_duplicate() {
     const outbox::FailOnce& duplicates = outbox::FailOnce::of(app_->registry());

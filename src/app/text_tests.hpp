@@ -11,6 +11,7 @@ namespace drom {
 struct RouteTestResult {
   std::string name;
   std::vector<std::string> problems;  // empty: passed
+  std::vector<std::string> notes;     // doubts about the test; if it has failed, also its log
   bool passed() const { return problems.empty(); }
 };
 

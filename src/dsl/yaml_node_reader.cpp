@@ -7,6 +7,7 @@
 #include "drom/config/language.hpp"
 #include "drom/spi/route_specs.hpp"
 #include "dsl/yaml_expression.hpp"
+#include "dsl/yaml_hints.hpp"
 #include "dsl/yaml_steps.hpp"
 
 namespace drom {
@@ -98,6 +99,13 @@ void unknown_name(const ConfigSpec& spec, const YamlEntry& entry, StepSpec& out,
   std::string hint = did_you_mean(entry.name, names);
   const std::string* const meant = near_candidate(entry.name, names);
   if (!meant && spec.parameters) hint = "options of the endpoint stand under `parameters:`";
+  // An endpoint can have such options of its own.
+  const bool handles_errors = find_option(spec, "deadLetterUri") != nullptr;
+  if (handles_errors || (!meant && !spec.parameters && (step || spec.name == "route")))
+    if (std::string place = error_handling_hint(entry.name, &spec); !place.empty())
+      hint = std::move(place);
+  if (entry.name == "onCompletion" && find_option(spec, "completion"))
+    hint = "write `completion: URI`";
   if (entry.name == "steps") hint = spec.name + " holds no steps";
   if (hint.empty() && (step || spec.name == "route")) hint = "see `drom doc " + spec.name + "`";
   if (names.empty()) hint = spec.name + " has no options";

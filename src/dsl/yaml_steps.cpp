@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "dsl/yaml_hints.hpp"
 #include "dsl/yaml_node_reader.hpp"
 #include "dsl/yaml_reader.hpp"
 #include "engine/stand_ins.hpp"
@@ -35,11 +36,17 @@ std::string place_of(const std::string& name, YamlContext& context) {
 }
 
 void unknown_step(const YamlEntry& entry, const std::string& name, YamlContext& context) {
+  const std::string handling = error_handling_hint(name, nullptr);
   if (const std::string place = place_of(name, context); !place.empty()) {
     context.error("E0308", entry.name_where, "'" + name + "' is no step",
-                  "it stands " + place + "; check the indentation");
+                  "it stands " + place +
+                      (handling.empty() ? "; check the indentation"
+                                        : "; one `transacted` block takes `redeliveryPolicy` and "
+                                          "`deadLetterUri` beside its `steps:`"));
     return;
   }
+  if (!handling.empty() && !catalog::find(catalog::Kind::other, name))
+    return context.error("E0308", entry.name_where, "'" + name + "' is no step", handling);
   const auto item = catalog::find(catalog::Kind::item, name);
   if (item && std::ranges::count(route_file_items(), name)) {
     context.error("E0308", entry.name_where, "'" + name + "' is no step",

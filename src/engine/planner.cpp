@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/option_value.hpp"
+#include "config/secrets.hpp"
 #include "drom/spi/route_specs.hpp"
 #include "eip/consumer_names.hpp"
 #include "eip/from_variable.hpp"
@@ -12,11 +13,13 @@
 #include "engine/catalog/catalog.hpp"
 #include "engine/context.hpp"
 #include "engine/engine_env.hpp"
+#include "engine/run/block_handler.hpp"
 #include "engine/stand_ins.hpp"
 #include "expr/host.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/route_graph.hpp"
+#include "spi/specs/block_handler_spec.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trail.hpp"
 
@@ -26,9 +29,9 @@ namespace {
 bool disabled(const StepSpec& spec) { return spec.text("disabled") == "true"; }
 
 // Keeping the original message loads a stream, so only routes that lead to a use of it do that.
-void keep_originals(const std::vector<BuiltRoute>& routes, BuildContext& context) {
+void keep_originals(const std::vector<BuiltRoute>& routes, std::set<std::string> users,
+                    BuildContext& context) {
   const bool all = expr::allows_original_message(context.properties());
-  std::set<std::string> users;
   for (const BuiltRoute& route : routes)
     if (all || route.runner->wants_original()) users.insert(route.runner->id());
   if (users.empty()) return;
@@ -64,7 +67,7 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
       routes.push_back(build_route(route, ContextSpec()));
   }
   RouteGraph::of(context_).finish();
-  keep_originals(routes, context_);
+  keep_originals(routes, original_users_, context_);
   InboxChecks::of(context_).report(context_);
   Deliveries::of(context_).finish(context_);
   for (const BuiltRoute& route : routes)
@@ -87,6 +90,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
   ConsumerNames::of(context_);  // its start must precede that of a server, which takes requests
   step_ids_.clear();
   step_numbers_.clear();
+  route_redelivery_ = {};
   RouteCounters& counters = counters_.route(id);
   out.runner = std::make_unique<RouteRunner>(id, context_, counters);
   const EngineContext::Visit visit(context_, {.route_id = out.runner->id()});
@@ -201,17 +205,47 @@ bool Planner::build_error_handler(const StepSpec& spec, RoutePolicy& policy) {
   const Config config = clause_config(
       dead_letter ? dead_letter_channel_spec() : default_error_handler_spec(), spec, context_);
   policy.redelivery = redelivery_policy(config, {}, problems);
+  route_redelivery_ = policy.redelivery;
   if (!dead_letter || !config.has("deadLetterUri")) return true;
-  RoutePolicy::DeadLetter letter;
-  letter.uri = config.text("deadLetterUri");
-  const Location where = config.where("deadLetterUri");
-  letter.producer = context_.producer(letter.uri, spec.parameters, where);
-  if (letter.producer)
-    letter.sent_to = camel_uri(context_.endpoint(letter.uri, spec.parameters, where)->uri());
-  letter.use_original_message = config.flag("useOriginalMessage");
+  RoutePolicy::DeadLetter letter = build_dead_letter(spec, config);
   letter.use_original_body = config.flag("useOriginalBody");
   if (letter.producer) policy.dead_letter = std::move(letter);
   return true;
+}
+
+RoutePolicy::DeadLetter Planner::build_dead_letter(const StepSpec& spec, const Config& config) {
+  const std::string& uri = config.text("deadLetterUri");
+  const Location where = config.where("deadLetterUri");
+  RoutePolicy::DeadLetter letter;
+  letter.uri = mask_secrets(uri);
+  letter.producer = context_.producer(uri, spec.parameters, where);
+  if (letter.producer)
+    letter.sent_to = camel_uri(context_.endpoint(uri, spec.parameters, where)->uri());
+  letter.use_original_message = config.flag("useOriginalMessage");
+  letter.routes = &RouteGraph::of(context_);
+  const ComponentInfo* const component = context_.registry().component_of(uri);
+  letter.limits_size = component && !component->message_id_headers.empty();
+  return letter;
+}
+
+Step Planner::build_with_handler(const StepInfo& info, const StepSpec& spec, const Config& config,
+                                 const std::string& id) {
+  RouteGraph::Route& route = RouteGraph::current(context_);
+  auto policy = std::make_unique<RoutePolicy>(stop_, counters_.route(route.id));
+  policy->redelivery = redelivery_policy(config, route_redelivery_, context_.diagnostics());
+  // The steps inside ask whether they are redelivered.
+  ErrorPolicy* const outer = std::exchange(route.errors, policy.get());
+  Step block = info.make(spec, config, context_);
+  route.errors = outer;
+  if (config.has("deadLetterUri")) {
+    const Deliveries::At beside(context_, {.first = false, .last = false});
+    RoutePolicy::DeadLetter letter = build_dead_letter(spec, config);
+    if (letter.producer) policy->dead_letter = std::move(letter);
+  }
+  if (!block.waiting) return block;
+  if (policy->wants_original()) original_users_.insert(route.id);
+  block.id = id;
+  return with_error_handler(std::move(block), std::move(policy));
 }
 
 // The last of several clauses for one exception wins, as in Camel. Clauses with onWhen are kept
@@ -316,7 +350,9 @@ Step Planner::build_step(const StepSpec& spec) {
     build_children_for_errors(spec);
     return Step();
   }
-  Step step = unbatched_if_sharing(spec, info->make(spec, config, context_));
+  Step step = info->traits.opens_unit && find_block_handler(spec)
+                  ? build_with_handler(*info, spec, config, id)
+                  : unbatched_if_sharing(spec, info->make(spec, config, context_));
   if (problems.items().size() == before) context_.endpoints().check_dynamic_scheme(spec);
   step.id = std::move(id);
   step.where = spec.where;

@@ -40,6 +40,9 @@ class Planner {
                                             const Configurations& configurations,
                                             RouteCounters& counters);
   bool build_error_handler(const StepSpec& spec, RoutePolicy& policy);
+  RoutePolicy::DeadLetter build_dead_letter(const StepSpec& spec, const Config& config);
+  Step build_with_handler(const StepInfo& info, const StepSpec& spec, const Config& config,
+                          const std::string& id);
   void build_clauses(const std::vector<StepSpec>& specs, RoutePolicy& policy);
   void build_clause(const StepSpec& spec, RoutePolicy& policy);
   Step build_or_stand_in(const StepSpec& spec);
@@ -54,6 +57,8 @@ class Planner {
   std::set<std::string, std::less<>> route_ids_, step_ids_;
   std::map<std::string, int> step_numbers_;
   size_t route_number_ = 0;
+  RedeliveryPolicy route_redelivery_;     // of the error handler of the route that is being built
+  std::set<std::string> original_users_;  // routes with a block that wants the original message
 };
 
 }  // namespace drom

@@ -231,7 +231,8 @@ Result<Node*> durable_service(const Config& config, BuildContext& context) {
                                            "durable saga service", "sagaService");
   if (!node || *node) return node;
   return Error(ErrorKind::config, "a saga with a name needs a durable saga service",
-               "declare a bean of type drom.sqlSagaService");
+               "declare a bean of type drom.sqlSagaService; without `name` and `correlation` the "
+               "sagaSteps run in memory");
 }
 
 async<Result<void>> signal(Node& node, Signal signal, Exchange& exchange) {

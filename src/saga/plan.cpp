@@ -3,6 +3,7 @@
 #include "saga/call_target.hpp"
 #include "saga/named.hpp"
 #include "saga/node.hpp"
+#include "saga/unnamed.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/final_unit.hpp"
 #include "spi/route_graph.hpp"
@@ -22,10 +23,12 @@ ConfigSpec step_spec() {
   spec.name = "sagaStep";
   spec.title = "Saga step";
   spec.doc =
-      "One action of a saga that has a name. Its input is stored, so the saga goes on here after a "
-      "crash. The action is an endpoint, or `steps`.";
+      "One action of a saga, with its compensation. The action is an endpoint, or `steps`. A saga "
+      "that has a name stores its input, and goes on here after a crash; any other runs in memory.";
   spec.options = {
-      required_option("name", text, "Names the step in the tables and in idempotency keys."),
+      option(
+          "name", text,
+          "Names the step in the tables and in idempotency keys; required in a saga with a name."),
       option("action", text, "The endpoint that does the work."),
       option("compensation", text, "The endpoint that undoes the action."),
       option("completion", text, "The endpoint that is called when the whole saga has succeeded."),
@@ -159,6 +162,11 @@ class Reader {
   }
 
   void add(StepText step, const Rule& rule, const Config& config) {
+    if (step.name.empty()) {
+      context_.diagnostics().error("E0202", config.where(), "a step of a stored saga needs 'name'",
+                                   "the saga finds the step by it after a crash or an upgrade");
+      return;
+    }
     if (!is_name(step.name))
       refuse(config.where("name"), "'" + step.name + "' cannot name a step", kNameHint);
     if (std::ranges::count(steps_.steps, step.name, &StepText::name) > 0)
@@ -206,6 +214,14 @@ Step misplaced(const StepSpec& spec, const Config&, BuildContext& context) {
   return Step();
 }
 
+Step make_saga_step(const StepSpec& spec, const Config& config, BuildContext& context) {
+  if (in_unnamed_saga(context)) return make_unnamed_step(spec, config, context);
+  if (!context.diagnostics().has_errors())
+    context.diagnostics().error("E0505", spec.where, "'sagaStep' is no step of a saga here",
+                                "put it in the `steps` of a saga; directly, if that has a name");
+  return Step();
+}
+
 }  // namespace
 
 Plan make_plan(Node& node, const StepSpec& saga, const Config& config, BuildContext& context) {
@@ -215,7 +231,7 @@ Plan make_plan(Node& node, const StepSpec& saga, const Config& config, BuildCont
 }
 
 void register_plan_steps(Registry& registry) {
-  registry.add(StepInfo{"sagaStep", step_spec, misplaced});
+  registry.add(StepInfo{"sagaStep", step_spec, make_saga_step});
   registry.add(StepInfo{"sagaWait", wait_spec, misplaced});
 }
 

@@ -319,7 +319,9 @@ void begin_saga_calls(Exchange& exchange, std::string key,
   watch_headers(exchange);
 }
 
-void end_calls(Exchange& exchange) { attach<CallPlace>(exchange, nullptr); }
+void end_calls(Exchange& exchange) {
+  exchange.attachments = with_place(exchange.attachments.get(), nullptr);
+}
 
 CallPlacePtr call_place(const Exchange& exchange) { return attached<CallPlace>(exchange); }
 

@@ -12,6 +12,14 @@ constexpr std::string_view kSagaProperty = "CamelLongRunningAction";
 
 }  // namespace
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): overriders keep it
+async<Result<void>> Saga::enlist_with(const SagaStep& /*step*/,
+                                      std::shared_ptr<SagaInput> /*input*/,
+                                      const Exchange& /*by*/) {
+  co_return saga_error("a saga in memory cannot join the stored saga '" + route() + "'",
+                       "give it propagation REQUIRES_NEW");
+}
+
 async<Result<SagaPtr>> saga_of(const Exchange& exchange, const Registry& registry) {
   SagaPtr own = attached<Saga>(exchange);
   const Value* const id = exchange.properties.find(kSagaProperty);

@@ -21,6 +21,13 @@ struct SagaStep {
   std::string compensation_key, completion_key;  // from SagaService::key_of()
 };
 
+// The message of one run of a sagaStep in memory, for its compensation and its completion.
+struct SagaInput {
+  Exchange exchange;
+  std::string key;              // ID/NUMBER, the start of its idempotency keys; set by the saga
+  bool without_effect = false;  // the action was refused for certain, so nothing is to be undone
+};
+
 class Saga {
  public:
   virtual ~Saga() = default;
@@ -29,6 +36,9 @@ class Saga {
   virtual bool decided() const = 0;
   // Records a step before its action runs. Fails once the outcome is decided.
   virtual async<Result<void>> enlist(const SagaStep& step, Object options, const Exchange& by) = 0;
+  // The same, but the calls get `input`. Only a saga in memory can do that.
+  virtual async<Result<void>> enlist_with(const SagaStep& step, std::shared_ptr<SagaInput> input,
+                                          const Exchange& by);
   // Decides the outcome; the calls that follow do not depend on the caller. Can be repeated. Fails
   // if the other outcome was decided.
   virtual async<Result<void>> end(SagaOutcome outcome, const Exchange& by) = 0;

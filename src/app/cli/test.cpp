@@ -29,6 +29,10 @@ int test(const TestOptions& options) {
                   result.name.c_str());
       for (const std::string& problem : result.problems)
         std::printf("        %s\n", problem.c_str());
+      // Scripts read the results from stdout.
+      std::fflush(stdout);
+      for (const std::string& note : result.notes)
+        std::fprintf(stderr, "        %s\n", note.c_str());
       ++(result.passed() ? passed : failed);
     }
   }

@@ -81,6 +81,23 @@ tests:
         )
         self.assertEqual(code, 0, output)
 
+    def test_a_misspelt_mock_is_named_and_a_computed_one_is_not(self):
+        code, output = self.run_test(
+            "          - to: mock:refund\n          - toD: mock:${body}",
+            "    do: [ { send: { to: direct:start, body: computed } } ]\n"
+            "    expect: { mocks: { refnud: { count: 0 }, computed: { count: 1 } } }",
+        )
+        self.assertEqual(code, 0, output)
+        self.assertRegex(output, "no route names the mock 'refnud'.*'refund'")
+        self.assertNotIn("computed", output)
+
+    def test_only_a_failed_test_shows_the_warnings_of_its_routes(self):
+        steps = "          - log: { message: low stock, loggingLevel: WARN }\n          - log: chatter\n          - to: mock:end"
+        for count in 1, 2:
+            code, output = self.run_test(
+                steps, f"    do: [ {{ send: {{ to: direct:start }} }} ]\n    expect: {{ mocks: {{ end: {{ count: {count} }} }} }}")
+            self.assertEqual((code, "low stock" in output, "chatter" in output), (count - 1, count == 2, False), output)
+
 
 if __name__ == "__main__":
     PROGRAM = sys.argv.pop()

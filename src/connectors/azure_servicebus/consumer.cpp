@@ -10,6 +10,7 @@
 #include "machines/retry_backlog.hpp"
 #include "rt/outside.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/dead_letter.hpp"
 #include "spi/source_group.hpp"
 
 namespace drom::servicebus {
@@ -36,7 +37,8 @@ constexpr milliseconds kIdleMin{60'000};
 constexpr milliseconds kCloseTime{5000};
 constexpr milliseconds kCloseStep{5};
 
-State dead_letter(const Error& error) {
+// The service adds the further entries of the condition to the properties of the message.
+State dead_letter(const Error& error, const DeadLetterNote& note) {
   const auto fit = [](const std::string& text) {
     std::string out = mask_secrets(text.substr(0, 2 * kReasonMax)).substr(0, kReasonMax);
     return Data::string(out.substr(0, find_invalid_utf8(out)));
@@ -47,6 +49,10 @@ State dead_letter(const Error& error) {
   out.condition.info.add(Data::symbol("DeadLetterReason"), fit(type + ": " + error.what))
       .add(Data::symbol("DeadLetterErrorDescription"),
            fit((error.where.empty() ? "" : error.where + ": ") + error.message()));
+  // Names that differ only in case are one header, so the service's own reason stands for ours.
+  for (const auto& [name, value] : note.fields())
+    if (!value.empty() && !iequals(name, "DeadLetterReason"))
+      out.condition.info.add(Data::symbol(std::string(name)), Data::string(value));
   return out;
 }
 
@@ -123,8 +129,9 @@ async<> accept_sessions(std::shared_ptr<Locks> locks, std::shared_ptr<Client> cl
 
 class ServiceBusConsumer final : public Consumer, public HoldAware {
  public:
-  explicit ServiceBusConsumer(const std::shared_ptr<Site>& site)
-      : locks_(std::make_shared<Locks>(site)),
+  ServiceBusConsumer(const std::shared_ptr<Site>& site, std::string_view route)
+      : route_(route),
+        locks_(std::make_shared<Locks>(site)),
         site_(*site),
         options_(site->options),
         clock_(*site->clock),
@@ -320,7 +327,8 @@ class ServiceBusConsumer final : public Consumer, public HoldAware {
                                         ": an unreadable message is left to the dead letters: " +
                                         message.error().what);
       if (options_.sub_queue) return locks_->settle(id, abandoned(), kHoldMax);
-      return locks_->settle(id, dead_letter(message.error()));
+      return locks_->settle(
+          id, dead_letter(message.error(), {message.error(), route_, options_.uri, {}}));
     }
     // The id of a session can be empty.
     kept_[id] = {std::move(*message), feed->session ? "session " + *feed->session : ""};
@@ -395,7 +403,15 @@ class ServiceBusConsumer final : public Consumer, public HoldAware {
     const RetryBacklog::Delivery delivery{id, held.earlier_deliveries, held.earlier_deliveries > 0,
                                           number ? number->to_int().value_or(0) : 0};
     const Verdict verdict = backlog_.failed(delivery, error, now, site_.shard.rng.next());
-    if (verdict.give_up) return finish(id, dead_letter(error));
+    if (verdict.give_up) {
+      const DeadLetterNote note(
+          error, route_, options_.uri,
+          std::string(kept.message.headers.text("amqp.servicebus.messageId")) + "/" +
+              std::to_string(number ? number->to_int().value_or(0) : 0));
+      site_.shard.log.warn(kScheme,
+                           options_.uri + ": a message becomes a dead letter: " + note.reason());
+      return finish(id, dead_letter(error, note));
+    }
     if (!verdict.counts) {
       held.feed->stalled = true;
       return backlog_.retry(id, kept.group, now + verdict.delay);
@@ -428,6 +444,7 @@ class ServiceBusConsumer final : public Consumer, public HoldAware {
     locks_->flush();
   }
 
+  std::string route_;
   std::shared_ptr<Locks> locks_;
   Site& site_;
   const Options& options_;
@@ -447,7 +464,8 @@ class ServiceBusConsumer final : public Consumer, public HoldAware {
 }  // namespace
 
 std::unique_ptr<Consumer> make_consumer(Options options, BuildContext& context) {
-  return std::make_unique<ServiceBusConsumer>(std::make_shared<Site>(std::move(options), context));
+  return std::make_unique<ServiceBusConsumer>(std::make_shared<Site>(std::move(options), context),
+                                              context.route_id());
 }
 
 }  // namespace drom::servicebus

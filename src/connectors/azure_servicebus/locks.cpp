@@ -29,6 +29,10 @@ Data disposition_request(const Held& message) {
     const Data& info = message.outcome.condition.info;
     out.add(Data::string("deadletter-reason"), *info.find("DeadLetterReason"))
         .add(Data::string("deadletter-description"), *info.find("DeadLetterErrorDescription"));
+    Data properties;
+    for (size_t i = 0; i + 1 < info.items.size(); i += 2)
+      properties.add(Data::string(info.items[i].bytes), info.items[i + 1]);
+    out.add(Data::string("properties-to-modify"), std::move(properties));
   }
   return out.add(Data::string("disposition-status"), Data::string(status));
 }

@@ -29,6 +29,7 @@ struct SourceOptions {
   std::string body_field;
   std::string key_field;
   std::string dead_letter_key;
+  std::string route;
   std::string side;  // LEFT or RIGHT
   bool from_start = true;
   bool trim = false;

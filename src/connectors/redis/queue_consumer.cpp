@@ -234,8 +234,12 @@ class Session : public std::enable_shared_from_this<Session> {
     const MessageState message{static_cast<int64_t>(number), item.attempts};
     const Verdict verdict =
         judge(error, message, rules_of(o_), state_->target, now, shard_.rng.next());
-    if (verdict.give_up && !o_.dead_letter_key.empty())
+    if (verdict.give_up && !o_.dead_letter_key.empty()) {
+      const std::string& id = item.entry->id;
+      warn((id.empty() ? "an element" : "the entry " + id) + " moves to '" + o_.dead_letter_key +
+           "': " + error.what);
       return dead_.push_back({number, queue_->dead_letter(o_.dead_letter_key, *item.entry, error)});
+    }
     if (verdict.give_up && !std::exchange(state_->warned, true))
       warn(
           "a failing message is repeated without end; set deadLetterKey, or give the route a "

@@ -171,6 +171,7 @@ class RedisEndpoint final : public Endpoint, public NamedSource {
     out.body_field = config_.text("bodyField");
     out.key_field = config_.text("keyField");
     out.dead_letter_key = config_.text("deadLetterKey");
+    out.route = context_.route_id();
     out.side = config_.text("side");
     out.from_start = config_.text("autoOffsetReset") == "earliest";
     out.trim = config_.flag("trim");

@@ -1,10 +1,10 @@
 #include <algorithm>
 
 #include "base/to_number.hpp"
-#include "config/secrets.hpp"
 #include "connectors/redis/key_gate.hpp"
 #include "connectors/redis/message.hpp"
 #include "connectors/redis/queue.hpp"
+#include "spi/dead_letter.hpp"
 
 namespace drom::redis {
 namespace {
@@ -18,14 +18,13 @@ for _, c in ipairs(redis.call('XINFO', 'CONSUMERS', KEYS[1], ARGV[1])) do
   end
 end)";
 
-// Moves the entry ARGV[2] of the group ARGV[1] to KEYS[2]. Lua passes at most 8000 arguments.
+// Moves the entry ARGV[2] of the group ARGV[1] to KEYS[2], with the further arguments as fields.
+// Lua passes at most 8000 arguments.
 constexpr std::string_view kMoveEntry = R"(
 local entry = redis.call('XRANGE', KEYS[1], ARGV[2], ARGV[2])[1]
 if entry then
   local fields = #entry[2] > 7000 and {'deadLetterFields', cjson.encode(entry[2])} or entry[2]
-  for _, word in ipairs({'deadLetterId', ARGV[2], 'deadLetterReason', ARGV[3]}) do
-    fields[#fields + 1] = word
-  end
+  for i = 3, #ARGV do fields[#fields + 1] = ARGV[i] end
   redis.call('XADD', KEYS[2], '*', unpack(fields))
 end
 redis.call('XACK', KEYS[1], ARGV[1], ARGV[2])
@@ -133,7 +132,7 @@ class Stream final : public Queue {
   CallPtr dead_letter(const std::string& key, const Entry& entry, const Error& why) const override {
     Command command{"XADD", key, "*"};
     for (const Reply& word : entry.data.items) command.add(word.text);
-    command.add("deadLetterId").add(entry.id).add("deadLetterReason").add(mask_secrets(why.what));
+    add_note(command, why, entry.id);
     return make_write(key, command);
   }
 
@@ -212,9 +211,15 @@ class Stream final : public Queue {
     return {};
   }
 
+  void add_note(Command& command, const Error& why, std::string_view id) const {
+    const DeadLetterNote note(why, o_.route, o_.uri, id);
+    for (const auto& [name, value] : note.fields())
+      if (!value.empty()) command.add(name).add(value);
+  }
+
   async<Result<Entries>> move_oversize(std::string id) {
     Command move{"EVAL", kMoveEntry, "2", o_.key, s_.oversize_key(), o_.group};
-    move.add(id).add(s_.oversize_reason());
+    add_note(move.add(id), Error(ErrorKind::data, s_.oversize_reason()), id);
     const Result<Reply> moved = co_await s_.reader.ask(make_write(o_.key, move));
     const Result<void> noted = s_.note_oversize("the entry " + id, moved);
     if (!noted) co_return noted.error();

@@ -10,6 +10,7 @@
 #include "saga/named.hpp"
 #include "saga/plan.hpp"
 #include "saga/service.hpp"
+#include "saga/unnamed.hpp"
 #include "spi/left_to_caller.hpp"
 #include "spi/recall.hpp"
 #include "spi/saga_service.hpp"
@@ -34,6 +35,7 @@ struct Parts {
   SagaService* service = nullptr;
   SagaPropagation propagation = SagaPropagation::required;
   bool manual = false;
+  bool lists_steps = false;  // it has sagaSteps, whose calls get messages
   saga::OptionExpressions options;
   ExpressionPtr join_id;  // null: ids in messages are ignored
   std::vector<std::string> join_routes;
@@ -87,8 +89,11 @@ class SagaBlock final : public AsyncProcessor {
 
     set_saga(exchange, saga);
     Result<void> result;
-    if (saga) result = co_await enlist(*saga, exchange, scope);
+    const auto options = p_.lists_steps ? std::make_shared<saga::SavedOptions>() : nullptr;
+    if (options) attach(exchange, options);
+    if (saga) result = co_await enlist(*saga, options.get(), exchange, scope);
     if (result) co_await run_one(*p_.children, exchange, scope);
+    if (options) detach<saga::SavedOptions>(exchange);
     if (owns) Recall::obey(exchange);
     if (owns && (!result || (!p_.manual && went_wrong(exchange)))) {
       // The exchange keeps the error that caused the compensation.
@@ -134,10 +139,15 @@ class SagaBlock final : public AsyncProcessor {
                          "the saga has ended, or joinRoutes lacks the route that began it");
   }
 
-  async<Result<void>> enlist(Saga& saga, const Exchange& exchange, Scope& scope) {
+  async<Result<void>> enlist(Saga& saga, saga::SavedOptions* saved, Exchange& exchange,
+                             Scope& scope) {
     Result<Object> options = saga::evaluate(p_.options, exchange, scope);
     if (!options) co_return std::move(options.error());
-    co_return co_await saga.enlist(p_.step, std::move(*options), exchange);
+    if (!saved) co_return co_await saga.enlist(p_.step, std::move(*options), exchange);
+    saved->values = std::move(*options);
+    const auto input = co_await saga::enlist_with_message(saga, p_.step, exchange);
+    if (!input) co_return input.error();
+    co_return Result<void>();
   }
 
   Parts p_;
@@ -166,8 +176,9 @@ ConfigSpec saga_spec() {
   spec.title = "Saga";
   spec.doc =
       "Groups actions that cannot share a transaction. If one fails, the compensations of all that "
-      "began are called in reverse order; otherwise their completions. Directly in a route, or "
-      "without `steps`, it includes the steps that follow it. With a `name` it consists of sagaStep and sagaWait, and goes on after a crash.";
+      "began are called in reverse order; otherwise their completions. A list of sagaSteps runs "
+      "in memory; with a `name` it is stored, and goes on after a crash. Any other saga includes "
+      "the steps that follow it, if it stands directly in a route or has no `steps`.";
   spec.options = {
       {.name = "compensation",
        .doc = "The endpoint that undoes the steps.",
@@ -198,7 +209,8 @@ ConfigSpec saga_spec() {
       {.name = "joinRoutes",
        .type = list,
        .doc = "The routes whose sagas joinId may name; required with it."},
-      {.name = "name", .doc = "Makes it a saga of named steps, which needs drom.sqlSagaService."},
+      {.name = "name",
+       .doc = "Stores its sagaSteps and sagaWaits, which needs drom.sqlSagaService."},
       {.name = "correlation",
        .type = expression,
        .doc =
@@ -213,7 +225,8 @@ ConfigSpec saga_spec() {
 
 void check_combination(const Parts& parts, const Config& config, Diagnostics& problems) {
   const auto refuse = [&](const std::string& name) {
-    problems.error("E0505", name == "option" ? config.where() : config.where(name),
+    problems.error("E0505",
+                   name == "option" || name == "sagaStep" ? config.where() : config.where(name),
                    "'" + name + "' has no effect with propagation " + config.text("propagation"),
                    "remove it, or use propagation REQUIRED");
   };
@@ -225,23 +238,41 @@ void check_combination(const Parts& parts, const Config& config, Diagnostics& pr
   if (parts.manual && (outside || parts.propagation == SagaPropagation::supports))
     refuse("completionMode");
   if (parts.join_id && (outside || parts.suspends())) refuse("joinId");
+  if (parts.lists_steps && (outside || parts.propagation == SagaPropagation::supports))
+    refuse("sagaStep");
   if (config.has("correlation"))
     problems.error("E0503", config.where("correlation"), "correlation needs a saga with a name",
-                   "set `name`, and write the steps as sagaStep");
+                   "set `name` to store a saga of sagaSteps; a saga in memory has no correlation");
   if ((parts.join_id == nullptr) != parts.join_routes.empty())
     problems.error("E0503", config.where(), "joinId and joinRoutes need each other",
                    "list the routes whose sagas a message may join");
 }
 
 Result<SagaService*> service_of(const Config& config, BuildContext& context) {
-  if (context.registry().names<SagaService>().empty()) {
-    const BeanInfo bean = memory_saga_service_bean();
-    Result<void> made =
-        bean.make("memory", node_config(bean.spec(), {}, config.where(), context), context);
-    if (!made) return std::move(made.error());
-  }
+  if (context.registry().names<SagaService>().empty())
+    add_default_memory_sagas(config.where(), context);
   return named_or_only<SagaService>(context.registry(), config.text("sagaService"), "saga service",
                                     "sagaService");
+}
+
+// A list of sagaSteps without a name stays in memory, also beside a durable service.
+Result<SagaService*> memory_service_of(const Config& config, BuildContext& context) {
+  const Registry& registry = context.registry();
+  const std::string& wanted = config.text("sagaService");
+  if (registry.find<SagaService>(wanted) && !registry.find<SagasInMemory>(wanted))
+    return Error(ErrorKind::config, "'" + wanted + "' stores sagaSteps only in a saga with a name",
+                 "give the saga `name` and `correlation`, or remove sagaService");
+  if (registry.names<SagasInMemory>().empty()) add_default_memory_sagas(config.where(), context);
+  const Result<SagasInMemory*> service =
+      named_or_only<SagasInMemory>(registry, wanted, "saga service in memory", "sagaService");
+  if (!service) return service.error();
+  if (wanted.empty() && registry.names<SagaService>() != registry.names<SagasInMemory>())
+    context.diagnostics().warning(
+        "E0511", config.where(),
+        "this saga has no name, so the durable saga service does not keep it, and a crash loses it",
+        "give it `name` and `correlation`, or write `sagaService: " +
+            registry.names<SagasInMemory>().front() + "`");
+  return *service;
 }
 
 AsyncProcessor* target_of(const StepSpec& spec, const Config& config, std::string_view role,
@@ -257,7 +288,9 @@ AsyncProcessor* target_of(const StepSpec& spec, const Config& config, std::strin
 }
 
 // A block directly in a route lasts until the route ends, as in Camel, also if it has `steps`.
-bool is_saga_block(const StepSpec& spec) { return !spec.find("name"); }
+bool is_saga_block(const StepSpec& spec) {
+  return !spec.find("name") && !saga::has_saga_steps(spec);
+}
 
 Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context) {
   Parts parts;
@@ -268,6 +301,11 @@ Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context
   }
   if (config.has("name"))
     return saga::make_named_saga(spec, config, std::move(parts.options), context);
+  parts.lists_steps = saga::has_saga_steps(spec);
+  if (parts.lists_steps && spec.find("name"))
+    context.diagnostics().error("E0202", spec.find("name")->where,
+                                "the name of the saga has no value, so it would not be stored",
+                                "define the property, or remove `name` to run the saga in memory");
   parts.step.route = context.route_id();
   parts.step.compensation = target_of(spec, config, "compensation", parts, context);
   parts.step.completion = target_of(spec, config, "completion", parts, context);
@@ -278,8 +316,10 @@ Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context
   parts.join_id = config.expression("joinId");
   parts.join_routes = config.list("joinRoutes");
   check_combination(parts, config, context.diagnostics());
-  parts.children = context.build_pipeline(spec.steps);
-  const Result<SagaService*> service = service_of(config, context);
+  parts.children = parts.lists_steps ? saga::build_unnamed_steps(spec, context)
+                                     : context.build_pipeline(spec.steps);
+  const Result<SagaService*> service =
+      parts.lists_steps ? memory_service_of(config, context) : service_of(config, context);
   if (!service) {
     context.diagnostics().error("E0502", config.where("sagaService"), service.error().what,
                                 service.error().hint);

@@ -18,6 +18,7 @@
 #include "rt/route_units.hpp"
 #include "spi/held_permits.hpp"
 #include "spi/recall.hpp"
+#include "spi/specs/block_handler_spec.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -242,8 +243,9 @@ ConfigSpec transacted_spec() {
   spec.doc =
       "Makes its steps one transaction: SQL steps, the keys of idempotentConsumer and outbox rows "
       "on the same data source commit together or not at all; sends to the outside go out after "
-      "the commit. An error rolls back, and a redelivery runs the whole block again. Without "
-      "`steps` it takes the rest of the route.";
+      "the commit. An error rolls back, and a redelivery runs the whole block again. With "
+      "`redeliveryPolicy` or `deadLetterUri` it has an error handler of its own. Without `steps` "
+      "it takes the rest of the route.";
   OptionSpec ref =
       option("ref", OptionType::text,
              "What happens when there is a transaction already: PROPAGATION_REQUIRED joins it, "
@@ -275,6 +277,7 @@ ConfigSpec transacted_spec() {
            "The isolation level. A conflict fails with `transient`. SQLite is always serializable.",
        .fallback = "DEFAULT",
        .values = {kIsolations.begin(), kIsolations.end()}});
+  std::ranges::move(block_handler_options(), std::back_inserter(spec.options));
   spec.steps = StepsRule::optional;
   spec.example =
       "- transacted:\n    steps:\n      - to: \"sql:insert into orders(id) values "
@@ -292,6 +295,21 @@ BuildContext::Unit unit_of(std::string_view ref) {
   return BuildContext::Unit::join;
 }
 
+void check_own_handler(const StepSpec& spec, const Config& config, bool opens,
+                       BuildContext& context) {
+  const OptionText* const handler = find_block_handler(spec);
+  if (handler && (!opens || context.in_unit()))
+    context.diagnostics().error(
+        "E0505", handler->where,
+        "'" + handler->name +
+            "' acts after the rollback of an outermost transaction, which this block is not",
+        "write it at the outermost `transacted`, or in the `errorHandler` of the route");
+  if (config.flag("useOriginalMessage") && !spec.find("deadLetterUri"))
+    context.diagnostics().error("E0503", config.where("useOriginalMessage"),
+                                "useOriginalMessage has no effect without deadLetterUri",
+                                "set `deadLetterUri`, or remove it");
+}
+
 Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& context) {
   const std::string_view ref = bean_name(config.text("ref"));
   std::unique_ptr<Pipeline> children = context.parts().pipeline(spec.steps, unit_of(ref));
@@ -305,6 +323,7 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
     const auto batch = static_cast<size_t>(config.integer("batch"));
     const bool joins = entry.propagation == Propagation::required ||
                        entry.propagation == Propagation::requires_new;
+    check_own_handler(spec, config, joins, context);
     if (batch > 1 && (!joins || !children->takes_batches()))
       context.diagnostics().error(
           "E0506", config.where("batch"), "these steps cannot share a transaction in batches",

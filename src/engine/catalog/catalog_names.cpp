@@ -793,11 +793,11 @@ constexpr std::string_view kOthers = R"(
   tryCatch redb.Route
 > use [doTry] with `doCatch`
   fallback Polly
-> use the redeliveryPolicy of the error handler; for calls also `maxRetries` of [http]
+> use the redeliveryPolicy of the error handler or of a `transacted` block; for calls also `maxRetries` of [http]
   retry redb.Route and Polly
   useMessageRetry MassTransit
   waitAndRetry Polly
-> use `deadLetterChannel`
+> use `deadLetterChannel`, or `deadLetterUri` of a `transacted` block
   deadLetterQueue MassTransit
 > use [throttle] | use [delay]
   rateLimiter Polly

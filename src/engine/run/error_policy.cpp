@@ -8,11 +8,13 @@
 #include "drom/rt/body_stream.hpp"
 #include "spi/call_id.hpp"
 #include "spi/caller.hpp"
+#include "spi/dead_letter.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/exception_match.hpp"
 #include "spi/handling.hpp"
 #include "spi/recall.hpp"
 #include "spi/required_call.hpp"
+#include "spi/route_graph.hpp"
 #include "spi/trail.hpp"
 
 namespace drom {
@@ -84,6 +86,31 @@ void blame_dead_letter_endpoint(Error& kept, const Error& failure) {
 
 std::string attempts_text(int64_t attempts) {
   return attempts == 0 ? std::string() : " after " + std::to_string(attempts) + " redeliveries";
+}
+
+std::string exchange_text(const Exchange& exchange, const Scope& scope) {
+  return " (exchange " + std::string(scope.env.instance()) + "-" + std::to_string(exchange.serial) +
+         ")";
+}
+
+// The values of the headers by which a source names its messages; empty if one is missing.
+std::string id_at_source(const Message& message, const ComponentInfo& source) {
+  std::string id;
+  for (const std::string& name : source.message_id_headers) {
+    const Value* const part = message.headers.find(name);
+    if (!part) return {};
+    id += (id.empty() ? "" : "/") + part->to_text();
+  }
+  return id;
+}
+
+DeadLetterNote note_about(const Exchange& exchange, const Error& why, const RouteGraph* graph,
+                          std::string_view route) {
+  if (!graph) return {why, route, {}, {}};
+  const auto first = graph->routes().find(exchange.from_route ? *exchange.from_route : route);
+  if (first == graph->routes().end() || !first->second.component) return {why, route, {}, {}};
+  const Message& message = exchange.original ? *exchange.original : exchange.message;
+  return {why, route, first->second.source, id_at_source(message, *first->second.component)};
 }
 
 }  // namespace
@@ -190,51 +217,54 @@ bool RoutePolicy::deals_with(const Exchange& exchange, const Scope& scope) const
 async<> RoutePolicy::handle(Exchange& exchange, const Exchange* before, Step& step, Scope& scope) {
   Scope inner = scope;
   inner.errors = nullptr;
+  const Tried tried = co_await redeliver(exchange, before, step, inner);
+  if (tried.in_vain) co_await give_up(exchange, tried.clause, tried.attempts, inner);
+}
+
+async<RoutePolicy::Tried> RoutePolicy::redeliver(Exchange& exchange, const Exchange* before,
+                                                 Step& step, Scope& scope) {
   int64_t attempts = 0;
   while (true) {
     if (exchange.error->kind == ErrorKind::cancelled) {
       exchange.error_exhausted = true;
-      co_return;
+      co_return Tried();
     }
     // Match the clause again after each attempt, because the error can change.
-    const Clause* const clause = match(exchange, inner);
+    const Clause* const clause = match(exchange, scope);
     const RedeliveryPolicy& policy = clause ? clause->redelivery : redelivery;
-    const bool again = clause && clause->retry_while ? holds(clause->retry_while, exchange, inner)
+    const bool again = clause && clause->retry_while ? holds(clause->retry_while, exchange, scope)
                                                      : policy.maximum_redeliveries < 0 ||
                                                            attempts < policy.maximum_redeliveries;
     // A partly read stream can be resent only if it can be rewound.
     const bool possible = before && (!before->message.stream || before->message.stream->rewind());
-    if (!again || !possible) {
-      co_await give_up(exchange, clause, attempts, inner);
-      co_return;
-    }
+    if (!again || !possible) co_return Tried{true, attempts, clause};
     ++attempts;
-    milliseconds wait = redelivery_delay(policy, attempts, inner.rng);
+    milliseconds wait = redelivery_delay(policy, attempts, scope.rng);
     if (exchange.error->retry_after) wait = std::max(wait, *exchange.error->retry_after);
-    if (inner.log.enabled(policy.retry_level) && policy.retry_level != LogLevel::off)
-      inner.log.write(policy.retry_level, inner.route,
+    if (scope.log.enabled(policy.retry_level) && policy.retry_level != LogLevel::off)
+      scope.log.write(policy.retry_level, scope.route,
                       "redelivery " + std::to_string(attempts) + " of step " + step.id + " in " +
                           to_string(wait) + ": " + exchange.error->message());
-    const bool slept = co_await stop_.sleep(inner.clock, wait, policy.while_stopping);
+    const bool slept = co_await stop_.sleep(scope.clock, wait, policy.while_stopping);
     if (!slept) {
       exchange.fail(Error(ErrorKind::cancelled,
                           "stopped while waiting for a redelivery: " + exchange.error->what));
       exchange.error_exhausted = true;
-      co_return;
+      co_return Tried();
     }
     if (Recall::reason_for(exchange)) {  // nobody waits for this branch any more
       exchange.error_exhausted = true;
-      co_return;
+      co_return Tried();
     }
     ++counters_.redelivered;
     exchange = before->copy();
     exchange.message.headers.set("CamelRedelivered", true);
     exchange.message.headers.set("CamelRedeliveryCounter", attempts);
     exchange.message.headers.set("CamelRedeliveryMaxCounter", policy.maximum_redeliveries);
-    co_await run_one(step, exchange, inner);
+    co_await run_one(step, exchange, scope);
     if (!exchange.failed()) {
       forget_redelivery(exchange);
-      co_return;
+      co_return Tried();
     }
   }
 }
@@ -275,9 +305,7 @@ async<> RoutePolicy::exhausted(Exchange& exchange, const Clause* clause, int64_t
     scope.log.write(level, scope.route,
                     "gave up at " + exchange.error->where + attempts_text(attempts) + " [" +
                         std::string(to_string(exchange.error->kind)) +
-                        "]: " + exchange.error->message() + " (exchange " +
-                        std::string(scope.env.instance()) + "-" + std::to_string(exchange.serial) +
-                        ")");
+                        "]: " + exchange.error->message() + exchange_text(exchange, scope));
   if (!clause && !buried) {
     exchange.error_exhausted = true;
     co_return;
@@ -320,9 +348,18 @@ async<> RoutePolicy::exhausted(Exchange& exchange, const Clause* clause, int64_t
       co_return;
     }
   }
-  co_await send_dead_letter(exchange, scope);
+  const DeadLetterNote letter = note_about(exchange, original, dead_letter->routes, scope.route);
+  co_await send_dead_letter(exchange, letter, scope);
   note(exchange.failed() ? Handling::By::failed_dead_letter : Handling::By::dead_letter);
   if (!exchange.failed()) {
+    // The message is safe, so this is a warning at most.
+    const LogLevel said = std::min(policy.exhausted_level, LogLevel::warn);
+    if (policy.exhausted_level != LogLevel::off && scope.log.enabled(said))
+      scope.log.write(said, scope.route,
+                      "sent a dead letter to " + dead_letter->sent_to + ": failed at " +
+                          original.where + attempts_text(attempts) + " [" +
+                          std::string(to_string(original.kind)) + "]: " + letter.reason() +
+                          exchange_text(exchange, scope));
     exchange.stop_handled();
     co_return;
   }
@@ -337,12 +374,26 @@ async<> RoutePolicy::exhausted(Exchange& exchange, const Clause* clause, int64_t
   exchange.error_exhausted = true;
 }
 
-async<> RoutePolicy::send_dead_letter(Exchange& exchange, Scope& scope) {
+async<> RoutePolicy::send_dead_letter(Exchange& exchange, const DeadLetterNote& note,
+                                      Scope& scope) {
   restore_original(exchange, dead_letter->use_original_message, dead_letter->use_original_body);
   exchange.sent_to = &dead_letter->sent_to;
   const CallFrame frame(exchange, scope, "dead letter");
   mark_delivery(exchange, scope);
+  note.write(exchange.message.headers);
+  const bool repeatable = dead_letter->limits_size && !exchange.message.stream;
   co_await run_one(*dead_letter->producer, exchange, scope);
+  note.erase(exchange.message.headers);  // a caller must not get the reason with its reply
+  if (!repeatable || !exchange.failed()) co_return;
+  if (exchange.error->kind != ErrorKind::data && exchange.error->kind != ErrorKind::rejected)
+    co_return;
+  // A message that only just fits must not be held back by its note.
+  const std::string refusal = exchange.error->what;
+  exchange.error = nullptr;
+  exchange.flow = Flow::running;
+  co_await run_one(*dead_letter->producer, exchange, scope);
+  if (!exchange.failed())
+    scope.log.warn(scope.route, "a dead letter went without its deadLetter headers: " + refusal);
 }
 
 }  // namespace drom

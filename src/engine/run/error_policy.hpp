@@ -15,6 +15,9 @@
 
 namespace drom {
 
+class DeadLetterNote;
+class RouteGraph;
+
 // Camel's RedeliveryPolicy.
 struct RedeliveryPolicy {
   int64_t maximum_redeliveries = 0;  // -1: unlimited
@@ -56,6 +59,13 @@ class RoutePolicy final : public ErrorPolicy {
     std::string sent_to;  // as messages show it
     bool use_original_message = false;
     bool use_original_body = false;
+    const RouteGraph* routes = nullptr;  // tells the source of a message
+    bool limits_size = false;            // a broker, which can refuse a message for its headers
+  };
+  struct Tried {
+    bool in_vain = false;  // the exchange has still failed, and waits for give_up()
+    int64_t attempts = 0;
+    const Clause* clause = nullptr;
   };
 
   // `stop` and `counters` outlive the policy.
@@ -63,6 +73,9 @@ class RoutePolicy final : public ErrorPolicy {
 
   bool redelivers() const override;
   async<> handle(Exchange& exchange, const Exchange* before, Step& step, Scope& scope) override;
+  // The two halves of handle(). `scope` has no policy.
+  async<Tried> redeliver(Exchange& exchange, const Exchange* before, Step& step, Scope& scope);
+  async<> give_up(Exchange& exchange, const Clause* clause, int64_t attempts, Scope& scope);
   // True if this policy would absorb the error, by `handled` or as a dead letter.
   bool deals_with(const Exchange& exchange, const Scope& scope) const;
   // True if a clause needs the message as the route received it.
@@ -76,9 +89,8 @@ class RoutePolicy final : public ErrorPolicy {
 
  private:
   const Clause* match(const Exchange& exchange, const Scope& scope) const;
-  async<> give_up(Exchange& exchange, const Clause* clause, int64_t attempts, Scope& scope);
   async<> exhausted(Exchange& exchange, const Clause* clause, int64_t attempts, Scope& scope);
-  async<> send_dead_letter(Exchange& exchange, Scope& scope);
+  async<> send_dead_letter(Exchange& exchange, const DeadLetterNote& note, Scope& scope);
 
   StopSource& stop_;
   RouteCounters& counters_;

@@ -12,7 +12,7 @@ namespace {
 using testing::Harness;
 
 // A dead letter endpoint that keeps what it gets, or fails.
-class FakeProducer final : public Producer {
+class FakeProducer : public Producer {
  public:
   async<> run(Batch& batch, Scope&) override {
     for (Exchange& exchange : batch) {
@@ -278,6 +278,26 @@ TEST_F(ErrorPolicyTest, TheDeadLetterEndpointGetsTheMessageOnce) {
   const Exchange out = run();
   EXPECT_EQ(out.flow, Flow::stopped);
   EXPECT_EQ(dead.bodies, std::vector<Value>{Value("b!")});
+}
+
+// Refuses a message with a reason, as a broker does whose limit the headers exceed.
+class FullBroker final : public FakeProducer {
+ public:
+  async<> run(Batch& batch, Scope& scope) override {
+    if (!batch.front().message.headers.find("deadLetterReason"))
+      co_return co_await FakeProducer::run(batch, scope);
+    batch.front().fail(Error(ErrorKind::rejected, "too large"));
+  }
+};
+
+TEST_F(ErrorPolicyTest, ADeadLetterThatItsNoteMakesTooLargeGoesWithoutIt) {
+  failing_step(1);
+  FullBroker dead;
+  policy_.dead_letter = RoutePolicy::DeadLetter();
+  policy_.dead_letter->producer = &dead;
+  policy_.dead_letter->limits_size = true;
+  EXPECT_EQ(run().flow, Flow::stopped);
+  EXPECT_EQ(dead.bodies.size(), 1U);
 }
 
 TEST_F(ErrorPolicyTest, TheDeadLetterEndpointMayAskForTheOriginal) {

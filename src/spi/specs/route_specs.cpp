@@ -1,6 +1,7 @@
 #include "drom/spi/route_specs.hpp"
 
 #include "spi/specs/around_specs.hpp"
+#include "spi/specs/block_handler_spec.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -217,6 +218,25 @@ ConfigSpec dead_letter_channel_spec() {
       "redeliveryPolicy:\n"
       "        maximumRedeliveries: 3\n";
   return spec;
+}
+
+std::vector<OptionSpec> block_handler_options() {
+  std::vector<OptionSpec> out = {
+      option(
+          "deadLetterUri", OptionType::text,
+          "The endpoint that gets the message, as it entered the block, after the last rollback."),
+      option("useOriginalMessage", OptionType::boolean,
+             "deadLetterUri gets the message as the route received it.", "false")};
+  append(out, redelivery_options(false));
+  return out;
+}
+
+const OptionText* find_block_handler(const StepSpec& step) {
+  for (const OptionText& given : step.options)
+    if (given.name == "deadLetterUri" || given.name == "useOriginalMessage" ||
+        given.name.starts_with("redeliveryPolicy."))
+      return &given;
+  return nullptr;
 }
 
 ConfigSpec no_error_handler_spec() {

@@ -300,10 +300,11 @@ class ServiceBus(Server):
             self.dead_letter(message, "MaxDeliveryCountExceeded", "The message could not be consumed.")
         return message
 
-    def dead_letter(self, message, reason, description):
+    def dead_letter(self, message, reason, description, properties=None):
         assert message.entity.dead, "a dead letter cannot be dead-lettered"
         assert len(reason or "") <= 4096 and len(description or "") <= 4096
-        message.application = message.application | {"DeadLetterReason": reason, "DeadLetterErrorDescription": description}
+        message.application = message.application | (properties or {})
+        message.application |= {"DeadLetterReason": reason, "DeadLetterErrorDescription": description}
         self.enqueue(message.entity.dead, message)
         self.remove(message)
 
@@ -319,7 +320,7 @@ class ServiceBus(Server):
         if state.code == ACCEPTED:
             self.remove(message)
         elif dead:
-            self.dead_letter(message, why[2].get("DeadLetterReason"), why[2].get("DeadLetterErrorDescription"))
+            self.dead_letter(message, why[2].get("DeadLetterReason"), why[2].get("DeadLetterErrorDescription"), why[2])
         return state._replace(value=[])  # a rejection without an error confirms a dead letter
 
     # Requests to $cbs and $management
@@ -375,7 +376,8 @@ class ServiceBus(Server):
             if status == "completed":
                 self.remove(message)
             elif status == "suspended":
-                self.dead_letter(message, request.body.get("deadletter-reason"), request.body.get("deadletter-description"))
+                self.dead_letter(message, request.body.get("deadletter-reason"), request.body.get("deadletter-description"),
+                                 request.body.get("properties-to-modify"))
 
     def schedule_message(self, link, request):
         entries = request.body["messages"]

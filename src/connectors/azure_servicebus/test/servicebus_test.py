@@ -253,6 +253,14 @@ class Receiving(Case):
         self.until(lambda: len(self.out.all()) == self.metric("drom_servicebus_dead_letters_total") == 2)
         self.assertRegex(self.out.texts()[0], r"^com.shop.Invalid: short\|.+: short")
 
+    def test_a_dead_letter_names_its_route_and_origin(self):
+        queue = self.filled(["short"])
+        self.start(route(self.at(enableDeadLettering=True), throw("com.shop.Invalid", "${body}")))
+        self.until(lambda: queue.dead.all())
+        properties = queue.dead.all()[0].application
+        self.assertEqual(properties["deadLetterRoute"], "route1")
+        self.assertRegex(properties["deadLetterOrigin"], "^azure-servicebus:.")
+
     def test_locks_of_running_and_waiting_messages_are_renewed(self):
         self.peer.skew_s = -600  # so each lock looks as if it ended now
         queue = self.filled("abcde")

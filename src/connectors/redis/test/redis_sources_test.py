@@ -306,6 +306,15 @@ class Streams(Queue, Case):
         self.until(self.unacknowledged, 0)
         self.assertEqual(drom.metric("drom_redis_lost_total"), [2])
 
+    def test_a_dead_letter_names_its_reason_route_and_origin(self):
+        self.add("bad")
+        drom = self.start({"route": {"id": "work", **route(self.source(deadLetterKey="dead"), fails("bad", "data"))}})
+        self.until(self.dead, ["bad"])
+        (letter,) = self.redis.entries("dead")
+        self.assertEqual((letter["deadLetterKind"], letter["deadLetterRoute"]), ("data", "work"))
+        self.assertRegex(letter["deadLetterOrigin"], r"^redis:.*\bin\b")
+        self.assertIn(f"the entry {letter['deadLetterId']} moves to 'dead': {letter['deadLetterReason']}", drom.log())
+
     def test_large_entries_of_a_dead_consumer_move_beside_the_stream(self):
         self.add("x" * 200_000, "a", key="k")
         self.redis("XADD", "in", "*", *range(9000))

@@ -13,7 +13,7 @@
 #include "spi/call_id.hpp"
 #include "spi/held_permits.hpp"
 #include "spi/required_call.hpp"
-#include "spi/saga_service.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom {
 namespace {
@@ -66,6 +66,16 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
     co_return Result<void>();
   }
 
+  async<Result<void>> enlist_with(const SagaStep& step, std::shared_ptr<SagaInput> input,
+                                  const Exchange& by) override {
+    const size_t number = entries_.size();
+    Result<void> enlisted = co_await enlist(step, Object(), by);
+    if (!enlisted) co_return enlisted;
+    input->key = id_ + "/" + std::to_string(number);
+    entries_[number].input = std::move(input);
+    co_return enlisted;
+  }
+
   async<Result<void>> end(SagaOutcome outcome, const Exchange& by) override {
     if (decided() && progress_.outcome() != outcome)
       co_return too_late(outcome == complete ? "complete" : "compensate");
@@ -93,6 +103,8 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
     Object options;
     uint64_t serial;
     uint16_t depth;  // a compensation that begins the same saga again ends at the limit of calls
+    std::shared_ptr<SagaInput> input = nullptr;
+    std::optional<Result<void>> answer = std::nullopt;  // of call_each_once(), until it is judged
   };
   // Lives as long as a transaction. The first decision stands, so a commit wins.
   struct UnlessCommitted {
@@ -131,9 +143,11 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
   }
 
   async<> finish([[maybe_unused]] std::shared_ptr<MemorySaga> keep_alive) {
+    if (!entries_.empty() && entries_.front().input) co_await call_each_once();
     while (const std::optional<size_t> due = progress_.due()) {
-      const Entry& entry = entries_[*due];
-      const Result<void> called = co_await call(entry);
+      Entry& entry = entries_[*due];
+      if (!entry.answer) entry.answer = co_await call(entry);
+      const Result<void> called = *std::exchange(entry.answer, std::nullopt);
       if (called) {
         all_.sites[target_of(*entry.step)].succeeded(all_.shard.clock.steady());
         progress_.answered(SagaProgress::Answer::done);
@@ -151,6 +165,26 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
     finish_.ring_all();
   }
 
+  // In a list of sagaSteps, a call that fails holds up neither the other calls nor the message.
+  async<> call_each_once() {
+    bool failed = false;
+    for (size_t i = entries_.size(); i > 0; --i) {
+      Entry& entry = entries_[i - 1];
+      entry.answer = co_await call(entry);
+      if (entry.answer->ok()) continue;
+      failed = true;
+      all_.shard.log.warn(
+          route_, subject_of(*entry.step) + " has failed: " + entry.answer->error().message());
+    }
+    if (failed) finish_.ring_all();
+  }
+
+  std::string subject_of(const SagaStep& step) const {
+    return "saga " + id_ + ": the " +
+           (progress_.outcome() == complete ? "completion" : "compensation") + " of " + step.route +
+           "/" + step.id;
+  }
+
   AsyncProcessor* target_of(const SagaStep& step) const {
     return progress_.outcome() == complete ? step.completion : step.compensation;
   }
@@ -158,17 +192,22 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
   async<Result<void>> call(const Entry& entry) {
     const SagaStep& step = *entry.step;
     AsyncProcessor* const target = target_of(step);
-    if (!target) co_return Result<void>();
+    if (!target || (entry.input && entry.input->without_effect)) co_return Result<void>();
     const Shard& shard = all_.shard;
-    Exchange exchange;
+    Exchange exchange = entry.input ? entry.input->exchange.copy() : Exchange();
     exchange.serial = entry.serial;
     exchange.depth = entry.depth;
     exchange.created = shard.clock.wall();
     exchange.kept = true;
     exchange.message.headers.set(kSagaHeader, id_);
     for (const auto& [name, value] : entry.options) exchange.message.headers.set(name, value);
-    begin_calls_as(exchange, id_ + "/" + std::to_string(&entry - entries_.data()) +
-                                 (progress_.outcome() == complete ? "/complete" : "/undo"));
+    std::string key = id_ + "/" + std::to_string(&entry - entries_.data()) +
+                      (progress_.outcome() == complete ? "/complete" : "/undo");
+    if (entry.input) {
+      begin_saga_calls(exchange, std::move(key), std::nullopt);
+    } else {
+      begin_calls_as(exchange, std::move(key));
+    }
     if (!permits_.expired()) attach(exchange, permits_.lock());
     attach(exchange, std::make_shared<RequiredCall>());
     Scope scope{shard.clock, shard.log, shard.rng, shard.env, step.route, step.id, nullptr};
@@ -181,9 +220,7 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
 
   async<> pause_or_give_up(const SagaStep& step, const Error& error) {
     using enum SagaProgress::Answer;
-    const std::string subject = "saga " + id_ + ": the " +
-                                (progress_.outcome() == complete ? "completion" : "compensation") +
-                                " of " + step.route + "/" + step.id;
+    const std::string subject = subject_of(step);
     const milliseconds delay = std::max(all_.retry_delay, milliseconds(1));
     const saga::Policy policy{.attempts_max = all_.attempts_max, .backoff = {delay, 1, delay, 0}};
     const SteadyTime now = all_.shard.clock.steady();
@@ -218,7 +255,7 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
   bool timed_out_ = false;
 };
 
-class MemorySagaService final : public SagaService {
+class MemorySagaService final : public SagasInMemory {
  public:
   MemorySagaService(const Config& config, BuildContext& context)
       : all_{.shard = context.shard(),
@@ -326,18 +363,29 @@ ConfigSpec service_spec() {
   return spec;
 }
 
-Result<void> make_service(const std::string& name, const Config& config, BuildContext& context) {
+void add_service(const std::string& name, const Config& config, bool for_blocks,
+                 BuildContext& context) {
   const auto service = std::make_shared<MemorySagaService>(config, context);
-  context.registry().bind<SagaService>(name, service);
+  if (for_blocks) context.registry().bind<SagaService>(name, service);
+  context.registry().bind<SagasInMemory>(name, service);
   context.on_stop(name, [service] { return service->stop(); });
   SampleBoard::of(context).add(
       service.get(),
       {.labels = {{"service", name}},
        .read = [service](Samples& out, const Labels& labels, int) { service->read(out, labels); }});
+}
+
+Result<void> make_service(const std::string& name, const Config& config, BuildContext& context) {
+  add_service(name, config, true, context);
   return {};
 }
 
 }  // namespace
+
+void add_default_memory_sagas(const Location& where, BuildContext& context) {
+  add_service("memory", node_config(service_spec(), {}, where, context),
+              context.registry().names<SagaService>().empty(), context);
+}
 
 BeanInfo memory_saga_service_bean() {
   return {.type = "drom.memorySagaService",

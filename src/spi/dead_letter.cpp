@@ -1,0 +1,52 @@
+#include "spi/dead_letter.hpp"
+
+#include <algorithm>
+
+#include "base/utf8.hpp"
+#include "config/secrets.hpp"
+
+namespace drom {
+namespace {
+
+constexpr size_t kReasonBytesMax = 1024;
+constexpr size_t kNameBytesMax = 400;  // a Kafka topic has up to 249
+
+std::string note_value(std::string_view text, size_t bytes_max = kNameBytesMax) {
+  // Mask before the cut, which can remove the sign by which a secret is known.
+  std::string out = mask_secrets(text);
+  if (out.size() > bytes_max) {
+    constexpr std::string_view kMore = "...";
+    size_t end = bytes_max - kMore.size();
+    while (end > 0 && is_utf8_tail(out[end])) --end;
+    out.resize(end);
+    out += kMore;
+  }
+  std::ranges::replace_if(
+      out, [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7F'; }, ' ');
+  for (size_t at = 0; (at = find_invalid_utf8(out)) != std::string::npos;) out[at] = '?';
+  return out;
+}
+
+}  // namespace
+
+// The names have letters only, because JMS and IBM MQ allow neither dots nor hyphens.
+DeadLetterNote::DeadLetterNote(const Error& why, std::string_view route, std::string_view origin,
+                               std::string_view id)
+    : fields_{{{"deadLetterReason", note_value(why.what, kReasonBytesMax)},
+               {"deadLetterKind", std::string(to_string(why.kind))},
+               {"deadLetterRoute", note_value(route)},
+               {"deadLetterStep", note_value(why.where)},
+               {"deadLetterOrigin", note_value(origin)},
+               {"deadLetterId", note_value(id)}}} {}
+
+void DeadLetterNote::write(Headers& headers) const {
+  erase(headers);
+  for (const auto& [name, value] : fields_)
+    if (!value.empty()) headers.set(name, value);
+}
+
+void DeadLetterNote::erase(Headers& headers) const {
+  for (const auto& field : fields_) headers.erase(field.first);
+}
+
+}  // namespace drom
