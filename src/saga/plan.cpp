@@ -165,7 +165,7 @@ class Reader {
     if (step.name.empty()) {
       context_.diagnostics().error("E0202", config.where(), "a step of a stored saga needs 'name'",
                                    "the saga finds the step by it after a crash or an upgrade");
-      return;
+      return steps_.add(std::move(step), rule);
     }
     if (!is_name(step.name))
       refuse(config.where("name"), "'" + step.name + "' cannot name a step", kNameHint);

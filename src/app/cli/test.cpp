@@ -29,10 +29,8 @@ int test(const TestOptions& options) {
                   result.name.c_str());
       for (const std::string& problem : result.problems)
         std::printf("        %s\n", problem.c_str());
-      // Scripts read the results from stdout.
-      std::fflush(stdout);
-      for (const std::string& note : result.notes)
-        std::fprintf(stderr, "        %s\n", note.c_str());
+      // Scripts take each line that is indented by eight for a problem.
+      for (const std::string& note : result.notes) std::printf("    %s\n", note.c_str());
       ++(result.passed() ? passed : failed);
     }
   }
