@@ -1,12 +1,11 @@
 // How fast a relay drains 200,000 rows from a table with a GUID and a creation time, against the
-// same table with a counter as its id. Both have an index of their due rows. Promise: 80 %.
+// same table with a counter added. Both have an index of their due rows. Promise: 80 %.
 #include "bare/stores.hpp"
 
 namespace drom::bench {
 namespace {
 
 struct Words {
-  const char* counter;
   const char* guid;
   const char* new_guid;
   const char* time;
@@ -16,12 +15,12 @@ struct Words {
 
 Words words_of(sql::Dialect dialect) {
   if (dialect == sql::Dialect::postgres)
-    return {"bigint", "uuid", "gen_random_uuid()", "timestamptz",
+    return {"uuid", "gen_random_uuid()", "timestamptz",
             "to_timestamp(1700000000 + i / 10)", "generate_series(1, {n}) AS i"};
   if (dialect == sql::Dialect::mysql)
-    return {"bigint", "char(36) CHARACTER SET ascii", "concat(md5(i), '-abc')", "datetime(6)",
+    return {"char(36) CHARACTER SET ascii", "concat(md5(i), '-abc')", "datetime(6)",
             "from_unixtime(1700000000 + i DIV 10)", "(SELECT seq AS i FROM seq_1_to_{n}) AS s"};
-  return {"INTEGER", "TEXT", "hex(randomblob(18))", "TEXT",
+  return {"TEXT", "hex(randomblob(18))", "TEXT",
           "datetime(1700000000 + i / 10, 'unixepoch')",
           "(WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {n}) SELECT i "
           "FROM n)"};
@@ -29,14 +28,17 @@ Words words_of(sql::Dialect dialect) {
 
 void fill_table(BareDatabase& db, bool guid, size_t rows) {
   const Words words = words_of(db.dialect());
-  const std::string order = guid ? "created" : "id";
+  const std::string order = guid ? "created" : "seq";
+  // SQLite counts only in the primary key.
+  const bool counter_is_key = !guid && db.dialect() == sql::Dialect::sqlite;
+  const std::string counter = counter_is_key ? ", seq INTEGER PRIMARY KEY" : ", seq bigint UNIQUE";
   std::string series = words.series;
   series.replace(series.find("{n}"), 3, std::to_string(rows));
   db.script("DROP TABLE IF EXISTS events");
-  db.script(std::string("CREATE TABLE events (id ") + (guid ? words.guid : words.counter) +
-            " PRIMARY KEY, payload text, created " + words.time + ", sent " + words.time + ")");
-  db.script(std::string("INSERT INTO events SELECT ") + (guid ? words.new_guid : "i") + ", '" +
-            std::string(200, 'x') + "', " + words.created + ", NULL FROM " + series);
+  db.script(std::string("CREATE TABLE events (id ") + words.guid + (counter_is_key ? " UNIQUE" : " PRIMARY KEY") +
+            ", payload text, created " + words.time + ", sent " + words.time + (guid ? "" : counter) + ")");
+  db.script(std::string("INSERT INTO events SELECT ") + words.new_guid + ", '" +
+            std::string(200, 'x') + "', " + words.created + (guid ? ", NULL" : ", NULL, i") + " FROM " + series);
   db.script("CREATE INDEX events_due ON events " + (db.dialect() == sql::Dialect::mysql
                                                         ? "(sent, " + order + ")"
                                                         : "(" + order + ") WHERE sent IS NULL"));

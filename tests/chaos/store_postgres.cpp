@@ -27,7 +27,7 @@ CREATE INDEX ON outbox_chaos (created) WHERE sent IS NULL;
 CREATE VIEW events AS SELECT o.eventid AS event_id, o.key,
     CASE WHEN o.sent IS NULL THEN coalesce(x.status, 'due') ELSE 'sent' END AS status
   FROM outbox_chaos AS o LEFT JOIN drom_trouble AS x
-    ON x.row_id = hashtextextended(o.id::text, 0) & 9007199254740991;
+    ON x.row_id = uuid_hash_extended(o.id, 0) & 9007199254740991;
 )";
 // An event that comes to a relay a second time, as after a kill, may be held a second time.
 constexpr const char* kHeldView = R"(

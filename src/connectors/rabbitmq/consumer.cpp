@@ -219,7 +219,10 @@ class RabbitConsumer final : public Consumer, public HoldAware {
     const Verdict verdict = backlog_.failed(delivery, error, now, rng_.next());
     const bool rejects =
         limited || (options_.rejects == Rejects::by_kind && options_.has_dead_letters);
-    if (verdict.give_up && rejects) return true;
+    if (verdict.give_up && rejects) {
+      log_.warn("rabbitmq", uri_ + ": a message is rejected: " + error.what);
+      return true;
+    }
     if (verdict.give_up && !warned_) {
       warned_ = true;
       log_.warn("rabbitmq",

@@ -40,7 +40,7 @@ SELECT '{resource}', {id}, {key}, 'parked', {never} FROM {table} AS t WHERE {ids
 Rule rule_of(const Syntax& syntax, const TableShape& shape, Action action) {
   const bool foreign = shape.foreign();
   const Listed id = listed_rows(syntax, shape, "");
-  const Listed row_id = listed_ids(syntax, shape, "row_id");
+  const Listed row_id = listed_ids(shape, "row_id");
   const auto trouble = [&](const std::string& also) {
     return delete_listed(syntax, "drom_trouble", row_id,
                          "resource = '" + shape.table + "'" + also);

@@ -93,7 +93,7 @@ class Resolver {
       return std::nullopt;
     }
     if (!shape.sequence && id) {
-      shape.id_of_name = id_of_name(syntax_, *id);
+      name_rows_by(syntax_, *id, shape);
       return std::nullopt;
     }
     const std::string ddl =

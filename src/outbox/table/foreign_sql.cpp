@@ -170,8 +170,11 @@ std::string end_trouble_statement(const Syntax& syntax, const TableShape& shape)
   if (shape.by_name())
     row += " AND " + (syntax.mysql() ? lookup_sql(syntax, shape, "t") + " = " + lookup_of(shape, "drom_ids.drom_id")
                                      : is_listed(syntax, listed_rows(syntax, shape, "t")));
-  return delete_listed(syntax, "drom_trouble", listed_ids(syntax, shape, "drom_trouble.row_id"),
-                       "drom_trouble.resource = " + resource_literal(shape) +
+  // Usually no row has failed, and the list need not be read. MySQL forbids this subquery.
+  const std::string any = shape.by_name() && !syntax.mysql()
+          ? " AND EXISTS (SELECT 1 FROM drom_trouble AS y WHERE y.resource = " + resource_literal(shape) + ")" : "";
+  return delete_listed(syntax, "drom_trouble", listed_ids(shape, "drom_trouble.row_id"),
+                       "drom_trouble.resource = " + resource_literal(shape) + any +
                            " AND NOT EXISTS (SELECT 1 FROM " + shape.sql_table + " AS t WHERE " +
                            row + " AND " + still_unsent_sql(syntax, shape, "t") + ")");
 }

@@ -7,14 +7,26 @@ namespace {
 
 // 53 bits, so that ids survive tools that read JSON numbers as doubles. drom_trouble stores the
 // result. MySQL 9.6 has no md5().
-std::string hash_of_name(const Syntax& syntax, const std::string& name) {
-  if (syntax.postgres()) return "(hashtextextended(" + name + ", 0) & 9007199254740991)";
-  if (syntax.sqlite()) return "drom_hash(" + name + ")";
-  return "CAST((crc32(reverse(" + name + ")) & 2097151) << 32 | crc32(" + name + ") AS SIGNED)";
+std::string hash_pattern(const Syntax& syntax, const sql::CatalogColumn& column) {
+  if (syntax.sqlite()) return "drom_hash({0})";
+  if (syntax.mysql()) return "CAST((crc32(reverse({0})) & 2097151) << 32 | crc32({0}) AS SIGNED)";
+  return std::string(column.type == "uuid" ? "(uuid_hash_extended({0}" : "(hashtextextended({0}::text") +
+         ", 0) & 9007199254740991)";
 }
 
-std::string with_name(const std::string& pattern, const std::string& name) {
-  return sql::fill(pattern, {{"0", name}});
+// An index serves only a comparison in the type and collation of its column.
+std::string id_of_name(const Syntax& syntax, const sql::CatalogColumn& column) {
+  if (syntax.sqlite()) return "drom_unquote({0})";
+  if (syntax.postgres()) return "CAST({0} AS " + column.type + ")";
+  if (column.kind == ColumnKind::bytes) return "unhex({0})";
+  if (column.type == "uuid") return "CAST({0} AS uuid)";
+  if (column.collation.empty()) return "{0}";
+  const std::string charset = column.collation.substr(0, column.collation.find('_'));
+  return "CONVERT({0} USING " + charset + ") COLLATE " + column.collation;
+}
+
+std::string applied(const std::string& pattern, const std::string& argument) {
+  return sql::fill(pattern, {{"0", argument}});
 }
 
 // The rows of $1 joined with the table.
@@ -23,7 +35,7 @@ std::string mysql_listed(const std::string& table, const Listed& listed) {
   const std::string entry = "drom_ids.drom_id";
   return "JSON_TABLE($1, '$[*]' COLUMNS (drom_id " + mysql_entry_type(by_name) +
          " PATH '$')) AS drom_ids STRAIGHT_JOIN " + table + " ON " + listed.column + " = " +
-         (by_name ? with_name(listed.of_name, entry) : entry);
+         (by_name ? applied(listed.of_name, entry) : entry);
 }
 
 }  // namespace
@@ -41,12 +53,12 @@ std::string entry_sql(const Syntax& syntax, const TableShape& shape, std::string
 }
 
 std::string id_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
-  const std::string entry = entry_sql(syntax, shape, alias);
-  return shape.by_name() ? hash_of_name(syntax, entry) : entry;
+  const std::string column = lookup_sql(syntax, shape, alias);
+  return shape.by_name() ? applied(shape.hash_of_id, column) : column;
 }
 
 std::string lookup_of(const TableShape& shape, const std::string& entry) {
-  return shape.by_name() ? with_name(shape.id_of_name, entry) : entry;
+  return shape.by_name() ? applied(shape.id_of_name, entry) : entry;
 }
 
 std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
@@ -57,28 +69,22 @@ std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::str
          " END";
 }
 
-// An index serves only a comparison in the type and collation of its column.
-std::string id_of_name(const Syntax& syntax, const sql::CatalogColumn& column) {
-  if (syntax.sqlite()) return "drom_unquote({0})";
-  if (syntax.postgres()) return "CAST({0} AS " + column.type + ")";
-  if (column.kind == ColumnKind::bytes) return "unhex({0})";
-  if (column.type == "uuid") return "CAST({0} AS uuid)";
-  if (column.collation.empty()) return "{0}";
-  const std::string charset = column.collation.substr(0, column.collation.find('_'));
-  return "CONVERT({0} USING " + charset + ") COLLATE " + column.collation;
+void name_rows_by(const Syntax& syntax, const sql::CatalogColumn& column, TableShape& shape) {
+  shape.id_of_name = id_of_name(syntax, column);
+  shape.hash_of_id = hash_pattern(syntax, column);
 }
 
 Listed listed_rows(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
   return {lookup_sql(syntax, shape, alias), shape.id_of_name};
 }
 
-Listed listed_ids(const Syntax& syntax, const TableShape& shape, std::string column) {
-  return {std::move(column), shape.by_name() ? hash_of_name(syntax, "{0}") : ""};
+Listed listed_ids(const TableShape& shape, std::string column) {
+  return {std::move(column), applied(shape.hash_of_id, shape.id_of_name)};
 }
 
 std::string is_listed(const Syntax& syntax, const Listed& listed) {
   if (listed.of_name.empty()) return syntax.in_ids(listed.column, "$1");
-  const std::string value = with_name(listed.of_name, "drom_ids.value");
+  const std::string value = applied(listed.of_name, "drom_ids.value");
   if (syntax.postgres())
     return "(" + listed.column + " = ANY(ARRAY(SELECT " + value +
            " FROM jsonb_array_elements_text($1::text::jsonb) AS drom_ids(value))))";

@@ -1,6 +1,6 @@
 // How statements identify the rows of an outbox. Every row has an integer id. In a table without a
-// counter that id is a hash of the row's name, which is its id column as a text; lists of rows then
-// hold names, because no index leads from the hash to the row. Pure; any thread.
+// counter that id is a hash of the id column. Lists of rows then hold names, which are that column
+// as texts, because no index leads from the hash to the row. Pure; any thread.
 #pragma once
 
 #include <string>
@@ -22,8 +22,8 @@ std::string entry_sql(const Syntax& syntax, const TableShape& shape, std::string
 std::string lookup_of(const TableShape& shape, const std::string& entry);
 std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 
-// TableShape::id_of_name for an id column.
-std::string id_of_name(const Syntax& syntax, const sql::CatalogColumn& column);
+// Makes `shape` one without a counter, with this id column.
+void name_rows_by(const Syntax& syntax, const sql::CatalogColumn& column, TableShape& shape);
 
 // A column, to be matched with the list of rows in $1.
 struct Listed {
@@ -32,7 +32,7 @@ struct Listed {
 };
 Listed listed_rows(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 // `column` holds ids, as in drom_trouble.
-Listed listed_ids(const Syntax& syntax, const TableShape& shape, std::string column);
+Listed listed_ids(const TableShape& shape, std::string column);
 std::string is_listed(const Syntax& syntax, const Listed& listed);
 // A DELETE or UPDATE of the listed rows, which finds them by an index also where IN would scan the
 // table. `condition` names columns without an alias.

@@ -44,6 +44,7 @@ struct TableShape {
   Column sequence;
   // Instead of it, in a table without a counter (row_ids.hpp, row_order.hpp).
   std::string id_of_name;  // SQL: the value of `event_id` in the row with the name {0}
+  std::string hash_of_id;  // SQL: the integer id for the value {0} of `event_id`
   std::string order;       // SQL over the alias `t`; empty: none
   Column event_id;
   Column key;

@@ -4,6 +4,7 @@
 #include "durable/delivery.hpp"
 #include "durable/stored_message.hpp"
 #include "rt/completions.hpp"
+#include "spi/dead_letter.hpp"
 #include "spi/deliveries.hpp"
 
 namespace drom::aggregate {
@@ -185,6 +186,8 @@ async<Settlement> Courier::give_up(const Delivery& group, Settlement last,
                                    std::unique_ptr<Error> cause) {
   Result<Exchange> exchange = exchange_of(group);
   if (!exchange) co_return durable::unreadable(group, exchange.error());
+  const Error why = cause ? *cause : Error(ErrorKind::rejected, "its redeliveries are used up");
+  DeadLetterNote(why, scope_.route, route_.source, group.id).write(exchange->message.headers);
   exchange->caught = std::move(cause);
   Scope scope = scope_;
   mark_delivery(*exchange, scope);
