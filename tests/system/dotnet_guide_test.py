@@ -1,6 +1,5 @@
 """Each route of docs/guide/coming-from-dotnet.md, as pasted, on real servers. Argument: the program `drom`."""
 import base64
-import hmac
 import http.server
 import json
 import os
@@ -21,7 +20,6 @@ from pages import ROOT, blocks, write  # noqa: E402
 PROGRAM = ""
 PAGE = ROOT / "docs/guide/coming-from-dotnet.md"
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
-SECRET = "0123456789abcdef0123456789abcdef"
 # Runs beside each route: the server's port, and a way into Kafka and out of it.
 PROBE = """
 - from: { uri: "platform-http:/probe/{topic}", steps: [{ toD: "kafka:${header.topic}?brokers={{brokers}}" }] }
@@ -40,6 +38,9 @@ class Backend(http.server.BaseHTTPRequestHandler):
     """Answers queries only when all six are there, and refuses to ship gold."""
 
     def do_GET(self):
+        if self.path in self.server.documents:
+            self.answer(200, json.dumps(self.server.documents[self.path]).encode())
+            return
         self.server.together.wait(timeout=30)
         self.answer(200, json.dumps({"asked": self.path, "login": self.headers["Authorization"]}).encode())
 
@@ -59,11 +60,12 @@ class Backend(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def token(claims, secret=SECRET):
-    def part(data):
-        return base64.urlsafe_b64encode(data).rstrip(b"=")
-    signed = part(b'{"alg":"HS256"}') + b"." + part(json.dumps(claims).encode())
-    return (signed + b"." + part(hmac.digest(secret.encode(), signed, "sha256"))).decode()
+def encoded(data):
+    return base64.urlsafe_b64encode(data).rstrip(b"=").decode()
+
+
+def openssl(*arguments, data=None):
+    return subprocess.run(["openssl", *arguments], input=data, capture_output=True, check=True).stdout
 
 
 class Guide(unittest.TestCase):
@@ -102,7 +104,7 @@ class Guide(unittest.TestCase):
 
     def backend(self):
         server = http.server.ThreadingHTTPServer(("127.0.0.1", 0), Backend)
-        server.calls, server.together = [], threading.Barrier(6)
+        server.calls, server.documents, server.together = [], {}, threading.Barrier(6)
         threading.Thread(target=server.serve_forever, daemon=True).start()
         self.addCleanup(server.server_close)
         self.addCleanup(server.shutdown)
@@ -135,13 +137,21 @@ class Guide(unittest.TestCase):
         self.assertIn("order at offset 0", self.service.log())
 
     def test_six_parallel_queries_behind_a_login(self):
-        self.backend()
-        self.settings["jwt.secret"] = SECRET
+        documents, key = self.backend().documents, str(self.folder / "key.pem")
+        issuer = self.settings["issuer"] = self.settings["services"]
+        openssl("genrsa", "-out", key, "2048")
+        modulus = bytes.fromhex(openssl("rsa", "-in", key, "-noout", "-modulus").decode().partition("=")[2])
+        documents["/.well-known/openid-configuration"] = {"issuer": issuer, "jwks_uri": issuer + "/keys"}
+        documents["/keys"] = {"keys": [{"kty": "RSA", "kid": "k", "n": encoded(modulus), "e": "AQAB"}]}
+
+        def login(audience):
+            parts = {"alg": "RS256", "kid": "k"}, {"sub": "ada", "iss": issuer, "aud": audience, "exp": 4_000_000_000}
+            text = ".".join(encoded(json.dumps(part).encode()) for part in parts)
+            return {"Authorization": f"Bearer {text}." + encoded(openssl("dgst", "-sha256", "-sign", key, data=text.encode()))}
         self.start("customer.yaml")
-        claims = {"sub": "ada", "iss": "https://login.example.com", "aud": "shop", "exp": 4_000_000_000}
-        for wrong in ({}, {"Authorization": "Bearer " + token(claims, SECRET[::-1])}):
+        for wrong in ({}, login("another shop")):
             self.assertEqual(self.service.request("GET", "/customers/7", headers=wrong)[0], 401)
-        status, _, body = self.service.request("GET", "/customers/7", headers={"Authorization": "Bearer " + token(claims)})
+        status, _, body = self.service.request("GET", "/customers/7", headers=login("shop"))
         names = ("profile", "orders", "invoices", "tickets", "points", "offers")
         self.assertEqual((status, json.loads(body)), (200, {name: {"asked": f"/{name}/7", "login": None} for name in names}))
 
