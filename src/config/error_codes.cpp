@@ -166,6 +166,10 @@ constexpr ErrorCode kCodes[] = {
      "JSON Schema takes it for a note, so it rejects no message."},
     {"E0570", "redelivery around a resilience policy",
      "Each redelivery runs all attempts of the policy again, which multiplies the load on a failing target."},
+    {"E0600", "keys of a login are fetched without TLS",
+     "Whoever can change the answer on its way can sign tokens that the login accepts."},
+    {"E0601", "short key for tokens",
+     "Whoever has one token can try keys at any speed, so an HMAC key needs 32 random bytes."},
 };
 
 }  // namespace

@@ -191,6 +191,8 @@ class ModelReader {
     out.consumes = text("consumes");
     out.produces = text("produces");
     if (out.method != "get" && out.method != "head") out.keys = text("idempotencyKeys");
+    if (const Config& own = out.options.given("login") ? out.options : service; own.given("login"))
+      out.login = own.list("login");
     const std::string& binding = chosen("bindingMode").text("bindingMode");
     out.quotes_text = binding == "auto";
     out.json = binding == "json" || binding == "auto";

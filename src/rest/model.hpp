@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -37,7 +38,8 @@ struct RestOperation {
   std::string tag;
   std::string consumes;
   std::string produces;
-  std::string keys;   // idempotencyKeys
+  std::string keys;  // idempotencyKeys
+  std::optional<std::vector<std::string>> login;
   bool json = false;  // bindingMode
   bool quotes_text = false;
   bool no_content = false;

@@ -66,6 +66,11 @@ RouteSpec operation_route(const RestModel& model, const RestOperation& operation
   if (!operation.consumes.empty()) set_parameter(out.from, "consumes", operation.consumes);
   if (!operation.produces.empty()) set_parameter(out.from, "produces", operation.produces);
   if (!operation.keys.empty()) set_parameter(out.from, "idempotencyKeys", operation.keys);
+  if (operation.login) {  // also an empty one, which the endpoint refuses
+    set_parameter(out.from, "login", "");
+    out.from.parameters.back().is_list = true;
+    out.from.parameters.back().values = *operation.login;
+  }
   if (std::string names = query_names(operation); !names.empty())
     set_parameter(out.from, "queryParameters", std::move(names));
   if (operation.cors) set_cors(out.from, model.cors_headers);

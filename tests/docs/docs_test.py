@@ -163,6 +163,10 @@ class Docs(unittest.TestCase):
         with serving(PROGRAM, "run", ROOT / "examples/quickstart/orders.yaml", "-D", f"data={self.shown}") as url:
             converse(self, ROOT / "README.md", url)
 
+    def test_the_logins_answer_as_their_page_says(self):
+        with serving(PROGRAM, "run", "prices.yaml", cwd=self.shown / "login") as url:
+            converse(self, ROOT / "docs/guide/login.md", url)
+
     def test_the_python_insert_of_the_outbox_contract(self):
         code = blocks(ROOT / "docs/guide/outbox-contract.md", "python")[0]
         with tempfile.TemporaryDirectory() as folder:

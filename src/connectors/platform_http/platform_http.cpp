@@ -4,6 +4,7 @@
 
 #include "connectors/platform_http/exchange_mapping.hpp"
 #include "connectors/platform_http/keyed_route.hpp"
+#include "connectors/platform_http/login.hpp"
 #include "drom/spi/build_context.hpp"
 #include "net/http/server/server.hpp"
 #include "net/http/wire/negotiation.hpp"
@@ -20,6 +21,7 @@ struct ConsumerOptions {
   RequestRules request;
   AnswerRules answer;
   KeyStore* keys = nullptr;
+  std::vector<Login*> logins;
 };
 
 class PlatformHttpConsumer final : public Consumer, private RequestSink {
@@ -31,8 +33,10 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
         options_(std::move(options)),
         log_(log),
         env_(env),
-        arrived_(clock.make_alarm()) {
+        arrived_(clock.make_alarm()),
+        gate_(options_.logins, *this, options_.queue_max, log) {
     route_->sink = this;
+    if (!options_.logins.empty()) route_->sink = &gate_;
   }
   ~PlatformHttpConsumer() override {
     route_->sink = nullptr;
@@ -81,6 +85,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
 
   async<> close() override {
     open_ = false;
+    gate_.release_waiting();
     for (; taken_ < queue_.size(); ++taken_) {
       Receipt receipt{std::move(queue_[taken_]), Outcome::released};
       settle_one(receipt);
@@ -203,6 +208,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
   Log& log_;
   const EvalEnv& env_;
   std::unique_ptr<Alarm> arrived_;
+  LoginGate gate_;
   std::vector<Exchange> queue_;  // from taken_ on
   size_t taken_ = 0;
   std::vector<Pending> pending_;
@@ -316,6 +322,11 @@ ConfigSpec platform_http_spec() {
           "idempotencyKeys", OptionType::reference,
           "A bean of type drom.idempotencyKeys: a request that repeats an Idempotency-Key gets the stored answer.",
           {}, "#keys"),
+      option(
+          "login", OptionType::list,
+          "Beans of type drom.jwt, drom.basicAuth, drom.apiKeys or drom.webhookSignature. One of "
+          "them must accept the request, else it gets 401 before any step. `none`: no login.",
+          {}, "staff"),
       option("muteException", OptionType::boolean,
              "Leaves the error text out of the answer to bad data, too.", "false"),
       option("returnHttpRequestHeaders", OptionType::boolean,
@@ -365,6 +376,13 @@ Result<MethodSet> methods_of(const Config& config) {
   return out.empty() ? MethodSet::all() : out;
 }
 
+// Lets scripts of other origins send their credentials and read why they were refused.
+void allow_logins(const std::vector<Login*>& logins, const Config& config, CorsRules& cors) {
+  if (!logins.empty() && !config.given("corsExposeHeaders")) cors.exposed = "WWW-Authenticate";
+  if (config.given("corsAllowHeaders")) return;
+  for (const Login* const login : logins) cors.headers += ", " + login->traits().header;
+}
+
 Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& context) {
   Result<MethodSet> methods = methods_of(config);
   if (!methods) return std::move(methods.error());
@@ -402,6 +420,10 @@ Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& conte
   options.answer.cors = route.cors.enabled;
   options.answer.mute_exception = config.flag("muteException");
   options.answer.return_request_headers = config.flag("returnHttpRequestHeaders");
+  Result<std::vector<Login*>> logins = logins_of(config, context.registry());
+  if (!logins) return std::move(logins.error());
+  options.logins = std::move(*logins);
+  allow_logins(options.logins, config, route.cors);
   if (config.given("idempotencyKeys")) {
     if (route.streams)
       return Error(ErrorKind::config, "idempotencyKeys needs the whole body to recognise a repeat",
@@ -425,7 +447,9 @@ namespace drom {
 
 void register_platform_http_connector(Registry& registry) {
   registry.add(ComponentInfo{"platform-http", http::platform_http_spec, http::make});
-  registry.add(http::key_store_bean());
+  for (const auto bean : {http::key_store_bean, http::jwt_bean, http::basic_auth_bean,
+                          http::api_keys_bean, http::webhook_signature_bean})
+    registry.add(bean());
 }
 
 }  // namespace drom

@@ -1,10 +1,9 @@
 #include "connectors/platform_http/request_key.hpp"
 
-#include <openssl/evp.h>
-
 #include <algorithm>
-#include <array>
 
+#include "connectors/platform_http/login.hpp"
+#include "login/crypto.hpp"
 #include "model/header_nature.hpp"
 
 namespace drom::http {
@@ -61,6 +60,12 @@ Result<std::string> request_key(const Headers& headers) {
 }
 
 Value credentials_of(const Headers& headers) {
+  if (const Value* const claims = headers.find(kClaimsHeader); claims && claims->is_object()) {
+    const Value by(headers.text(kLoginNameHeader));
+    const Value* const subject = claims->as_object()->find("sub");
+    if (!subject || subject->to_text().empty()) return Value(List{by, *claims});
+    return Value(List{by, Value(login::text_member(*claims->as_object(), "iss")), *subject});
+  }
   std::vector<std::string> found;
   for (const auto& [name, value] : headers)
     if (name == "CamelHttpClientCertSubjectName" ||
@@ -75,14 +80,7 @@ Value credentials_of(const Headers& headers) {
 std::string digest_of(const List& parts) {
   std::string flat;
   for (const Value& part : parts) flatten(part, flat);
-  std::array<unsigned char, 32> digest{};
-  const int made =
-      EVP_Digest(flat.data(), flat.size(), digest.data(), nullptr, EVP_sha256(), nullptr);
-  DROM_ASSERT(made == 1);
-  constexpr std::string_view kHex = "0123456789abcdef";
-  std::string out;
-  for (const unsigned char byte : digest) out.append({kHex[byte >> 4], kHex[byte & 15]});
-  return out;
+  return login::encode_hex(login::sha256(flat));
 }
 
 }  // namespace drom::http

@@ -11,8 +11,8 @@ inline constexpr std::string_view kKeyHeader = "Idempotency-Key";
 
 // The key, sent bare or as a quoted string; "" if there is none. Errors: data.
 Result<std::string> request_key(const Headers& headers);
-// The client certificate and the credential fields. Cookies count only without these, because they
-// often change between two attempts.
+// Who has logged in, or else the client certificate and the credential fields. Cookies count only
+// without these, because they often change between two attempts.
 Value credentials_of(const Headers& headers);
 // SHA-256 in hex. Texts and bytes with the same content are equal.
 std::string digest_of(const List& parts);

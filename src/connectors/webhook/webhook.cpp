@@ -1,12 +1,9 @@
-#include "connectors/webhook/webhook.hpp"
-
-#include <openssl/hmac.h>
-
+// `webhook`: delivers events to a third party's URL, as Standard Webhooks (standardwebhooks.com)
+// describes it: signed, with a stable id, and never into the internal network.
 #include <algorithm>
 
-#include "base/base64.hpp"
-#include "base/lazy_library.hpp"
 #include "drom/spi/build_context.hpp"
+#include "login/webhook_signature.hpp"
 #include "model/typed_body.hpp"
 #include "net/http/client/client.hpp"
 #include "net/http/client/status_error.hpp"
@@ -19,21 +16,12 @@
 namespace drom::http {
 namespace {
 
-constexpr std::string_view kKeyPrefix = "whsec_";
 constexpr size_t kAnswerMax = 64 * 1024;  // the response body is unused
 constexpr size_t kIdMax = 256;
 constexpr std::string_view kAlwaysSent[] = {"traceparent", "tracestate", "eventType"};
 constexpr std::string_view kOwnHeaders[] = {"webhook-id",        "webhook-timestamp",
                                             "webhook-signature", "Content-Type",
                                             "User-Agent",        "Accept-Encoding"};
-
-std::string hmac(std::string_view key, std::string_view text) {
-  unsigned char digest[EVP_MAX_MD_SIZE];
-  unsigned int size = 0;
-  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()),
-       reinterpret_cast<const unsigned char*>(text.data()), text.size(), digest, &size);
-  return {reinterpret_cast<const char*>(digest), size};
-}
 
 // For answers about the URL or the secret, which are the same for every message; else empty.
 std::string cure_of_setting(int status) {
@@ -144,7 +132,7 @@ class WebhookProducer final : public Producer, public Receiver {
     append_header(head, "webhook-timestamp", Value(timestamp));
     if (!options_.keys.empty())
       append_header(head, "webhook-signature",
-                    Value(signature(options_.keys, id, timestamp, out.body.raw())));
+                    Value(login::signature(options_.keys, id, timestamp, out.body.raw())));
     for (const Headers::Entry& entry : exchange.message.headers) {
       if (!is_sent(entry, exchange)) continue;
       const std::string event =
@@ -280,10 +268,11 @@ Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& conte
   Result<Url> url = parse_url(config.text("url"));
   if (!url) return std::move(url.error());
   options.url = std::move(*url);
+  using login::SecretFormat;
   SecretFormat format = SecretFormat::either;
   if (config.given("secretFormat"))
     format = config.text("secretFormat") == "raw" ? SecretFormat::raw : SecretFormat::base64;
-  Result<std::vector<std::string>> keys = signing_keys(config.text("secret"), format);
+  Result<std::vector<std::string>> keys = login::signing_keys(config.text("secret"), format);
   if (!keys) return std::move(keys.error());
   options.keys = std::move(*keys);
   options.message_id = config.expression("messageId");
@@ -305,39 +294,6 @@ Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& conte
 }
 
 }  // namespace
-
-Result<std::vector<std::string>> signing_keys(std::string_view secrets, SecretFormat format) {
-  if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
-  std::vector<std::string> out;
-  while (!secrets.empty()) {
-    const std::string_view one = secrets.substr(0, secrets.find(' '));
-    secrets.remove_prefix(std::min(secrets.size(), one.size() + 1));
-    if (one.empty()) continue;
-    const bool marked = one.starts_with(kKeyPrefix);
-    std::optional<std::string> key;
-    if (marked || format != SecretFormat::raw)
-      key = decode_base64(one.substr(marked ? kKeyPrefix.size() : 0));
-    const bool both = key && !marked && format == SecretFormat::either;
-    if (!key && !marked) key = one;
-    if (!key)
-      return Error(ErrorKind::config, "secret begins with whsec_, but the rest is no base64");
-    out.push_back(std::move(*key));
-    if (both) out.emplace_back(one);
-  }
-  return out;
-}
-
-std::string signature(const std::vector<std::string>& keys, std::string_view id,
-                      std::string_view timestamp, std::string_view body) {
-  std::string text(id);
-  text.append(".").append(timestamp).append(".").append(body);
-  std::string out;
-  for (const std::string& key : keys) {
-    if (!out.empty()) out += ' ';
-    out.append("v1,").append(encode_base64(hmac(key, text)));
-  }
-  return out;
-}
 
 }  // namespace drom::http
 

@@ -1,8 +1,7 @@
-#include "connectors/webhook/webhook.hpp"
-
 #include <gtest/gtest.h>
 
 #include "drom/app.hpp"
+#include "login/webhook_signature.hpp"
 #include "support/endpoints.hpp"
 #include "support/scripted_server.hpp"
 
@@ -12,6 +11,9 @@ namespace {
 using drom::testing::Harness;
 using drom::testing::Options;
 using drom::testing::ScriptedServer;
+using login::SecretFormat;
+using login::signature;
+using login::signing_keys;
 
 const char kOk[] = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
 const char kSecret[] = "whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw";

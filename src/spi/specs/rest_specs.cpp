@@ -68,6 +68,9 @@ std::vector<OptionSpec> shared_options(std::vector<OptionSpec> own) {
           text_option(
               "idempotencyKeys",
               "A bean of type drom.idempotencyKeys: a POST, PUT, PATCH or DELETE that repeats an Idempotency-Key gets the stored answer."),
+          option("login", OptionType::list,
+                 "Login beans, as for platform-http: one of them must accept the request, else it "
+                 "gets 401. `none` opens an operation to everybody."),
           flag("apiDocs", "False leaves it out of the OpenAPI document."),
       })
     own.push_back(std::move(spec));
@@ -119,10 +122,11 @@ ConfigSpec response_spec() {
 }
 
 ConfigSpec security_spec(std::string name) {
-  return clause(std::move(name),
-                "A security scheme that callers need, for the OpenAPI document; checks nothing.",
-                {required(text_option("key", "The key of a scheme of securityDefinitions.")),
-                 option("scopes", OptionType::list, "The scopes that are needed.")});
+  return clause(
+      std::move(name),
+      "A security scheme that callers need, for the OpenAPI document; only `login` checks.",
+      {required(text_option("key", "The key of a scheme of securityDefinitions.")),
+       option("scopes", OptionType::list, "The scopes that are needed.")});
 }
 
 ConfigSpec security_definitions_spec() {

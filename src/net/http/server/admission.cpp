@@ -15,6 +15,18 @@ bool is_preflight(const Request& request, const Route& route) {
          request.headers.find("Access-Control-Request-Method");
 }
 
+// The routes of one path can allow different headers, so a preflight is answered for the route of
+// the method that it names. Null: the match stays.
+std::shared_ptr<Route> route_asked_about(const Request& request, const Router::Match& match,
+                                         const Router& router) {
+  if (request.method != Method::options || !match.route) return nullptr;
+  if (match.answer == Router::Answer::found && !match.route->cors.enabled) return nullptr;
+  const Method method = parse_method(request.headers.text("Access-Control-Request-Method"));
+  Router::Match asked = router.find(request.path, method);
+  const bool answers = asked.answer == Router::Answer::found && is_preflight(request, *asked.route);
+  return answers ? std::move(asked.route) : nullptr;
+}
+
 std::string allow_line(const MethodSet& methods) { return "Allow: " + methods.text() + "\r\n"; }
 
 std::optional<Verdict> judge(const Request& request, const Route& route) {
@@ -67,6 +79,8 @@ Admission admit(const Request& request, const Router& router) {
     return out;
   }
   Router::Match match = router.find(request.path, request.method);
+  if (std::shared_ptr<Route> asked = route_asked_about(request, match, router))
+    match.route = std::move(asked);
   out.route = std::move(match.route);
   out.parameters = std::move(match.parameters);
   if (match.answer == Router::Answer::bad_path) {
