@@ -8,7 +8,7 @@ namespace {
 
 // Without the query, which can hold a secret.
 std::string shown_url(const http::Url& url) {
-  return (url.target.tls ? "https://" : "http://") + url.target.authority() +
+  return (url.target.tls ? "https" : "http") + ("://" + url.target.authority()) +
          url.path.substr(0, url.path.find('?'));
 }
 

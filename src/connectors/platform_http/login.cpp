@@ -97,11 +97,11 @@ void LoginGate::judge(std::shared_ptr<Responder> responder, Request& request,
     if (verdict.kind > best.kind) best = std::move(verdict);
   }
   if (best.kind == LoginVerdict::wait && waiting_.size() < waiting_max_) {
-    // The session goes on reading the method and the framing from its own request.
+    // The session keeps its own request: a stream reads the start of its body from there.
     const auto waiting = std::make_shared<Waiting>(
         Waiting{std::move(responder), std::string(request.path), std::string(request.query),
                 Request(), parameters, waits + 1});
-    std::string body = std::exchange(request.body, {});
+    std::string body = request.stream ? std::string() : std::exchange(request.body, {});
     waiting->request = request;
     request.stream = nullptr;
     waiting->request.body = std::move(body);

@@ -349,6 +349,7 @@ ConfigSpec platform_http_spec() {
              "false"),
       option("corsMaxAge", OptionType::duration, "How long a preflight answer may be kept.", "1h"),
   };
+  spec.foreign = {{"oauthProfile", "name a bean of type drom.jwt in the option login"}};
   spec.example =
       "- route:\n"
       "    from:\n"

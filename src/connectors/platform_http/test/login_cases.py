@@ -4,10 +4,12 @@ import hmac
 import http.server
 import json
 import os
+import ssl
 import subprocess
 import threading
 import time
 import unittest
+import warnings
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
@@ -69,6 +71,8 @@ class FixedKeys(unittest.TestCase):
     def setUpClass(cls):
         folder = cls.enterClassContext(data_folder())
         Path(folder, "keys.pem").write_text("".join(pem(key) for key in [*KEYS.values(), ED448]))
+        contract = {"openapi": "3.0.3", "paths": {"/contract": {"get": {"operationId": "show"}}}}
+        Path(folder, "api.json").write_text(json.dumps(contract))
         cls.node = start(cls.addClassCleanup, folder, f"""
 - beans:
     - {{ name: shared, type: drom.jwt, properties: {{ secret: {SECRET}, issuer: us, audience: [shop, till] }} }}
@@ -78,7 +82,7 @@ class FixedKeys(unittest.TestCase):
     - {{ name: users, type: drom.basicAuth, properties: {{ credentials: ["ada:pass:w,örd", "bob:bobs-word"] }} }}
     - {{ name: tills, type: drom.apiKeys, properties: {{ credentials: "till-7:key-of-seven", header: X-Till }} }}
     - {{ name: standard, type: drom.webhookSignature, properties: {{ secret: "whsec_b2xk {HOOK_SECRET}" }} }}
-    - {{ name: github, type: drom.webhookSignature, properties: {{ secret: "two words", style: github }} }}
+    - {{ name: github, type: drom.webhookSignature, properties: {{ secret: "It's a Secret to Everybody", style: github }} }}
     - {{ name: stripe, type: drom.webhookSignature, properties: {{ secret: "whsec_old whsec_new", style: stripe }} }}
     - {{ name: db, type: drom.sqlite, properties: {{ file: "{folder}/db" }} }}
     - {{ name: keys, type: drom.idempotencyKeys }}
@@ -92,6 +96,7 @@ class FixedKeys(unittest.TestCase):
       - {{ path: "/rest/{{CamelLogin}}", {SHOW} }}
     post:
       - {{ path: /rest, idempotencyKeys: keys, steps: [setBody: {{ simple: "${{header.CamelLogin[sub]}} ${{uuid}}" }}] }}
+- rest: {{ login: [users, tills], openApi: {{ specification: api.json }} }}
 - from: {{ uri: "platform-http:/any?login=shared,users,tills", {SHOW} }}
 - from: {{ uri: "platform-http:/sql?login=users", steps: [to: "sql:SELECT :#${{header.CamelLogin[sub]}}?outputType=SelectOne"] }}
 - from:
@@ -142,7 +147,8 @@ class FixedKeys(unittest.TestCase):
         self.admitted("/shared", {"authorization": "bearer  " + token(aud=["x", "till"], nbf=now, exp=now + 600.5)})
         for claims, reason in [({"exp": now - 60}, "expired"), ({"exp": None}, "no expiry"), ({"exp": "soon"}, "expired"),
                                ({"nbf": now + 600}, "not valid yet"), ({"iss": "us/"}, "issuer"), ({"iss": None}, "issuer"),
-                               ({"aud": "shops"}, "audience"), ({"aud": []}, "audience"), ({"aud": None}, "audience")]:
+                               ({"aud": "shops"}, "audience"), ({"aud": []}, "audience"), ({"aud": None}, "audience"),
+                               ({"aud": [["shop"]]}, "audience")]:
             self.assertIn('error="invalid_token"', self.refused("/shared", bearer(token(**claims)), reason))
         self.refused("/pinned", {"X-Assertion": token(RSA, "RS256")}, "audience")
         for text in ("x", "..", token() + "=", token() + ".x", token() + ", Bearer " + token()):
@@ -158,6 +164,7 @@ class FixedKeys(unittest.TestCase):
         self.refused("/tills?X-Till=key-of-seven", {}, "required")
         self.refused("/shared?bad=%zz", {"CamelLogin": "root"}, "required")
         self.refused("/rest/7", {}, "required")
+        self.refused("/contract", {}, "required")
         for method in ("HEAD", "OPTIONS", "DELETE"):
             self.assertEqual(self.node.request(method, "/shared")[0], 401)
         self.assertEqual(self.node.log().count("ran "), before)
@@ -177,6 +184,7 @@ class FixedKeys(unittest.TestCase):
         for text in ("ada:bobs-word", "ada:", "ada", "eve:bobs-word", "bob:bobs-word "):
             self.assertEqual(self.refused("/users", basic(text), "wrong"), 'Basic realm="users", charset="UTF-8"')
         self.refused("/users", {"Authorization": "Basic !"}, "wrong")
+        self.assertEqual(self.admitted("/contract", {"X-Till": "key-of-seven"})["by"], "tills")
         self.assertEqual(self.admitted("/tills", {"X-Till": "key-of-seven"})["claims"], {"sub": "till-7"})
         self.refused("/tills", {"X-Till": "till-7:key-of-seven"}, "not known")
         for headers, by in [(bearer(token()), "shared"), (basic("bob:bobs-word"), "users"), ({"X-Till": "key-of-seven"}, "tills")]:
@@ -226,8 +234,10 @@ class FixedKeys(unittest.TestCase):
 
     def test_github_and_stripe(self):
         form = {"Content-Type": "application/x-www-form-urlencoded",
-                "X-Hub-Signature-256": "sha256=" + hmac.digest(b"two words", b"a=%31", "sha256").hex()}
+                "X-Hub-Signature-256": "sha256=" + hmac.digest(b"It's a Secret to Everybody", b"a=%31", "sha256").hex()}
         self.assertEqual(self.admitted("/github", form, "a=%31")["body"], {"a": "1"})
+        published = "sha256=757107ea0eb2509fc211221cce984b8a37570b6d7586c22c46f4379c8b043e17"
+        self.admitted("/github", {"X-Hub-Signature-256": published}, "Hello, World!")
         self.refused("/github", form, "wrong", "a=1")
 
         def stripe(sent, version="v1"):
@@ -246,18 +256,22 @@ class Provider(http.server.BaseHTTPRequestHandler):
             state.fetches += 1
             state.answers.wait(PATIENCE_S)
         found = {"keys": state.keys} if self.path == "/keys" else {"issuer": state.url + "/", "jwks_uri": state.url + "/keys"}
+        body = json.dumps(found).encode()
         self.send_response(state.status)
+        self.send_header("Content-Length", str(len(body)))
         self.end_headers()
-        self.wfile.write(json.dumps(found).encode())
+        self.wfile.write(body)
 
     def log_message(self, *_):
         pass
 
 
 class FetchedKeys(unittest.TestCase):
-    def start(self, options, keys=None):
+    def start(self, options, keys=None, tls=None):
         self.provider = provider = self.enterContext(http.server.ThreadingHTTPServer(("127.0.0.1", 0), Provider))
-        provider.url, provider.status, provider.fetches = f"http://127.0.0.1:{provider.server_port}", 200, 0
+        provider.url, provider.status, provider.fetches = f"http{'s' if tls else ''}://127.0.0.1:{provider.server_port}", 200, 0
+        if tls:
+            provider.socket = tls.wrap_socket(provider.socket, server_side=True)
         provider.keys, provider.answers = keys or [jwk(RSA, "one")], threading.Event()
         provider.answers.set()
         provider.handle_error = lambda *_: None
@@ -277,6 +291,7 @@ class FetchedKeys(unittest.TestCase):
         self.node.until(lambda: self.ask(*arguments)[0] == status, f"status {status}")
 
     def test_the_keys_of_a_set_serve_what_they_are_for(self):
+        self.enterContext(warnings.catch_warnings(action="ignore"))
         weak = rsa.generate_private_key(65537, 1024)
         self.start("jwksUrl: URL/keys", [7, {"kty": "new"}, {"kty": "oct", "k": "AAAA"}, jwk(weak, "weak"), jwk(ED448, "448", "EdDSA"),
                                          jwk(OTHER_RSA, "enc", use="enc"), *(jwk(key, name, name, alg=name) for name, key in KEYS.items())])
@@ -302,6 +317,16 @@ class FetchedKeys(unittest.TestCase):
                 self.assertEqual((json.loads(body)["q"], json.loads(body)["body"]), (str(i), f"body {i}"))
         self.assertEqual({self.ask(kid=f"k{i}")[0] for i in range(20)}, {401})
         self.assertEqual(self.provider.fetches, 1)
+
+    def test_the_certificate_of_the_provider_is_verified(self):
+        folder = self.enterContext(data_folder())
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=id", "-addext", "subjectAltName=IP:127.0.0.1",
+                        "-keyout", "key.pem", "-out", "ca.pem"], cwd=folder, capture_output=True, check=True)
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(f"{folder}/ca.pem", f"{folder}/key.pem")
+        for options, status in [(f"caFile: {folder}/ca.pem", 200), ("clockSkew: 0", 503)]:
+            self.start(options, tls=tls)
+            self.assertEqual(self.ask()[0], status, self.node.log())
 
     def test_rotation(self):
         self.start("jwksMinInterval: 100ms")
