@@ -164,8 +164,10 @@ class Docs(unittest.TestCase):
             converse(self, ROOT / "README.md", url)
 
     def test_the_logins_answer_as_their_page_says(self):
-        with serving(PROGRAM, "run", "prices.yaml", cwd=self.shown / "login") as url:
-            converse(self, ROOT / "docs/guide/login.md", url)
+        page = ROOT / "docs/guide/login.md"
+        (self.shown / "prices.yaml").write_text(files(page)["prices.yaml"])
+        with serving(PROGRAM, "run", self.shown / "prices.yaml") as url:
+            converse(self, page, url)
 
     def test_the_python_insert_of_the_outbox_contract(self):
         code = blocks(ROOT / "docs/guide/outbox-contract.md", "python")[0]
