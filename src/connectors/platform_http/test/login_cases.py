@@ -279,7 +279,10 @@ class FetchedKeys(unittest.TestCase):
         self.addCleanup(provider.shutdown)
         self.addCleanup(provider.answers.set)
         self.node = start(self.addCleanup, self.enterContext(data_folder()), f"""
-- beans: [{{ name: staff, type: drom.jwt, properties: {{ issuer: "{provider.url}/", audience: shop, {options.replace("URL", provider.url)} }} }}]
+- beans:
+    - name: staff
+      type: drom.jwt
+      properties: {{ issuer: "{provider.url}/", audience: shop, {options.replace("URL", provider.url)} }}
 - from: {{ uri: "platform-http:/a/{{q}}?login=staff&queueSize=8", {SHOW} }}
 - from: {{ uri: "platform-http:/stream?login=staff&useStreaming=true", steps: [log: streamed] }}
 """)
@@ -320,8 +323,8 @@ class FetchedKeys(unittest.TestCase):
 
     def test_the_certificate_of_the_provider_is_verified(self):
         folder = self.enterContext(data_folder())
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=id", "-addext", "subjectAltName=IP:127.0.0.1",
-                        "-keyout", "key.pem", "-out", "ca.pem"], cwd=folder, capture_output=True, check=True)
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=id", "-keyout", "key.pem",
+                        "-out", "ca.pem", "-addext", "subjectAltName=IP:127.0.0.1"], cwd=folder, capture_output=True, check=True)
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(f"{folder}/ca.pem", f"{folder}/key.pem")
         for options, status in [(f"caFile: {folder}/ca.pem", 200), ("clockSkew: 0", 503)]:
