@@ -15,13 +15,12 @@ struct Words {
 
 Words words_of(sql::Dialect dialect) {
   if (dialect == sql::Dialect::postgres)
-    return {"uuid", "gen_random_uuid()", "timestamptz",
-            "to_timestamp(1700000000 + i / 10)", "generate_series(1, {n}) AS i"};
+    return {"uuid", "gen_random_uuid()", "timestamptz", "to_timestamp(1700000000 + i / 10)",
+            "generate_series(1, {n}) AS i"};
   if (dialect == sql::Dialect::mysql)
     return {"char(36) CHARACTER SET ascii", "concat(md5(i), '-abc')", "datetime(6)",
             "from_unixtime(1700000000 + i DIV 10)", "(SELECT seq AS i FROM seq_1_to_{n}) AS s"};
-  return {"TEXT", "hex(randomblob(18))", "TEXT",
-          "datetime(1700000000 + i / 10, 'unixepoch')",
+  return {"TEXT", "hex(randomblob(18))", "TEXT", "datetime(1700000000 + i / 10, 'unixepoch')",
           "(WITH RECURSIVE n(i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < {n}) SELECT i "
           "FROM n)"};
 }
@@ -35,10 +34,12 @@ void fill_table(BareDatabase& db, bool guid, size_t rows) {
   std::string series = words.series;
   series.replace(series.find("{n}"), 3, std::to_string(rows));
   db.script("DROP TABLE IF EXISTS events");
-  db.script(std::string("CREATE TABLE events (id ") + words.guid + (counter_is_key ? " UNIQUE" : " PRIMARY KEY") +
-            ", payload text, created " + words.time + ", sent " + words.time + (guid ? "" : counter) + ")");
+  db.script(std::string("CREATE TABLE events (id ") + words.guid +
+            (counter_is_key ? " UNIQUE" : " PRIMARY KEY") + ", payload text, created " +
+            words.time + ", sent " + words.time + (guid ? "" : counter) + ")");
   db.script(std::string("INSERT INTO events SELECT ") + words.new_guid + ", '" +
-            std::string(200, 'x') + "', " + words.created + (guid ? ", NULL" : ", NULL, i") + " FROM " + series);
+            std::string(200, 'x') + "', " + words.created + (guid ? ", NULL" : ", NULL, i") +
+            " FROM " + series);
   db.script("CREATE INDEX events_due ON events " + (db.dialect() == sql::Dialect::mysql
                                                         ? "(sent, " + order + ")"
                                                         : "(" + order + ") WHERE sent IS NULL"));

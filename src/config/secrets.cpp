@@ -167,6 +167,9 @@ std::string mask_hint(std::string_view hint) {
 
 std::string mask_secrets(std::string_view line, std::string_view parent) {
   std::string out(line);
+  const size_t item = out.find_first_not_of(' ');
+  if (item != std::string::npos && out.compare(item, 2, "- ") == 0 && parent == "credentials")
+    mask(out, item + 2, out.size());
   mask_userinfo(out);
   mask_named(out, parent == "tokenize" ? Text::tokenize : Text::data);
   return out;

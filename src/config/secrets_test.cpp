@@ -39,6 +39,11 @@ TEST(Secrets, AreMaskedInYamlAndJson) {
   EXPECT_EQ(mask_secrets("tokenize: \",\""), "tokenize: \",\"");
 }
 
+TEST(Secrets, AreMaskedInAListOfCredentials) {
+  EXPECT_EQ(mask_secrets("    - bob:hush4", "credentials").find("hush4"), std::string::npos);
+  EXPECT_EQ(mask_secrets("    - to: log:a", "steps"), "    - to: log:a");
+}
+
 TEST(Secrets, OfPlaceholdersStayReadable) {
   EXPECT_EQ(mask_secrets("password: \"{{db.password}}\""), "password: \"{{db.password}}\"");
   EXPECT_EQ(mask_secrets("x?password={{p}}&y=1"), "x?password={{p}}&y=1");

@@ -109,13 +109,14 @@ class PostgresStore final : public Store {
         "CREATE TABLE ledger (event text PRIMARY KEY, tx text NOT NULL, key text NOT NULL, "
         "seq bigint NOT NULL, hash text NOT NULL, poison text NOT NULL);"
         "CREATE TABLE effects (event text NOT NULL);" +
-(guid ? outbox::companion_ddl(sql::Dialect::postgres) : outbox::outbox_ddl(sql::Dialect::postgres, "outbox_chaos")) +
+        (guid ? outbox::companion_ddl(sql::Dialect::postgres)
+              : outbox::outbox_ddl(sql::Dialect::postgres, "outbox_chaos")) +
         outbox::outbox_ddl(sql::Dialect::postgres, "outbox_sends") + kPostgresLapses +
         (claims ? std::string() : outbox::log_ddl("outbox_chaos")) +
         (mode_ == "tableless" ? outbox::cdc_ddl("outbox_chaos", "drom_outbox_chaos") : "") +
         (claims ? "" : kHeldView) +
         (subscribers()          ? subscribers_ddl()
-         : guid ? kGuidTable
+         : guid                 ? kGuidTable
          : mode_ == "claim"     ? kView
          : mode_ == "tableless" ? kTablelessView
                                 : kLogView);

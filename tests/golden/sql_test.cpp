@@ -158,7 +158,7 @@ std::vector<std::pair<std::string, TableShape>> shapes() {
           {"debezium", debezium},
           {"mapped", mapped},
           {"mapped without a key", numbers},
-{"mapped without a counter", named}};
+          {"mapped without a counter", named}};
 }
 
 class GoldenSql : public ::testing::TestWithParam<Dialect> {

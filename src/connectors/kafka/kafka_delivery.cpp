@@ -42,7 +42,8 @@ void read_in_flight(const Reader& r, const Settings& additional, Delivery& out) 
   for (const auto& [name, value] : additional)
     if (name.starts_with("max.in.flight") && value != "1")
       out.warnings.push_back({r.of("additionalProperties").where("additionalProperties"),
-                              std::string(name).append("=").append(value).append(kOvertakes), "leave it out"});
+                              std::string(name).append("=").append(value).append(kOvertakes),
+                              "leave it out"});
   const int64_t wanted = r.integer("maxInFlight");
   if (wanted == 1) return;
   const Location& where = r.of("maxInFlight").where("maxInFlight");

@@ -108,28 +108,29 @@ void consumer_settings(const Reader& r, const Config& config, Settings& out) {
   if (r.has("groupInstanceId")) out.emplace_back("group.instance.id", r.text("groupInstanceId"));
 }
 
-void producer_settings(const Reader& r, const Delivery& delivery, const Options& options, Settings& out) {
+void producer_settings(const Reader& r, const Delivery& delivery, const Options& options,
+                       Settings& out) {
   // A record that is larger than the buffer would wait indefinitely.
   const int64_t buffer = std::max(r.integer("bufferMemorySize"), r.integer("maxRequestSize"));
-  out.insert(out.end(), {
-                            {"acks", delivery.acks},
-                            {"enable.idempotence", delivery.idempotent ? "true" : "false"},
-                            {"message.send.max.retries", std::to_string(delivery.retries)},
-                            {"linger.ms", r.ms("lingerMs")},
-                            {"batch.size", std::to_string(r.integer("batchSize"))},
-                            {"compression.type", r.text("compressionType", "compressionCodec")},
-                            {"message.timeout.ms", r.ms("messageTimeoutMs")},
-                            // A topic that is not there is an error after this time.
-                            {"topic.metadata.propagation.max.ms", "5000"},
-                            {"request.timeout.ms", r.ms("requestTimeoutMs")},
-                            {"message.max.bytes", std::to_string(r.integer("maxRequestSize"))},
-                            {"max.in.flight.requests.per.connection",
-                             std::to_string(delivery.max_in_flight)},
-                            {"queue.buffering.max.kbytes", std::to_string((buffer + 1023) / 1024)},
-                            {"queue.buffering.max.messages", "100000"},
-                            // Maps keys to the same partitions as the Java client.
-                            {"partitioner", "murmur2_random"},
-                        });
+  out.insert(out.end(),
+             {
+                 {"acks", delivery.acks},
+                 {"enable.idempotence", delivery.idempotent ? "true" : "false"},
+                 {"message.send.max.retries", std::to_string(delivery.retries)},
+                 {"linger.ms", r.ms("lingerMs")},
+                 {"batch.size", std::to_string(r.integer("batchSize"))},
+                 {"compression.type", r.text("compressionType", "compressionCodec")},
+                 {"message.timeout.ms", r.ms("messageTimeoutMs")},
+                 // A topic that is not there is an error after this time.
+                 {"topic.metadata.propagation.max.ms", "5000"},
+                 {"request.timeout.ms", r.ms("requestTimeoutMs")},
+                 {"message.max.bytes", std::to_string(r.integer("maxRequestSize"))},
+                 {"max.in.flight.requests.per.connection", std::to_string(delivery.max_in_flight)},
+                 {"queue.buffering.max.kbytes", std::to_string((buffer + 1023) / 1024)},
+                 {"queue.buffering.max.messages", "100000"},
+                 // Maps keys to the same partitions as the Java client.
+                 {"partitioner", "murmur2_random"},
+             });
   if (options.transaction_prefix.empty()) return;
   const milliseconds limit = options.transaction_timeout;
   const auto within = [&](const char* name) {
@@ -258,14 +259,15 @@ Result<void> read_consumer(const Reader& r, const Config& config, Options& out) 
 
 // transacted=true without a prefix: one for this process, so that all its endpoints can share a
 // transaction. With settings that allow none, it only says that a send waits for its block.
-std::string transaction_prefix(const Delivery& delivery, const Config& config, std::string_view instance) {
+std::string transaction_prefix(const Delivery& delivery, const Config& config,
+                               std::string_view instance) {
   if (!delivery.transaction_prefix.empty()) return delivery.transaction_prefix;
   const bool wanted = config.given("transacted") && config.flag("transacted");
   return wanted && delivery.idempotent ? std::string(instance) + "-kafka" : std::string();
 }
 
-Result<void> read_producer(const Reader& r, const Config& config, const Delivery& delivery, std::string_view instance,
-                           Options& out) {
+Result<void> read_producer(const Reader& r, const Config& config, const Delivery& delivery,
+                           std::string_view instance, Options& out) {
   out.key = config.expression("key");
   out.partition = config.expression("partitionKey");
   if (out.assigned.size() == 1) out.fixed_partition = out.assigned.front();
@@ -374,9 +376,10 @@ Result<void> check_producer(const Options& options) {
 void warn_source(const Config& config, Diagnostics& problems) {
   const bool single = config.integer("maxPollRecords") == 0;
   if (single && config.flag("batching"))
-    problems.warning("E0511", config.where("maxPollRecords"),
-                     "maxPollRecords=0 asks for single records, but batching=true makes batches of up to 500",
-                     "leave out one of them");
+    problems.warning(
+        "E0511", config.where("maxPollRecords"),
+        "maxPollRecords=0 asks for single records, but batching=true makes batches of up to 500",
+        "leave out one of them");
   if (config.given("maxPollRecords") && !single && !config.flag("batching"))
     problems.warning("E0511", config.where("maxPollRecords"),
                      "maxPollRecords makes no batches: every record is an exchange of its own",
@@ -389,7 +392,8 @@ void warn_source(const Config& config, Diagnostics& problems) {
 }
 
 void warn_target(const Config& config, const Options& options, Diagnostics& problems) {
-  for (const Warning& one : options.target_warnings) problems.warning("E0511", one.where, one.what, one.hint);
+  for (const Warning& one : options.target_warnings)
+    problems.warning("E0511", one.where, one.what, one.hint);
   if (config.given("transacted") && config.flag("transacted") && options.transaction_prefix.empty())
     problems.warning("E0511", config.where("transacted"),
                      "transacted=true makes no Kafka transaction without acks=all and "

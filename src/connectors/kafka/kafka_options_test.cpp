@@ -381,7 +381,10 @@ TEST_F(KafkaOptions, WhatDoesNothingAtASourceIsWarnedOf) {
 }
 
 TEST_F(KafkaOptions, TheWordsOfDotNetClientsAreUnderstood) {
-  const Result<Options> options = read({{"brokers", "b:1"}, {"autoOffsetReset", "Error"}, {"maxPollRecords", "0"}, {"transactionIdPrefix", "x"}});
+  const Result<Options> options = read({{"brokers", "b:1"},
+                                        {"autoOffsetReset", "Error"},
+                                        {"maxPollRecords", "0"},
+                                        {"transactionIdPrefix", "x"}});
   ASSERT_TRUE(options.ok());
   EXPECT_EQ(setting(options->consumer_settings, "auto.offset.reset"), "error");
   EXPECT_EQ(options->poll_max, 500U);
@@ -415,7 +418,8 @@ TEST_F(KafkaOptions, WeakerDeliveryIsObeyedOrRunsMoreSafelyAndSaysWhich) {
     warn_target(written, *options, problems);
     EXPECT_NE(problems.render().find(one.warning), std::string::npos) << problems.render();
   }
-  EXPECT_TRUE(read({{"brokers", "b:1"}, {"acks", "All"}, {"retries", "3"}})->target_warnings.empty());
+  EXPECT_TRUE(
+      read({{"brokers", "b:1"}, {"acks", "All"}, {"retries", "3"}})->target_warnings.empty());
 }
 
 TEST_F(KafkaOptions, SeveralPartitionsChooseNoneForATarget) {

@@ -91,10 +91,11 @@ std::vector<OptionSpec> network_options() {
            kHour),
       wait("reconnectBackoffMaxMs", "The longest such pause; it doubles with every failure.", "1s",
            0, kHour),
-      number("maxInFlight",
-             "Requests to one broker that may be unanswered at once (producer); more than 1 gives up the order per key, and runs as 1 unless "
-             "enableIdempotence=false.",
-             "1", 1, 1'000'000),
+      number(
+          "maxInFlight",
+          "Requests to one broker that may be unanswered at once (producer); more than 1 gives up the order per key, and runs as 1 unless "
+          "enableIdempotence=false.",
+          "1", 1, 1'000'000),
       {.name = "additionalProperties",
        .type = OptionType::list,
        .doc = "Settings of librdkafka, `name=value`; they are applied last and win.",
@@ -105,10 +106,11 @@ std::vector<OptionSpec> network_options() {
 std::vector<OptionSpec> shared_consumer_options() {
   return {
       text("groupId", "The consumer group; a source must have one.", "billing"),
-      choice("autoOffsetReset",
-             "Where a group begins in a partition that it has no committed offset for; none and error "
-             "fail there.",
-             "latest", {"latest", "earliest", "none", "error"}),
+      choice(
+          "autoOffsetReset",
+          "Where a group begins in a partition that it has no committed offset for; none and error "
+          "fail there.",
+          "latest", {"latest", "earliest", "none", "error"}),
       text("groupInstanceId",
            "Makes this member static: it keeps its partitions over a restart within the session "
            "timeout. Unique within the group."),
@@ -129,8 +131,10 @@ std::vector<OptionSpec> shared_consumer_options() {
 
 std::vector<OptionSpec> shared_producer_options() {
   return {
-      choice("acks", "Who must have a record before it counts as sent; all (-1), the safe one, leader (1) or none (0).",
-             "all", {"all", "-1", "1", "0", "leader", "none"}),
+      choice(
+          "acks",
+          "Who must have a record before it counts as sent; all (-1), the safe one, leader (1) or none (0).",
+          "all", {"all", "-1", "1", "0", "leader", "none"}),
       flag("enableIdempotence",
            "Whether repeats inside the client are recognised by the broker, so that order and "
            "number of the records stay right; needs acks=all.",

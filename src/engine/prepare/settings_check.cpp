@@ -61,8 +61,7 @@ constexpr Advice kAdvice[] = {
      "for the server, set drom.http.certificateFile and drom.http.keyFile; give a client the TLS "
      "options of its endpoint; then remove this setting"},
     {"server.auth*, server.basic*, server.jwt*",
-     "check callers in the route or in a proxy, as the security guide shows; then remove this "
-     "setting"},
+     "give the routes the option login, as the login guide shows; then remove this setting"},
     {"management.auth*, management.basic*, management.jwt*, management.useGlobalSsl*",
      "the management server has neither; keep it on a private address, and remove this setting"},
     {"server.maxBodySize", "give the endpoint its option maxBodySize"},

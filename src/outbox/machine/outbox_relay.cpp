@@ -120,7 +120,8 @@ void OutboxRelay::on(relay::Take take, SteadyTime now, RelayEffects& out) {
     }
     const std::optional<int64_t> token = lease_.token(row.bucket);
     DROM_ASSERT(token);
-    in_flight_.emplace(row.id, InFlight{row.bucket, *token, row.attempts, row.age, row.key, std::move(row.name)});
+    in_flight_.emplace(
+        row.id, InFlight{row.bucket, *token, row.attempts, row.age, row.key, std::move(row.name)});
     ++load_[static_cast<size_t>(row.bucket)];
     out.rows.push_back(std::move(row));
   }

@@ -27,8 +27,8 @@ std::string blocker_sql(const Syntax& syntax, const TableShape& shape) {
   if (shape.foreign())
     return "(SELECT min(w.row_id) FROM drom_trouble AS w WHERE w.resource = '" + shape.table +
            "' AND w." + syntax.quoted("key") + " = v." + syntax.quoted("key") + " AND w." +
-           syntax.quoted("key") + " <> '' AND w.status <> 'dead' AND w.row_id " + (shape.by_name() ? "<>" : "<") + " v.id AND " + waits +
-           ")";
+           syntax.quoted("key") + " <> '' AND w.status <> 'dead' AND w.row_id " +
+           (shape.by_name() ? "<>" : "<") + " v.id AND " + waits + ")";
   const bool mysql = syntax.mysql();  // by its index
   return "(SELECT min(w.id) FROM " + shape.sql_table + " AS w WHERE w." +
          (mysql ? "waiting_key" : "key") + " = v." + syntax.quoted("key") + " AND w." +
@@ -44,12 +44,12 @@ std::vector<Object> objects(const sql::Rows& rows) {
 }
 
 std::vector<sql::Command> backlog_commands(const Syntax& syntax, const TableShape& shape) {
-  const std::string oldest = " ORDER BY " + view_columns(shape).place + " LIMIT " + std::to_string(kLagRows);
+  const std::string oldest =
+      " ORDER BY " + view_columns(shape).place + " LIMIT " + std::to_string(kLagRows);
   std::vector<sql::Command> out;
   out.push_back({"SELECT d.bucket, count(*), min(d.id), max(" + syntax.age_ms("d.created_at") +
                      ") FROM (SELECT v.bucket, v.id, v.created_at FROM " +
-                     unsent_view_sql(syntax, shape) +
-                     " AS v WHERE v.state = 'due'" + oldest +
+                     unsent_view_sql(syntax, shape) + " AS v WHERE v.state = 'due'" + oldest +
                      ") AS d GROUP BY d.bucket ORDER BY d.bucket",
                  {}});
   out.push_back({"SELECT count(*), max(" + syntax.age_ms("d.created_at") +
@@ -161,9 +161,10 @@ async<Result<GivenUp>> given_up(sql::Database& database, TableShape shape) {
   const Syntax& syntax = Syntax::of(database.dialect());
   std::string count = "(SELECT count(*) FROM " + shape.sql_table + " AS x WHERE ";
   if (shape.foreign())
-    count = "(SELECT count(*) FROM " + shape.sql_table + " AS t WHERE " + unsent_sql(syntax, shape, "t") +
-            " AND " + id_sql(syntax, shape, "t") +
-            " IN (SELECT x.row_id FROM drom_trouble AS x WHERE x.resource = '" + shape.table + "' AND ";
+    count = "(SELECT count(*) FROM " + shape.sql_table + " AS t WHERE " +
+            unsent_sql(syntax, shape, "t") + " AND " + id_sql(syntax, shape, "t") +
+            " IN (SELECT x.row_id FROM drom_trouble AS x WHERE x.resource = '" + shape.table +
+            "' AND ";
   const std::string end = shape.foreign() ? "))" : ")";
   // The condition on next_attempt_at matches an index.
   std::string text = "SELECT " + count + "x.status = 'dead'" + end + ", " + count +

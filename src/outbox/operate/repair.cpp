@@ -42,8 +42,7 @@ Rule rule_of(const Syntax& syntax, const TableShape& shape, Action action) {
   const Listed id = listed_rows(syntax, shape, "");
   const Listed row_id = listed_ids(shape, "row_id");
   const auto trouble = [&](const std::string& also) {
-    return delete_listed(syntax, "drom_trouble", row_id,
-                         "resource = '" + shape.table + "'" + also);
+    return delete_listed(syntax, "drom_trouble", row_id, "resource = '" + shape.table + "'" + also);
   };
   const auto change = [&](const std::string& changes, const std::string& states) {
     return update_listed(syntax, shape.sql_table, id, changes, "status IN " + states);
@@ -100,16 +99,18 @@ std::string listed(const std::vector<std::string>& words) {
 }
 
 // The id, state, age and entry (row_ids.hpp) of the next rows after the entry `last`, or null.
-async<Result<sql::Rows>> next_rows(sql::Database& database, const TableShape& shape, std::string view,
-                                   Where where, Value last) {
+async<Result<sql::Rows>> next_rows(sql::Database& database, const TableShape& shape,
+                                   std::string view, Where where, Value last) {
   const Syntax& syntax = Syntax::of(database.dialect());
   const ViewColumns columns = view_columns(shape);
   if (!last.is_null())
     where.add(columns.lookup + " > " +
-              lookup_of(shape, syntax.cast(where.bind(std::move(last)), shape.by_name() ? "text" : "bigint")));
-  std::string text = "SELECT v.id, v.state, " + syntax.age_ms("v.created_at") + ", " + columns.entry +
-                     " FROM " + view + " AS v" + where.text + " AND " + columns.lookup + " IS NOT NULL ORDER BY " + columns.lookup +
-                     " LIMIT " + std::to_string(kChunk);
+              lookup_of(shape, syntax.cast(where.bind(std::move(last)),
+                                           shape.by_name() ? "text" : "bigint")));
+  std::string text = "SELECT v.id, v.state, " + syntax.age_ms("v.created_at") + ", " +
+                     columns.entry + " FROM " + view + " AS v" + where.text + " AND " +
+                     columns.lookup + " IS NOT NULL ORDER BY " + columns.lookup + " LIMIT " +
+                     std::to_string(kChunk);
   return database.execute(std::move(text), std::move(where.params));
 }
 
@@ -118,8 +119,7 @@ async<Result<int64_t>> apply(sql::Database& database, std::vector<std::string> s
   const int64_t rows_max = std::ssize(entries);
   const std::string rows = row_list(database.dialect(), std::move(entries));
   std::vector<sql::Command> commands;
-  for (std::string& text : statements)
-    commands.push_back({std::move(text), {rows}});
+  for (std::string& text : statements) commands.push_back({std::move(text), {rows}});
   Result<std::vector<sql::Rows>> done = co_await database.execute_all(std::move(commands));
   if (!done) co_return std::move(done.error());
   // MySQL counts an overwritten row twice.
@@ -173,7 +173,8 @@ async<Result<Changed>> change(sql::Database& database, Clock& clock, TableShape 
     where.add("v.state IN (" + in + ")");
   }
   // A sent row matters only to say why its id is refused.
-  const std::string view = selection.ids.empty() ? unsent_view_sql(syntax, shape) : view_sql(syntax, shape);
+  const std::string view =
+      selection.ids.empty() ? unsent_view_sql(syntax, shape) : view_sql(syntax, shape);
   Changed out;
   std::map<int64_t, std::string> found;
   Value last;
@@ -213,11 +214,12 @@ async<Result<int64_t>> purge(sql::Database& database, Clock& clock, TableShape s
   std::string still = "status = '" + state + "'";
   if (shape.foreign())
     still = sent ? "NOT " + unsent_sql(syntax, shape, "")
-                 : id_sql(syntax, shape, "") + " IN (SELECT x.row_id FROM drom_trouble AS x WHERE x.resource = '" +
+                 : id_sql(syntax, shape, "") +
+                       " IN (SELECT x.row_id FROM drom_trouble AS x WHERE x.resource = '" +
                        shape.table + "' AND x.status = 'dead')";
-  statements.push_back(delete_listed(syntax, shape.sql_table, listed_rows(syntax, shape, ""), still));
-  if (shape.foreign())
-    statements.push_back(end_trouble_statement(syntax, shape));
+  statements.push_back(
+      delete_listed(syntax, shape.sql_table, listed_rows(syntax, shape, ""), still));
+  if (shape.foreign()) statements.push_back(end_trouble_statement(syntax, shape));
   Where where;
   where.add("v.state = " + syntax.cast(where.bind(state), "text"));
   if (older_than) add_older(syntax, where, sent ? "v.sent_at" : "v.created_at", *older_than);

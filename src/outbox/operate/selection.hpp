@@ -20,7 +20,8 @@ struct Where {
 };
 
 std::string from_view(const Syntax& syntax, const TableShape& shape);
-void add_older(const Syntax& syntax, Where& where, std::string_view column, milliseconds older_than);
+void add_older(const Syntax& syntax, Where& where, std::string_view column,
+               milliseconds older_than);
 void add_selection(const Syntax& syntax, Where& where, const Selection& selection);
 // Reads a column of Syntax::age_ms.
 std::optional<milliseconds> age(const Value& value);

@@ -70,7 +70,8 @@ class Verifier {
     Result<std::vector<sql::CatalogIndex>> found =
         co_await sql::read_indexes(database_, shape_.sql_table);
     if (!found) co_return std::move(found.error());
-    bool ordered = shape_.by_name() && (!order || sent_ == SentPolicy::mark), due = false, waiting = shape_.foreign();
+    bool ordered = shape_.by_name() && (!order || sent_ == SentPolicy::mark), due = false,
+         waiting = shape_.foreign();
     const Column& mark = shape_.sent ? shape_.sent : shape_.status;
     const std::string marked_by = shape_.foreign() ? mark.name : "status";
     for (const auto& [first, partial, unique] : *found) {
@@ -151,19 +152,20 @@ class Verifier {
       const std::string id = id_sql(syntax_, shape_, "t");
       const std::string troubled = "(SELECT y.row_id FROM drom_trouble AS y)";
       const std::string unsent = "(SELECT " + id + " FROM " + shape_.sql_table + " AS t WHERE " +
-                                 unsent_sql(syntax_, shape_, "t") + " AND " + id + " IN " + troubled + ")";
+                                 unsent_sql(syntax_, shape_, "t") + " AND " + id + " IN " +
+                                 troubled + ")";
       List params;
       params.push_back(shape_.table);
-      Result<sql::Rows> orphans = co_await ask(
-          "SELECT count(*) FROM drom_trouble AS x WHERE x.resource = " +
-              syntax_.cast("$1", "text") + " AND x.row_id NOT IN " + unsent,
-          std::move(params));
+      Result<sql::Rows> orphans =
+          co_await ask("SELECT count(*) FROM drom_trouble AS x WHERE x.resource = " +
+                           syntax_.cast("$1", "text") + " AND x.row_id NOT IN " + unsent,
+                       std::move(params));
       if (!orphans) co_return std::move(orphans.error());
       if (const int64_t n = sql::integer(orphans->rows.at(0)[0]); n > 0)
         add(Level::warning, "states",
             "drom_trouble holds " + count_of(n, "row") + " of events that are gone or sent",
-            "DELETE FROM drom_trouble WHERE resource = '" + shape_.table + "' AND row_id NOT IN (SELECT " +
-                id + " FROM " + shape_.sql_table + " AS t);");
+            "DELETE FROM drom_trouble WHERE resource = '" + shape_.table +
+                "' AND row_id NOT IN (SELECT " + id + " FROM " + shape_.sql_table + " AS t);");
     } else {
       List none;
       Result<sql::Rows> odd = co_await ask(

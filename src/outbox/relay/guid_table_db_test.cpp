@@ -5,17 +5,21 @@
 #include "outbox/operate/verify.hpp"
 #include "outbox/relay/foreign_table_fixture.hpp"
 #include "outbox/relay/sent_purge.hpp"
+#include "outbox/relay/sql_store.hpp"
 
 namespace drom::outbox {
 namespace {
 
 class GuidTableDb : public ForeignDb {
  protected:
-  std::string time_type() const { return postgres() ? "timestamptz" : mysql() ? "datetime(6)" : "TEXT"; }
-  void create(std::string id = "") {
+  std::string time_type() const {
+    return postgres() ? "timestamptz" : mysql() ? "datetime(6)" : "TEXT";
+  }
+  void create(std::string id = "", const std::string& storage = "") {
     if (id.empty()) id = postgres() ? "uuid" : mysql() ? "char(36) CHARACTER SET ascii" : "TEXT";
-    run("CREATE TABLE events (id " + id + " PRIMARY KEY, owner varchar(20), payload text, created " +
-        time_type() + ", sent " + time_type() + ")");
+    run("CREATE TABLE events (id " + id +
+        " PRIMARY KEY, owner varchar(20), payload text, created " + time_type() + ", sent " +
+        time_type() + ")" + (sqlite() ? storage : ""));
   }
   // Ids descend, so that their order is not that of the rows.
   std::string values(const std::string& payload, int second, const std::string& key) {
@@ -26,22 +30,28 @@ class GuidTableDb : public ForeignDb {
     run("INSERT INTO events VALUES " + values(payload, second, key));
   }
   static OptionList options(const OptionList& more = {}) {
-    OptionList out = {{"format", "mapped"},         {"table", "events"},   {"keyColumn", "owner"},
-                      {"createdColumn", "created"}, {"sentColumn", "sent"}};
+    OptionList out = {{"format", "mapped"},
+                      {"table", "events"},
+                      {"keyColumn", "owner"},
+                      {"createdColumn", "created"},
+                      {"sentColumn", "sent"}};
     out.insert(out.end(), more.begin(), more.end());
     return out;
   }
   TableShape resolved() {
-    return harness.run(prepare_shape(*database, shape_of(read(options())), SentPolicy::mark, true)).value();
+    return harness.run(prepare_shape(*database, shape_of(read(options())), SentPolicy::mark, true))
+        .value();
   }
   int64_t act(Action action, const Selection& selection) {
-    const Result<Changed> done = harness.run(change(*database, *clock, resolved(), action, selection));
+    const Result<Changed> done =
+        harness.run(change(*database, *clock, resolved(), action, selection));
     EXPECT_TRUE(done.ok()) << done.error().message();
     return done ? done->rows : -1;
   }
   bool all_marked() { return becomes("SELECT count(*) FROM events WHERE sent IS NULL", 0); }
   std::string warnings(const OptionList& given) {
-    const Result<TableShape> shape = harness.run(prepare_shape(*database, shape_of(read(given)), SentPolicy::remove, true));
+    const Result<TableShape> shape =
+        harness.run(prepare_shape(*database, shape_of(read(given)), SentPolicy::remove, true));
     std::string out;
     for (const Error& one : harness.run(table_warnings(*database, shape.value()))) out += one.what;
     return out;
@@ -102,7 +112,7 @@ TEST_P(GuidTableDb, IdsOfEveryTypeAreMarked) {
   if (mysql()) ids.emplace_back("varchar(9) CHARACTER SET latin1", "'Zürich'");
   for (const auto& [type, id] : ids) {
     SCOPED_TRACE(type);
-    create(type + " NOT NULL");
+    create(type + " NOT NULL", " WITHOUT ROWID");
     run("INSERT INTO events (id, payload) VALUES (" + id + ", 'p')");
     failures["p"] = 1;
     bodies.clear();
@@ -114,6 +124,23 @@ TEST_P(GuidTableDb, IdsOfEveryTypeAreMarked) {
     run("DROP TABLE events");
     run("DROP TABLE events_archive");
   }
+}
+
+TEST_P(GuidTableDb, AMarkDoesNotHitTheRowThatTookItsPlace) {
+  create();
+  add("gone", 1);
+  const auto store = make_sql_store(*database, *clock, {.shape = resolved(), .owner = "me"});
+  Error failure;
+  const LeaseAnswer lease = harness.run(store->lease({{}, kLeaseBuckets}, &failure));
+  DataTrip reading;
+  reading.read.emplace().max = 1;
+  const RelayRow row = harness.run(store->data(reading, &failure)).rows.at(0);
+  run("DELETE FROM events");
+  add("new", 2);
+  DataTrip marking;
+  marking.sent.push_back({row.id, row.bucket, lease.held.at(0).token, row.name});
+  EXPECT_EQ(harness.run(store->data(marking, &failure)).refused, 1U);
+  EXPECT_EQ(number("SELECT count(*) FROM events WHERE sent IS NULL"), 1);
 }
 
 TEST_P(GuidTableDb, AnOperatorListsAndRepairsItsRows) {
@@ -137,7 +164,8 @@ TEST_P(GuidTableDb, AnOperatorListsAndRepairsItsRows) {
   EXPECT_EQ(act(Action::revive, {}), 1);
   EXPECT_EQ(act(Action::park, row(1)), 1);
   EXPECT_EQ(act(Action::discard, row(2)), 1);
-  const Result<std::vector<Finding>> findings = harness.run(verify(*database, resolved(), SentPolicy::mark, {}));
+  const Result<std::vector<Finding>> findings =
+      harness.run(verify(*database, resolved(), SentPolicy::mark, {}));
   const auto index = std::ranges::find(findings.value(), "indexes", &Finding::check);
   ASSERT_TRUE(harness.run(database->script(index->advice)).ok()) << index->advice;
   start(options());
@@ -165,7 +193,8 @@ TEST_P(GuidTableDb, DebeziumsTableIsRelayedAsItIsWithWarnings) {
   const std::string trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
   run("CREATE TABLE outbox_orders (id varchar(36), aggregatetype text, aggregateid text, type "
       "text, payload text, tracingspancontext text)");
-  run("INSERT INTO outbox_orders VALUES ('x', 'order', '7', 'T', 'p', $1)", {"#today\ntraceparent=" + trace + "\n"});
+  run("INSERT INTO outbox_orders VALUES ('x', 'order', '7', 'T', 'p', $1)",
+      {"#today\ntraceparent=" + trace + "\n"});
   run("INSERT INTO outbox_orders VALUES ('x', 'order', '8', 'T', 'p', NULL)");
   start({{"format", "debezium"}});
   ASSERT_TRUE(becomes("SELECT count(*) FROM outbox_orders", 0));
@@ -173,7 +202,8 @@ TEST_P(GuidTableDb, DebeziumsTableIsRelayedAsItIsWithWarnings) {
   const std::string said = warnings({{"format", "debezium"}});
   EXPECT_NE(said.find("neither a counter nor a time"), std::string::npos) << said;
   EXPECT_NE(said.find("no unique index"), std::string::npos) << said;
-  EXPECT_EQ(warnings({{"format", "debezium"}, {"ordering", "none"}}).find("neither"), std::string::npos);
+  EXPECT_EQ(warnings({{"format", "debezium"}, {"ordering", "none"}}).find("neither"),
+            std::string::npos);
 }
 
 TEST_P(GuidTableDb, ACounterThatRepeatsSendsNothing) {
@@ -210,10 +240,12 @@ TEST_P(GuidServerDb, TwoRelaysSendEachRowOnceAndEachKeyInOrder) {
   ASSERT_TRUE(harness.run(second->open()).ok());
   bool second_over = false;
   harness.spawn(pump(second.get(), &second_over));
-  EXPECT_TRUE(becomes("SELECT count(DISTINCT owner) FROM drom_lease WHERE bucket >= 0 AND owner <> ''", 2));
+  EXPECT_TRUE(
+      becomes("SELECT count(DISTINCT owner) FROM drom_lease WHERE bucket >= 0 AND owner <> ''", 2));
   std::string rows;
   for (int i = 0; i < 400; ++i)
-    rows += (i > 0 ? ", " : "") + values(std::to_string(i), i / 20, i % 2 == 0 ? "" : "k" + std::to_string(i % 20));
+    rows += (i > 0 ? ", " : "") +
+            values(std::to_string(i), i / 20, i % 2 == 0 ? "" : "k" + std::to_string(i % 20));
   run("INSERT INTO events VALUES " + rows);
   EXPECT_TRUE(wait_for(400) && all_marked());
   EXPECT_EQ(bodies.size(), 400U);

@@ -26,12 +26,18 @@ SentPurge::SentPurge(sql::Database& database, const TableShape& shape, milliseco
     const std::string old = "NOT " + unsent_sql(syntax, shape, "") + " AND " + aged(syntax, sent);
     const std::string lookup = lookup_sql(syntax, shape, "");
     const auto look = [&](const std::string& where) {
-      return syntax.fill("SELECT {name}, CASE WHEN {old} THEN 1 ELSE 0 END FROM {table} WHERE {where} ORDER BY {lookup} LIMIT $2{bigint}",
-          {{"name", entry_sql(syntax, shape, "")}, {"old", old}, {"table", shape.sql_table}, {"where", where}, {"lookup", lookup}});
+      return syntax.fill(
+          "SELECT {name}, CASE WHEN {old} THEN 1 ELSE 0 END FROM {table} WHERE {where} ORDER BY {lookup} LIMIT $2{bigint}",
+          {{"name", entry_sql(syntax, shape, "")},
+           {"old", old},
+           {"table", shape.sql_table},
+           {"where", where},
+           {"lookup", lookup}});
     };
     look_first_ = look(syntax.cast("$1", "text") + " IS NULL AND " + lookup + " IS NOT NULL");
     look_ = look(lookup + " > " + lookup_of(shape, syntax.cast("$1", "text")));
-    remove_ = delete_listed(syntax, shape.sql_table, listed_rows(syntax, shape, ""), "NOT " + unsent_sql(syntax, shape, ""));
+    remove_ = delete_listed(syntax, shape.sql_table, listed_rows(syntax, shape, ""),
+                            "NOT " + unsent_sql(syntax, shape, ""));
     return;
   }
   const sql::Words words = {

@@ -351,11 +351,14 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
   if (!jump && rows.size() < trip.read->max && clock_.steady() - began >= options_.slow_read &&
       !options_.shape.foreign() && options_.shape.ordering == Ordering::key)
     blocked_.read_was_slow();
-  const auto twice = std::ranges::adjacent_find(rows, {}, [](const List& row) { return sql::integer(row[kColId]); });
+  const auto twice = std::ranges::adjacent_find(
+      rows, {}, [](const List& row) { return sql::integer(row[kColId]); });
   if (twice != rows.end() && options_.shape.sequence) {  // one mark would change both rows
-    *failure = Error(ErrorKind::config,
-                     "two rows of table " + options_.shape.table + " hold " + (*twice)[kColId].to_text() + " in column " + options_.shape.sequence.name,
-                     "sequenceColumn must be unique in the table; without a counter, createdColumn orders the rows");
+    *failure = Error(
+        ErrorKind::config,
+        "two rows of table " + options_.shape.table + " hold " + (*twice)[kColId].to_text() +
+            " in column " + options_.shape.sequence.name,
+        "sequenceColumn must be unique in the table; without a counter, createdColumn orders the rows");
     answer.ok = false;
     co_return answer;
   }

@@ -96,13 +96,16 @@ class Resolver {
       name_rows_by(syntax_, *id, shape);
       return std::nullopt;
     }
-    const std::string ddl =
-        counter_ddl(syntax_, table_.sql_name, !found ? name : found->name == "seq" ? "seq2" : "seq");
+    const std::string ddl = counter_ddl(syntax_, table_.sql_name,
+                                        !found                 ? name
+                                        : found->name == "seq" ? "seq2"
+                                                               : "seq");
     if (found)
-      return Error(ErrorKind::config,
-                   "column " + found->name + " of table " + table_.sql_name + " is of type " +
-                       found->type + " and cannot order its rows as sequenceColumn",
-                   "leave the option out, and the time of creation orders them; or add a counter: " + ddl);
+      return Error(
+          ErrorKind::config,
+          "column " + found->name + " of table " + table_.sql_name + " is of type " + found->type +
+              " and cannot order its rows as sequenceColumn",
+          "leave the option out, and the time of creation orders them; or add a counter: " + ddl);
     return Error(
         ErrorKind::config,
         "table " + table_.sql_name + " has no integer column that orders its rows (sequenceColumn)",

@@ -267,11 +267,15 @@ std::vector<OptionSpec> mapping_options() {
       column("topicColumn",
              "With format=mapped: where the event goes, readable as ${header.outbox.topic}.", "",
              "Topic"),
-      column("traceColumn",
-             "With format=mapped: the W3C trace context, sent as the header traceparent. The default "
-             "column may be missing.", "traceparent", "TraceId"),
-      column("createdColumn", "With format=mapped: when the row was written. It orders the rows of a table without a counter.", "",
-             "CreatedAt"),
+      column(
+          "traceColumn",
+          "With format=mapped: the W3C trace context, sent as the header traceparent. The default "
+          "column may be missing.",
+          "traceparent", "TraceId"),
+      column(
+          "createdColumn",
+          "With format=mapped: when the row was written. It orders the rows of a table without a counter.",
+          "", "CreatedAt"),
       column("availableColumn",
              "With another format than drom: the row waits until this time, a time or "
              "milliseconds since 1970.",
@@ -317,8 +321,8 @@ std::vector<OptionSpec> debezium_options() {
       column("table.field.event.type", "Debezium: the type of the event.", "type"),
       column("table.field.event.timestamp",
              "Debezium: the time of the event, readable as ${header.outbox.createdAt}. It orders "
-"the rows of a table without a counter.", "",
-             "created_at"),
+             "the rows of a table without a counter.",
+             "", "created_at"),
       column("table.field.event.payload", "Debezium: the event itself.", "payload"),
       column("table.field.event.schema.version",
              "Debezium: the version of the schema, readable as ${header.outbox.schemaVersion}.", "",
@@ -341,7 +345,8 @@ std::vector<OptionSpec> debezium_options() {
              "outbox.event.${routedByValue}", "events.${routedByValue}"),
       column("tracing.span.context.field",
              "Debezium: the trace context, sent as the header traceparent. The default column may "
-             "be missing.", "tracingspancontext"),
+             "be missing.",
+             "tracingspancontext"),
       flag("route.tombstone.on.empty.payload",
            "Debezium: whether an empty payload becomes a tombstone (a null body); a null payload "
            "always is one.",

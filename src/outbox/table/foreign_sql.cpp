@@ -75,8 +75,8 @@ WHERE {unsent}{buckets}
              {"headers", text_sql(syntax, shape.headers, "t")},
              {"created", time_sql(syntax, shape.created, "t")},
              {"extras", foreign_extras(syntax, shape)},
-{"before", foreign_is_before(syntax, shape)},
-{"order", foreign_order(syntax, shape)},
+             {"before", foreign_is_before(syntax, shape)},
+             {"order", foreign_order(syntax, shape)},
              {"table", shape.sql_table},
              {"resource", resource_literal(shape)},
              {"unsent", unsent_sql(syntax, shape, "t")},
@@ -98,7 +98,8 @@ WHERE {unsent}{buckets}
 
 // Which rows a mark may change: not sent yet, in a bucket that this relay holds under this token.
 std::string mark_condition(const Syntax& syntax, const TableShape& shape) {
-  return is_listed(syntax, listed_rows(syntax, shape, "")) + " AND " + still_unsent_sql(syntax, shape, "") + " AND " +
+  return is_listed(syntax, listed_rows(syntax, shape, "")) + " AND " +
+         still_unsent_sql(syntax, shape, "") + " AND " +
          is_leased(syntax, bucket_sql(syntax, shape, ""));
 }
 
@@ -140,7 +141,8 @@ ON CONFLICT (resource, row_id) DO UPDATE SET key = excluded.key, status = exclud
        {"table", shape.sql_table},
        {"id", id_sql(syntax, shape, "t")},
        {"lookup", lookup_sql(syntax, shape, "t")},
-       {"marked", lookup_of(shape, "m.id")},
+       {"marked", lookup_of(shape, "m.id") +
+                      (shape.by_rowid ? " AND " + entry_sql(syntax, shape, "t") + " = m.id" : "")},
        {"unsent", still_unsent_sql(syntax, shape, "t")},
        {"bucket", bucket_sql(syntax, shape, "t")}});
 }
@@ -159,20 +161,23 @@ std::string foreign_is_before(const Syntax& syntax, const TableShape& shape) {
 }
 
 std::string foreign_order(const Syntax& syntax, const TableShape& shape) {
-  const std::string lookup = lookup_sql(syntax, shape, "t");
-  if (!shape.by_name()) return "ORDER BY " + lookup;
+  if (!shape.by_name()) return "ORDER BY " + lookup_sql(syntax, shape, "t");
   // A row without an id could never be marked.
-  return "AND coalesce(" + lookup + " IS NOT NULL, false)" + (shape.order.empty() ? "" : " ORDER BY " + shape.order);
+  return "AND coalesce(" + column_sql(syntax, shape.event_id, "t") + " IS NOT NULL, false)" +
+         (shape.order.empty() ? "" : " ORDER BY " + shape.order);
 }
 
 std::string end_trouble_statement(const Syntax& syntax, const TableShape& shape) {
   std::string row = id_sql(syntax, shape, "t") + " = drom_trouble.row_id";
   if (shape.by_name())
-    row += " AND " + (syntax.mysql() ? lookup_sql(syntax, shape, "t") + " = " + lookup_of(shape, "drom_ids.drom_id")
+    row += " AND " + (syntax.mysql() ? lookup_sql(syntax, shape, "t") + " = " +
+                                           lookup_of(shape, "drom_ids.drom_id")
                                      : is_listed(syntax, listed_rows(syntax, shape, "t")));
   // Usually no row has failed, and the list need not be read. MySQL forbids this subquery.
   const std::string any = shape.by_name() && !syntax.mysql()
-          ? " AND EXISTS (SELECT 1 FROM drom_trouble AS y WHERE y.resource = " + resource_literal(shape) + ")" : "";
+                              ? " AND EXISTS (SELECT 1 FROM drom_trouble AS y WHERE y.resource = " +
+                                    resource_literal(shape) + ")"
+                              : "";
   return delete_listed(syntax, "drom_trouble", listed_ids(shape, "drom_trouble.row_id"),
                        "drom_trouble.resource = " + resource_literal(shape) + any +
                            " AND NOT EXISTS (SELECT 1 FROM " + shape.sql_table + " AS t WHERE " +

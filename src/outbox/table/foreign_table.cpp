@@ -173,9 +173,10 @@ Result<Exchange> restore_foreign(const TableShape& shape, const EventShape& even
               std::make_move_iterator(row.columns.end()));
   row.columns.resize(kOwn);
   const Value trace = event.trace ? extras[*event.trace] : Value();
-  Result<Exchange> exchange = shape.format == TableFormat::debezium
-                                  ? restore_debezium(shape, event, std::move(row), std::move(extras))
-                                  : restore_mapped(event, std::move(row), std::move(extras));
+  Result<Exchange> exchange =
+      shape.format == TableFormat::debezium
+          ? restore_debezium(shape, event, std::move(row), std::move(extras))
+          : restore_mapped(event, std::move(row), std::move(extras));
   if (exchange) add_trace(trace.raw(), exchange->message.headers);
   return exchange;
 }

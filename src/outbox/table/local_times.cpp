@@ -37,9 +37,10 @@ async<bool> newest_row_is_ahead(sql::Database& database, const TableShape& shape
   if (!is_local_time(syntax, shape.created)) co_return false;
   Column created = shape.created;
   if (syntax.postgres()) created.zone = "UTC";
-  std::string text = "SELECT " + syntax.age_ms(time_sql(syntax, created, "")) + " FROM " +
-                     shape.sql_table + (shape.by_name() ? " WHERE " + unsent_sql(syntax, shape, "") : "") + " ORDER BY " + column_sql(syntax, shape.by_name() ? created : shape.sequence, "") +
-                     " DESC LIMIT 1";
+  std::string text =
+      "SELECT " + syntax.age_ms(time_sql(syntax, created, "")) + " FROM " + shape.sql_table +
+      (shape.by_name() ? " WHERE " + unsent_sql(syntax, shape, "") : "") + " ORDER BY " +
+      column_sql(syntax, shape.by_name() ? created : shape.sequence, "") + " DESC LIMIT 1";
   List none;
   const Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(none));
   co_return rows && !rows->rows.empty() && rows->rows[0].at(0).to_int().value_or(0) < -kAheadMinMs;

@@ -10,7 +10,8 @@ namespace {
 std::string hash_pattern(const Syntax& syntax, const sql::CatalogColumn& column) {
   if (syntax.sqlite()) return "drom_hash({0})";
   if (syntax.mysql()) return "CAST((crc32(reverse({0})) & 2097151) << 32 | crc32({0}) AS SIGNED)";
-  return std::string(column.type == "uuid" ? "(uuid_hash_extended({0}" : "(hashtextextended({0}::text") +
+  return std::string(column.type == "uuid" ? "(uuid_hash_extended({0}"
+                                           : "(hashtextextended({0}::text") +
          ", 0) & 9007199254740991)";
 }
 
@@ -42,19 +43,21 @@ std::string mysql_listed(const std::string& table, const Listed& listed) {
 
 std::string lookup_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
   if (!shape.foreign()) return alias.empty() ? "id" : std::string(alias) + ".id";
+  if (shape.by_rowid) return alias.empty() ? "rowid" : std::string(alias) + ".rowid";
   return column_sql(syntax, shape.by_name() ? shape.event_id : shape.sequence, alias);
 }
 
 std::string entry_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
   const std::string column = lookup_sql(syntax, shape, alias);
   if (!shape.by_name()) return column;
+  if (shape.by_rowid) return "(" + column + " || ':' || " + id_sql(syntax, shape, alias) + ")";
   // In SQLite each row can hold a value of another type, which a literal preserves.
   return syntax.sqlite() ? "quote(" + column + ")" : text_sql(syntax, shape.event_id, alias);
 }
 
 std::string id_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
-  const std::string column = lookup_sql(syntax, shape, alias);
-  return shape.by_name() ? applied(shape.hash_of_id, column) : column;
+  return shape.by_name() ? applied(shape.hash_of_id, column_sql(syntax, shape.event_id, alias))
+                         : lookup_sql(syntax, shape, alias);
 }
 
 std::string lookup_of(const TableShape& shape, const std::string& entry) {
@@ -62,9 +65,10 @@ std::string lookup_of(const TableShape& shape, const std::string& entry) {
 }
 
 std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
-  const std::string text = text_sql(syntax, shape.event_id ? shape.event_id : shape.sequence, alias);
+  const std::string text =
+      text_sql(syntax, shape.event_id ? shape.event_id : shape.sequence, alias);
   if (!shape.by_name() || !syntax.sqlite()) return text;
-  const std::string column = lookup_sql(syntax, shape, alias);
+  const std::string column = column_sql(syntax, shape.event_id, alias);
   return "CASE typeof(" + column + ") WHEN 'blob' THEN lower(hex(" + column + ")) ELSE " + text +
          " END";
 }
@@ -74,11 +78,19 @@ void name_rows_by(const Syntax& syntax, const sql::CatalogColumn& column, TableS
   shape.hash_of_id = hash_pattern(syntax, column);
 }
 
+void find_rows_by_rowid(TableShape& shape) {
+  shape.by_rowid = true;
+  shape.id_of_name = "CAST({0} AS INTEGER)";
+}
+
 Listed listed_rows(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
-  return {lookup_sql(syntax, shape, alias), shape.id_of_name};
+  return {lookup_sql(syntax, shape, alias), shape.id_of_name,
+          shape.by_rowid ? entry_sql(syntax, shape, alias) : ""};
 }
 
 Listed listed_ids(const TableShape& shape, std::string column) {
+  if (shape.by_rowid)
+    return {std::move(column), "CAST(substr({0}, instr({0}, ':') + 1) AS INTEGER)"};
   return {std::move(column), applied(shape.hash_of_id, shape.id_of_name)};
 }
 
@@ -89,10 +101,12 @@ std::string is_listed(const Syntax& syntax, const Listed& listed) {
     return "(" + listed.column + " = ANY(ARRAY(SELECT " + value +
            " FROM jsonb_array_elements_text($1::text::jsonb) AS drom_ids(value))))";
   return "(" + listed.column + " IN (SELECT " + value + " FROM " +
-         (syntax.sqlite() ? "json_each($1)"
-                          : "JSON_TABLE($1, '$[*]' COLUMNS (value " + mysql_entry_type(true) +
-                                " PATH '$'))") +
-         " AS drom_ids))";
+         (syntax.sqlite()
+              ? "json_each($1)"
+              : "JSON_TABLE($1, '$[*]' COLUMNS (value " + mysql_entry_type(true) + " PATH '$'))") +
+         " AS drom_ids)" +
+         (listed.entry.empty() ? "" : " AND " + listed.entry + " IN " + syntax.in_texts("$1")) +
+         ")";
 }
 
 std::string delete_listed(const Syntax& syntax, const std::string& table, const Listed& listed,

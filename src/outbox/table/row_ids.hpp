@@ -14,7 +14,7 @@ namespace drom::outbox {
 
 // SQL over the alias, or none. Shapes must be resolved (check.hpp).
 std::string id_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
-// The column by which a row is found: the counter, or else the id column.
+// The column by which a row is found: the counter, else the rowid of SQLite, else the id column.
 std::string lookup_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 // What a list holds for a row: the id, or else the name.
 std::string entry_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
@@ -25,10 +25,15 @@ std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::str
 // Makes `shape` one without a counter, with this id column.
 void name_rows_by(const Syntax& syntax, const sql::CatalogColumn& column, TableShape& shape);
 
+// Finds the rows of such a shape by SQLite's rowid, which saves a random read of an index for each.
+// A rowid can pass to another row, so a name is ROWID:HASH, and both must match.
+void find_rows_by_rowid(TableShape& shape);
+
 // A column, to be matched with the list of rows in $1.
 struct Listed {
   std::string column;
   std::string of_name = {};  // its value for the name {0}; empty: the list holds ids
+  std::string entry = {};    // if set, the list must also hold this
 };
 Listed listed_rows(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 // `column` holds ids, as in drom_trouble.

@@ -2,15 +2,40 @@
 
 #include <algorithm>
 
+#include "drom/model/headers.hpp"
+#include "outbox/table/row_ids.hpp"
 #include "sql/dialect/catalog.hpp"
 
 namespace drom::outbox {
+namespace {
+
+// The column with a row's place in storage; empty if there is none, as in a view.
+async<Result<std::string>> place_column(sql::Database& database, TableShape shape) {
+  const Syntax& syntax = Syntax::of(database.dialect());
+  const std::string name = syntax.sqlite() ? "rowid" : "ctid";
+  const auto hides = [&](const Column& column) { return iequals(column.name, name); };
+  if (syntax.mysql() || std::ranges::any_of(shape.all_columns, hides)) co_return std::string();
+  std::string text = "SELECT t." + name + " FROM " + shape.sql_table + " AS t LIMIT 0";
+  if (syntax.sqlite())  // some versions give a view a rowid of null
+    text = "SELECT 1 FROM pragma_table_list('" + sql::without_schema(shape.table) +
+           "') WHERE type = 'table' AND NOT wr";
+  List none;
+  Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(none));
+  if (!rows && !rows.error().refused()) co_return std::move(rows.error());
+  co_return rows && (syntax.postgres() || !rows->rows.empty()) ? "t." + name : std::string();
+}
+
+}  // namespace
 
 // Rows with equal times go in storage order, which is mostly that of their insertion. An index
 // already returns them so, and a second sort key would make every read sort all of them.
 async<Result<TableShape>> choose_order(sql::Database& database, TableShape shape) {
-  if (!shape.by_name() || !shape.created) co_return shape;
+  if (!shape.by_name()) co_return shape;
   const Syntax& syntax = Syntax::of(database.dialect());
+  Result<std::string> place = co_await place_column(database, shape);
+  if (!place) co_return std::move(place.error());
+  if (syntax.sqlite() && !place->empty()) find_rows_by_rowid(shape);
+  if (!shape.created) co_return shape;
   shape.order = column_sql(syntax, shape.created, "t");
   if (syntax.mysql()) {  // InnoDB stores rows by their primary key
     shape.order += ", " + column_sql(syntax, shape.event_id, "t");
@@ -20,13 +45,9 @@ async<Result<TableShape>> choose_order(sql::Database& database, TableShape shape
   if (!indexes) co_return std::move(indexes.error());
   if (std::ranges::count(*indexes, shape.created.name, &sql::CatalogIndex::first_column) > 0)
     co_return shape;
-  if (syntax.sqlite()) shape.order = "coalesce(drom_time(" + shape.order + "), " + shape.order + ")";
-  const std::string place = syntax.sqlite() ? "t.rowid" : "t.ctid";  // a view has neither
-  std::string text = "SELECT " + place + " FROM " + shape.sql_table + " AS t LIMIT 0";
-  List none;
-  Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(none));
-  if (!rows && !rows.error().refused()) co_return std::move(rows.error());
-  if (rows) shape.order += ", " + place;
+  if (syntax.sqlite())
+    shape.order = "coalesce(drom_time(" + shape.order + "), " + shape.order + ")";
+  if (!place->empty()) shape.order += ", " + *place;
   co_return shape;
 }
 

@@ -9,7 +9,8 @@
 
 namespace drom::outbox {
 
-// For a table without a counter: sets TableShape::order, which depends on the table's indexes.
+// For a table without a counter: sets TableShape::order and by_rowid, which depend on how the
+// table is stored and indexed.
 async<Result<TableShape>> choose_order(sql::Database& database, TableShape shape);
 
 // What the table cannot guarantee: an order, or that an id names one row.

@@ -45,6 +45,7 @@ struct TableShape {
   // Instead of it, in a table without a counter (row_ids.hpp, row_order.hpp).
   std::string id_of_name;  // SQL: the value of `event_id` in the row with the name {0}
   std::string hash_of_id;  // SQL: the integer id for the value {0} of `event_id`
+  bool by_rowid = false;   // SQLite: found by the rowid, which `id_of_name` then gives
   std::string order;       // SQL over the alias `t`; empty: none
   Column event_id;
   Column key;

@@ -150,7 +150,9 @@ std::string_view status_of(FailedMark::To to) {
 
 std::string failed_marks_table(const Syntax& syntax, bool by_name) {
   if (syntax.postgres())
-    return "jsonb_to_recordset($1::text::jsonb) AS m(id " + std::string(by_name ? "text" : "bigint") + ", token bigint, status text, "
+    return "jsonb_to_recordset($1::text::jsonb) AS m(id " +
+           std::string(by_name ? "text" : "bigint") +
+           ", token bigint, status text, "
            "attempts integer, delay float8, error text)";
   return "(SELECT json_extract(value, '$.id') AS id, json_extract(value, '$.token') AS token, "
          "json_extract(value, '$.status') AS status, "

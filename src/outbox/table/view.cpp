@@ -59,8 +59,11 @@ std::string foreign_view(const Syntax& syntax, const TableShape& shape, const st
   const bool bytes = shape.payload.kind == ColumnKind::bytes;
   std::string names;
   if (shape.by_name())
-    names = ", " + entry_sql(syntax, shape, "t") + " AS entry, " + lookup_sql(syntax, shape, "t") +
-            " AS lookup, " + (shape.created ? column_sql(syntax, shape.created, "t") : lookup_sql(syntax, shape, "t")) + " AS place";
+    names =
+        ", " + entry_sql(syntax, shape, "t") + " AS entry, " + lookup_sql(syntax, shape, "t") +
+        " AS lookup, " +
+        (shape.created ? column_sql(syntax, shape.created, "t") : lookup_sql(syntax, shape, "t")) +
+        " AS place";
   return syntax.fill(
       R"((SELECT {id} AS id, {event_id} AS event_id, {key} AS {key_name}, {type} AS type, {state} AS state,
   coalesce(x.attempts, 0) AS attempts, {created} AS created_at, {available} AS available_at,
@@ -83,7 +86,7 @@ FROM {table} AS t LEFT JOIN drom_trouble AS x ON x.resource = '{resource}' AND x
        {"resource", shape.table},
        {"where", where},
        {"names", names},
-{"id", id_sql(syntax, shape, "t")}});
+       {"id", id_sql(syntax, shape, "t")}});
 }
 
 }  // namespace

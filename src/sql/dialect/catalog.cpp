@@ -189,7 +189,8 @@ async<Result<std::vector<CatalogIndex>>> read_indexes(Database& database, std::s
   Result<Rows> rows = co_await database.execute(std::move(command.sql), std::move(command.params));
   if (!rows) co_return std::move(rows.error());
   std::vector<CatalogIndex> out;
-  for (const List& row : rows->rows) out.push_back({row[2].to_text(), !row[1].is_null(), is_true(row[3])});
+  for (const List& row : rows->rows)
+    out.push_back({row[2].to_text(), !row[1].is_null(), is_true(row[3])});
   co_return out;
 }
 
