@@ -322,7 +322,7 @@ class ConfigBuilder {
   bool is_free(std::string_view name) const {
     return spec_.free_parameters ||
            std::ranges::any_of(spec_.free_prefixes, [&](const std::string& prefix) {
-             return name.size() > prefix.size() && name.starts_with(prefix);
+             return name.size() > prefix.size() && iequals(name.substr(0, prefix.size()), prefix);
            });
   }
 

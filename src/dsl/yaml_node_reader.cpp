@@ -160,7 +160,10 @@ void read_option(const ConfigSpec& spec, const OptionSpec& option, const YamlEnt
   if (node.is_null()) return;
   if (node.is_map()) {
     context.wrong_kind(node, "'" + option.name + "' of " + spec.name,
-                       option.type == OptionType::list ? "a list" : "a text");
+                       option.type == OptionType::list ? "a list" : "a text",
+                       option.name == "aggregationStrategy" && find_clause(spec, "merge")
+                           ? "an expression stands under `merge:`"
+                           : "");
     mark_reported(out, option.name);
     return;
   }

@@ -141,7 +141,8 @@ void producer_settings(const Reader& r, const Delivery& delivery, const Options&
   out.emplace_back("socket.timeout.ms", within("socketTimeoutMs"));
 }
 
-Result<Settings> additional(const Reader& r, const Config& config) {
+Result<Settings> additional(const Reader& r, const Config& config,
+                            const ConnectionFactory* factory) {
   Settings out;
   for (const std::string& entry : r.list("additionalProperties")) {
     const size_t at = entry.find('=');
@@ -152,6 +153,9 @@ Result<Settings> additional(const Reader& r, const Config& config) {
   }
   for (const auto& [name, value] : config.extra())
     out.emplace_back(name.substr(kEachSetting.size()), value);
+  if (factory)  // first, so that those of the endpoint win
+    for (const auto& [name, value] : factory->config.extra())
+      out.emplace(out.begin(), name.substr(kEachSetting.size()), value);
   for (const auto& [name, value] : out) {
     const auto* const ours = std::ranges::find(kReserved, name, &Reserved::name);
     if (ours != kReserved.end())
@@ -237,7 +241,7 @@ Result<void> read_consumer(const Reader& r, const Config& config, Options& out) 
   if (records > 0) out.poll_max = records;
   out.batching = config.flag("batching");
   out.batch_wait = config.duration("batchingIntervalMs");
-  out.poll_timeout = config.duration("pollTimeoutMs");
+  out.poll_timeout = std::max(config.duration("pollTimeoutMs"), milliseconds(1));
   out.policy.stop_at_failure = config.flag("breakOnFirstError");
   out.policy.retry.initial = config.duration("retryBackoffMs");
   out.policy.retry.maximum =
@@ -332,7 +336,7 @@ Result<Options> read_options(const Config& config, const ConnectionFactory* fact
   Result<void> source = read_consumer(r, config, out);
   if (source) source = check_consumer_times(r);
   if (!source && (role == Role::source || role == Role::both)) return source.error();
-  Result<Settings> more = additional(r, config);
+  Result<Settings> more = additional(r, config, factory);
   if (!more) return more.error();
   const Delivery delivery = read_delivery(r, config, *more);
   Result<void> target = read_producer(r, config, delivery, instance, out);

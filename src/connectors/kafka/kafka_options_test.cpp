@@ -391,6 +391,18 @@ TEST_F(KafkaOptions, TheWordsOfDotNetClientsAreUnderstood) {
   EXPECT_EQ(options->transaction_prefix, "x");
 }
 
+TEST_F(KafkaOptions, AFactoryTakesAdditionalPropertiesByName) {
+  const ConnectionFactory factory{config(
+      bean_spec(),
+      {{"AdditionalProperties.retry.backoff.ms", "7"}, {"additionalProperties.client.rack", "a"}})};
+  const Result<Options> options = read_options(
+      config(endpoint_spec(), {{"topic", "t"}, {"additionalProperties.client.rack", "b"}}),
+      &factory);
+  ASSERT_TRUE(options.ok());
+  EXPECT_EQ(setting(options->producer_settings, "retry.backoff.ms"), "7");
+  EXPECT_EQ(options->producer_settings.back(), (Settings::value_type{"client.rack", "b"}));
+}
+
 TEST_F(KafkaOptions, WeakerDeliveryIsObeyedOrRunsMoreSafelyAndSaysWhich) {
   struct Case {
     Texts written;

@@ -187,7 +187,7 @@ std::vector<OptionSpec> consumer_options() {
       wait("batchingIntervalMs",
            "Batch mode: how long to wait for a batch to be full after its first record came.",
            "0ms", 0),
-      wait("pollTimeoutMs", "How long one look for records waits.", "1s", 1),
+      wait("pollTimeoutMs", "How long one look for records waits.", "1s", 0),
       flag("breakOnFirstError",
            "Whether a failed record holds up the later ones of its partition until it is done; "
            "else they pass it. It is tried again in both cases, and never skipped.",
@@ -440,6 +440,7 @@ ConfigSpec bean_spec() {
       "and targets. An endpoint uses the only one, or the one that connectionFactory names, and "
       "overrides it option by option.";
   spec.options = shared_options("localhost:9092");
+  spec.free_prefixes = {std::string(kEachSetting)};
   spec.example =
       "- beans:\n"
       "    - name: cluster\n"
