@@ -173,8 +173,8 @@ async<Result<Changed>> change(sql::Database& database, Clock& clock, TableShape 
     where.add("v.state IN (" + in + ")");
   }
   // A sent row matters only to say why its id is refused.
-  const std::string view =
-      selection.ids.empty() ? unsent_view_sql(syntax, shape) : view_sql(syntax, shape);
+  const std::string view = shape.foreign() && selection.ids.empty() ? unsent_view_sql(syntax, shape)
+                                                                    : view_sql(syntax, shape);
   Changed out;
   std::map<int64_t, std::string> found;
   Value last;

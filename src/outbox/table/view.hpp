@@ -12,7 +12,7 @@ namespace drom::outbox {
 // next_attempt_at, sent_at, last_error, bucket, headers, payload, payload_bytes. The state is due,
 // waiting (due later), sent, dead, parked, or what the column says when we do not know it.
 std::string view_sql(const Syntax& syntax, const TableShape& shape);
-// Only the rows that are not sent, found by the index of due rows.
+// Only the rows in the index of due rows. Those of a foreign table include dead and parked ones.
 std::string unsent_view_sql(const Syntax& syntax, const TableShape& shape);
 
 // Columns of such a view `v`: those of row_ids.hpp, and the one that sorts the oldest row first.
