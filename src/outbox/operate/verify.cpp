@@ -6,6 +6,7 @@
 #include "outbox/operate/admin.hpp"
 #include "outbox/table/check.hpp"
 #include "outbox/table/row_ids.hpp"
+#include "outbox/table/row_order.hpp"
 #include "outbox/table/sql.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "outbox/table/view.hpp"
@@ -74,10 +75,12 @@ class Verifier {
          waiting = shape_.foreign();
     const Column& mark = shape_.sent ? shape_.sent : shape_.status;
     const std::string marked_by = shape_.foreign() ? mark.name : "status";
-    for (const auto& [first, partial, unique] : *found) {
+    for (const sql::CatalogIndex& index : *found) {
+      const std::string& first = index.first_column;
+      const bool partial = index.partial;
       const bool leads = first == column;
       ordered = ordered || leads;
-      due = due || (leads && partial);
+      due = due || (leads && partial) || orders_due_rows(shape_, index);
       // MySQL has no partial indexes, so an index on the marker column is enough.
       if (syntax_.mysql()) {
         due = due || first == marked_by;

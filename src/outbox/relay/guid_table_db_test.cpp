@@ -92,6 +92,20 @@ TEST_P(GuidTableDb, MoreRowsOfOneTimeThanOneReadTakesAreSentOnceInStorageOrder) 
   EXPECT_EQ(bodies, expected);
 }
 
+TEST_P(GuidTableDb, AnIndexOnMarkerAndTimeNeedsNoSort) {
+  create();
+  run("CREATE INDEX events_due ON events (sent, created)");
+  const char* const order = postgres() ? R"(t."sent", t."created")"
+                            : mysql()  ? "t.`created`, t.`id`"
+                                       : R"(t."created")";
+  EXPECT_EQ(resolved().order, order);
+  add("second", 2);
+  add("first", 1);
+  start(options());
+  ASSERT_TRUE(wait_for(2));
+  EXPECT_EQ(bodies, (BodyList{"first", "second"}));
+}
+
 TEST_P(GuidTableDb, AFailedRowHoldsBackItsKeyOnly) {
   create();
   add("a1", 1, "a");

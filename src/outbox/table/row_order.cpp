@@ -4,7 +4,6 @@
 
 #include "drom/model/headers.hpp"
 #include "outbox/table/row_ids.hpp"
-#include "sql/dialect/catalog.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -27,6 +26,12 @@ async<Result<std::string>> place_column(sql::Database& database, TableShape shap
 
 }  // namespace
 
+bool orders_due_rows(const TableShape& shape, const sql::CatalogIndex& index) {
+  if (!shape.by_name() || !shape.created || index.second_column != shape.created.name) return false;
+  if (index.first_column == shape.sent.name) return shape.sent.kind != ColumnKind::boolean;
+  return index.first_column == shape.status.name && shape.due_values.size() == 1;
+}
+
 // Rows with equal times go in storage order, which is mostly that of their insertion. An index
 // already returns them so, and a second sort key would make every read sort all of them.
 async<Result<TableShape>> choose_order(sql::Database& database, TableShape shape) {
@@ -43,6 +48,13 @@ async<Result<TableShape>> choose_order(sql::Database& database, TableShape shape
   }
   Result<std::vector<sql::CatalogIndex>> indexes = co_await read_indexes(database, shape.sql_table);
   if (!indexes) co_return std::move(indexes.error());
+  for (const sql::CatalogIndex& index : *indexes) {
+    if (!orders_due_rows(shape, index)) continue;
+    // PostgreSQL does not take IS NULL for one value.
+    if (syntax.postgres())
+      shape.order = "t." + syntax.quoted(index.first_column) + ", " + shape.order;
+    co_return shape;
+  }
   if (std::ranges::count(*indexes, shape.created.name, &sql::CatalogIndex::first_column) > 0)
     co_return shape;
   if (syntax.sqlite())

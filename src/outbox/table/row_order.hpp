@@ -6,12 +6,16 @@
 
 #include "drom/rt/async.hpp"
 #include "outbox/table/shape.hpp"
+#include "sql/dialect/catalog.hpp"
 
 namespace drom::outbox {
 
 // For a table without a counter: sets TableShape::order and by_rowid, which depend on how the
 // table is stored and indexed.
 async<Result<TableShape>> choose_order(sql::Database& database, TableShape shape);
+
+// True for an index on the marker and then the time, in which the due rows lie together in order.
+bool orders_due_rows(const TableShape& shape, const sql::CatalogIndex& index);
 
 // What the table cannot guarantee: an order, or that an id names one row.
 async<std::vector<Error>> order_warnings(sql::Database& database, TableShape shape);

@@ -82,28 +82,31 @@ const char* exists_statement(Dialect dialect) {
   return "SELECT 1 FROM sqlite_master WHERE type = 'table' AND name = $1 COLLATE NOCASE";
 }
 
-// Returns name, condition or null, first column, and whether that column alone is unique.
+// Returns name, condition or null, first column, whether that alone is unique, second column.
 Command indexes_command(Dialect dialect, std::string table) {
   if (dialect == Dialect::postgres)
     return {
         "SELECT i.indexrelid::regclass::text, pg_get_expr(i.indpred, i.indrelid), a.attname::text, "
-        "i.indisunique AND i.indnkeyatts = 1 "
-        "FROM pg_index AS i JOIN pg_attribute AS a ON a.attrelid = i.indrelid AND a.attnum = "
-        "i.indkey[0] WHERE i.indrelid = to_regclass($1::text) AND i.indisvalid",
+        "i.indisunique AND i.indnkeyatts = 1, (SELECT b.attname::text FROM pg_attribute AS b WHERE "
+        "b.attrelid = i.indrelid AND b.attnum = i.indkey[1] AND i.indnkeyatts > 1) FROM pg_index AS "
+        "i JOIN pg_attribute AS a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[0] WHERE "
+        "i.indrelid = to_regclass($1::text) AND i.indisvalid",
         {table}};
   std::erase(table, dialect == Dialect::mysql ? '`' : '"');
   if (dialect == Dialect::sqlite)
     return {
         "SELECT l.name, CASE WHEN l.partial THEN 'partial' END, (SELECT name FROM "
         "pragma_index_xinfo(l.name) WHERE seqno = 0), l.\"unique\" AND (SELECT count(*) FROM "
-        "pragma_index_info(l.name)) = 1 FROM pragma_index_list($1) AS l UNION ALL "
-        "SELECT 'rowid', NULL, name, 0 FROM pragma_table_xinfo($1) WHERE pk = 1",
+        "pragma_index_info(l.name)) = 1, (SELECT name FROM pragma_index_info(l.name) WHERE seqno = "
+        "1) FROM pragma_index_list($1) AS l UNION ALL SELECT 'rowid', NULL, name, 0, NULL FROM "
+        "pragma_table_xinfo($1) WHERE pk = 1",
         {table}};
   const size_t dot = table.find('.');
   return {
       "SELECT index_name, NULL, max(if(seq_in_index = 1, column_name, NULL)), count(*) = 1 AND "
-      "max(non_unique) = 0 FROM information_schema.statistics WHERE table_schema = "
-      "coalesce($1, database()) AND table_name = $2 GROUP BY index_name",
+      "max(non_unique) = 0, max(if(seq_in_index = 2, column_name, NULL)) FROM "
+      "information_schema.statistics WHERE table_schema = coalesce($1, database()) AND table_name "
+      "= $2 GROUP BY index_name",
       {dot == std::string::npos ? Value() : Value(table.substr(0, dot)), without_schema(table)}};
 }
 
@@ -190,7 +193,7 @@ async<Result<std::vector<CatalogIndex>>> read_indexes(Database& database, std::s
   if (!rows) co_return std::move(rows.error());
   std::vector<CatalogIndex> out;
   for (const List& row : rows->rows)
-    out.push_back({row[2].to_text(), !row[1].is_null(), is_true(row[3])});
+    out.push_back({row[2].to_text(), !row[1].is_null(), is_true(row[3]), row[4].to_text()});
   co_return out;
 }
 

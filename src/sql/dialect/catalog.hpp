@@ -30,6 +30,7 @@ struct CatalogIndex {
   std::string first_column;
   bool partial = false;
   bool unique_column = false;  // the index is unique and has no other column
+  std::string second_column;
 };
 
 async<Result<bool>> table_exists(Database& database, std::string table);
