@@ -45,7 +45,7 @@ class ForeignTableTest : public ::testing::Test {
   }
 
   // The row of Debezium's own example, with the values of the extras.
-  static RelayRow row(Value payload, List extras = {"order"}) {
+  static RelayRow row(Value payload, List extras = {"order"}, Value trace = {}) {
     RelayRow out;
     out.id = 7;
     out.key = "1";
@@ -61,6 +61,7 @@ class ForeignTableTest : public ::testing::Test {
                    "2026-11-30T12:00:00Z",
                    Value()};
     for (Value& extra : extras) out.columns.push_back(std::move(extra));
+    out.columns.push_back(std::move(trace));  // the last extra of every shape
     return out;
   }
   static Exchange event(const ForeignTable& table, RelayRow from) {
@@ -83,6 +84,19 @@ class ForeignTableTest : public ::testing::Test {
 };
 
 using Names = std::vector<std::string>;
+
+TEST_F(ForeignTableTest, ATraceColumnBecomesTraceparentIfItHoldsOne) {
+  const std::string trace = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01";
+  const ForeignTable table =
+      *read({{"format", "mapped"}, {"sentPolicy", "delete"}, {"traceColumn", "Trace"}})->foreign;
+  const auto sent = [&](const Value& stored) {
+    return std::string(event(table, row("x", {}, stored)).message.headers.text("traceparent"));
+  };
+  EXPECT_EQ(sent(trace), trace);
+  EXPECT_EQ(sent(R"({"traceparent": ")" + trace + "\"}"), trace);
+  EXPECT_EQ(sent(trace.substr(0, 50)), "");
+  EXPECT_EQ(sent(Value()), "");
+}
 
 TEST_F(ForeignTableTest, ByDefaultTheEventIsThePayloadWithItsIdOnTheTopicOfItsAggregate) {
   const Exchange got = event(debezium(), row("{\"id\": 1}"));
