@@ -160,6 +160,13 @@ tests:
       - send: { to: direct:pairs, body: b, headers: { k: 1 } }
       - advance: 9h
     expect: { mocks: { out: { count: 0 }, dead: { bodies: [ab] } }, log: ["comes again in 1h: deadLetterUri"] }
+  - name: a dead group says why and where it is from
+    mocks: { risky: { failNext: 3, error: data } }
+    do:
+      - send: { to: direct:pairs, body: a, headers: { k: 1 } }
+      - send: { to: direct:pairs, body: b, headers: { k: 1 } }
+      - advance: 9h
+    expect: { mocks: { dead: { bodies: [ab], headers: { deadLetterKind: data, deadLetterOrigin: "direct:pairs" } } } }
   - name: an outage of the target makes no group dead
     mocks: { risky: { failNext: 5, error: not_connected } }
     do:

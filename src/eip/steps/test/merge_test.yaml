@@ -61,6 +61,12 @@ inline: |
   - from: { uri: "direct:typo", steps: [split: { simple: "${body}", merge: { jq: .old.n + .neu.n }, steps: [log: x] }] }
   - from: { uri: "direct:enrich", steps: [enrich: { constant: "direct:dear", merge: { jq: ".old + {eur: .new.eur}" } }] }
   - from:
+      uri: direct:poll
+      steps:
+        - to: { uri: "seda:price", pattern: InOnly }
+        - setBody: { constant: '{"id": 7}' }
+        - pollEnrich: { constant: "seda:price", timeout: 1000, merge: { jq: ".old + {eur: .new.eur}" } }
+  - from:
       uri: direct:memory
       steps:
         - aggregate:
@@ -143,6 +149,10 @@ tests:
     do:
       - send: { to: direct:enrich, body: '{"id": 7}' }
         expect: { body: { id: 7, eur: 9.5 } }
+  - name: pollEnrich merges the message with the polled one
+    do:
+      - send: { to: direct:poll, body: '{"id": 1, "eur": 3}' }
+        expect: { body: { id: 7, eur: 3 } }
   - name: a message that cannot be merged fails alone
     do:
       - send: { to: direct:memory, body: { n: 4 }, headers: { k: a } }
