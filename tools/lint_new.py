@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """lint_new.py BUILD [FILE...]: runs the linters over the files that are younger than these checks, and over FILE.
 
-clang-tidy checks C++, ruff checks Python, and mypy checks the programs in tools/. clang-format checks
+clang-tidy checks C++, ruff checks Python, and mypy checks the programs in tools/ and bench/peers/. clang-format checks
 all C++. BUILD is a finished build of the tests: clang-tidy reads its precompiled headers.
 
 clang-tidy takes up to 15 seconds a file, so tools/tidy_passed.txt records the contents that have passed.
@@ -104,7 +104,7 @@ def main() -> int:
     new = sorted({*added, *git("ls-files", "--others", "--exclude-standard"), *sys.argv[2:]})
     cpp = [file for file in new if file.endswith((".cpp", ".hpp")) and not file.startswith(NOT_OF_THE_BUILD)]
     python = [file for file in new if file.endswith(".py")]
-    programs = [file for file in python if file.startswith("tools/") and not file.endswith("_test.py")]
+    programs = [file for file in python if file.startswith(("tools/", "bench/peers/")) and not file.endswith("_test.py")]
     results = [
         passes(["clang-format-19", "--dry-run", "-Werror"], list(filter(os.path.exists, {*git("ls-files", "*.[ch]pp"), *cpp}))),
         passes([f"{PYTHON_TOOLS}/ruff", "check", "--no-cache", "--select=E,F,W,B,UP", "--line-length=140"], python),

@@ -1,0 +1,40 @@
+"""main.py [REGEX]: races drom against its peers, in all workloads or those whose name matches. Prints the table, and
+draws peers.svg beside the folder of the program. A missed target or a different output is a failure."""
+import json
+import os
+import re
+import sys
+from dataclasses import asdict
+from pathlib import Path
+
+import brokers
+import commits
+import in_memory
+import web
+from results import HEADER, Race, chart
+
+RACES = {**in_memory.RACES, **web.RACES, **commits.RACES, **brokers.RACES}
+
+
+def main() -> int:
+    wanted = [name for name in RACES if re.search(sys.argv[1] if sys.argv[1:] else "", name)]
+    if not wanted:
+        sys.exit(f"bench: nothing matches '{sys.argv[1]}'; the workloads are {', '.join(RACES)}")
+    record = Path(os.environ["DROM_PROGRAM"]).parent.parent / "peers.json"
+    latest = json.loads(record.read_text()) if record.exists() else {}  # so that the chart keeps what is not run again
+    missed = False
+    print(HEADER)
+    for name in wanted:
+        latest[name] = []
+        for race in RACES[name]():
+            print(race.row())
+            missed |= race.missed()
+            latest[name].append(asdict(race))
+        record.write_text(json.dumps(latest))
+    record.with_suffix(".svg").write_text(chart([Race(**race) for name in RACES for race in latest.get(name, ())]))
+    print(f"\nThe chart: {record.with_suffix('.svg')}")
+    return int(missed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())

@@ -1,0 +1,5 @@
+- route:
+    from:
+      uri: outbox:orders?mode=@mode@
+      steps:
+        - to: @to@
