@@ -54,7 +54,9 @@ double run_bare(BareDatabase& db, saga::Store& store, size_t sagas) {
                                  bare({event, {record.id, {}, {}, payload, {}, "{}", {}, {}}})}) {
       if (record.version > 0) record.machine(policy).succeeded();
       commits.push_back({first});
-      for (const sql::Command& write : store.writes(record)) commits.back().push_back(bare(write));
+      const std::optional<sql::Command> merged = store.merged_write(record, record.version > 0);
+      for (const sql::Command& write : merged ? std::vector{*merged} : store.writes(record))
+        commits.back().push_back(bare(write));
       record.stored = record.state.entries;
       ++record.version;
     }

@@ -38,9 +38,11 @@ constexpr std::string_view kNames[] = {
     "deferred.before",
     "deferred.after",
     "commit.before",
+    "commit.shared",
     "commit.sent",
     "commit.done",
     "shutdown.drain",
+    "planted.answer_before_commit",  // a bug that the campaigns must catch
 };
 
 Error wrong(std::string_view rule) {

@@ -3,8 +3,10 @@
 #pragma once
 
 #include <boost/asio/execution_context.hpp>
-#include <list>
+#include <functional>
 #include <memory>
+#include <optional>
+#include <unordered_map>
 
 #include "model/attachment.hpp"
 
@@ -37,27 +39,43 @@ class Suspension {
   std::shared_ptr<SuspendedUnit> record_;
 };
 
+// What a block and the data source of its unit tell each other. It outlives the unit.
+struct UnitPlan {
+  bool only_sql = false;  // its steps wait for nothing else, so it can share a commit
+  // The step after which only the commit follows; empty: none.
+  std::string_view last_step = {};
+  uint16_t depth = 0;  // of the exchange in the block itself
+
+  bool last_failed = false;  // the error of the commit is that of the last step
+  // The block calls it after the commit: the rest of the last step's work.
+  std::function<void(Exchange&)> finish = nullptr;
+  // Set by a rollback if rows that the unit may have read have not become durable. The exchange
+  // must fail with it, whatever it has concluded from them.
+  std::optional<Error> withdrawn = {};
+};
+
 // The open units of `transacted` blocks, for stores that are given a unit without its exchange. One
 // instance per io_context.
 class RouteUnits final : public boost::asio::execution_context::service {
  public:
   struct Open {
-    const UnitOfWork* unit;
     std::shared_ptr<const SuspendedUnit> outer;
+    UnitPlan* plan;
   };
   // Lists the exchange's unit for its own lifetime.
   class Entry {
    public:
-    Entry(RouteUnits& units, const Exchange& exchange) : open_(units.open_) {
-      place_ = open_.insert(open_.begin(), {exchange.unit, attached<SuspendedUnit>(exchange)});
+    Entry(RouteUnits& units, const Exchange& exchange, UnitPlan& plan)
+        : units_(units), unit_(exchange.unit) {
+      units.open_.emplace(unit_, Open{attached<SuspendedUnit>(exchange), &plan});
     }
-    ~Entry() { open_.erase(place_); }
+    ~Entry() { units_.open_.erase(unit_); }
     Entry(const Entry&) = delete;
     Entry& operator=(const Entry&) = delete;
 
    private:
-    std::list<Open>& open_;
-    std::list<Open>::iterator place_;
+    RouteUnits& units_;
+    const UnitOfWork* unit_;
   };
 
   static inline boost::asio::execution_context::id id;
@@ -68,15 +86,14 @@ class RouteUnits final : public boost::asio::execution_context::service {
 
   // Null for a unit that a store has opened for itself.
   const Open* find(const UnitOfWork* unit) const {
-    for (const Open& one : open_)
-      if (one.unit == unit) return &one;
-    return nullptr;
+    const auto found = open_.find(unit);
+    return found == open_.end() ? nullptr : &found->second;
   }
 
  private:
   void shutdown() override {}
 
-  std::list<Open> open_;
+  std::unordered_map<const UnitOfWork*, Open> open_;
 };
 
 }  // namespace drom

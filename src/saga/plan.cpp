@@ -134,9 +134,9 @@ class Reader {
     if (config.has("action") && !spec.steps.empty())
       refuse(config.where("action"), "the step has both `action` and `steps`", "keep one of them");
     const auto steps = [&] { return context_.build_pipeline(spec.steps); };
-    std::string action = spec.steps.empty()
-                             ? endpoint(name, "action", spec, config, rule)
-                             : target(name + "/action", "", spec.steps[0].where, rule, steps);
+    std::string action = spec.steps.empty() ? endpoint(name, "action", spec, config, rule)
+                                            : target(name + "/action", "", spec.steps[0].where,
+                                                     rule, steps, spec.steps);
     add_calls(name, spec, config, std::move(action), rule);
   }
 
@@ -184,12 +184,15 @@ class Reader {
 
   std::string target(const std::string& place, const std::string& uri, const Location& where,
                      const Rule& rule,
-                     const std::function<std::unique_ptr<AsyncProcessor>()>& build) {
+                     const std::function<std::unique_ptr<AsyncProcessor>()>& build,
+                     std::span<const StepSpec> steps = {}) {
     context_.begin_unit(rule.local ? BuildContext::Unit::own : BuildContext::Unit::none);
     context_.joins(node_.store.database().name(), where);
     bool& captures = FinalUnit::of(context_).captures;
     const bool outer = std::exchange(captures, !rule.local || node_.store.database().sends());
+    const size_t first_call = RouteGraph::of(context_).next_call();
     plan_.calls.push_back(build());
+    node_.targets.add_plan(plan_.calls.back().get(), {steps, first_call, context_});
     captures = outer;
     context_.end_unit();
     // A step that becomes transacted, or ceases to be, is another target for older sagas.

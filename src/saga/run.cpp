@@ -1,5 +1,7 @@
 #include "saga/run.hpp"
 
+#include <boost/asio/io_context.hpp>
+
 #include "base/refusal.hpp"
 #include "drom/rt/body_stream.hpp"
 #include "durable/stored_message.hpp"
@@ -272,21 +274,27 @@ async<Result<bool>> Run::call(Due due) {
   if (!input) co_return co_await commit(after_failure(due, input.error(), *calls), nullptr);
   Exchange& exchange = *input;
   attach(exchange, calls);
+  AsyncProcessor& target = node_.targets.at(step.target(due.call));
+  UnitPlan plan;
   UnitOfWork unit;
+  std::optional<RouteUnits::Entry> entry;
   if (definition->rules[due.step].local) {
     exchange.unit = &unit;
+    plan.only_sql = node_.store.syntax().sqlite() && node_.targets.only_sql(target, exchange);
+    if (plan.only_sql) entry.emplace(RouteUnits::of(node_.shard.io), exchange, plan);
     attach(exchange, std::make_shared<FinalUnit>(
                          FinalUnit{&unit, node_.store.database().sends() != nullptr}));
   }
   const Shard& shard = node_.shard;
   Scope scope{shard.clock, shard.log, shard.rng, shard.env, name, step_name, nullptr};
-  co_await run_one(node_.targets.at(step.target(due.call)), exchange, scope);
+  co_await run_one(target, exchange, scope);
   release_permits(exchange);
   fail_if_cut_short(exchange);
   Result<bool> saved = false;
   if (!exchange.failed()) saved = co_await succeed(due, exchange, *calls);
   co_await unit.rollback();
   exchange.unit = nullptr;
+  if (plan.withdrawn) exchange.fail(*plan.withdrawn);
   if (exchange.failed()) {
     if (exchange.error->kind != ErrorKind::cancelled || !node_.engine.stopping())
       saved = co_await commit(after_failure(due, *exchange.error, *calls), nullptr);
@@ -385,20 +393,23 @@ bool Run::move_place(const Record& next) {
 
 async<Result<bool>> Run::commit(Record next, UnitOfWork* unit) {
   next.runner = move_place(next) ? node_.owner.id() : "";
-  Result<bool> saved = co_await node_.store.save(next, unit);
+  Result<bool> saved = true;
+  const bool with_commit = unit && node_.store.save_with_commit(next, *unit);
+  if (!with_commit) saved = co_await node_.store.save(next, unit);
+  if (unit && saved && *saved) {
+    const Result<void> done = co_await unit->commit();
+    if (!unit->committed())
+      saved = Store::is_conflict(done.error()) ? Result<bool>(false) : done.error();
+    else if (!done)
+      node_.shard.log.error(next.address.name, "saga " + next.id +
+                                                   ": work after the commit of a step is lost: " +
+                                                   done.error().message());
+  }
   if (saved && !*saved) {
     ++node_.counts.conflicts;
     outdated_ = true;
   }
   if (!saved || !*saved) co_return saved;
-  if (unit) {
-    const Result<void> done = co_await unit->commit();
-    if (!unit->committed()) co_return done.error();
-    if (!done)
-      node_.shard.log.error(next.address.name, "saga " + next.id +
-                                                   ": work after the commit of a step is lost: " +
-                                                   done.error().message());
-  }
   record = std::move(next);
   node_.committed(record);
   co_return true;

@@ -2,6 +2,7 @@
 
 #include "durable/bucket_owner.hpp"
 
+#include "sql/last_statement.hpp"
 #include "sql/storable_error.hpp"
 
 namespace drom::saga {
@@ -21,7 +22,7 @@ VALUES ($1{text}, $2{bigint}, $3{text}, $4{text}, $5{bigint}, $6{bigint}, $7{tex
 constexpr const char* kUpdate = R"(UPDATE drom_saga SET stamp = $2{bigint}, status = $3{text},
   step = $4{text}, steps = $5{bigint}, signals = $6{bigint}, runner = $7{text}, last_error = $8{text},
   wake_at = CASE WHEN $11{bigint} = 1 AND ($9{bigint} IS NULL OR deadline_at < {now} + $9{bigint})
-    THEN deadline_at ELSE {now} + $9{bigint} END,
+    THEN deadline_at{still_due} ELSE {now} + $9{bigint} END,
   deadline_at = CASE WHEN $11{bigint} = 1 THEN deadline_at END, ended_at = {now} + $10{bigint},
   options = CASE WHEN $10{bigint} IS NULL THEN options END, version = version + 1
 WHERE id = $1{text} AND version = $12{bigint})";
@@ -41,6 +42,52 @@ constexpr const char* kEraseEvents =
     "DELETE FROM drom_saga_event WHERE service = $3{text} AND name = $4{text} AND "
     "correlation = $5{text} AND EXISTS (SELECT 1 {won})";
 
+// An alarm that has just become due can stay, so that PostgreSQL need not touch the four indexes.
+constexpr const char* kStillDue =
+    " WHEN $9{bigint} = 0 AND $7{text} IS NOT NULL AND {now} - wake_at BETWEEN 0 AND 1000 THEN wake_at";
+
+// The same writes as parts of one statement. Each # is the next parameter. No row is changed twice.
+enum MergedPart : uint8_t {
+  kChanges = 1,
+  kAdds = 2,
+  kEnds = 4,
+  kHasEvents = 8,
+  kMustWin = 16,
+  kNew = 32
+};
+constexpr const char* kChangePart =
+    ", changed AS (UPDATE drom_saga_step SET state = #{text}, attempts = #{bigint}, doubt = #{bigint}, "
+    "error = coalesce(#{text}, error), changed_at = {now}{erase} "
+    "WHERE saga_id = $1{text} AND seq = #{bigint}{if_won})";
+constexpr const char* kAddPart =
+    ", added AS (INSERT INTO drom_saga_step (saga_id, seq, step, state, input, changed_at) "
+    "SELECT id, #{bigint}, #{text}, #{text}, #{bytea}, {now} FROM head)";
+constexpr const char* kErasePart =
+    ", erased AS (UPDATE drom_saga_step SET input = NULL "
+    "WHERE saga_id = $1{text} AND seq <> #{bigint} AND input IS NOT NULL{if_won})";
+constexpr const char* kEventsPart =
+    ", events AS (DELETE FROM drom_saga_event "
+    "WHERE service = #{text} AND name = #{text} AND correlation = #{text}{if_won})";
+constexpr std::string_view kDivisionByZero = "22012", kConflict = "SagaConflict";
+
+std::string merged_text(unsigned parts, size_t head_parameters) {
+  const auto part = [parts](MergedPart which, const char* text, const char* other = "") {
+    return std::string((parts & which) != 0 ? text : other);
+  };
+  std::string out = sql::fill("WITH head AS (" + part(kNew, kInsert, kUpdate) + " RETURNING id)" +
+                                  part(kChanges, kChangePart) + part(kAdds, kAddPart) +
+                                  part(kEnds, kErasePart) + part(kHasEvents, kEventsPart) +
+                                  " SELECT " + part(kMustWin, "1 / ") + "count(*) FROM head",
+                              {{"insert", "INSERT INTO"},
+                               {"unless_known", " ON CONFLICT DO NOTHING"},
+                               {"still_due", kStillDue},
+                               {"erase", part(kEnds, ", input = NULL")},
+                               {"if_won", part(kMustWin, "", " AND EXISTS (SELECT 1 FROM head)")}});
+  for (size_t at = out.find('#'); at != std::string::npos; at = out.find('#', at))
+    out.replace(at, 1, "$" + std::to_string(++head_parameters));
+  return out;
+}
+
 // One statement, so that the row and its steps are of one version.
 constexpr const char* kLoad = R"(SELECT s.service, s.name, s.correlation, s.definition, s.status,
   s.version, s.runner, s.wake_at - {now}, s.deadline_at - {now}, s.options, s.last_error,
@@ -57,6 +104,27 @@ bool read_name(std::span<const std::string_view> names, const Value& text, Enum&
 
 // The column `doubt` also holds the crashes. Older versions read any value but 0 as a doubt.
 int64_t doubt_column(const Entry& entry) { return 2 * entry.crashes + (entry.doubt ? 1 : 0); }
+
+bool has_failed(const Record& record, size_t step) {
+  return record.step_error && record.step_error->first == step;
+}
+
+Value step_error(const Record& record, size_t step) {
+  return has_failed(record, step) ? Value(sql::storable_error(record.step_error->second)) : Value();
+}
+
+void before_save(Record& record) {
+  const Policy policy;
+  if (!record.machine(policy).can_cancel()) record.deadline.reset();
+  if (record.state.status == Status::waiting || record.state.pause != milliseconds(0))
+    record.runner.clear();
+}
+
+void after_save(Record& record) {
+  ++record.version;
+  record.stored = record.state.entries;
+  record.step_error.reset();
+}
 
 }  // namespace
 
@@ -92,6 +160,7 @@ sql::Command Store::command(const char* text, List params) {
     sql = durable::statement(syntax_, text,
                              {{"insert", syntax_.mysql() ? "INSERT IGNORE INTO" : "INSERT INTO"},
                               {"unless_known", syntax_.mysql() ? "" : " ON CONFLICT DO NOTHING"},
+                              {"still_due", ""},
                               {"won", kWon}});
   return {sql, std::move(params)};
 }
@@ -226,15 +295,13 @@ std::vector<sql::Command> Store::writes(const Record& record) {
   for (size_t i = 0; i < record.state.entries.size(); ++i) {
     const Entry& entry = record.state.entries[i];
     const auto seq = static_cast<int64_t>(i);
-    const bool failed = record.step_error && record.step_error->first == i;
     if (i >= record.stored.size()) {
       out.push_back(command(kAddStep, {record.id, stamp, seq, record.definition->steps[i].name,
                                        name_of(entry.mark), record.inputs[i]}));
-    } else if (failed || entry != record.stored[i]) {
+    } else if (has_failed(record, i) || entry != record.stored[i]) {
       out.push_back(
-          command(kChangeStep,
-                  {record.id, stamp, seq, name_of(entry.mark), entry.attempts, doubt_column(entry),
-                   failed ? Value(sql::storable_error(record.step_error->second)) : Value()}));
+          command(kChangeStep, {record.id, stamp, seq, name_of(entry.mark), entry.attempts,
+                                doubt_column(entry), step_error(record, i)}));
     }
   }
   if (!ended(record.state.status)) return out;
@@ -245,18 +312,72 @@ std::vector<sql::Command> Store::writes(const Record& record) {
   return out;
 }
 
+std::optional<sql::Command> Store::merged_write(const Record& record, bool must_win) {
+  if (!syntax_.postgres()) return std::nullopt;
+  const std::vector<Entry>& entries = record.state.entries;
+  const size_t known = record.stored.size();
+  const bool ends = ended(record.state.status);
+  if (entries.size() < known || entries.size() > known + (ends ? 0 : 1)) return std::nullopt;
+  std::optional<size_t> changed;
+  for (size_t i = 0; i < known; ++i) {
+    if (!has_failed(record, i) && entries[i] == record.stored[i]) continue;
+    if (changed) return std::nullopt;
+    changed = i;
+  }
+  sql::Command out = write_head(record, new_stamp());
+  const size_t head_parameters = out.params.size();
+  unsigned parts = 0;
+  const auto add = [&](MergedPart part, std::initializer_list<Value> values) {
+    parts |= part;
+    out.params.insert(out.params.end(), values);
+  };
+  if (must_win) add(kMustWin, {});
+  if (record.version == 0) add(kNew, {});
+  const int64_t seq = changed ? static_cast<int64_t>(*changed) : std::ssize(entries);
+  if (changed) {
+    const Entry& entry = entries[*changed];
+    add(kChanges, {name_of(entry.mark), entry.attempts, doubt_column(entry),
+                   step_error(record, *changed), seq});
+  }
+  if (entries.size() > known)
+    add(kAdds, {static_cast<int64_t>(known), record.definition->steps[known].name,
+                name_of(entries[known].mark), record.inputs[known]});
+  if (ends) add(kEnds, {Value(seq)});
+  const Address& at = record.address;
+  if (ends && record.definition->waits()) add(kHasEvents, {at.service, at.name, at.correlation});
+  std::string& text = merged_[parts];
+  if (text.empty()) text = durable::statement(syntax_, merged_text(parts, head_parameters), {});
+  out.sql = text;
+  return out;
+}
+
 async<Result<bool>> Store::save(Record& record, UnitOfWork* unit) {
-  const Policy policy;
-  if (!record.machine(policy).can_cancel()) record.deadline.reset();
-  if (record.state.status == Status::waiting || record.state.pause != milliseconds(0))
-    record.runner.clear();
-  const Result<std::vector<sql::Rows>> done = co_await run(writes(record), unit);
-  if (!done) co_return done.error();
-  if (done->front().affected == 0) co_return false;
-  ++record.version;
-  record.stored = record.state.entries;
-  record.step_error.reset();
+  before_save(record);
+  if (std::optional<sql::Command> merged = merged_write(record, false)) {
+    const Result<sql::Rows> done = co_await query(std::move(*merged), unit);
+    if (!done) co_return done.error();
+    if (integer(done->rows.at(0).at(0)) == 0) co_return false;
+  } else {
+    const Result<std::vector<sql::Rows>> done = co_await run(writes(record), unit);
+    if (!done) co_return done.error();
+    if (done->front().affected == 0) co_return false;
+  }
+  after_save(record);
   co_return true;
 }
+
+// Only an error keeps the server from running the COMMIT that is sent with the statement.
+bool Store::save_with_commit(Record& record, UnitOfWork& unit) {
+  before_save(record);
+  std::optional<sql::Command> merged = merged_write(record, true);
+  const auto done = [](Result<sql::Rows>& rows) {
+    if (!rows && rows.error().type == kDivisionByZero) rows.error().type = kConflict;
+  };
+  if (!merged || !sql::run_with_commit(unit, database_, *merged, done)) return false;
+  after_save(record);
+  return true;
+}
+
+bool Store::is_conflict(const Error& error) { return error.type == kConflict; }
 
 }  // namespace drom::saga

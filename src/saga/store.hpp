@@ -64,8 +64,15 @@ class Store {
   async<Result<Record>> lock(std::string id, UnitOfWork& unit);
   // False: another writer was first, or a new saga's correlation exists. Nothing was written.
   async<Result<bool>> save(Record& record, UnitOfWork* unit);
-  // What save() runs. The first command changes one row or none, and the others depend on it.
+  // Leaves save() to the commit of the unit, which fails with is_conflict() if another writer was
+  // first. False: the database cannot do that; call save().
+  bool save_with_commit(Record& record, UnitOfWork& unit);
+  static bool is_conflict(const Error& error);
+  // The first command changes one row or none, and the others depend on it.
   std::vector<sql::Command> writes(const Record& record);
+  // writes() as one statement, on PostgreSQL and for the usual changes. It returns the number of
+  // sagas that it has written, or with `must_win` fails if that is 0.
+  std::optional<sql::Command> merged_write(const Record& record, bool must_win);
 
  private:
   sql::Command write_head(const Record& record, int64_t stamp);
@@ -75,6 +82,7 @@ class Store {
   Clock& clock_;
   Rng rng_{entropy_seed()};  // not the engine's: equal seeds must not give equal ids
   std::map<const char*, std::string> statements_;
+  std::map<unsigned, std::string> merged_;  // by its parts
   std::map<std::string, DefinitionPtr> definitions_;
 };
 

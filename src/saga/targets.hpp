@@ -4,6 +4,7 @@
 
 #include "drom/spi/build_context.hpp"
 #include "saga/definition.hpp"
+#include "sql/block_plan.hpp"
 
 namespace drom::saga {
 
@@ -13,6 +14,14 @@ class Targets {
 
   // Returns the key to store. `uri` is empty for inline steps. `target` outlives all calls.
   std::string add(const std::string& place, const std::string& uri, AsyncProcessor* target);
+  void add_plan(const AsyncProcessor* target, sql::BlockPlan plan) {
+    plans_.emplace(target, std::move(plan));
+  }
+  // True if a call of the target waits for nothing but its SQL.
+  bool only_sql(const AsyncProcessor& target, const Exchange& exchange) {
+    const auto found = plans_.find(&target);
+    return found != plans_.end() && found->second.for_unit(exchange).only_sql;
+  }
   // Fails with `config` unless this program has all targets. Call it after the routes are built.
   Result<void> check(const Definition& definition);
   // For a key of a checked definition.
@@ -29,6 +38,7 @@ class Targets {
 
   BuildContext& context_;
   std::map<std::string, AsyncProcessor*> known_;
+  std::map<const AsyncProcessor*, sql::BlockPlan> plans_;
   std::vector<DynamicTarget> adopted_;  // routes that only older definitions call
 };
 

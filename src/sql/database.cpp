@@ -1,10 +1,45 @@
 #include "drom/sql/database.hpp"
 
+#include "rt/route_units.hpp"
+#include "sql/last_statement.hpp"
 #include "sql/replication.hpp"
 #include "sql/route_call.hpp"
 
 namespace drom::sql {
 namespace {
+
+UnitPlan* plan_of(const UnitOfWork& unit, const Driver& driver) {
+  const RouteUnits::Open* const open = RouteUnits::of(driver.shard()).find(&unit);
+  return open ? open->plan : nullptr;
+}
+
+Result<std::unique_ptr<Transaction>> begin_in(const Exchange* exchange, UnitOfWork& unit,
+                                              Driver& driver) {
+  Exchange carrier;
+  carrier.unit = &unit;
+  Caller caller = caller_of(exchange ? *exchange : carrier, driver);
+  caller.plan = plan_of(unit, driver);
+  return driver.begin_for(std::move(caller), unit.isolation);
+}
+
+// Null if the unit cannot leave a command to its commit.
+DriverTransaction* open_for_last(const Exchange* exchange, UnitOfWork& unit, Driver& driver) {
+  Database& database = driver;
+  const Result<TransactionResource*> joined = unit.joined(&database, driver.name());
+  if (!joined || unit.rollback_only()) return nullptr;
+  auto* transaction = static_cast<DriverTransaction*>(*joined);
+  if (!transaction) {
+    Result<std::unique_ptr<Transaction>> begun = begin_in(exchange, unit, driver);
+    if (!begun) return nullptr;
+    transaction = static_cast<DriverTransaction*>(begun->get());
+    unit.enlist(&database, driver.name(), std::move(*begun), driver.sends());
+  }
+  return transaction->can_postpone() ? transaction : nullptr;
+}
+
+Driver* pipelining_driver(Database& database) {
+  return database.dialect() == Dialect::postgres ? dynamic_cast<Driver*>(&database) : nullptr;
+}
 
 // `exchange` is in `unit`, or null if it is not known.
 async<Result<Transaction*>> join_for(const Exchange* exchange, UnitOfWork& unit,
@@ -17,9 +52,7 @@ async<Result<Transaction*>> join_for(const Exchange* exchange, UnitOfWork& unit,
   // exchange cannot both come here.
   Result<std::unique_ptr<Transaction>> begun = Error();
   if (auto* const driver = dynamic_cast<Driver*>(&database)) {
-    Exchange carrier;
-    carrier.unit = &unit;
-    begun = driver->begin_for(caller_of(exchange ? *exchange : carrier, *driver), unit.isolation);
+    begun = begin_in(exchange, unit, *driver);
   } else {
     begun = co_await database.begin_isolated(unit.isolation);
   }
@@ -114,6 +147,37 @@ async<Result<std::unique_ptr<ReplicationStream>>> Database::replicate() {
 
 async<Result<Transaction*>> join(UnitOfWork& unit, Database& database) {
   return join_for(nullptr, unit, database);
+}
+
+bool run_with_commit(UnitOfWork& unit, Database& database, Command& command,
+                     std::function<void(Result<Rows>&)> done) {
+  Driver* const driver = pipelining_driver(database);
+  DriverTransaction* const transaction = driver ? open_for_last(nullptr, unit, *driver) : nullptr;
+  if (transaction) transaction->postpone({std::move(command), std::move(done)});
+  return transaction != nullptr;
+}
+
+bool run_with_commit(Exchange& exchange, Database& database, const Scope& scope, Command& command,
+                     std::function<void(Exchange&, Rows)> take) {
+  Driver* const driver = exchange.unit ? pipelining_driver(database) : nullptr;
+  UnitPlan* const plan = driver ? plan_of(*exchange.unit, *driver) : nullptr;
+  if (!plan || plan->last_step.empty() || plan->last_step != scope.step ||
+      plan->depth != exchange.depth)
+    return false;
+  // A commit cannot be cancelled.
+  if (attached<Recall>(exchange)) return false;
+  const std::string word = leading_word(command.sql);
+  if (word != "insert" && word != "update" && word != "delete") return false;
+  DriverTransaction* const transaction = open_for_last(&exchange, *exchange.unit, *driver);
+  if (!transaction) return false;
+  const auto done = [plan, take = std::move(take)](Result<Rows>& rows) {
+    if (!rows)
+      plan->last_failed = true;
+    else if (take)
+      plan->finish = [take, own = std::move(*rows)](Exchange& ended) { take(ended, own); };
+  };
+  transaction->postpone({std::move(command), done});
+  return true;
 }
 
 async<Result<Rows>> execute(Exchange& exchange, Database& database, std::string sql, List params) {

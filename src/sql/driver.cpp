@@ -10,6 +10,10 @@ async<Result<std::vector<Rows>>> DriverTransaction::execute_for(std::vector<Comm
                                                                 Cancellation* cancellation) {
   const Gate::Permit call = co_await calls_->acquire();
   DROM_ASSERT(!finished_);
+  if (last_) {
+    const Result<void> sent = co_await send_last(*std::exchange(last_, std::nullopt));
+    if (!sent) co_return sent.error();
+  }
   if (failed_) co_return *failed_;
   Result<std::vector<Rows>> rows = co_await send(std::move(commands), cancellation);
   if (!rows) {
@@ -23,6 +27,25 @@ async<Result<void>> DriverTransaction::commit() {
   const Gate::Permit call = co_await calls_->acquire();
   finished_ = true;
   if (failed_) co_return *failed_;
+  if (last_) co_return co_await send_commit_with(*std::exchange(last_, std::nullopt));
+  co_return co_await send_commit();
+}
+
+async<Result<void>> DriverTransaction::send_last(Last last) {
+  std::vector<Command> commands;
+  commands.push_back(std::move(last.command));
+  Result<std::vector<Rows>> all = co_await send(std::move(commands), nullptr);
+  Result<Rows> rows = all ? Result<Rows>(std::move(all->front())) : all.error();
+  last.done(rows);
+  if (rows) co_return Result<void>();
+  failed_ = rows.error();
+  co_await send_rollback();
+  co_return rows.error();
+}
+
+async<Result<void>> DriverTransaction::send_commit_with(Last last) {
+  const Result<void> sent = co_await send_last(std::move(last));
+  if (!sent) co_return sent;
   co_return co_await send_commit();
 }
 

@@ -2,6 +2,7 @@
 // in the pool, and a way to cancel the call. Event loop thread only.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <vector>
@@ -12,6 +13,7 @@
 namespace drom {
 class Clock;
 class Gate;
+struct UnitPlan;
 }  // namespace drom
 
 namespace drom::sql {
@@ -25,6 +27,7 @@ struct Caller {
   Kind kind = Kind::engine;
   // The transactions that stay open until this call ends; null for one of another data source.
   std::vector<const TransactionResource*> suspended = {};
+  UnitPlan* plan = nullptr;  // of the unit that begins a transaction
 };
 
 // Runs the calls of parallel branches one at a time. After a failed call it has rolled back, and
@@ -43,16 +46,27 @@ class DriverTransaction : public Transaction {
   async<Result<void>> commit() final;
   async<> rollback() final;
 
+  // A command that waits for the next call; see last_statement.hpp.
+  struct Last {
+    Command command;
+    std::function<void(Result<Rows>&)> done;
+  };
+  bool can_postpone() const { return !last_ && !failed_ && !finished_; }
+  void postpone(Last last) { last_ = std::move(last); }
+
  private:
   // The first call takes a connection and begins. The other two do nothing without a connection.
   virtual async<Result<std::vector<Rows>>> send(std::vector<Command> commands,
                                                 Cancellation* cancellation) = 0;
   virtual async<Result<void>> send_commit() = 0;
   virtual async<> send_rollback() = 0;
+  virtual async<Result<void>> send_commit_with(Last last);
+  async<Result<void>> send_last(Last last);
 
   std::shared_ptr<Gate> calls_;  // without a timeout: the running call has its own deadline
   bool finished_ = false;
   std::optional<Error> failed_;
+  std::optional<Last> last_;
 };
 
 class Driver : public Database {

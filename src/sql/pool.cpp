@@ -108,6 +108,9 @@ struct Pool::State : std::enable_shared_from_this<State> {
 
 Pool::Pool(size_t size, Spares spares) : state_(std::make_shared<State>(size, spares)) {}
 
+bool Pool::is_taken() const { return state_->shared >= state_->size; }
+bool Pool::has_waiters() const { return state_->next_queue().has_value(); }
+
 Pool::Permit& Pool::Permit::operator=(Permit&& other) noexcept {
   if (this == &other) return *this;
   release();

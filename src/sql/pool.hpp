@@ -44,6 +44,8 @@ class Pool {
   // An empty permit after `timeout` or a cancellation. Does not wait if a place is free.
   async<Permit> enter(const Caller& caller, Use use, Cancellation* cancellation, Clock& clock,
                       milliseconds timeout);
+  bool has_waiters() const;
+  bool is_taken() const;  // all shared places
 
  private:
   std::shared_ptr<State> state_;

@@ -50,6 +50,8 @@ Caller caller_of(const Exchange& exchange, Driver& driver) {
   return out;
 }
 
+std::string leading_word(std::string_view statement) { return take_word(statement); }
+
 bool only_reads(std::string_view statement) {
   std::string word = take_word(statement);
   if (std::ranges::count(kQueries, word) == 0) return false;

@@ -11,6 +11,8 @@ namespace drom::sql {
 
 Caller caller_of(const Exchange& exchange, Driver& driver);
 
+// In lower case; comments are skipped.
+std::string leading_word(std::string_view statement);
 // False if the statement can change rows, as far as its words tell.
 bool only_reads(std::string_view statement);
 

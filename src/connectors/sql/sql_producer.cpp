@@ -1,5 +1,6 @@
 #include "base/not_found.hpp"
 #include "connectors/sql/sql_endpoint.hpp"
+#include "sql/last_statement.hpp"
 
 namespace drom::sqlc {
 namespace {
@@ -18,7 +19,7 @@ class SqlProducer final : public Producer {
       if (options_.batch)
         co_await run_list(exchange, eval);
       else
-        co_await run_one(exchange, eval);
+        co_await run_one(exchange, scope);
     }
   }
 
@@ -45,13 +46,18 @@ class SqlProducer final : public Producer {
     for (size_t i = 0; i < batch.size(); ++i) take(batch[i], std::move((*results)[i]));
   }
 
-  async<> run_one(Exchange& exchange, const EvalScope& eval) {
+  async<> run_one(Exchange& exchange, const Scope& scope) {
+    const EvalScope eval = scope.eval();
     const SqlInput input{exchange.message.body, exchange, eval, options_.separator};
     Result<sql::Command> command = bind_sql(options_.query, input);
     if (!command) {
       exchange.fail(std::move(command.error()));
       co_return;
     }
+    // These two can fail the step after the statement has worked.
+    const bool judges = options_.needs_row || options_.output != OutputType::select_list;
+    const auto finish = [this](Exchange& ended, sql::Rows rows) { take(ended, std::move(rows)); };
+    if (!judges && sql::run_with_commit(exchange, database_, scope, *command, finish)) co_return;
     Result<sql::Rows> rows = co_await sql::run(exchange, database_, std::move(*command));
     if (rows)
       take(exchange, std::move(*rows));

@@ -15,11 +15,13 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "eip/rollback_mark.hpp"
 #include "eip/steps/transacted/unit_deadline.hpp"
+#include "model/error_place.hpp"
 #include "rt/route_units.hpp"
 #include "spi/held_permits.hpp"
 #include "spi/recall.hpp"
 #include "spi/specs/block_handler_spec.hpp"
 #include "spi/step_support.hpp"
+#include "sql/block_plan.hpp"
 
 namespace drom {
 namespace {
@@ -67,12 +69,14 @@ class Transacted final : public AsyncProcessor {
     size_t batch_max;
     bool streams;
   };
-  Transacted(Options options, std::unique_ptr<AsyncProcessor> children, RouteUnits& units)
+  Transacted(Options options, std::unique_ptr<AsyncProcessor> children, sql::BlockPlan plan,
+             RouteUnits& units)
       : propagation_(options.propagation),
         isolation_(options.isolation),
         batch_max_(options.batch_max),
         streams_(options.streams),
         children_(std::move(children)),
+        plan_(std::move(plan)),
         units_(units) {}
 
   bool takes_streams() const override { return streams_; }
@@ -109,10 +113,11 @@ class Transacted final : public AsyncProcessor {
   }
 
   async<bool> commit_together(Batch& batch, Scope& scope) {
+    UnitPlan plan{.only_sql = plan_.for_unit(batch.front()).only_sql};
     UnitOfWork unit;
     unit.isolation = isolation_;
     const InUnit guard(batch, unit);
-    const RouteUnits::Entry entry(units_, batch.front());
+    const RouteUnits::Entry entry(units_, batch.front(), plan);
     Scope inner = scope;
     inner.errors = nullptr;
     co_await children_->run(batch, inner);
@@ -179,22 +184,34 @@ class Transacted final : public AsyncProcessor {
   }
 
   async<> run_in_new(Exchange& exchange, Scope& scope) {
+    UnitPlan plan = plan_.for_unit(exchange);
     UnitOfWork unit;
     unit.isolation = isolation_;
     const OnExchange guard(exchange, &unit);
-    const RouteUnits::Entry entry(units_, exchange);
+    const RouteUnits::Entry entry(units_, exchange, plan);
     Scope inner = scope;
     inner.errors = nullptr;
     co_await run_one(*children_, exchange, inner);
     Recall::obey(exchange);  // a caller that has given up must not get a late commit
     if (exchange.failed() || unit.rollback_only()) {
       co_await unit.rollback();
+      if (plan.withdrawn) co_return withdraw(exchange, *plan.withdrawn);
       const bool asked = exchange.properties.find(kRollbackAsked) != nullptr;
       if (!exchange.failed() && !asked) exchange.fail(unexpected_rollback());
       co_return;
     }
     Result<void> committed = co_await unit.commit();
-    if (!committed) exchange.fail(std::move(committed.error()));
+    if (plan.finish) plan.finish(exchange);
+    if (committed) co_return;
+    exchange.fail(std::move(committed.error()));
+    if (plan.last_failed) place_error(exchange, scope.route, plan.last_step, ErrorAuthor::engine);
+  }
+
+  // What the block has concluded from rows that never became durable does not count.
+  static void withdraw(Exchange& exchange, const Error& error) {
+    exchange.properties.erase(kRollbackAsked);
+    exchange.error_exhausted = false;
+    exchange.fail(error);
   }
 
   static Error unexpected_rollback() {
@@ -208,6 +225,7 @@ class Transacted final : public AsyncProcessor {
   size_t batch_max_;
   bool streams_;
   std::unique_ptr<AsyncProcessor> children_;
+  sql::BlockPlan plan_;
   RouteUnits& units_;
 };
 
@@ -312,6 +330,7 @@ void check_own_handler(const StepSpec& spec, const Config& config, bool opens,
 
 Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& context) {
   const std::string_view ref = bean_name(config.text("ref"));
+  const size_t first_call = RouteGraph::of(context).next_call();
   std::unique_ptr<Pipeline> children = context.parts().pipeline(spec.steps, unit_of(ref));
   std::vector<std::string> known;
   for (const PropagationName& entry : kPropagationNames) {
@@ -340,7 +359,7 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
                                       .streams = has_streaming_split(spec, context.registry())};
     return Step(std::make_unique<Transacted>(
         options, with_deadline(std::move(children), config.duration("timeout")),
-        RouteUnits::of(context.io())));
+        sql::BlockPlan(spec.steps, first_call, context), RouteUnits::of(context.io())));
   }
   context.diagnostics().error("E0502", config.where("ref"),
                               "no transaction policy '" + std::string(ref) + "'",

@@ -122,7 +122,9 @@ async<Result<void>> PgConnection::set_up() {
               "data source '" + options_.name +
                   "' reaches PostgreSQL through a connection pooler: statements are not kept "
                   "prepared, and nothing listens for notifications");
-  co_return Result<void>();
+  if (!named_) co_return Result<void>();
+  const std::vector<Command> control = {{"BEGIN", {}}, {"COMMIT", {}}};
+  co_return co_await prepare(control);
 }
 
 }  // namespace drom::sql

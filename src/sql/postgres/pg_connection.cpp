@@ -186,6 +186,7 @@ async<Result<void>> PgConnection::collect(Answers& answers, milliseconds patienc
 
 async<Result<std::vector<Rows>>> PgConnection::run(const PgTrip& trip, Cancellation* cancellation) {
   busy_ = true;
+  before_commit_ = true;
   has_statements_ = !trip.commands.empty();
   const Cancellation::Hook hook(cancellation, [this] {
     cancelling_ = true;
@@ -201,6 +202,7 @@ async<Result<std::vector<Rows>>> PgConnection::run(const PgTrip& trip, Cancellat
   }
   const bool may_commit =
       trip.commit || (!trip.begin && PQtransactionStatus(handle_.get()) == PQTRANS_IDLE);
+  before_commit_ = false;
   if (trip.commit && failpoint("commit.before")) co_return failpoint_error("commit.before");
   if (!send(trip)) co_return lost();
   if (trip.commit && failpoint("commit.sent")) co_return unknown("commit.sent");
@@ -227,6 +229,7 @@ Result<std::vector<Rows>> PgConnection::read(const PgTrip& trip, const Answers& 
     const bool statement = i >= first && i - first < trip.commands.size();
     if (has_failed(answer)) {
       Error error = failure(answer);
+      before_commit_ = statement;
       if (statement && is_stale_plan(error.type, error.what)) forget(trip.commands[i - first]);
       if (statement && trip.commands.size() > 1)
         error.what += " (statement " + std::to_string(i - first + 1) + " of " +

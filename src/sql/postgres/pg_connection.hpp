@@ -86,6 +86,8 @@ class PgConnection {
 
   // No answer is outstanding, no transaction open, the session alive as far as we know.
   bool reusable() const;
+  // After an error of run(): a statement has failed, or nothing was sent.
+  bool failed_before_commit() const { return before_commit_; }
   // In a transaction, failed or not.
   bool in_transaction() const;
   // False if the server has closed the socket. Does not wait. For idle sessions only.
@@ -131,6 +133,8 @@ class PgConnection {
   Prepared* find(const Command& command, Fresh* wanted = nullptr);
   void forget(const Command& command);
   bool send(const PgTrip& trip);
+  // By its name, if set_up() has prepared it and the cache still has it.
+  bool send_control(const std::string& sql);
   bool send_text(const char* sql) {
     return PQsendQueryParams(handle_.get(), sql, 0, nullptr, nullptr, nullptr, nullptr, 0) == 1;
   }
@@ -160,6 +164,7 @@ class PgConnection {
   // A cancel request names the session, not the statement, so such a session is never used again.
   bool cancelling_ = false;
   bool cancel_sent_ = false;
+  bool before_commit_ = false;
   bool read_only_ = false;  // after a failover, a new session can reach the new primary
   // Scratch of send().
   std::vector<PgParam> params_;

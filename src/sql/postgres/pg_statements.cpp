@@ -216,8 +216,15 @@ Result<void> PgConnection::check(const std::vector<Command>& commands) {
   return {};
 }
 
+bool PgConnection::send_control(const std::string& sql) {
+  const Prepared* const known = statements_.find(sql);
+  if (!known || known->name.empty()) return send_text(sql.c_str());
+  return PQsendQueryPrepared(handle_.get(), known->name.c_str(), 0, nullptr, nullptr, nullptr, 0) ==
+         1;
+}
+
 bool PgConnection::send(const PgTrip& trip) {
-  if (trip.begin && !send_text(("BEGIN" + isolation_clause(trip.isolation)).c_str())) return false;
+  if (trip.begin && !send_control("BEGIN" + isolation_clause(trip.isolation))) return false;
   for (const Command& command : trip.commands) {
     const Prepared& prepared = *find(command);
     const size_t count = command.params.size();
@@ -241,7 +248,7 @@ bool PgConnection::send(const PgTrip& trip) {
                                   values_.data(), lengths_.data(), formats_.data(), 0);
     if (!sent) return false;
   }
-  if (trip.commit && !send_text("COMMIT")) return false;
+  if (trip.commit && !send_control("COMMIT")) return false;
   return PQpipelineSync(handle_.get()) == 1;
 }
 

@@ -14,14 +14,20 @@ class PgTransaction final : public DriverTransaction {
         isolation_(level) {}
 
  private:
+  async<Result<void>> connect(Cancellation* cancellation) {
+    Result<PgLease> lease = co_await acquire(core_, caller_, Pool::Use::transaction, cancellation);
+    if (!lease) co_return lease.error();
+    connection_ = std::move(*lease);
+    co_return Result<void>();
+  }
+
   async<Result<std::vector<Rows>>> send(std::vector<Command> commands,
                                         Cancellation* cancellation) override {
     const std::shared_ptr<PgCore> core = core_;
     const bool begin = !connection_;
     if (begin) {
-      Result<PgLease> lease = co_await acquire(core, caller_, Pool::Use::transaction, cancellation);
-      if (!lease) co_return lease.error();
-      connection_ = std::move(*lease);
+      const Result<void> connected = co_await connect(cancellation);
+      if (!connected) co_return connected.error();
     }
     PgTrip trip(std::move(commands), begin, false);
     trip.isolation = isolation_;
@@ -44,6 +50,29 @@ class PgTransaction final : public DriverTransaction {
     const Result<std::vector<Rows>> done = co_await connection_->run(trip);
     connection_.give_back();
     if (!done) co_return done.error();
+    co_return Result<void>();
+  }
+
+  // After a failed statement the server skips the COMMIT.
+  async<Result<void>> send_commit_with(Last last) override {
+    const std::shared_ptr<PgCore> core = core_;
+    PgTrip trip({}, !connection_, true);
+    trip.commands.push_back(std::move(last.command));
+    trip.isolation = isolation_;
+    Result<void> connected;
+    if (trip.begin) connected = co_await connect(nullptr);
+    Result<std::vector<Rows>> all = std::vector<Rows>();
+    if (connected)
+      all = co_await connection_->run(trip);
+    else
+      all = connected.error();
+    Result<Rows> rows = all ? Result<Rows>(std::move(all->front())) : all.error();
+    if (rows || !connected || connection_->failed_before_commit()) {
+      last.done(rows);
+      if (!rows) co_await send_rollback();
+    }
+    connection_.give_back();
+    if (!rows) co_return rows.error();
     co_return Result<void>();
   }
 

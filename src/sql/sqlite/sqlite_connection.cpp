@@ -2,6 +2,7 @@
 
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <charconv>
 #include <filesystem>
 #include <limits>
@@ -11,6 +12,7 @@
 #include "sql/sqlite/sqlite_clock.hpp"
 #include "sql/sqlite/sqlite_error.hpp"
 #include "sql/sqlite/sqlite_names.hpp"
+#include "sql/sqlite/sqlite_replay.hpp"
 #include "sql/sqlite/sqlite_time.hpp"
 
 namespace drom::sql {
@@ -99,6 +101,8 @@ Result<void> make_folder(const std::string& file) {
 }
 
 constexpr int kStepsPerCheck = 1000;  // of SQLite's virtual machine
+constexpr std::chrono::microseconds kQuickRun{250};
+constexpr int kQuickRunsMin = 4;
 
 }  // namespace
 
@@ -115,7 +119,9 @@ int SqliteConnection::on_busy(void* self, int tries) {
 // statement that has just committed.
 int SqliteConnection::on_progress(void* self) {
   const auto& connection = *static_cast<const SqliteConnection*>(self);
-  if (is_requested(connection.cancellation_)) sqlite3_interrupt(connection.db_.get());
+  const bool late =
+      connection.limit_clock_ && connection.limit_clock_->steady() > connection.limit_;
+  if (late || is_requested(connection.cancellation_)) sqlite3_interrupt(connection.db_.get());
   return 0;
 }
 
@@ -124,6 +130,7 @@ bool SqliteOptions::in_memory() const { return file == ":memory:"; }
 void SqliteConnection::Closer::operator()(sqlite3* db) const { sqlite3_close_v2(db); }
 void SqliteConnection::Finalizer::operator()(sqlite3_stmt* s) const { sqlite3_finalize(s); }
 
+SqliteConnection::SqliteConnection(size_t statements_max) : statements_(statements_max) {}
 SqliteConnection::~SqliteConnection() = default;
 
 Result<std::unique_ptr<SqliteConnection>> SqliteConnection::open(const SqliteOptions& options,
@@ -136,7 +143,11 @@ Result<std::unique_ptr<SqliteConnection>> SqliteConnection::open(const SqliteOpt
   const int flags =
       SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
   self->clock_ = options.clock;
-  const char* const vfs = options.clock ? options.clock->vfs_name() : nullptr;
+  const char* vfs = options.clock ? options.clock->vfs_name() : nullptr;
+  if (role == Role::writer) {
+    self->replay_ = std::make_unique<SqliteReplay>(vfs);
+    vfs = self->replay_->vfs_name();
+  }
   const int code = sqlite3_open_v2(options.file.c_str(), &db, flags, vfs);
   self->db_.reset(db);
   if (code != SQLITE_OK) {
@@ -149,6 +160,7 @@ Result<std::unique_ptr<SqliteConnection>> SqliteConnection::open(const SqliteOpt
   sqlite3_progress_handler(db, kStepsPerCheck, on_progress, self.get());
   add_time_function(db);
   add_name_functions(db);
+  if (self->replay_) self->replay_->attach(db);
   std::string pragmas =
       "PRAGMA foreign_keys = ON; PRAGMA synchronous = " + options.synchronous + ";";
   // WAL lets readers work beside the writer. A reader opens as a writer would, because WAL needs
@@ -173,6 +185,32 @@ void SqliteConnection::roll_back() {
   if (!in_transaction()) return;
   // It fails only when the transaction is gone already.
   sqlite3_exec(db_.get(), "ROLLBACK", nullptr, nullptr, nullptr);
+}
+
+bool SqliteConnection::breaks_foreign_keys() const {
+  int broken = 0;
+  int unused = 0;
+  sqlite3_db_status(db_.get(), SQLITE_DBSTATUS_DEFERRED_FKS, &broken, &unused, 0);
+  return broken != 0;
+}
+
+int64_t SqliteConnection::last_rowid() const { return sqlite3_last_insert_rowid(db_.get()); }
+void SqliteConnection::set_last_rowid(int64_t id) { sqlite3_set_last_insert_rowid(db_.get(), id); }
+
+void SqliteConnection::limit(const Clock* clock, milliseconds time) {
+  limit_clock_ = clock;
+  if (clock) limit_ = clock->steady() + time;
+}
+
+void SqliteConnection::note_time(std::string_view sql, std::chrono::nanoseconds took) {
+  if (Statement* const statement = statements_.find(sql))
+    statement->quick_runs =
+        took > kQuickRun ? 0 : std::min(statement->quick_runs + 1, kQuickRunsMin);
+}
+
+bool SqliteConnection::has_been_quick(std::string_view sql) {
+  const Statement* const statement = statements_.find(sql);
+  return statement && statement->quick_runs == kQuickRunsMin;
 }
 
 Result<SqliteConnection::Statement*> SqliteConnection::prepare(const std::string& sql) {

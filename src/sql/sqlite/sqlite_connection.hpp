@@ -1,5 +1,5 @@
-// One SQLite connection: pragmas, prepared statements, values. Every call blocks, so it runs on a
-// worker thread (lane), one at a time. Owned by the data source.
+// One SQLite connection: pragmas, prepared statements, values. Calls block, so they run on a worker
+// thread (lane), one at a time; sqlite_group.hpp has the exception. Owned by the data source.
 #pragma once
 
 #include <memory>
@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "drom/base/time.hpp"
+#include "drom/rt/clock.hpp"
 #include "drom/sql/database.hpp"
 #include "sql/cancellation.hpp"
 #include "sql/statement_cache.hpp"
@@ -18,6 +19,7 @@ struct sqlite3_stmt;
 namespace drom::sql {
 
 class SqliteClock;
+class SqliteReplay;
 
 struct SqliteOptions {
   std::string name;  // the bean's
@@ -52,6 +54,17 @@ class SqliteConnection {
   bool in_transaction() const;
   // Leaves no transaction open, whatever its state.
   void roll_back();
+  // True if COMMIT would fail for a deferred foreign key.
+  bool breaks_foreign_keys() const;
+  int64_t last_rowid() const;
+  void set_last_rowid(int64_t id);
+  SqliteReplay& replay() { return *replay_; }  // of the writer
+
+  // Interrupts the statements that run after `time` from now. A null `clock` ends the limit.
+  void limit(const Clock* clock, milliseconds time);
+  void note_time(std::string_view sql, std::chrono::nanoseconds took);
+  // True if the last runs of the statement took about as long as a change of threads.
+  bool has_been_quick(std::string_view sql);
 
  private:
   struct Closer {
@@ -65,21 +78,25 @@ class SqliteConnection {
     std::vector<size_t> parameters;  // of each bound position: which of params, from 0
     size_t parameter_count = 0;
     std::vector<std::string> columns;
+    int quick_runs = 0;
   };
 
-  explicit SqliteConnection(size_t statements_max) : statements_(statements_max) {}
+  explicit SqliteConnection(size_t statements_max);
 
   static int on_busy(void* self, int tries);
   static int on_progress(void* self);
 
   int busy_ms_ = 0;                             // how long to wait for another process's lock
   const Cancellation* cancellation_ = nullptr;  // of the running statement
+  const Clock* limit_clock_ = nullptr;
+  SteadyTime limit_;
   Result<Statement*> prepare(const std::string& sql);
   Result<void> bind(const Statement& statement, const List& params);
   Result<Rows> run(Statement& statement, const List& params, const Cancellation* cancellation);
   Result<void> run_text(const char* sql);
 
   std::shared_ptr<const SqliteClock> clock_;  // outlives db_
+  std::unique_ptr<SqliteReplay> replay_;      // so does this
   std::unique_ptr<sqlite3, Closer> db_;
   StatementCache<Statement> statements_;  // finalized before db_ closes
 };

@@ -22,12 +22,10 @@ bool may_be_query(std::string_view sql) {
   return starts("select") || starts("with") || starts("values") || starts("explain");
 }
 
-struct Pending {
-  size_t& count;
-  explicit Pending(size_t& c) : count(c) { ++count; }
-  Pending(const Pending&) = delete;
-  ~Pending() { --count; }
-};
+// True if a call has a chance to share a commit. Without one, a single job on the lane is quicker.
+bool has_company(const SqliteCore& core) {
+  return !core.options.in_memory() && (core.shared || core.turn.is_taken());
+}
 
 Result<void> open_worker(SqliteWorker& worker, const SqliteOptions& options,
                          SqliteConnection::Role role) {
@@ -55,8 +53,10 @@ class SqliteDatabase final : public Driver {
     core->readers.clear();
     SqliteWorker& writer = *core->writer;
     const SqliteOptions& options = core->options;
-    const auto open_writer = [&writer, &options] {
-      return open_worker(writer, options, Role::writer);
+    const auto open_writer = [&writer, &options, &clock = *core->real_clock] {
+      Result<void> ready = open_worker(writer, options, Role::writer);
+      if (ready) writer.group = std::make_unique<SqliteGroup>(*writer.connection, clock);
+      return ready;
     };
     Result<void> opened = co_await writer.lane.call(open_writer);
     if (!opened) co_return opened;
@@ -84,6 +84,7 @@ class SqliteDatabase final : public Driver {
     const Result<Pool::Permit> turn = co_await take_turn(*core, Caller(), nullptr);
     if (!turn)
       core->log.warn("sql", "closing data source '" + name() + "' with an open transaction");
+    co_await commit_now(*core);
     // The writer last: it then leaves no WAL file behind.
     for (const auto& reader : core->readers) co_await close_worker(*reader);
     co_await close_worker(*core->writer);
@@ -96,15 +97,23 @@ class SqliteDatabase final : public Driver {
       SqliteWorker& reader = idle_reader(*core);
       const Pending pending(reader.pending);
       const auto read = [&reader, &command, cancellation]() -> Result<std::optional<Rows>> {
-        if (!reader.connection) return Error(ErrorKind::not_connected, "the data source is closed");
+        if (!reader.connection) return data_source_closed();
         return reader.connection->query(command, cancellation);
       };
       Result<std::optional<Rows>> rows = co_await reader.lane.call(read);
       if (!rows) co_return rows.error();
       if (*rows) co_return std::move(**rows);
     }
+    if (has_company(*core) && is_row_statement(command.sql)) {
+      std::vector<Command> one(1, command);
+      Result<std::vector<Rows>> shared = co_await share(caller, std::move(one), cancellation);
+      if (shared) co_return std::move(shared->front());
+      // Outside a transaction, a statement with OR FAIL keeps the rows before the one that fails.
+      if (!shared.error().type.starts_with("SQLITE_CONSTRAINT")) co_return shared.error();
+    }
     const Result<Pool::Permit> turn = co_await take_turn(*core, std::move(caller), cancellation);
     if (!turn) co_return turn.error();
+    co_await commit_now(*core);
     SqliteWorker& writer = *core->writer;
     const auto write = [&writer, &command, cancellation] {
       return run_alone(writer, command, cancellation);
@@ -117,12 +126,14 @@ class SqliteDatabase final : public Driver {
                                                Cancellation* cancellation) override {
     const std::shared_ptr<SqliteCore> core = core_;
     if (!core->opened) co_return not_open(name());
+    if (has_company(*core))
+      co_return co_await share(std::move(caller), std::move(commands), cancellation);
     const Result<Pool::Permit> turn = co_await take_turn(*core, std::move(caller), cancellation);
     if (!turn) co_return turn.error();
     SqliteWorker& writer = *core->writer;
-    SqliteTrip trip(std::move(commands), true, true);
-    trip.cancellation = cancellation;
-    const auto work = [&writer, &trip] { return run_trip(writer, trip); };
+    const auto work = [&writer, &commands, cancellation] {
+      return run_trip(writer, commands, cancellation);
+    };
     Result<std::vector<Rows>> rows = co_await writer.lane.call(work);
     co_return rows;
   }
@@ -132,9 +143,10 @@ class SqliteDatabase final : public Driver {
     if (!core->opened) co_return not_open(name());
     const Result<Pool::Permit> turn = co_await take_turn(*core, Caller(), nullptr);
     if (!turn) co_return turn.error();
+    co_await commit_now(*core);
     SqliteWorker& writer = *core->writer;
     const auto work = [&writer, &text]() -> Result<void> {
-      if (!writer.connection) return Error(ErrorKind::not_connected, "the data source is closed");
+      if (!writer.connection) return data_source_closed();
       return writer.connection->script(text);
     };
     Result<void> done = co_await writer.lane.call(work);
@@ -144,7 +156,8 @@ class SqliteDatabase final : public Driver {
   // With one writer at a time, every transaction is serializable.
   Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation) override {
     if (!core_->opened) return not_open(name());
-    return make_sqlite_transaction(core_, std::move(caller));
+    const bool shares = caller.plan && caller.plan->only_sql;
+    return std::unique_ptr<Transaction>(make_sqlite_transaction(core_, std::move(caller), shares));
   }
   boost::asio::execution_context& shard() const override { return core_->io; }
 
@@ -156,12 +169,27 @@ class SqliteDatabase final : public Driver {
   void cancel_waits() override { core_->hints.cancel(); }
 
  private:
+  async<Result<std::vector<Rows>>> share(Caller caller, std::vector<Command> commands,
+                                         Cancellation* cancellation) {
+    const std::unique_ptr<DriverTransaction> transaction =
+        make_sqlite_transaction(core_, std::move(caller), true);
+    Result<std::vector<Rows>> rows =
+        co_await transaction->execute_for(std::move(commands), cancellation);
+    if (!rows) co_return rows;
+    const Result<void> committed = co_await transaction->commit();
+    if (!committed) co_return committed.error();
+    co_return rows;
+  }
+
   static SqliteWorker& idle_reader(SqliteCore& core) {
     const auto fewer = [](const auto& a, const auto& b) { return a->pending < b->pending; };
     return **std::min_element(core.readers.begin(), core.readers.end(), fewer);
   }
   static async<> close_worker(SqliteWorker& worker) {
-    const auto work = [&worker] { worker.connection.reset(); };
+    const auto work = [&worker] {
+      worker.group.reset();
+      worker.connection.reset();
+    };
     co_await worker.lane.call(work);
   }
 

@@ -1,6 +1,7 @@
 // A data source for one SQLite file. One connection writes on its own worker thread (lane), and a
 // few others read concurrently (WAL). Writers of this process queue in FIFO order with a deadline.
-// A transaction holds the write lock from its first statement to its end. Event loop thread only.
+// A transaction has the turn from its first statement to its end; those that wait for nothing but
+// their SQL share a commit (sqlite_group.hpp). Event loop thread only.
 #pragma once
 
 #include <memory>

@@ -1,0 +1,105 @@
+#include "sql/block_plan.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "drom/spi/idempotent_repository.hpp"
+#include "spi/capabilities.hpp"
+#include "spi/step_support.hpp"
+
+namespace drom::sql {
+namespace {
+
+// Besides the pure steps. They wait only for their children or their target.
+constexpr auto kPassingSteps = std::to_array<std::string_view>(
+    {"choice", "doTry", "filter", "log", "loop", "multicast", "pipeline", "rollback", "split",
+     "step", "stop", "throwException", "to", "validate", "marshal", "unmarshal", "sort"});
+
+bool has_sql_inbox(const StepSpec& step, BuildContext& context) {
+  const auto* const repository =
+      context.registry().find<IdempotentRepository>(bean_name(step.text("idempotentRepository")));
+  return step.name == "idempotentConsumer" && repository && repository->transactional();
+}
+
+bool waits_by_itself(const StepSpec& step, BuildContext& context) {
+  const StepInfo* const info = context.registry().step(step.name);
+  if (!info || step.find("onPrepare") || (info->traits.streams && info->traits.streams(step)))
+    return true;
+  if (step.function) return step.function.target<ProcessCoroutine>() != nullptr;
+  // One with a transaction of its own, or none, would miss rows that the outer one has seen.
+  if (info->traits.opens_unit) return step.find("ref") != nullptr;
+  return !info->traits.pure && std::ranges::count(kPassingSteps, step.name) == 0 &&
+         !has_sql_inbox(step, context);
+}
+
+bool any_waits(std::span<const StepSpec> steps, BuildContext& context) {
+  return std::ranges::any_of(steps, [&](const StepSpec& step) {
+    if (step.name == "saga" && step.find("name")) return false;  // it runs after the commit
+    return waits_by_itself(step, context) || any_waits(step.steps, context) ||
+           std::ranges::any_of(step.clauses,
+                               [&](const StepSpec& one) { return any_waits(one.steps, context); });
+  });
+}
+
+// True if the steps end with a plain send, after which nothing reads the message or catches an error.
+bool ends_with_send(std::span<const StepSpec> steps, BuildContext& context) {
+  if (steps.empty()) return false;
+  const StepSpec& last = steps.back();
+  if (last.name == "filter" || (has_sql_inbox(last, context) && !last.find("eager")))
+    return ends_with_send(last.steps, context);
+  return last.name == "to" && std::ranges::all_of(last.options, [](const OptionText& option) {
+           return option.name == "uri" || option.name == "id" || option.name == "description";
+         });
+}
+
+}  // namespace
+
+BlockPlan::BlockPlan(std::span<const StepSpec> steps, size_t first_call, BuildContext& context)
+    : graph_(RouteGraph::of(context)),
+      routes_(context.shared<Routes>(std::make_shared<Routes>)),
+      calls_{first_call, graph_.next_call()} {
+  // The graph has no calls of steps outside of routes.
+  if (context.route_id().empty() || any_waits(steps, context)) only_sql_ = false;
+  if (calls_.begin == calls_.end || !ends_with_send(steps, context)) return;
+  // Wrappers that act on the outcome of a send, such as policies, take no batches.
+  const Producer* const last = graph_.calls().back().producer;
+  if (last && !last->data_source().empty() && last->takes_batches())
+    last_step_ = RouteGraph::current(context).step;
+}
+
+void BlockPlan::add_route(const std::string& id, std::span<const StepSpec> steps,
+                          BuildContext& context) {
+  if (!any_waits(steps, context))
+    context.shared<Routes>(std::make_shared<Routes>).direct.insert(id);
+}
+
+bool BlockPlan::calls_only_sql(RouteGraph::Range calls,
+                               std::set<const RouteGraph::Route*>& seen) const {
+  for (size_t i = calls.begin; i < calls.end; ++i) {
+    const RouteGraph::Call& call = graph_.calls()[i];
+    if (call.kind != RouteGraph::Call::Kind::written || !call.producer || !call.joins ||
+        interface_of<InterceptedProducer>(*call.producer))
+      return false;
+    if (!call.deferred.empty() || !call.producer->data_source().empty()) continue;
+    const std::span<const RouteGraph::Route* const> called = graph_.consumers(call.source);
+    if (called.size() != 1 || !called[0]->is_inline) return false;
+    const RouteGraph::Route& route = *called[0];
+    if (!route.only_rewrites && !routes_.direct.contains(route.id)) return false;
+    if (seen.insert(&route).second && !calls_only_sql({route.body, route.calls.end}, seen))
+      return false;
+  }
+  return true;
+}
+
+UnitPlan BlockPlan::for_unit(const Exchange& exchange) {
+  if (!only_sql_) {
+    std::set<const RouteGraph::Route*> seen;
+    only_sql_ = calls_only_sql(calls_, seen);
+  }
+  // An interceptor can run any steps between those of the block.
+  const bool intercepted = exchange.properties.find("CamelInterceptedNodeId") != nullptr;
+  if (intercepted) return {};
+  return {.only_sql = *only_sql_, .last_step = last_step_, .depth = exchange.depth};
+}
+
+}  // namespace drom::sql
