@@ -136,6 +136,7 @@ void Campaign::prepare() {
   engine.folder = options_.folder;
   engine.routes = options_.folder + "/routes.yaml";
   std::ofstream(engine.routes) << route_file(options_.place, options_.broker);
+  engine.planted = options_.planted;
   engine.defines = {"sink=" + std::to_string(sink_.port())};
   database_ = std::make_unique<DatabaseFaults>(on_server() ? options_.place.server_port() : 0,
                                                options_.server, options_.disk, faults_);

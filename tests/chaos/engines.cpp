@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::chrono::seconds kShutdownTimeout{10};
 constexpr milliseconds kUsualStart{100};
+// The slow commit gives a few kills the chance that thousands would have.
+constexpr const char* kPlantedBug = "planted.answer_before_commit=fail;commit.before=delay:40;";
 
 }  // namespace
 
@@ -44,7 +46,8 @@ void Engines::start(Slot& slot, const std::string& point, const std::string& pla
     child.arguments.push_back(define);
   }
   // A delay of 0 only puts each hit into the log. A rule of the plan replaces it.
-  child.environment = {"DROM_FAILPOINTS=lease.lost=delay:0;" + plan,
+  child.environment = {"DROM_FAILPOINTS=lease.lost=delay:0;commit.shared=delay:0;" +
+                           std::string(options_.planted ? kPlantedBug : "") + plan,
                        "DROM_FAILPOINTS_SEED=" + std::to_string(seed),
                        "DROM_FAILPOINTS_LOG=" + failpoint_log()};
   child.log = options_.folder + "/engine-" + std::to_string(slot.number) + ".log";

@@ -17,6 +17,7 @@ struct EngineOptions {
   std::string folder;                // for logs
   std::string routes;                // the YAML file
   std::vector<std::string> defines;  // name=value
+  bool planted = false;              // see CampaignOptions
 };
 
 struct Slot {

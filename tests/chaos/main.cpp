@@ -44,6 +44,7 @@ struct Options {
   size_t round = 100;
   std::string mode = "claim";
   std::string sink = "http";
+  bool plant = false;
   bool keep = false;
   bool verbose = false;
 };
@@ -128,6 +129,7 @@ int run(const Options& options) {
     CampaignOptions sqlite = common;
     sqlite.place.database = Database::sqlite;
     sqlite.name = "sqlite";
+    sqlite.planted = options.plant;
     if (broker) sqlite.name += "-" + broker->name();
     sqlite.folder = folder + "/sqlite";
     sqlite.kills = both ? options.kills / 2 : options.kills;
@@ -139,7 +141,11 @@ int run(const Options& options) {
       not_run.emplace_back("full disk of SQLite: a small one cannot be mounted here");
     if (sqlite.kills > 0) reports.push_back(run_campaign(sqlite));
   }
-  const bool clean = print_report(options.seed, reports, not_run, options.report);
+  bool clean = print_report(options.seed, reports, not_run, options.report);
+  if (options.plant) {
+    clean = !reports.empty() && reports.back().verdict.vanished > 0;
+    std::printf("drom-chaos: the planted bug was %s\n", clean ? "caught" : "NOT CAUGHT");
+  }
   if (clean && !options.keep) {
     fs::remove_all(folder);
   } else {
@@ -176,6 +182,8 @@ int main(int argc, char** argv) {
   app.add_option("--report", options.report, "Also writes the report to this file (Markdown)");
   app.add_option("--postgres", options.conninfo,
                  "An empty database to use (libpq keywords) instead of a server of our own");
+  app.add_flag("--plant", options.plant,
+               "SQLite answers before its shared commit; exit 0 only if the checker finds that");
   app.add_flag("--keep", options.keep, "Keeps logs and history");
   app.add_flag("--verbose", options.verbose, "Tells how it goes");
   CLI11_PARSE(app, argc, argv);

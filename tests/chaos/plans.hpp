@@ -18,6 +18,7 @@ class Plans {
     for (const std::string_view name : failpoint_names()) {
       // SQLite commits in the process itself, and its relay is guarded by a lock, not by a lease.
       if (!on_server && (name == "commit.sent" || name == "lease.lost")) continue;
+      if (name.starts_with("planted.") || (on_server && name == "commit.shared")) continue;
       // A broker refuses no event for good.
       if (with_broker && (name == "dlq.before" || name == "dlq.after")) continue;
       points_.emplace_back(name);

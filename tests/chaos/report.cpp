@@ -54,6 +54,8 @@ std::string table(const std::vector<CampaignReport>& reports) {
     out += "\n" + r.name + ": killed at " + list(r.kills_at) + ".\n";
     out += r.name + ": other faults: " +
            (r.other_faults.empty() ? std::string("none") : list(r.other_faults)) + ".\n";
+    if (const auto shared = r.reached.find("commit.shared"); shared != r.reached.end())
+      line(out, "%s: %zu commits were shared by several units.", r.name.c_str(), shared->second);
     if (r.lapses > 0) line(out, "%s: %zu leases lapsed.", r.name.c_str(), r.lapses);
     for (const std::string& text : r.problems | std::views::take(kProblemsShown))
       out += r.name + ": PROBLEM: " + text + "\n";
