@@ -23,6 +23,7 @@
 #include "spi/specs/block_handler_spec.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trail.hpp"
+#include "sql/block_plan.hpp"
 
 namespace drom {
 namespace {
@@ -136,6 +137,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
   std::unique_ptr<RoutePolicy> policy = build_policy(spec, context, configurations, counters);
   node.errors = policy.get();
   graph.begin_body(node);
+  sql::BlockPlan::add_route(node.id, spec.steps, context_);
   const auto build_steps = [&] {
     const Deliveries::At body(context_, {});
     std::unique_ptr<Pipeline> steps = arounds.build_body(spec.steps);

@@ -6,6 +6,7 @@
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/log_status.hpp"
 #include "outbox/table/prepare.hpp"
+#include "sql/last_statement.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -98,6 +99,9 @@ class OutboxProducer final : public Producer {
       members.push_back(&batch[i]);
     }
     if (members.empty()) co_return;
+    if (members.size() == 1 &&
+        sql::run_with_commit(*members.front(), database_, scope, commands.front()))
+      co_return announce(*members.front());
     std::vector<sql::Command> again;
     if (members.size() > 1 && !members.front()->unit) again = commands;
     Result<std::vector<sql::Rows>> inserted =
