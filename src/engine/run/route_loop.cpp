@@ -1,9 +1,12 @@
 #include "engine/run/route_loop.hpp"
 
 #include <algorithm>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <set>
 
 #include "machines/backoff.hpp"
+#include "rt/fair_share.hpp"
 
 namespace drom {
 namespace {
@@ -157,6 +160,8 @@ void RouteLoop::prepare(Batch& batch) {
 }
 
 async<> RouteLoop::poll_until_stopped() {
+  const boost::asio::any_io_executor loop = co_await boost::asio::this_coro::executor;
+  FairShare share;
   while (true) {
     const bool together = runner_.batchwise();
     ExchangeTransactions* const transactions = s_.transactions ? s_.transactions->keeper : nullptr;
@@ -173,6 +178,10 @@ async<> RouteLoop::poll_until_stopped() {
       want = std::min(std::max(traits_.poll_max, most), share_.max());
     }
     const SteadyTime asked = s_.clock.steady();
+    if (share.is_used_up(asked, loop)) {
+      co_await boost::asio::post(loop, boost::asio::use_awaitable);
+      continue;
+    }
     Result<Batch> polled = co_await consumer_->poll(want);
     if (!polled) {
       if (stopping_) co_return;
