@@ -133,7 +133,8 @@ Result<void> Connection::connect(const Broker& broker, const Address& address) {
   const std::string place = address.host + ":" + std::to_string(port);
   const std::string doing = uri_ + ": connecting to " + place;
   amqp_socket_t* socket = nullptr;
-  if (broker.tls) {
+  tls_ = broker.tls;
+  if (tls_) {
     const net::ClientTls& files = broker.files;
     socket = amqp_ssl_socket_new(state_);
     amqp_ssl_socket_set_verify_peer(socket, 1);

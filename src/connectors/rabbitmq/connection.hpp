@@ -45,7 +45,9 @@ class Connection {
   bool fits(const Outgoing& message) const;
   // From cork() to flush() the kernel sends only full packets. Flush before waiting for an answer.
   void cork() { set_corked(true); }
-  void flush() { set_corked(false); }
+  // Publishes on the main channel, at the latest with flush(). A failure loses the connection.
+  void publish(std::string_view exchange, const Outgoing& message, bool mandatory);
+  void flush();
   // The handshake of an orderly end: the broker has taken what was sent before.
   void close();
 
@@ -70,6 +72,9 @@ class Connection {
   Connection(std::string uri, Cut& cut) : uri_(std::move(uri)), cut_(cut) {}
   int socket() const { return amqp_get_sockfd(state_); }
   void set_corked(bool corked);
+  int gather(amqp_basic_publish_t& method, amqp_basic_properties_t& properties,
+             std::string_view body);
+  void write_gathered();
   Result<void> connect(const Broker& broker, const Address& address);
   Result<void> check(const amqp_rpc_reply_t& reply, const std::string& doing);
   Result<void> declare_exchange(const std::string& name, const std::string& type,
@@ -84,6 +89,9 @@ class Connection {
   Cut& cut_;
   amqp_connection_state_t state_ = amqp_new_connection();
   std::string block_reason_;
+  std::string gathered_;  // frames that are not yet written
+  std::string scratch_;
+  bool tls_ = false;
   bool corked_ = false;
   bool lost_ = false;
   bool refused_ = false;  // the channel of the deliveries is closed

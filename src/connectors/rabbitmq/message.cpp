@@ -24,7 +24,6 @@ Error too_long(std::string_view what, size_t size) {
 
 Result<std::optional<std::string>> property(const ExpressionPtr& expression, std::string_view name,
                                             const Exchange& exchange, const EvalScope& scope) {
-  if (!expression) return std::optional<std::string>();
   Result<Value> value = expression->evaluate(exchange, scope);
   if (!value) return value.error();
   if (value->is_null()) return std::optional<std::string>();
@@ -143,6 +142,7 @@ Result<Outgoing> to_wire(const Exchange& exchange, const ProducerOptions& option
         Field{options.reply_to, "replyTo", out.reply_to},
         Field{options.expiration, "the expiration", out.expiration},
         Field{options.priority, "the priority", priority}}) {
+    if (!field.expression) continue;
     Result<std::optional<std::string>> value =
         property(field.expression, field.name, exchange, scope);
     if (!value) return value.error();
@@ -190,7 +190,9 @@ Result<Outgoing> to_wire(const Exchange& exchange, const ProducerOptions& option
 }
 
 Table::Table(const Headers& headers) {
+  if (headers.size() == 0) return;
   std::vector<amqp_table_entry_t> entries;
+  entries.reserve(headers.size());
   const HeaderTypes types(headers);
   for (const auto& [name, value] : headers) {
     std::string_view own = types.of(name);
@@ -279,6 +281,7 @@ Headers from_table(const amqp_table_t& table) {
 Headers from_properties(const amqp_basic_properties_t& p) {
   Headers out;
   if (p._flags & AMQP_BASIC_HEADERS_FLAG) out = from_table(p.headers);
+  out.reserve(out.size() + 8);
   const auto text = [&](amqp_flags_t flag, const char* name, amqp_bytes_t value) {
     if (p._flags & flag) out.append(name, text_or_bytes(view(value)));
   };

@@ -4,7 +4,6 @@
 
 #include <amqp.h>
 
-#include <deque>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -57,8 +56,9 @@ class Table {
   // Takes the words for its simple values from the front of `types`.
   amqp_field_value_t field(const Value& value, std::string_view& types);
   amqp_table_t table_{};
-  std::deque<std::vector<amqp_table_entry_t>> entries_;
-  std::deque<std::vector<amqp_field_value_t>> lists_;
+  // The items of an inner vector stay in place when the outer one grows.
+  std::vector<std::vector<amqp_table_entry_t>> entries_;
+  std::vector<std::vector<amqp_field_value_t>> lists_;
 };
 
 // `table` must outlive the result.

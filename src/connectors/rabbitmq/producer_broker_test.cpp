@@ -68,6 +68,17 @@ TEST_F(RabbitProducerTest, SendsWithPropertiesAndTypedHeaders) {
   close(*to);
 }
 
+TEST_F(RabbitProducerTest, SmallAndLargeBodiesKeepTheirOrder) {
+  peer->bind(queue_, exchange_, "#");
+  const auto to = producer(exchange_, {{"routingKey", "k"}});
+  const std::vector<size_t> sizes{1, 4001, 0, 4000, 300'000, 2, 3};
+  Batch batch;
+  for (const size_t size : sizes) batch.push_back(exchange_of(Value(std::string(size, 'x'))));
+  run(*to, batch);
+  for (const size_t size : sizes) EXPECT_EQ(get(queue_)->message.body.raw().size(), size);
+  close(*to);
+}
+
 TEST_F(RabbitProducerTest, ThousandsAreConfirmedInOrderThroughASmallWindow) {
   peer->bind(queue_, exchange_, "#");
   const auto to = producer(exchange_, {{"routingKey", "k"}, {"confirmWindow", "50"}});

@@ -15,7 +15,7 @@ namespace drom::rabbitmq {
 namespace {
 
 // Limits per iteration, so that publishing and reading alternate.
-constexpr int kPublishMax = 64;
+constexpr int kPublishMax = 256;
 constexpr std::chrono::minutes kKnownFor{1};  // cache time for facts learnt from the broker
 constexpr std::string_view kReplies = "amq.rabbitmq.reply-to";
 
@@ -214,18 +214,9 @@ Result<void> ProducerLink::publish_one(Send send, bool parked) {
   }
   // The position in pending_ must match the broker's delivery tag.
   pending_.push_back({std::move(send), false, parked});
-  const Outgoing& message = pending_.back().send.message;
-  Table table(message.headers);
-  const amqp_basic_properties_t properties = to_properties(message, table);
-  // Messages that are queued together share packets. librabbitmq joins the three frames of a single
-  // message by itself (MSG_MORE), but not over TLS.
-  if (options_.broker.tls || !queue_.empty()) connection_->cork();
-  const int status = amqp_basic_publish(
-      connection_->get(), kChannel, bytes(parked ? std::string_view() : options_.topology.exchange),
-      bytes(message.routing_key), options_.mandatory ? 1 : 0, 0, &properties,
-      bytes(message.body.raw()));
-  if (status == AMQP_STATUS_OK) return {};
-  connection_->lose(status);
+  connection_->publish(parked ? std::string_view() : options_.topology.exchange,
+                       pending_.back().send.message, options_.mandatory);
+  if (connection_->works()) return {};
   return connection_->error();
 }
 
