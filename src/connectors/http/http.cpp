@@ -256,6 +256,7 @@ class HttpProducer final : public Producer,
         --course.attempts;
         continue;
       }
+      if (response && response->status < 300) co_return response;
       const bool again =
           co_await wait_for_retry(course, request.idempotent, response, source, scope);
       if (again) continue;

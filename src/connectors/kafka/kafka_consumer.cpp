@@ -223,6 +223,7 @@ class KafkaConsumer final : public Consumer, public HoldAware {
     const bool describes = options_.record_metadata || options_.serde;  // ids can be in headers
     std::vector<uint64_t> handles;
     bodies.reserve(taken.size());
+    keys.reserve(taken.size());
     handles.reserve(taken.size());
     for (const PartitionWindow::Taken& one : taken) {
       const rd_kafka_message_t& record = record_of(one);

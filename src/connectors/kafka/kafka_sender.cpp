@@ -158,9 +158,10 @@ async<> Sender::issue(Flight& flight, const Batch& batch, const Options& target,
     const auto& [key, partition] = places.emplace_back(std::move(*place));
     const Value& body = message->body;
     const List* const list = body.as_list();
+    if (list && records.empty()) records.reserve(list->size());
     const List* const keys = key.as_list();
     HeadersPtr headers = to_headers(*message);
-    if (headers) co_await put(records, target);  // preserves the order
+    if (headers && !records.empty()) co_await put(records, target);  // preserves the order
     const size_t count = list ? list->size() : 1;
     for (size_t at = 0; at < count && !part.error; ++at) {
       const std::string_view record_key = label_form(keys ? (*keys)[at] : key, texts);
@@ -179,7 +180,7 @@ async<> Sender::issue(Flight& flight, const Batch& batch, const Options& target,
       }
       HeadersPtr own =
           at + 1 == count ? std::move(headers) : HeadersPtr(rd_kafka_headers_copy(headers.get()));
-      co_await put(record, std::move(own), target);
+      while (!try_put(record, own, target)) co_await space_.wait(s_.clock, kRoomWait);
     }
   }
   co_await put(records, target);
@@ -211,12 +212,11 @@ async<> Sender::put(Records& records, const Options& target) {
   records.clear();
 }
 
-async<> Sender::put(const rd_kafka_message_t& record, HeadersPtr headers, const Options& target) {
-  while (!refuse_when_closed(*static_cast<Part*>(record._private), target)) {
-    Topic& to = topic(target.topics.front());
-    if (took(to, record, produce(to, record, headers))) break;
-    co_await space_.wait(s_.clock, kRoomWait);
-  }
+// False if the queue is full.
+bool Sender::try_put(const rd_kafka_message_t& record, HeadersPtr& headers, const Options& target) {
+  if (refuse_when_closed(*static_cast<Part*>(record._private), target)) return true;
+  Topic& to = topic(target.topics.front());
+  return took(to, record, produce(to, record, headers));
 }
 
 // librdkafka owns the headers once it accepts the record.
