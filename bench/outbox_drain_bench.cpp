@@ -1,13 +1,18 @@
 // How fast a relay drains a backlog of 500,000 rows with 10,000 keys, in the order of the keys,
 // into a step that only counts, against a bare loop of the very same claims and marks. Promises: 70
 // % of the bare loop on PostgreSQL, 60 % on MariaDB and SQLite.
+#include <numeric>
+
 #include "bare/stores.hpp"
 #include "outbox/table/sql.hpp"
 
 namespace drom::bench {
 namespace {
 
-constexpr int64_t kBatch = 512;  // the relay's default
+// The relay's defaults.
+constexpr int64_t kBatch = 512;
+constexpr int64_t kAhead = 2000;
+constexpr int64_t kAheadBytes = 4 << 20;
 const std::string kTable = "outbox_bench";
 
 // All buckets, as the relay holds them, so that marks have the same leases to look at.
@@ -24,6 +29,13 @@ double drain_bare(BareDatabase& db, size_t rows) {
       outbox::make_statements(db.dialect(), kTable, outbox::SentPolicy::mark);
   const bool together = db.dialect() != sql::Dialect::mysql;
   const std::string none = sql::id_list(db.dialect(), {});
+  std::vector<int64_t> buckets(64);
+  std::iota(buckets.begin(), buckets.end(), 0);
+  const Command read = sql.read_ahead.empty()
+                           ? Command{sql.read_all, {none, std::string("[]"), kBatch}}
+                           : Command{sql.read_ahead,
+                                     {none, std::string("[]"), kAhead,
+                                      sql::id_list(db.dialect(), buckets), kAheadBytes}};
   const auto start = std::chrono::steady_clock::now();
   std::vector<int64_t> ids;
   size_t total = 0;
@@ -33,7 +45,7 @@ double drain_bare(BareDatabase& db, size_t rows) {
       trip.push_back({sql.mark_sent,
                       {sql::id_list(db.dialect(), ids), kTable, std::string("me"), int64_t{7}}});
     if (!sql.before_read.empty()) trip.push_back({sql.before_read, {}});
-    trip.push_back({sql.read_all, {none, std::string("[]"), kBatch}});
+    trip.push_back(read);
     ids = db.run(trip, together);
     total += ids.size();
   } while (!ids.empty());

@@ -233,6 +233,7 @@ class GoldenSql : public ::testing::TestWithParam<Dialect> {
       shape->ordering = ordering;
       const Statements s = make_statements(GetParam(), *shape, SentPolicy::mark);
       for (const std::string& text : {s.read_all, s.read_some, s.read_untried}) db.record(text);
+      if (!s.read_ahead.empty()) db.record(s.read_ahead);
       db.end_case(format + ", ordering " + name);
     }
   }

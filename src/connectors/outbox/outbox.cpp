@@ -254,8 +254,10 @@ std::vector<OptionSpec> relay_part() {
        .minimum = 0},
       {.name = "maxInFlight",
        .type = OptionType::integer,
-       .doc = "How many events may be on their way through the route at once, each of another key. "
-              "Without it a route that only sends to a broker at its end works on 512.",
+       .doc =
+           "How many events may be on their way through the route at once, each of another key. "
+           "Without it a route that only sends to a broker at its end works on 512, and on up to "
+           "2000 small ones while the broker takes as many in 100 ms.",
        .fallback = "64",
        .minimum = 1,
        .maximum = 10000},
@@ -263,7 +265,7 @@ std::vector<OptionSpec> relay_part() {
        .type = OptionType::integer,
        .doc =
            "How many rows are read from the table at once. Without it up to 2000 where they share "
-           "a Kafka transaction.",
+           "a Kafka transaction, or while a backlog on PostgreSQL drains fast.",
        .fallback = "512",
        .minimum = 1,
        .maximum = 100000},
@@ -333,7 +335,8 @@ RelayPolicy relay_policy(const Config& config) {
   RelayPolicy policy;
   policy.read_max = static_cast<size_t>(config.integer("batchSize"));
   policy.mark_max = policy.read_max;
-  if (!config.given("batchSize")) policy.read_more = 2000;
+  if (!config.given("batchSize")) policy.read_more = policy.ahead_max = 2000;
+  if (!config.given("maxInFlight")) policy.window.max = 2000;
   policy.attempts_max = static_cast<int>(config.integer("maximumAttempts"));
   const milliseconds age = config.duration("maximumAge");
   if (age.count() > 0) policy.age_max = age;

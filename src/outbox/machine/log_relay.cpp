@@ -42,18 +42,20 @@ void LogRelay::on(relay::Woken, SteadyTime now) {
 
 bool LogRelay::may_hand_out(SteadyTime now) const {
   if (stopping_ || !leads(now) || target_.paused(now)) return false;
-  return target_.room(out_) > 0;
+  return target_.room(out_) > 0 && window_.room(out_, now) > 0;
 }
 
 void LogRelay::take(size_t max, SteadyTime now, LogEffects& out) {
   if (!may_hand_out(now)) return;
-  max = std::min(max, target_.room(out_));
+  max = std::min({max, target_.room(out_), window_.room(out_, now)});
+  out.rows.reserve(std::min(max, entries_.size()));
   // Limit the rows per key, so that a hot key cannot fill the window and block the others.
   const size_t key_max = std::max<size_t>(1, max / 4);
   const auto hand_out = [&](uint64_t seq) {
     Entry& e = *entry(seq);
     e.state = State::out;
     ++out_;
+    window_.went(bytes_in(e.row.columns));
     out.rows.push_back({seq, e.row});  // copied because the row can be released
   };
   while (!ready_.empty() && out.rows.size() < max) {
@@ -73,7 +75,8 @@ void LogRelay::take(size_t max, SteadyTime now, LogEffects& out) {
       ++n;
     }
   }
-  std::ranges::sort(out.rows, {}, &LogHandOut::seq);
+  if (!std::ranges::is_sorted(out.rows, {}, &LogHandOut::seq))
+    std::ranges::sort(out.rows, {}, &LogHandOut::seq);
   if (!out.rows.empty()) target_.went(out.rows.size());
 }
 
@@ -92,12 +95,11 @@ void LogRelay::arrive(LogRow row, SteadyTime now) {
   entries_.emplace_back();
   Entry& e = entries_.back();
   e.row = std::move(row);
-  Hold how;
   if (e.row.key.empty()) {
     if (e.row.later || hold_all_) {
-      hold(e, std::move(how));
+      hold(e, Hold());
     } else if (!stopping_) {
-      ready_.emplace(seq, nullptr);
+      ready_.emplace_hint(ready_.end(), seq, nullptr);
     }
     return;
   }
@@ -105,20 +107,20 @@ void LogRelay::arrive(LogRow row, SteadyTime now) {
   Key& key = at->second;
   if (hold_all_ && !key.held) hold_key(at->first);
   if (e.row.later || key.held) {
-    hold(e, std::move(how));
+    hold(e, Hold());
   } else if (!stopping_) {
     key.waiting.push_back(seq);
-    if (key.out == 0 && key.waiting.size() == 1) ready_.emplace(seq, &*at);
+    if (key.out == 0 && key.waiting.size() == 1) ready_.emplace_hint(ready_.end(), seq, &*at);
   }
 }
 
 // Flags the row for the claim table. The checkpoint that passes it writes it there.
 void LogRelay::hold(Entry& e, Hold how) {
   e.state = State::hold;
-  e.hold = std::move(how);
-  e.hold.id = e.row.id;
-  e.hold.key = e.row.key;
-  if (e.row.id == 0) e.hold.columns = std::move(e.row.columns);
+  how.id = e.row.id;
+  how.key = e.row.key;
+  if (e.row.id == 0) how.columns = std::move(e.row.columns);
+  e.hold = std::make_unique<Hold>(std::move(how));
   e.row.columns.clear();
   if (!e.row.key.empty()) ++keys_[e.row.key].pending;
 }
@@ -149,13 +151,16 @@ void LogRelay::settle(relay::Settled settled, SteadyTime now) {
   Entry* const e = entry(seq);
   if (!e || e->state != State::out) return;
   --out_;
-  const std::string name = e->row.key;
-  if (!name.empty()) --keys_[name].out;
+  window_.returned(bytes_in(e->row.columns));
+  // Nothing below adds a key, so the iterator stays valid.
+  const auto key = e->row.key.empty() ? keys_.end() : keys_.find(e->row.key);
+  if (key != keys_.end()) --key->second.out;
   switch (settled.fate) {
     case relay::Fate::done:
       e->state = State::done;
       e->row.columns = List();
       target_.sent(now);
+      window_.sent(now);
       break;
     case relay::Fate::released: {
       put_back(seq, *e);
@@ -165,9 +170,7 @@ void LogRelay::settle(relay::Settled settled, SteadyTime now) {
     }
     case relay::Fate::failed: fail(seq, *e, std::move(settled), now); break;
   }
-  if (name.empty()) return;
-  const auto key = keys_.find(name);
-  if (key->second.out == 0) release_key(key);
+  if (key != keys_.end()) release_key(key);
 }
 
 // Once the key has no row in flight, makes its next row ready or forgets the key.
@@ -193,8 +196,8 @@ void LogRelay::put_back(uint64_t seq, Entry& e) {
     return;
   }
   // The key is not ready until its whole group is settled.
-  std::deque<uint64_t>& waiting = keys_[e.row.key].waiting;
-  waiting.insert(std::ranges::lower_bound(waiting, seq), seq);
+  std::list<uint64_t>& waiting = keys_[e.row.key].waiting;
+  waiting.insert(std::ranges::find_if(waiting, [seq](uint64_t at) { return at > seq; }), seq);
 }
 
 void LogRelay::fail(uint64_t seq, Entry& e, relay::Settled settled, SteadyTime now) {
@@ -222,7 +225,7 @@ void LogRelay::advance(SteadyTime now) {
     if (e.state == State::waiting || e.state == State::out) return;
     if (!has_due()) due_since_ = now;
     if (e.row.position.is_set()) due_.position = e.row.position;
-    if (e.state == State::hold) due_.holds.push_back(std::move(e.hold));
+    if (e.state == State::hold) due_.holds.push_back(std::move(*e.hold));
     if (e.state != State::barrier) {
       if (due_rows_ == 0) due_since_ = now;
       ++due_rows_;
@@ -366,6 +369,7 @@ void LogRelay::forget_all() {
   ready_.clear();
   held_.clear();
   out_ = 0;
+  window_.all_returned();
   due_ = under_way_ = LogTrip();
   due_rows_ = under_way_rows_ = 0;
   unsure_ = hold_all_ = false;
@@ -387,6 +391,7 @@ void LogRelay::on(relay::Abandon, SteadyTime) {
     if (e.state == State::out) e.state = State::waiting;
   for (auto& [name, key] : keys_) key.out = 0;
   out_ = 0;
+  window_.all_returned();
 }
 
 void LogRelay::database_failed(SteadyTime now) {

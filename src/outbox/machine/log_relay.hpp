@@ -19,7 +19,9 @@
 
 #include <cstdint>
 #include <deque>
+#include <list>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_map>
@@ -50,6 +52,7 @@ struct LogPolicy : RetryPolicy {
   Backoff pause{milliseconds(200), 2, milliseconds(30'000), 0.2};
   milliseconds ask_every{250};  // whether held keys are free again
   size_t ask_max = 500;
+  WindowPolicy window;
 };
 
 struct LogRow {
@@ -147,7 +150,7 @@ class LogRelay {
   using Effects = LogEffects;
 
   explicit LogRelay(LogPolicy policy)
-      : policy_(policy), idle_(policy.poll_min), target_(policy.pause) {}
+      : policy_(policy), window_(policy.window), idle_(policy.poll_min), target_(policy.pause) {}
   LogEffects step(LogEvent event, SteadyTime now);
 
   int64_t token() const { return token_; }
@@ -167,10 +170,10 @@ class LogRelay {
   struct Entry {
     State state = State::waiting;
     LogRow row;
-    Hold hold;
+    std::unique_ptr<Hold> hold;
   };
   struct Key {
-    std::deque<uint64_t> waiting;  // in order
+    std::list<uint64_t> waiting;  // in order; an empty list allocates nothing
     int out = 0;
     int pending = 0;    // holds not yet stored in the database
     bool held = false;  // the claim table has, or will have, unsent rows
@@ -222,6 +225,7 @@ class LogRelay {
   Keys keys_;
   std::map<uint64_t, Keys::value_type*> ready_;  // the first waiting row of each idle key
   size_t out_ = 0;
+  GrowingWindow window_;
   std::deque<std::string> held_;  // keys to check in turn; can include free keys
   bool hold_all_ = false;
 

@@ -64,6 +64,7 @@ class LogSimulation {
     policy_.lease = milliseconds(dice_.between(500, 3000));
     policy_.retry.initial = milliseconds(30);
     policy_.pause.maximum = milliseconds(500);
+    if (dice_.chance(50)) policy_.window = {.base = 3, .max = 12};
     hold_all_limit_ = static_cast<size_t>(dice_.between(1, 12));
     calm_ = dice_.chance(25);
     denied_keys_ = dice_.chance(50);

@@ -15,6 +15,16 @@ constexpr std::string_view kOneKey = "*";  // the key of every row under total o
 
 constexpr milliseconds kLifetime = std::chrono::hours(100 * 365 * 24);
 
+// A few keys send little at once, and the rows of other keys would wait behind their backlog.
+bool has_many_keys(const std::vector<RelayRow>& rows) {
+  const size_t sample = std::min<size_t>(rows.size(), 256);
+  std::unordered_set<std::string_view> keys;
+  size_t distinct = 0;
+  for (size_t i = 0; i < sample; ++i)
+    if (rows[i].key.empty() || keys.insert(rows[i].key).second) ++distinct;
+  return distinct * 4 >= sample;
+}
+
 }  // namespace
 
 SteadyTime expiry(SteadyTime now, std::optional<milliseconds> expires_in) {
@@ -25,6 +35,7 @@ SteadyTime expiry(SteadyTime now, std::optional<milliseconds> expires_in) {
 OutboxRelay::OutboxRelay(RelayPolicy policy)
     : policy_(policy),
       lease_(policy.lease, policy.ordering == Ordering::total),
+      window_(policy.window),
       idle_(policy.poll_min),
       target_(policy.pause) {}
 
@@ -45,7 +56,11 @@ void OutboxRelay::on(relay::Woken, SteadyTime now, RelayEffects&) {
 
 bool OutboxRelay::may_hand_out(SteadyTime now) const {
   if (stopping_ || !lease_.valid(now) || !holds_enough() || target_.paused(now)) return false;
-  return target_.room(in_flight_.size()) > 0;
+  return room(now) > 0;
+}
+
+size_t OutboxRelay::room(SteadyTime now) const {
+  return std::min(target_.room(in_flight_.size()), window_.room(in_flight_.size(), now));
 }
 
 // Total ordering requires all buckets.
@@ -86,27 +101,28 @@ bool OutboxRelay::any_free() const {
 
 void OutboxRelay::on(relay::Take take, SteadyTime now, RelayEffects& out) {
   if (!may_hand_out(now)) return;
-  size_t max = std::min(take.max, target_.room(in_flight_.size()));
+  size_t max = std::min(take.max, room(now));
   if (policy_.ordering == Ordering::total) max = 1;
   // Limit the rows per key, so that a hot key cannot fill the window and block the others.
   key_max_ = std::max<size_t>(1, max / 4);
-  std::unordered_map<std::string, size_t> taken;
+  ++takes_;
+  out.rows.reserve(std::min(max, buffer_.size()));
   std::deque<RelayRow> kept;
   const bool had_rows = !buffer_.empty();
   while (!buffer_.empty() && out.rows.size() < max) {
     RelayRow row = std::move(buffer_.front());
     buffer_.pop_front();
     if (!row.key.empty()) {
-      const auto mine = taken.find(row.key);
-      const bool busy =
-          mine == taken.end() ? keys_in_flight_.contains(row.key) : mine->second >= key_max_;
-      if (busy) {
+      const auto busy = keys_in_flight_.find(row.key);
+      if (busy != keys_in_flight_.end() &&
+          (busy->second.take != takes_ || busy->second.rows >= key_max_)) {
         kept.push_back(std::move(row));
         continue;
       }
     }
     if (in_flight_.contains(row.id)) {  // ids of a foreign table can repeat; a later read has it
-      drop_buffered(row.key);
+      undone_.insert(row.key);
+      drop_undone();
       read_around_ = true;
       continue;
     }
@@ -114,14 +130,14 @@ void OutboxRelay::on(relay::Take take, SteadyTime now, RelayEffects& out) {
       give_up_expired(std::move(row), now);
       continue;
     }
-    if (!row.key.empty()) {
-      ++taken[row.key];
-      ++keys_in_flight_[row.key];
-    }
+    if (!row.key.empty())
+      ++keys_in_flight_.try_emplace(row.key, BusyKey{0, takes_, now}).first->second.rows;
     const std::optional<int64_t> token = lease_.token(row.bucket);
     DROM_ASSERT(token);
-    in_flight_.emplace(
-        row.id, InFlight{row.bucket, *token, row.attempts, row.age, row.key, std::move(row.name)});
+    const size_t bytes = bytes_in(row.columns);
+    window_.went(bytes);
+    in_flight_.emplace(row.id, InFlight{row.bucket, *token, row.attempts, row.age, row.key,
+                                        std::move(row.name), bytes});
     ++load_[static_cast<size_t>(row.bucket)];
     out.rows.push_back(std::move(row));
   }
@@ -135,8 +151,8 @@ void OutboxRelay::on(relay::Take take, SteadyTime now, RelayEffects& out) {
   taken_at_ = now;
 }
 
-// A read needs an empty buffer. So rows that wait for a slow send of their key are dropped at this
-// time, or they would keep all other keys waiting. They are read again when their key is free.
+// An ordinary read needs an empty buffer. So rows that wait for a slow send of their key are dropped
+// at this time, or they would keep all other keys waiting. They are read again when it is free.
 SteadyTime OutboxRelay::stalls_at() const {
   const bool waits = policy_.ordering == Ordering::key && !buffer_.empty() && !in_flight_.empty();
   return waits ? taken_at_ + kStall : SteadyTime::max();
@@ -144,6 +160,7 @@ SteadyTime OutboxRelay::stalls_at() const {
 
 void OutboxRelay::on(relay::SettledAll settled, SteadyTime now, RelayEffects&) {
   for (relay::Settled& row : settled.rows) settle(std::move(row), now);
+  drop_undone();
 }
 
 void OutboxRelay::settle(relay::Settled settled, SteadyTime now) {
@@ -151,13 +168,16 @@ void OutboxRelay::settle(relay::Settled settled, SteadyTime now) {
   if (at == in_flight_.end()) return;
   InFlight row = std::move(at->second);
   in_flight_.erase(at);
+  window_.returned(row.bytes);
   if (!row.key.empty()) {
     const auto key = keys_in_flight_.find(row.key);
-    if (--key->second == 0) keys_in_flight_.erase(key);
+    if (--key->second.rows == 0) keys_in_flight_.erase(key);
   }
   // Keys that the last read left out may have rows again.
   if (read_around_) next_read_at_ = std::min(next_read_at_, now + policy_.mark_delay);
-  if (!lease_.owns(row.bucket, row.token)) {
+  const bool ours = lease_.owns(row.bucket, row.token);
+  if (!ours || settled.fate != relay::Fate::done) undone_.insert(row.key);
+  if (!ours) {
     leave_bucket(row.bucket, now);
     return;
   }
@@ -166,10 +186,10 @@ void OutboxRelay::settle(relay::Settled settled, SteadyTime now) {
       if (sent_.empty() && failed_.empty()) marks_since_ = now;
       sent_.push_back({settled.id, row.bucket, row.token, std::move(row.name)});
       target_.sent(now);
+      window_.sent(now);
       return;
     case relay::Fate::released: {
       leave_bucket(row.bucket, now);
-      drop_buffered(row.key);
       const bool after_failure = std::ranges::any_of(
           failed_, [&](const FailedMark& mark) { return !row.key.empty() && mark.key == row.key; });
       // Released for an unknown reason: pause to avoid redelivering it in a tight loop.
@@ -181,7 +201,6 @@ void OutboxRelay::settle(relay::Settled settled, SteadyTime now) {
 }
 
 void OutboxRelay::fail(relay::Settled settled, InFlight row, SteadyTime now) {
-  drop_buffered(row.key);
   const bool probe = !target_.paused(now);
   RowVerdict verdict = judge(settled, row.attempts, row.age, policy_, target_, now);
   if (settled.kind == ErrorKind::not_connected) {
@@ -221,9 +240,12 @@ void OutboxRelay::leave_bucket(int bucket, SteadyTime now) {
   if (--load == 0 && lease_.draining(bucket)) lease_.drained(now);
 }
 
-void OutboxRelay::drop_buffered(const std::string& key) {
-  if (key.empty()) return;
-  std::erase_if(buffer_, [&](const RelayRow& row) { return row.key == key; });
+void OutboxRelay::drop_undone() {
+  if (undone_.empty()) return;
+  undone_.erase("");
+  std::erase_if(buffer_, [&](const RelayRow& row) { return undone_.contains(row.key); });
+  if (under_way_.read && under_way_.read->bytes > 0) dropped_.merge(undone_);
+  undone_.clear();
 }
 
 void OutboxRelay::on(LeaseAnswer answer, SteadyTime now, RelayEffects&) {
@@ -278,9 +300,8 @@ void OutboxRelay::on(relay::DataAnswer answer, SteadyTime now, RelayEffects&) {
   if (!trip.read) return;
 
   const bool found = !answer.rows.empty();
-  for (RelayRow& row : answer.rows)
-    if (lease_.serves(row.bucket) && !stopping_) add_to_buffer(std::move(row), now);
-  if (found || news_) {
+  take_rows(std::move(answer.rows), *trip.read, now);
+  if (found || news_ || trip.read->bytes > 0) {
     idle_ = policy_.poll_min;
     next_read_at_ = now;
   } else if (untried_) {
@@ -293,6 +314,18 @@ void OutboxRelay::on(relay::DataAnswer answer, SteadyTime now, RelayEffects&) {
   }
 }
 
+void OutboxRelay::take_rows(std::vector<RelayRow> rows, const ReadRequest& read, SteadyTime now) {
+  size_t bytes = 0;
+  for (const RelayRow& row : rows) bytes += bytes_in(row.columns);
+  const bool full = rows.size() >= read.max || (read.bytes > 0 && bytes * 2 >= read.bytes);
+  const bool flows = full && policy_.ahead_max > 0 && policy_.ordering != Ordering::total &&
+                     (policy_.ordering == Ordering::none || has_many_keys(rows));
+  backlog_ = flows ? rows.size() : 0;
+  for (RelayRow& row : rows)
+    if (lease_.serves(row.bucket) && !stopping_ && !dropped_.contains(row.key))
+      add_to_buffer(std::move(row), now);
+}
+
 void OutboxRelay::on(relay::Stop, SteadyTime, RelayEffects&) {
   stopping_ = true;
   buffer_.clear();
@@ -302,6 +335,7 @@ void OutboxRelay::on(relay::Abandon, SteadyTime now, RelayEffects&) {
   for (const auto& [id, row] : in_flight_) leave_bucket(row.bucket, now);
   in_flight_.clear();
   keys_in_flight_.clear();
+  window_.all_returned();
 }
 
 void OutboxRelay::database_failed(SteadyTime now) {
@@ -328,18 +362,45 @@ SteadyTime OutboxRelay::read_due() const {
   return at;
 }
 
-// Denied rows are the oldest and are read first. Every second read skips them, so that many rows
-// for one missing topic do not block all others.
-ReadRequest OutboxRelay::read_request(SteadyTime now) {
+// While a fast target drains a backlog, the database works on the next rows during the sending. The
+// buffer then holds two reads at most.
+bool OutboxRelay::reads_ahead(SteadyTime now) const {
+  if (backlog_ == 0 || buffer_.size() > backlog_ || stopping_) return false;
+  return window_.pace(now) >= policy_.read_max && !target_.paused(now) &&
+         !target_.denied_lately(now) && !lease_.serving().empty();
+}
+
+ReadRequest OutboxRelay::read_of_served() const {
   ReadRequest read;
-  read.untried = untried_ = !untried_ && target_.denied_lately(now);
-  read.max = std::max(policy_.read_max, std::min(key_max_, policy_.read_more));
   read.buckets = lease_.serving();
   read.all_buckets = read.buckets.size() == static_cast<size_t>(kLeaseBuckets);
   if (read.all_buckets) read.buckets.clear();
+  return read;
+}
+
+ReadRequest OutboxRelay::read_ahead(SteadyTime now) {
+  ReadRequest read = read_of_served();
+  untried_ = false;
+  read.max = std::min(policy_.ahead_max, window_.pace(now));
+  read.bytes = policy_.ahead_bytes;
+  read.busy_ids.reserve(in_flight_.size() + buffer_.size());
+  for (const auto& [id, row] : in_flight_) read.busy_ids.push_back(id);
+  for (const RelayRow& row : buffer_) read.busy_ids.push_back(row.id);
+  // The rows behind a send that hangs would fill the buffer.
+  for (const auto& [key, busy] : keys_in_flight_)
+    if (now >= busy.since + kStall) read.busy_keys.push_back(key);
+  return read;
+}
+
+// Denied rows are the oldest and are read first. Every second read skips them, so that many rows
+// for one missing topic do not block all others.
+ReadRequest OutboxRelay::read_request(SteadyTime now) {
+  ReadRequest read = read_of_served();
+  read.untried = untried_ = !untried_ && target_.denied_lately(now);
+  read.max = std::max(policy_.read_max, std::min(key_max_, policy_.read_more));
   const bool by_key = policy_.ordering == Ordering::key;
   if (by_key)
-    for (const auto& [key, count] : keys_in_flight_) read.busy_keys.push_back(key);
+    for (const auto& [key, busy] : keys_in_flight_) read.busy_keys.push_back(key);
   for (const auto& [id, row] : in_flight_)
     if (!by_key || row.key.empty()) read.busy_ids.push_back(id);
   return read;
@@ -354,11 +415,14 @@ void OutboxRelay::start_data(DataTrip trip, SteadyTime now, RelayEffects& out) {
     read_around_ = !in_flight_.empty();
     news_ = false;
     if (now >= retry_at_ && !untried_) retry_at_ = SteadyTime::max();
+    dropped_.clear();
+    under_way_.read.emplace();
+    under_way_.read->max = trip.read->max;
+    under_way_.read->bytes = trip.read->bytes;
   }
   under_way_.sent = trip.sent;
   under_way_.failed = trip.failed;
   under_way_.purge = trip.purge;
-  if (trip.read) under_way_.read.emplace();
   trip_ = Trip::data;
   out.trip = std::move(trip);
 }
@@ -369,7 +433,10 @@ bool OutboxRelay::release_due() const {
 
 void OutboxRelay::plan(SteadyTime now, RelayEffects& out) {
   if (released_) out.finished = true;
-  if (now >= stalls_at() && !any_free()) buffer_.clear();
+  if (now >= stalls_at() && !any_free()) {
+    for (const RelayRow& row : buffer_) undone_.insert(row.key);
+    drop_undone();
+  }
   if (trip_ != Trip::none || released_ || now < database_retry_at_) return;
   if (release_due()) {
     trip_ = Trip::release;
@@ -384,10 +451,11 @@ void OutboxRelay::plan(SteadyTime now, RelayEffects& out) {
     out.trip = std::move(request);
     return;
   }
-  const bool read = lease_.valid(now) && now >= read_due();
+  const bool ahead = lease_.valid(now) && reads_ahead(now);
+  const bool read = ahead || (lease_.valid(now) && now >= read_due());
   if (read || marks_due(now)) {
     DataTrip trip;
-    if (read) trip.read = read_request(now);
+    if (read) trip.read = ahead ? read_ahead(now) : read_request(now);
     start_data(std::move(trip), now, out);
     return;
   }

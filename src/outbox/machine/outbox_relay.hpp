@@ -8,6 +8,8 @@
 // - At most one group of a key is in flight. Any outcome other than done drops the key's later
 //   rows from the buffer, so that the next read finds the head first.
 // - Reads exclude rows in flight instead of remembering a highest id: commit order is not id order.
+// - A read ahead leaves out only the rows that the relay has. So what it returns of a key is dropped
+//   if earlier rows of that key were dropped while it ran.
 // - An expired row is given up, not delivered, and blocks no other row.
 // - A row is not given up because the target is down, failing or denies all rows (verdict.hpp).
 // - Rows of a bucket with a new owner are dropped; their late receipts are ignored.
@@ -21,6 +23,7 @@
 #include <optional>
 #include <string>
 #include <unordered_map>
+#include <unordered_set>
 #include <variant>
 #include <vector>
 
@@ -28,6 +31,7 @@
 #include "machines/backoff.hpp"
 #include "machines/bucket_lease.hpp"
 #include "machines/target_watch.hpp"
+#include "outbox/machine/growing_window.hpp"
 #include "outbox/machine/verdict.hpp"
 
 namespace drom {
@@ -50,6 +54,9 @@ struct RelayPolicy : RetryPolicy {
   milliseconds poll_max{1000};
   Backoff pause{milliseconds(200), 2, milliseconds(30'000), 0.2};  // during a target outage
   size_t purge_max = 0;  // sent rows deleted in one go when too old; 0 = never
+  WindowPolicy window;
+  size_t ahead_max = 0;  // rows in one read ahead of a backlog; 0 = never. Needs unique ids
+  size_t ahead_bytes = 4 << 20;
 };
 
 // The delay for work that is not urgent, such as offering a released row again.
@@ -124,11 +131,14 @@ struct FailedMark {
 
 struct ReadRequest {
   size_t max = 0;
+  // Above 0 for a read ahead, which ends before the row that exceeds so many bytes. The store may
+  // return no row.
+  size_t bytes = 0;
   bool untried = false;  // only rows that have never failed, and wait for none that has
   bool all_buckets = true;
   std::vector<int> buckets;            // unless all
   std::vector<std::string> busy_keys;  // excluded: an earlier row of the key is in flight
-  std::vector<int64_t> busy_ids;       // excluded: other rows in flight
+  std::vector<int64_t> busy_ids;       // excluded: other rows in flight, and buffered ones
 };
 
 // Executed in this order, in one transaction where the store allows it.
@@ -176,7 +186,14 @@ class OutboxRelay {
     milliseconds age;
     std::string key;
     std::string name;
+    size_t bytes;
   };
+  struct BusyKey {
+    size_t rows = 0;
+    uint64_t take = 0;  // the one that has handed them out
+    SteadyTime since{};
+  };
+  using KeySet = std::unordered_set<std::string>;
   enum class Trip : uint8_t { none, lease, data, release };
 
   void on(relay::Tick, SteadyTime, RelayEffects&) {}
@@ -191,8 +208,10 @@ class OutboxRelay {
   void settle(relay::Settled settled, SteadyTime now);
   void fail(relay::Settled settled, InFlight row, SteadyTime now);
   void leave_bucket(int bucket, SteadyTime now);
-  void drop_buffered(const std::string& key);
+  void drop_undone();
+  void take_rows(std::vector<RelayRow> rows, const ReadRequest& read, SteadyTime now);
   void forget_bucket(int bucket);
+  size_t room(SteadyTime now) const;
   bool may_hand_out(SteadyTime now) const;
   bool any_free() const;
   bool holds_enough() const;
@@ -203,17 +222,25 @@ class OutboxRelay {
   void plan(SteadyTime now, RelayEffects& out);
   bool marks_due(SteadyTime now) const;
   SteadyTime read_due() const;
+  bool reads_ahead(SteadyTime now) const;
+  ReadRequest read_of_served() const;
   ReadRequest read_request(SteadyTime now);
+  ReadRequest read_ahead(SteadyTime now);
   void start_data(DataTrip trip, SteadyTime now, RelayEffects& out);
   void database_failed(SteadyTime now);
   SteadyTime next_wake(SteadyTime now) const;
 
   RelayPolicy policy_;
   BucketLease lease_;
-  std::deque<RelayRow> buffer_;  // read, not yet taken; in id order
+  std::deque<RelayRow> buffer_;  // read, not yet taken; in the order of the reads
   std::unordered_map<int64_t, InFlight> in_flight_;
-  std::unordered_map<std::string, int> keys_in_flight_;
-  size_t key_max_ = 1;                     // rows of one key that were asked for last
+  std::unordered_map<std::string, BusyKey> keys_in_flight_;
+  GrowingWindow window_;
+  uint64_t takes_ = 0;
+  KeySet undone_;       // keys whose buffered rows are about to be dropped
+  KeySet dropped_;      // keys whose rows were dropped since the running read began
+  size_t backlog_ = 0;  // rows of the last read, if it was full and had many keys
+  size_t key_max_ = 1;  // rows of one key that were asked for last
   std::array<int, kLeaseBuckets> load_{};  // rows in flight or waiting for their mark
   std::vector<SentMark> sent_;
   std::vector<FailedMark> failed_;

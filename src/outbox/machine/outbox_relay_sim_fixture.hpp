@@ -83,7 +83,7 @@ class Simulation {
   // What the world of this seed came to, to prove that the faults are not idle.
   struct Tally {
     size_t rows = 0, twice = 0, died = 0, parked = 0, purged = 0, stale = 0, expired = 0,
-           denied = 0;
+           denied = 0, ahead = 0;
     std::set<Ordering> orderings;
     int drift = 0;
   };
@@ -110,6 +110,13 @@ class Simulation {
       backlog_ = 40;
       policy_.read_max = 64;
       work_max_ *= 5;
+    }
+    if (dice_.chance(50)) {  // a backlog is read ahead, and the window grows
+      backlog_ = 40;
+      policy_.read_max = static_cast<size_t>(dice_.between(2, 6));
+      policy_.ahead_max = static_cast<size_t>(dice_.between(2, 16));
+      policy_.ahead_bytes = static_cast<size_t>(dice_.between(1, 30));
+      policy_.window = {.base = 4, .max = 12, .bytes = 16, .period = milliseconds(500)};
     }
     calm_ = dice_.chance(10);  // no faults at all: then not one duplicate
     if (calm_) return;
@@ -149,6 +156,7 @@ class Simulation {
       const int64_t key = dice_.between(0, 9);
       if (key > 0) row.key = "key" + std::to_string(key);
       const int64_t id = ++last_id_;
+      row.bytes = static_cast<size_t>(id % 3 + 1);
       row.bucket = static_cast<int>(key > 0 ? (key * 17) % kLeaseBuckets : id % kLeaseBuckets);
       if (dice_.chance(5)) row.available = database_now() + milliseconds(dice_.between(1, 1500));
       if (dice_.chance(faults_.expire))
@@ -345,6 +353,7 @@ class Simulation {
       stale += store_.stale(process.owner, mark.bucket, mark.token) ? 1 : 0;
     relay::DataAnswer out = store_.run(process.owner, trip, database_now());
     tally_.stale += stale;
+    if (trip.read && trip.read->bytes > 0) tally_.ahead += out.rows.size();
     tally_.purged += out.purged;
     if (out.refused < stale) problem("a stale mark was taken");
     for (const FailedMark& mark : trip.failed) {

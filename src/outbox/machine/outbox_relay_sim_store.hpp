@@ -26,12 +26,14 @@ enum class Bug : uint8_t {
   total_by_key,   // in total order a failed row holds up its key only
   expiry_unread,  // an expired row is sent
   wild_clocks,    // of relays: so slow that a lease overlaps with the next one
+  ahead_by_id,    // a read ahead begins above the rows that the relay has
 };
 
 enum class Status : uint8_t { due, sent, dead, parked };
 
 struct StoredRow {
   std::string key;
+  size_t bytes = 1;
   int bucket = 0;
   bool visible = false;
   Status status = Status::due;
@@ -168,6 +170,7 @@ struct Store {
   void read(const std::string& owner, const ReadRequest& read, SteadyTime now,
             relay::DataAnswer& out) {
     std::set<std::string> waiting;  // keys of the rows held back so far
+    size_t bytes = 0;
     for (const auto& [id, r] : rows) {
       if (!r.visible) continue;
       const bool held_back = r.next_attempt && (read.untried || *r.next_attempt > now);
@@ -182,7 +185,13 @@ struct Store {
         if (id <= cursors[owner]) continue;
         cursors[owner] = id;
       }
+      if (bug == Bug::ahead_by_id && read.bytes > 0 && !read.busy_ids.empty() &&
+          id < std::ranges::max(read.busy_ids))
+        continue;
+      bytes += r.bytes;
+      if (read.bytes > 0 && bytes > read.bytes) break;
       RelayRow row;
+      row.columns.emplace_back(std::string(r.bytes, 'x'));
       row.id = id;
       row.bucket = r.bucket;
       row.key = r.key;

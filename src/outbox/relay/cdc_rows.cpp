@@ -137,6 +137,8 @@ StreamRows::StreamRows(Start start)
 
 void StreamRows::take(std::vector<sql::WalEvent> events, Out& out) {
   using Kind = sql::WalEvent::Kind;
+  out.rows.rows.reserve(
+      static_cast<size_t>(std::ranges::count(events, Kind::insert, &sql::WalEvent::kind)));
   for (sql::WalEvent& event : events) {
     switch (event.kind) {
       case Kind::begin:

@@ -23,6 +23,12 @@ constexpr Backoff kStreamRetry{milliseconds(200), 2, milliseconds(10'000)};
 // How long to wait for a broken stream before polling the tables.
 constexpr milliseconds kPatience{2'000};
 constexpr milliseconds kRead{1'000};
+constexpr size_t kEventsMax = 3000;  // of one read
+// The server decodes a backlog row by row. A pause between reads collects batches, which cost the
+// server, the relay and the target far less.
+constexpr milliseconds kGather{8};
+constexpr milliseconds kBacklogAge{200};
+constexpr size_t kBacklogRows = 4;  // in one read
 constexpr milliseconds kCatchUp{20};
 constexpr milliseconds kSyncEvery{1'000};  // while rows come
 // Reconnect after this many heartbeat intervals without any data.
@@ -345,6 +351,8 @@ class CdcSource final : public LogSource {
   }
 
   async<> read(int64_t token, size_t max, logs::Rows& out) {
+    max = std::min(max, kEventsMax);
+    if (std::exchange(gathers_, false)) co_await alarm_->wait(kGather);
     Result<std::vector<sql::WalEvent>> events = co_await stream_->read(max, kRead);
     if (token != tables_.generation()) co_return;  // begin() will start again
     if (events && !events->empty() && failpoint("poll.after_fetch"))
@@ -359,7 +367,13 @@ class CdcSource final : public LogSource {
       co_return;
     }
     StreamRows::Out taken;
+    const bool drained = events->size() < max;
+    const WallTime sent = events->empty() ? WallTime() : events->back().sent;
     rows_->take(std::move(*events), taken);
+    if (drained && taken.rows.rows.size() >= kBacklogRows) {
+      const WallTime* const created = taken.rows.rows.back().columns[kColCreatedAt].as_time();
+      gathers_ = created && *created < sent - kBacklogAge;
+    }
     if (rows_->untransacted() > 0 && !std::exchange(told_of_untransacted_, true))
       log_.warn(options_.uri,
                 "events written by pg_logical_emit_message(false, ...) are left out, because they "
@@ -449,6 +463,7 @@ class CdcSource final : public LogSource {
   bool fresh_batch_ = false;  // the batch that is being read began when the slot was ready
   std::optional<uint64_t> begun_before_;  // transactions below are waited for
   bool reading_ = false;                  // a table read is running
+  bool gathers_ = false;                  // the last read has found a backlog
   bool drop_ = false;
   bool has_gap_ = false;  // the publication has changed, and the tables have not been read since
   bool told_of_publication_ = false;

@@ -57,6 +57,7 @@ class ClaimWork {
   Machine make_machine() {
     RelayPolicy policy = r_.options.policy;
     if (store_->guarded()) policy.lease = kGuardedLease;
+    if (r_.options.foreign || r_.database.dialect() != sql::Dialect::postgres) policy.ahead_max = 0;
     store_->set_lease(policy.lease);
     return Machine(policy);
   }

@@ -74,10 +74,12 @@ class RelayDriver final : public Consumer, public HoldAware {
     traits.poll_max = r_.options.in_flight_max;
     traits.keyed = r_.options.policy.ordering == Ordering::key;
     traits.together_max = r_.options.together_max;
-    if (r_.options.policy.ordering == Ordering::total)
+    if (r_.options.policy.ordering == Ordering::total) {
       traits.in_flight_max = traits.poll_max = 1;
-    else
-      traits.window = traits.unsettled_max = r_.options.window;
+      return traits;
+    }
+    traits.unsettled_max = r_.options.window;
+    traits.window = std::max(r_.options.window, r_.options.policy.window.max);
     return traits;
   }
   // A key, or a probe of the target, waits for the rows in flight.

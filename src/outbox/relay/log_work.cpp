@@ -56,6 +56,7 @@ class LogWork {
     out.poll_min = policy.poll_min;
     out.poll_max = policy.poll_max;
     out.pause = policy.pause;
+    out.window = policy.window;
     // The stream only occasionally reports a position without rows.
     if (r_.options.mode == Mode::cdc) out.lazy_delay = kSoon;
     return Machine(out);

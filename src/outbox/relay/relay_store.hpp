@@ -1,6 +1,6 @@
 // Storage of a relay's rows and leases, implemented by the SQL stores and the simulated one. Each
-// request of the machine is atomic, except on MySQL (table/mysql.hpp). One request at a time; event
-// loop thread.
+// request of the machine is atomic, except on MySQL (table/mysql.hpp) and for a read ahead. One
+// request at a time; event loop thread.
 #pragma once
 
 #include "drom/rt/async.hpp"

@@ -151,6 +151,39 @@ TEST_P(RelayStoreTest, KeysAndRowsUnderWayAreLeftOut) {
   EXPECT_EQ(read("r", around), (Ids{b1, a2, c1, none2})) << "ids name rows, not their keys";
 }
 
+TEST_P(RelayStoreTest, AReadAheadObeysAllThatAnotherOneDoesAndEndsAtItsBytes) {
+  lease("a", kLeaseBuckets);
+  const int64_t failed = insert("failing");
+  const int64_t held = insert("k");
+  insert("failing");
+  insert("hangs");
+  insert("k", {.available_in = milliseconds(60'000)});
+  const Ids free{insert("k"), insert(""), insert("other")};
+  read("a");
+  ReadRequest ahead = everything();
+  ahead.bytes = 100;
+  ahead.busy_ids = {held};
+  ahead.busy_keys = {"hangs"};
+  DataTrip trip;
+  trip.failed.push_back(failed_mark("a", failed, To::retry, milliseconds(60'000)));
+  trip.read = ahead;
+  const bool can = simulated() || GetParam() == StoreKind::postgres;
+  EXPECT_EQ(ids(data("a", trip)), can ? free : Ids());
+  EXPECT_TRUE(state(failed)->waiting);
+  ahead.bytes = 2;  // each payload has one
+  EXPECT_EQ(read("a", ahead), can ? (Ids{free[0], free[1]}) : Ids());
+  DataTrip marking;
+  marking.sent.push_back(sent_mark("a", free[0]));
+  marking.read = ahead;
+  const relay::DataAnswer answer = data("a", marking);
+  EXPECT_EQ(ids(answer), can ? (Ids{free[1], free[2]}) : Ids());
+  EXPECT_EQ(answer.refused, 0u);
+  EXPECT_EQ(state(free[0])->status, "sent");
+  ahead.all_buckets = false;
+  ahead.buckets = {sent_mark("a", free[2]).bucket};
+  for (const int64_t id : read("a", ahead)) EXPECT_EQ(sent_mark("a", id).bucket, ahead.buckets[0]);
+}
+
 TEST_P(RelayStoreTest, ALateCommitIsFoundAlthoughLaterIdsWereSent) {
   if (!concurrent_writers()) GTEST_SKIP() << "one writer at a time";
   lease("a", kLeaseBuckets);

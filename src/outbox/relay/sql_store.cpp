@@ -13,6 +13,7 @@
 #include "outbox/table/row_ids.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "rt/failpoint.hpp"
+#include "rt/run_all.hpp"
 #include "sql/column.hpp"
 #include "sql/leases.hpp"
 #include "sql/relay_lock.hpp"
@@ -93,6 +94,8 @@ class OutboxStore final : public RelayStore {
     return std::ranges::find(copies_, command.sql) != copies_.end();
   }
   async<Result<std::vector<sql::Rows>>> run(std::vector<sql::Command> commands);
+  async<> run_into(std::vector<sql::Command> commands, Result<std::vector<sql::Rows>>& results);
+  async<Result<std::vector<sql::Rows>>> run_apart(std::vector<sql::Command> commands, size_t cut);
   async<relay::DataAnswer> purge(size_t max, Error* failure);
 
   sql::Database& database_;
@@ -217,11 +220,15 @@ sql::Command OutboxStore::read(const ReadRequest& request,
   if (jump) keys.insert(keys.end(), jump->keys.begin(), jump->keys.end());
   List params{id_list(dialect, request.busy_ids), to_json(Value(std::move(keys))),
               static_cast<int64_t>(request.max)};
-  if (request.all_buckets && !request.untried && !jump)
+  if (request.all_buckets && !request.untried && !jump && request.bytes == 0)
     return {statements_.read_all, std::move(params)};
   std::vector<int64_t> buckets(request.buckets.begin(), request.buckets.end());
   for (int64_t b = 0; request.all_buckets && b < kLeaseBuckets; ++b) buckets.push_back(b);
   params.push_back(id_list(dialect, buckets));
+  if (request.bytes > 0) {
+    params.push_back(static_cast<int64_t>(request.bytes));
+    return {statements_.read_ahead, std::move(params)};
+  }
   const std::string& text = request.untried ? statements_.read_untried : statements_.read_some;
   if (!jump) return {text, std::move(params)};
   params.push_back(jump->floor);
@@ -263,6 +270,30 @@ async<Result<std::vector<sql::Rows>>> OutboxStore::run(std::vector<sql::Command>
   co_return out;
 }
 
+async<> OutboxStore::run_into(std::vector<sql::Command> commands,
+                              Result<std::vector<sql::Rows>>& results) {
+  results = co_await run(std::move(commands));
+}
+
+// Runs the commands before and after `cut` at the same time, in two sessions.
+async<Result<std::vector<sql::Rows>>> OutboxStore::run_apart(std::vector<sql::Command> commands,
+                                                             size_t cut) {
+  const auto middle = commands.begin() + static_cast<ptrdiff_t>(cut);
+  std::vector<sql::Command> rest(std::make_move_iterator(middle),
+                                 std::make_move_iterator(commands.end()));
+  commands.erase(middle, commands.end());
+  Result<std::vector<sql::Rows>> first = Error();
+  Result<std::vector<sql::Rows>> second = Error();
+  std::vector<async<>> both;
+  both.push_back(run_into(std::move(commands), first));
+  both.push_back(run_into(std::move(rest), second));
+  co_await run_all(std::move(both));
+  if (!first) co_return first;
+  if (!second) co_return second;
+  std::ranges::move(*second, std::back_inserter(*first));
+  co_return first;
+}
+
 async<relay::DataAnswer> OutboxStore::purge(size_t max, Error* failure) {
   relay::DataAnswer answer;
   const Result<SentPurge::Done> done = co_await purge_.run(static_cast<int64_t>(max));
@@ -294,6 +325,12 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
     if (!answer.ok || (trip.sent.empty() && trip.failed.empty() && !trip.read)) co_return answer;
     answer.ok = false;
   }
+  // Only an ordinary read can jump over blocked rows.
+  if (trip.read && trip.read->bytes > 0 && (blocked_.active() || statements_.read_ahead.empty())) {
+    trip.read.reset();
+    answer.ok = trip.sent.empty() && trip.failed.empty();
+    if (answer.ok) co_return answer;
+  }
   std::vector<sql::Command> commands;
   std::vector<std::string> queues;
   if (options_.feed && (!trip.sent.empty() || gives_up(trip))) {
@@ -316,6 +353,10 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
     commands.push_back(failed_marks(trip.failed));
   }
   const size_t marks_end = commands.size();
+  // A read ahead that leaves out the sent rows need not wait for their marks. It must see a failure.
+  const bool apart = trip.read && trip.read->bytes > 0 && marks_end > 0 && trip.failed.empty();
+  if (apart)
+    for (const SentMark& mark : trip.sent) trip.read->busy_ids.push_back(mark.id);
   if (trip.read && !statements_.before_read.empty())
     commands.push_back({statements_.before_read, {}});
   std::optional<BlockedRows::Jump> jump;
@@ -327,6 +368,8 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
   Result<std::vector<sql::Rows>> results = Result<std::vector<sql::Rows>>(Error());
   if (before)
     results = failpoint_error(before);
+  else if (apart)
+    results = co_await run_apart(std::move(commands), marks_end);
   else
     results = co_await run(std::move(commands));
   const char* const after = results ? failing_after(trip) : nullptr;
@@ -348,8 +391,9 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
   answer.refused = wanted > taken ? wanted - taken : 0;
   if (!trip.read) co_return answer;
   std::vector<List>& rows = results->back().rows;
-  if (!jump && rows.size() < trip.read->max && clock_.steady() - began >= options_.slow_read &&
-      !options_.shape.foreign() && options_.shape.ordering == Ordering::key)
+  if (!jump && trip.read->bytes == 0 && rows.size() < trip.read->max &&
+      clock_.steady() - began >= options_.slow_read && !options_.shape.foreign() &&
+      options_.shape.ordering == Ordering::key)
     blocked_.read_was_slow();
   const auto twice = std::ranges::adjacent_find(
       rows, {}, [](const List& row) { return sql::integer(row[kColId]); });

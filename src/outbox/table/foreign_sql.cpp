@@ -81,7 +81,7 @@ WHERE {unsent}{buckets}
              {"resource", resource_literal(shape)},
              {"unsent", unsent_sql(syntax, shape, "t")},
              {"buckets", reading != Reading::all
-                             ? " AND " + syntax.in_ids(bucket_sql(syntax, shape, "t"), "$4")
+                             ? " AND " + among_ids(syntax, bucket_sql(syntax, shape, "t"), "$4")
                              : std::string()},
              {"next_past", retry_past(reading, syntax, "x.next_attempt_at")},
              {"available", shape.available
@@ -89,7 +89,7 @@ WHERE {unsent}{buckets}
                                      " IS NULL OR " + past_sql(syntax, shape.available, "t") + ")"
                                : std::string()},
              {"blocker_past", retry_past(reading, syntax, "w.next_attempt_at")},
-             {"busy_ids", syntax.in_ids(id, "$1")},
+             {"busy_ids", among_ids(syntax, id, "$1")},
              {"busy_keys", syntax.in_texts("$2")},
              {"fence", syntax.postgres() ? " OFFSET 0" : ""},  // one index probe per row
              {"key", text_sql(syntax, shape.key, "t")},
@@ -206,6 +206,7 @@ Statements make_statements(Dialect dialect, const TableShape& shape, SentPolicy 
   Statements out = make_statements(dialect, shape.table, sent, shape.ordering);
   if (shape.foreign()) {
     out.insert.clear();
+    out.read_ahead.clear();
     out.read_all = foreign_read(syntax, shape, Reading::all);
     out.read_some = foreign_read(syntax, shape, Reading::some);
     out.read_untried = foreign_read(syntax, shape, Reading::untried);

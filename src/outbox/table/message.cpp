@@ -226,7 +226,8 @@ relay::Settled settled_row(int64_t id, const Receipt& receipt, uint64_t dice) {
   if (receipt.outcome == Outcome::failed && receipt.exchange.error)
     out = relay::Settled::failure(id, *receipt.exchange.error);
   out.id = id;
-  out.event = receipt.exchange.message.headers.text("outbox.eventId");
+  if (receipt.outcome != Outcome::done)
+    out.event = receipt.exchange.message.headers.text("outbox.eventId");
   out.dice = dice;
   if (receipt.outcome == Outcome::failed) out.fate = relay::Fate::failed;
   if (receipt.outcome == Outcome::done) out.fate = relay::Fate::done;

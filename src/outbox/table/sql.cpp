@@ -28,17 +28,49 @@ WHERE t.status = 'due'{buckets}
     WHERE w.next_attempt_at IS NOT NULL AND {waits} AND w.id < t.id AND NOT {blocker_past}{fence})
 ORDER BY t.id LIMIT $3{bigint})";
   return syntax.fill(
-      text, {{"with", now.with()},
-             {"table", table},
-             {"waits", waits_for(ordering, "w.key = t.key AND w.key <> ''")},
-             {"expires_in", syntax.ms_until("t.expires_at")},
-             {"buckets", reading != Reading::all ? " AND " + syntax.in_ids("t.bucket", "$4") : ""},
-             {"next_past", retry_past(reading, syntax, "t.next_attempt_at")},
-             {"available_past", now.is_past("t.available_at")},
-             {"blocker_past", retry_past(reading, syntax, "w.next_attempt_at")},
-             {"busy_ids", syntax.in_ids("t.id", "$1")},
-             {"busy_keys", syntax.in_texts("$2")},
-             {"fence", syntax.postgres() ? " OFFSET 0" : ""}});  // one index probe per row
+      text,
+      {{"with", now.with()},
+       {"table", table},
+       {"waits", waits_for(ordering, "w.key = t.key AND w.key <> ''")},
+       {"expires_in", syntax.ms_until("t.expires_at")},
+       {"buckets", reading != Reading::all ? " AND " + among_ids(syntax, "t.bucket", "$4") : ""},
+       {"next_past", retry_past(reading, syntax, "t.next_attempt_at")},
+       {"available_past", now.is_past("t.available_at")},
+       {"blocker_past", retry_past(reading, syntax, "w.next_attempt_at")},
+       {"busy_ids", among_ids(syntax, "t.id", "$1")},
+       {"busy_keys", syntax.in_texts("$2")},
+       {"fence", syntax.postgres() ? " OFFSET 0" : ""}});  // one index probe per row
+}
+
+// PostgreSQL only. No row looks for a blocker if the table has none.
+std::string read_ahead_statement(const Syntax& syntax, const std::string& table,
+                                 Ordering ordering) {
+  const sql::OneMoment& now = syntax.one_moment;
+  const std::string text =
+      R"(SELECT id, bucket, event_id, key, type, payload, payload_bytes, headers, attempts, created_at,
+  {expires_in}
+FROM (SELECT t.*, sum(coalesce(octet_length(t.payload::text), 0)
+    + coalesce(octet_length(t.payload_bytes), 0) + coalesce(octet_length(t.headers::text), 0))
+    OVER (ORDER BY t.id ROWS UNBOUNDED PRECEDING) AS drom_bytes
+  FROM {table} AS t
+  WHERE t.status = 'due' AND NOT {busy_ids}
+    AND {buckets} AND coalesce(t.key, '') NOT IN {busy_keys}
+    AND (t.next_attempt_at IS NULL OR {next_past})
+    AND (t.available_at IS NULL OR {available_past})
+    AND (NOT EXISTS (SELECT 1 FROM {table} AS w WHERE w.next_attempt_at IS NOT NULL)
+      OR NOT EXISTS (SELECT 1 FROM {table} AS w WHERE w.next_attempt_at IS NOT NULL AND {waits}
+        AND w.id < t.id AND NOT {blocker_past} OFFSET 0))
+  ORDER BY t.id LIMIT $3{bigint}) AS t
+WHERE drom_bytes <= $5{bigint} ORDER BY id)";
+  return syntax.fill(text, {{"table", table},
+                            {"waits", waits_for(ordering, "w.key = t.key AND w.key <> ''")},
+                            {"expires_in", syntax.ms_until("t.expires_at")},
+                            {"buckets", among_ids(syntax, "t.bucket", "$4")},
+                            {"busy_ids", among_ids(syntax, "t.id", "$1")},
+                            {"next_past", now.is_past("t.next_attempt_at")},
+                            {"available_past", now.is_past("t.available_at")},
+                            {"blocker_past", now.is_past("w.next_attempt_at")},
+                            {"busy_keys", syntax.in_texts("$2")}});
 }
 
 std::string mark_failed_statement(const Syntax& syntax, const std::string& table) {
@@ -130,6 +162,14 @@ std::string outbox_ddl(Dialect dialect, std::string_view table) {
 
 std::string wake_channel(std::string_view table) { return "outbox:" + std::string(table); }
 
+// PostgreSQL would parse the list anew for each row. Here it is hashed once: the inner SELECT hides
+// its length from the planner, and IS TRUE prevents a join.
+std::string among_ids(const Syntax& syntax, std::string_view column, std::string_view parameter) {
+  if (!syntax.postgres()) return syntax.in_ids(column, parameter);
+  return "((" + std::string(column) + " IN (SELECT unnest((SELECT " + std::string(parameter) +
+         "::text::bigint[])))) IS TRUE)";
+}
+
 std::string waits_for(Ordering ordering, std::string_view keyed) {
   switch (ordering) {
     case Ordering::none: return "1 = 0";
@@ -191,6 +231,7 @@ VALUES (coalesce($1{text}, {uuid}), $2{text}, $3{text}, $4{text}, $5{bytea}, $6{
   out.read_all = read_statement(syntax, table, Reading::all, ordering);
   out.read_some = read_statement(syntax, table, Reading::some, ordering);
   out.read_untried = read_statement(syntax, table, Reading::untried, ordering);
+  if (syntax.postgres()) out.read_ahead = read_ahead_statement(syntax, table, ordering);
   out.mark_sent = syntax.fill(
       R"({verb} WHERE {ids} AND status = 'due' AND {leased})",
       {{"verb", sent == SentPolicy::remove

@@ -36,6 +36,8 @@ struct Statements {
   std::string read_some;
   // As read_some, without rows that have failed, and rows that wait for one that has.
   std::string read_untried;
+  // As read_some, up to $5 bytes. "" where there is none.
+  std::string read_ahead;
   std::string copy_sent;    // goes before mark_sent, same parameters; "" where not needed
   std::string mark_sent;    // $1 rows (row_ids.hpp), $2 resource, $3 owner, $4 token
   std::string end_trouble;  // goes after mark_sent, $1 rows; "" where rows keep their own state
@@ -80,6 +82,8 @@ enum RowColumn : size_t {
 std::string foreign_extras(const Syntax& syntax, const TableShape& shape);
 std::string foreign_is_before(const Syntax& syntax, const TableShape& shape);
 std::string foreign_order(const Syntax& syntax, const TableShape& shape);
+// As Syntax::in_ids, for a condition that is checked on every row of a read.
+std::string among_ids(const Syntax& syntax, std::string_view column, std::string_view parameter);
 // Whether row `w` is one that row `t` has to wait for, given their keys; `keyed` compares these.
 std::string waits_for(Ordering ordering, std::string_view keyed);
 // The list of marks of mark_failed as a table `m`, and the status that a mark gives its row.
