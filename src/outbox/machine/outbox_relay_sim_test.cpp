@@ -47,7 +47,7 @@ INSTANTIATE_TEST_SUITE_P(Seeds, OutboxRelaySimulationShard, ::testing::Range<uin
 
 TEST(OutboxRelaySimulation, MeetsEveryKindOfTrouble) {
   Simulation::Tally all;
-  for (uint64_t seed = 1; seed <= 100; ++seed) {
+  for (uint64_t seed = 1; seed <= kSeedsToSeeABug; ++seed) {
     Simulation simulation(seed);
     simulation.run();
     const Simulation::Tally& one = simulation.tally();
@@ -63,7 +63,7 @@ TEST(OutboxRelaySimulation, MeetsEveryKindOfTrouble) {
     all.orderings.insert(one.orderings.begin(), one.orderings.end());
     all.drift = std::max(all.drift, one.drift);
   }
-  EXPECT_GT(all.rows, 2000u);
+  EXPECT_GT(all.rows, 4000u);
   EXPECT_GT(all.twice, 0u);
   EXPECT_GT(all.died, 0u);
   EXPECT_GT(all.parked, 0u);
@@ -71,7 +71,7 @@ TEST(OutboxRelaySimulation, MeetsEveryKindOfTrouble) {
   EXPECT_GT(all.stale, 0u);
   EXPECT_GT(all.expired, 0u);
   EXPECT_GT(all.denied, 0u);
-  EXPECT_GT(all.ahead, 200u);
+  EXPECT_GT(all.ahead, 400u);
   EXPECT_EQ(all.orderings.size(), 3u);
   EXPECT_EQ(all.drift, sim::kDriftMax);
 }
