@@ -43,6 +43,14 @@ void write_bean(std::ostream& out, const BeanInfo& info) {
   out << "}});\n";
 }
 
+void write_copies(std::ostream& out, const Registry& own, PartKind kind,
+                  const std::vector<std::string>& names) {
+  for (const std::string& name : names)
+    if (own.allows_copies(kind, name))
+      out << "    into.allow_copies(PartKind{" << static_cast<int>(kind) << "}, "
+          << std::quoted(name) << ");\n";
+}
+
 bool write(std::ostream& out) {
   out << std::boolalpha << "#include \"app/shared_connector.hpp\"\n"
       << "namespace drom {\n"
@@ -50,7 +58,7 @@ bool write(std::ostream& out) {
       << "void register_plugins(Registry& into) {\n  register_inner_plugins(into);\n";
   for (const auto& [name, fill] : separate_connectors()) {
     Registry own;
-    fill(own);
+    own.per_thread(fill);
     if (!own.step_names().empty() || !own.format_names().empty() || !own.expanders().empty())
       out << "#error " << name
           << ": a shared connector can register only components and bean types\n";
@@ -58,6 +66,8 @@ bool write(std::ostream& out) {
     for (const std::string& scheme : own.component_names())
       write_component(out, *own.component(scheme));
     for (const std::string& type : own.bean_types()) write_bean(out, *own.bean_type(type));
+    write_copies(out, own, PartKind::component, own.component_names());
+    write_copies(out, own, PartKind::bean_type, own.bean_types());
     out << "  }\n";
   }
   return (out << "}\n}\n").flush().good();

@@ -7,9 +7,10 @@
 //     return app.run();
 //   }
 //
-// The command line takes `-D name=value` (properties for {{name}}); application.properties of the
-// current folder is read as well. run() prints every configuration error and returns 78, or runs
-// until SIGINT or SIGTERM. Single-threaded; Engine documents the call order.
+// The command line takes `-D name=value` (properties for {{name}}) and `--threads N|auto`;
+// application.properties of the current folder is read as well. run() prints every configuration
+// error and returns 78, or runs until SIGINT or SIGTERM. Use it from one thread; Engine documents
+// the call order.
 #pragma once
 
 #include <functional>

@@ -13,4 +13,5 @@
 #include "drom/spi/idempotent_repository.hpp"
 #include "drom/spi/processor.hpp"
 #include "drom/spi/registry.hpp"
+#include "drom/spi/thread_safe.hpp"
 #include "drom/sql/database.hpp"

@@ -7,6 +7,7 @@
 #include "config/secrets.hpp"
 #include "drom/base/json.hpp"
 #include "engine/engine_properties.hpp"
+#include "observe/all_shards.hpp"
 #include "observe/exposition.hpp"
 #include "observe/health.hpp"
 #include "observe/metrics.hpp"
@@ -20,12 +21,23 @@ namespace {
 using http::HttpServer;
 
 using MakePage = std::function<Page(const http::Request&)>;
+using MakeState = std::function<Page(const Counters&, const SampleBoard&)>;
 
-// Any response proves that the event loop is running.
+// Any response proves that the event loops are running.
 HealthReport liveness(const TaskFailures& failures) {
   HealthReport out;
   if (!failures.first().empty()) out.checks.push_back({"tasks", mask_secrets(failures.first())});
   return out;
+}
+
+void send_page(http::Responder& responder, Page page) {
+  std::string lines = "Content-Type: ";
+  lines.append(page.content_type).append("\r\nCache-Control: no-store\r\n");
+  http::Reply reply;
+  reply.status = page.status;
+  reply.lines = lines;
+  reply.body = Value(std::move(page.text));
+  responder.reply(std::move(reply));
 }
 
 class PageSink final : public http::RequestSink {
@@ -33,56 +45,74 @@ class PageSink final : public http::RequestSink {
   explicit PageSink(MakePage make) : make_(std::move(make)) {}
   void accept(std::shared_ptr<http::Responder> responder, http::Request& request,
               http::Router::Parameters&) override {
-    Page page = make_(request);
-    std::string lines = "Content-Type: ";
-    lines.append(page.content_type).append("\r\nCache-Control: no-store\r\n");
-    http::Reply reply;
-    reply.status = page.status;
-    reply.lines = lines;
-    reply.body = Value(std::move(page.text));
-    responder->reply(std::move(reply));
+    send_page(*responder, make_(request));
   }
 
  private:
   MakePage make_;
 };
 
+// A page about all shards.
+class StateSink final : public http::RequestSink {
+ public:
+  StateSink(BuildContext& context, MakeState make) : context_(context), make_(std::move(make)) {}
+  void accept(std::shared_ptr<http::Responder> responder, http::Request&,
+              http::Router::Parameters&) override {
+    if (OtherShards::of(context_).all.empty())
+      return send_page(*responder, make_(Counters::of(context_), SampleBoard::of(context_)));
+    spawn_detached(context_.io(), "management", answer(std::move(responder)));
+  }
+
+ private:
+  async<> answer(std::shared_ptr<http::Responder> responder) {
+    const std::shared_ptr<const AllShards> all = co_await read_all_shards(context_);
+    send_page(*responder, make_(all->counters, all->board));
+  }
+
+  BuildContext& context_;
+  MakeState make_;
+};
+
 // Owned by the engine as a shared object, so that it outlives its server's callbacks.
 class Management {
  public:
   Management(Engine& engine, http::ServerSettings settings)
-      : counters_(engine.counters()),
-        board_(SampleBoard::of(engine.context())),
-        mask_(
+      : mask_(
             std::bind_front(&EngineProperties::masked_label,
                             &dynamic_cast<const EngineProperties&>(engine.context().properties()))),
         server_(std::make_shared<HttpServer>(engine.io(), engine.clock(), engine.log(),
                                              std::move(settings))) {
     process_.version = DROM_VERSION;
     process_.started = engine.clock().wall();
-    add("/health/live",
-        [this, &engine] { return health_page(liveness(TaskFailures::of(engine.io()))); });
-    add("/health/startup", [this] { return health_page(startup(counters_)); });
-    add("/health/ready", [this] { return health_page(readiness(counters_, board_)); });
-    add("/health", [this] { return health_page(readiness(counters_, board_)); });
-    add("/metrics", [this] { return metrics(); });
     BuildContext& context = engine.context();
-    add("/breakers", [this, &context] {
-      const Value list(BreakerBoard::of(context).list(context.clock().steady()));
-      return Page{200, "application/json", mask_.apply(to_json(list), true)};
+    const auto add_state = [&](const std::string& path, MakeState make) {
+      add(path, http::Method::get, std::make_unique<StateSink>(context, std::move(make)));
+    };
+    add_state("/health/live", [this, &engine](const Counters&, const SampleBoard&) {
+      return health_page(liveness(TaskFailures::of(engine.io())));
     });
-    add("/breakers/state", http::Method::post, BreakerOrders(context, mask_));
+    add_state("/health/startup", [this](const Counters& counters, const SampleBoard&) {
+      return health_page(startup(counters));
+    });
+    for (const char* const path : {"/health/ready", "/health"})
+      add_state(path, [this](const Counters& counters, const SampleBoard& board) {
+        return health_page(readiness(counters, board));
+      });
+    add_state("/metrics", std::bind_front(&Management::metrics, this));
+    add("/breakers", http::Method::get,
+        std::make_unique<PageSink>([this, &context](const http::Request&) {
+          const Value list(BreakerBoard::of(context).list(context.clock().steady()));
+          return Page{200, "application/json", mask_.apply(to_json(list), true)};
+        }));
+    add("/breakers/state", http::Method::post,
+        std::make_unique<PageSink>(BreakerOrders(context, mask_)));
   }
 
   const std::shared_ptr<HttpServer>& server() const { return server_; }
 
  private:
-  void add(const std::string& path, std::function<Page()> make) {
-    add(path, http::Method::get, [make = std::move(make)](const http::Request&) { return make(); });
-  }
-
-  void add(const std::string& path, http::Method method, MakePage make) {
-    sinks_.push_back(std::make_unique<PageSink>(std::move(make)));
+  void add(const std::string& path, http::Method method, std::unique_ptr<http::RequestSink> sink) {
+    sinks_.push_back(std::move(sink));
     for (const std::string prefix : {"", "/observe"}) {
       auto route = std::make_shared<http::Route>();
       route->sink = sinks_.back().get();
@@ -98,17 +128,15 @@ class Management {
     return Page{report.up() ? 200 : 503, "application/json", mask_.apply(report.json(), false)};
   }
 
-  Page metrics() {
+  Page metrics(const Counters& counters, const SampleBoard& board) {
     process_.resident_bytes = resident_memory_bytes();
     return Page{200, Exposition::kContentType,
-                mask_.apply(metrics_text(process_, counters_, board_), true)};
+                mask_.apply(metrics_text(process_, counters, board), true)};
   }
 
-  const Counters& counters_;
-  const SampleBoard& board_;
   PageMask mask_;
   ProcessFigures process_;
-  std::vector<std::unique_ptr<PageSink>> sinks_;
+  std::vector<std::unique_ptr<http::RequestSink>> sinks_;
   std::shared_ptr<HttpServer> server_;
 };
 

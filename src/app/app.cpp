@@ -4,6 +4,7 @@
 
 #include "admin/management.hpp"
 #include "app/property_files.hpp"
+#include "app/threads_option.hpp"
 #include "dsl/yaml_reader.hpp"
 #include "rt/files/text_file.hpp"
 
@@ -16,12 +17,19 @@ struct CommandLine {
   int error = 0;
 };
 
-// -D name=value, -Dname=value.
+// -D name=value, -Dname=value, --threads N.
 CommandLine parse(int argc, char** argv, Named defaults) {
   CommandLine out;
   std::vector<std::pair<std::string, std::string>> defines;
   for (int i = 1; i < argc; ++i) {
     std::string text = argv[i];
+    const std::optional<size_t> threads =
+        text == "--threads" && i + 1 < argc ? parse_threads(argv[i + 1]) : std::nullopt;
+    if (threads) {
+      out.options.threads = *threads;
+      ++i;
+      continue;
+    }
     if (text == "-D" && i + 1 < argc) {
       text = argv[++i];
     } else if (text.starts_with("-D")) {
@@ -31,7 +39,7 @@ CommandLine parse(int argc, char** argv, Named defaults) {
     }
     const size_t equals = text.find('=');
     if (equals == std::string::npos || equals == 0) {
-      std::fprintf(stderr, "usage: %s [-D name=value]...\n", argv[0]);
+      std::fprintf(stderr, "usage: %s [-D name=value]... [--threads N|auto]\n", argv[0]);
       out.error = 64;
       return out;
     }

@@ -13,8 +13,11 @@ namespace drom {
 // Written by the build (cmake/DromPlugin.cmake): registers each connector, format and language.
 void register_plugins(Registry& registry);
 
-void register_builtin(Registry& registry) {
+namespace {
+
+void register_for_one_thread(Registry& registry) {
   register_steps(registry);
+  allow_copies_of_steps(registry);
   register_plugins(registry);
   register_resilience(registry);
   registry.add_expander({"rest", expand_rests});
@@ -24,5 +27,9 @@ void register_builtin(Registry& registry) {
   durable::register_sql_groups(registry);
   register_memory_idempotent_repository(registry);
 }
+
+}  // namespace
+
+void register_builtin(Registry& registry) { registry.per_thread(register_for_one_thread); }
 
 }  // namespace drom

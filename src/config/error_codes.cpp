@@ -124,6 +124,8 @@ constexpr ErrorCode kCodes[] = {
     {"E0409", "bean cannot be made",
      "The bean refused its properties, or what they name is not there."},
     {"E0411", "unknown routeConfiguration", "`routeConfigurationId` names no routeConfiguration."},
+    {"E0412", "routes cannot be built for a further thread",
+     "A C++ program has registered other parts for that thread than for the first."},
     {"E0413", "wrong delay pattern", "`delayPattern` is written like `5:1000;10:5000`."},
     {"E0420", "unknown kamelet or template",
      "No loaded file defines it, there is no `NAME.kamelet.yaml` nearby, and none is built in."},

@@ -129,6 +129,7 @@ ExpressionPtr Languages::compile(const ExpressionSpec& written, std::string_view
     error = {"there is no expression language '" + language + "'", suggest(language)};
     return nullptr;
   }
+  if (watcher) watcher(language, text);
   if (language != "constant") warn_of_renamed_headers(text, written.where, diagnostics);
   const ConfigSpec known = options(language);
   const size_t before = diagnostics.items().size();
@@ -154,6 +155,7 @@ ExpressionPtr Languages::compile(const ExpressionSpec& written, std::string_view
 
 ExpressionPtr compile_simple(std::string_view text, const Languages& languages,
                              const Location& where, ExpressionError& error) {
+  if (languages.watcher) languages.watcher("simple", text);
   const NoProperties properties;
   Diagnostics ignored;  // only options of a language are reported there, and the text has none
   TableHost host(languages, where, properties, ignored);

@@ -318,6 +318,7 @@ void register_sql_groups(Registry& registry) {
                {"org.springframework.jdbc.datasource.DataSourceTransactionManager",
                 "org.springframework.jdbc.support.JdbcTransactionManager"},
                {"dataSource"}});
+  registry.allow_copies(PartKind::bean_type, "drom.transactionManager");
 }
 
 }  // namespace drom::durable

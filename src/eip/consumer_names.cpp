@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <set>
 
+#include "spi/placement.hpp"
+
 namespace drom {
 namespace {
 
@@ -49,7 +51,8 @@ ConsumerNames& ConsumerNames::of(BuildContext& context) {
 }
 
 ConsumerNames::ConsumerNames(BuildContext& context)
-    : graph_(RouteGraph::of(context)), log_(context.log()) {
+    : graph_(RouteGraph::of(context)), log_(context.log()), placement_(Placement::of(context)) {
+  const Placement::Building everywhere(context, Placement::Kind::engine, "consumer names");
   context.on_start("idempotent consumers", [this] { return start(); });
 }
 
@@ -99,13 +102,13 @@ void ConsumerNames::derive_names() {
 async<Result<void>> ConsumerNames::start() {
   derive_names();
   for (ConsumerName& consumer : consumers_) {
-    if (consumer.settled) continue;
+    if (consumer.settled || !placement_.runs(Placement::Kind::route, consumer.route)) continue;
     Result<void> settled = co_await settle(consumer);
     // A message would settle it inside its transaction. Other repositories can be down at the start.
     if (!settled && consumer.repository.transactional()) co_return settled;
   }
   for (const ConsumerName& consumer : consumers_)
-    if (consumer.settled) co_await report_stranded(consumer);
+    if (consumer.settled && placement_.seat().home()) co_await report_stranded(consumer);
   co_return Result<void>();
 }
 

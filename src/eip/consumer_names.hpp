@@ -12,6 +12,8 @@
 
 namespace drom {
 
+class Placement;
+
 struct ConsumerName {
   IdempotentRepository& repository;
   StoredKeys& stored;
@@ -45,6 +47,7 @@ class ConsumerNames {
 
   const RouteGraph& graph_;
   Log& log_;
+  const Placement& placement_;
   StoredKeys unknown_;  // for a repository without that interface
   std::list<ConsumerName> consumers_;
   std::list<ConsumerName> others_;                           // whose names do not matter

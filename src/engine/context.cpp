@@ -3,6 +3,7 @@
 #include "engine/around/arounds.hpp"
 #include "resilience/guarded_endpoint.hpp"
 #include "spi/call_sites.hpp"
+#include "spi/placement.hpp"
 #include "spi/run_services.hpp"
 
 namespace drom {
@@ -12,6 +13,7 @@ EngineContext::EngineContext(Services services, std::vector<std::string> stub_sc
       endpoints_(*this, s_.counters, std::move(stub_schemes)),
       planner_(*this, s_.counters, s_.stop),
       arounds_(std::make_unique<Arounds>(*this)) {
+  Placement::of(*this);  // first, so that it is destroyed last
   RunServices::of(*this) = {
       .stopping = [this] { return s_.stop.stopping(); },
       .make_endpoint = std::bind_front(&EndpointTable::dynamic_endpoint, &endpoints_)};
@@ -71,6 +73,7 @@ void EngineContext::joins(const std::string& data_source, const Location& where)
 }
 
 void EngineContext::on_start(std::string name, std::function<async<Result<void>>()> work) {
+  if (!Placement::of(*this).runs_here()) return;
   (place().bean ? bean_starts_ : starts_).push_back(Hook{std::move(name), std::move(work)});
 }
 

@@ -12,6 +12,7 @@
 #include "engine/stand_ins.hpp"
 #include "engine/uri.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/placement.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -44,6 +45,25 @@ PolicyChoice written_policy(const OptionText& uri, const std::vector<OptionText>
   for (const auto& [name, value] : options) {
     if (same_option(name, "resilience")) out.name = value;
     if (same_option(name, "maxRetries")) out.own_retries = true;
+  }
+  return out;
+}
+
+// "1" is a valid name, host, port and number.
+std::string with_sample_data(std::string_view text) {
+  std::string out;
+  size_t depth = 0;
+  for (size_t at = 0; at < text.size(); ++at) {
+    if (depth > 0) {
+      if (text[at] == '{') ++depth;
+      if (text[at] == '}') --depth;
+    } else if (text.substr(at).starts_with("${")) {
+      depth = 1;
+      ++at;
+      out += '1';
+    } else {
+      out += text[at];
+    }
   }
   return out;
 }
@@ -96,6 +116,7 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
                    report.cause);
     return nullptr;
   }
+  Placement::of(context_).uses(context_.registry(), PartKind::component, info->scheme);
   ConfigSpec spec = info->spec();
   // Any scheme can be stubbed. Without a component, assume the usual path option, `name`.
   const ComponentInfo* const real = context_.registry().component(parts.scheme);
@@ -132,6 +153,7 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
 Endpoint* EndpointTable::endpoint(const std::string& uri, const std::vector<OptionText>& parameters,
                                   const Location& where) {
   const std::string key = cache_key(uri, parameters);
+  const Placement::Building building(context_, Placement::Kind::endpoint, key);
   if (!stub_schemes_.empty()) warn_of_stub(split_uri(uri).scheme, where);
   const auto found = endpoints_.find(key);
   if (found != endpoints_.end()) return found->second.endpoint.get();
@@ -153,6 +175,7 @@ Endpoint* EndpointTable::endpoint(const std::string& uri, const std::vector<Opti
 Producer* EndpointTable::producer(const std::string& uri, const std::vector<OptionText>& parameters,
                                   const Location& where) {
   const std::string key = cache_key(uri, parameters);
+  const Placement::Building building(context_, Placement::Kind::producer, key);
   const auto found = producers_.find(key);
   if (found != producers_.end()) return found->second.producer.get();
   Endpoint* target = endpoint(uri, parameters, where);
@@ -168,6 +191,8 @@ Producer* EndpointTable::producer(const std::string& uri, const std::vector<Opti
   entry.producer =
       std::make_unique<TimedProducer>(std::move(*made), counters_.sends(target->uri()));
   entry.uri = target->uri();
+  entry.runs_here = Placement::of(context_).runs_here();
+  Placement::of(context_).calls(target->source());
   return producers_.emplace(key, std::move(entry)).first->second.producer.get();
 }
 
@@ -194,6 +219,25 @@ Result<std::unique_ptr<Endpoint>> EndpointTable::dynamic_endpoint(const std::str
   return Error(ErrorKind::config, local.items().front().what, local.items().front().hint);
 }
 
+void EndpointTable::try_target(const std::string& uri, std::vector<OptionText> parameters) {
+  Placement& placement = Placement::of(context_);
+  const std::string sample = with_sample_data(uri);
+  const ComponentInfo* const info = context_.registry().component(split_uri(sample).scheme);
+  if (!info) return placement.pin("a target that the message chooses");
+  placement.uses(context_.registry(), PartKind::component, info->scheme);
+  if (!context_.registry().allows_copies(PartKind::component, info->scheme)) return;
+  for (OptionText& parameter : parameters) parameter.text = with_sample_data(parameter.text);
+  Diagnostics ignored;
+  const EngineContext::Visit visit(context_, {.diagnostics = &ignored});
+  const std::unique_ptr<Endpoint> made = make_endpoint(sample, parameters, Location());
+  if (!made) return placement.pin("a target whose options the message chooses");
+  if (!info->calls_route) return;
+  const size_t data = uri.find("${");
+  if (data >= uri.find('?')) return placement.calls(made->source());
+  const std::string written = uri.substr(0, data);
+  placement.calls(made->source().starts_with(written) ? written : "", true);
+}
+
 Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriAuthor author) {
   DynamicTarget out;
   Endpoint* endpoint = nullptr;
@@ -202,7 +246,8 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
   if (!data || (uri.find("{{") == std::string::npos && uri.find("${") == std::string::npos)) {
     const auto producer = producers_.find(cache_key(uri, {}));
     // The step that built the URI records its sends under its own name.
-    if (producer != producers_.end()) out.known = &producer->second.producer->wrapped();
+    if (producer != producers_.end() && producer->second.runs_here)
+      out.known = &producer->second.producer->wrapped();
     const auto known = endpoints_.find(cache_key(uri, {}));
     if (known != endpoints_.end()) endpoint = known->second.endpoint.get();
   }

@@ -21,6 +21,7 @@ class EndpointTable {
     std::unique_ptr<TimedProducer> producer;
     std::string uri;
     bool open = false;
+    bool runs_here = true;  // false: only routes of other shards send to it
   };
 
   // As in PartFactory.
@@ -30,6 +31,9 @@ class EndpointTable {
                      const Location& where);
   Result<DynamicTarget> dynamic_target(const std::string& uri, UriAuthor author);
   Result<std::unique_ptr<Endpoint>> dynamic_endpoint(const std::string& uri, UriAuthor author);
+
+  // Placement::sends_to(): makes a sample of the endpoint, to learn what it uses.
+  void try_target(const std::string& uri, std::vector<OptionText> parameters);
 
   bool stubbed(const std::string& scheme) const;
   // The schemes of the endpoints that no stub has replaced, as a list for the log.

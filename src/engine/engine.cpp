@@ -10,24 +10,14 @@
 #include <optional>
 
 #include "drom/rt/body_stream.hpp"
-#include "drom/rt/manual_clock.hpp"
-#include "engine/context.hpp"
-#include "engine/engine_env.hpp"
 #include "engine/prepare/prepare.hpp"
 #include "engine/prepare/settings_check.hpp"
-#include "engine/run/route_set.hpp"
-#include "engine/stand_ins.hpp"
-#include "engine/start_when_there.hpp"
+#include "engine/shard_set.hpp"
 #include "observe/listening.hpp"
-#include "observe/spd_log.hpp"
-#include "resilience/policies.hpp"
 #include "rt/completions.hpp"
 #include "rt/lane.hpp"
 #include "rt/outside.hpp"
 #include "rt/real_clock.hpp"
-#include "rt/run_all.hpp"
-#include "rt/task_failures.hpp"
-#include "spi/producer_cache.hpp"
 #include "spi/trail.hpp"
 
 namespace drom {
@@ -36,117 +26,34 @@ namespace {
 namespace asio = boost::asio;
 
 constexpr int kExitConfig = 78;  // EX_CONFIG of sysexits.h
-constexpr milliseconds kAbandonGrace{2'000};
 constexpr milliseconds kWatchInterval{500};
 
 }  // namespace
 
-class Engine::Impl {
+class Engine::Impl : public EngineShard {
  public:
-  explicit Impl(EngineOptions o)
-      : options(std::move(o)),
-        properties(std::make_unique<EngineProperties>(options.properties, &registry)),
-        log(properties->masking(
-            options.log ? options.log
-                        : std::shared_ptr<Log>(make_log(LogLevel::info, LogFormat::text)))),
-        the_clock(start_clock()),
-        rng(options.seed ? options.seed : entropy_seed()),
-        env(clock(), rng, *properties, instance_name(options, rng)),
-        tasks(io, clock(), *log),
-        context(
-            std::make_unique<EngineContext>(EngineContext::Services{{io, clock(), *log, rng, env},
-                                                                    *properties,
-                                                                    diagnostics,
-                                                                    registry,
-                                                                    stop_source,
-                                                                    counters,
-                                                                    options.will_start},
-                                            options.stub_schemes)),
-        stop_asked(clock().make_alarm()) {
-    context->shared<RouteControl>(
-        [this] { return std::shared_ptr<RouteControl>(std::shared_ptr<void>(), &routes); });
-    if (std::ranges::count(options.stub_schemes, "*") > 0) enable_stand_ins(registry);
-    TaskFailures::of(io).on_first = [this] {
-      end(Error(ErrorKind::bug, TaskFailures::of(io).first()));
+  explicit Impl(EngineOptions o) : EngineShard(std::move(o), nullptr, Seat()) {
+    on_fatal = [this](const Error& error) {
+      if (!fatal) fatal = error;
+      shards.ask_stop();
     };
   }
 
-  void end(const Error& error) {
-    if (!fatal) fatal = error;
-    stop_asked->ring();
-  }
-
-  Clock& clock() { return the_clock; }
-
   async<Result<void>> start();
   async<> stop();
-  LoopServices loop_services();
   void log_start();
-  async<Result<void>> run_hooks(std::vector<EngineContext::Hook>& hooks);
-  Clock& start_clock() {
-    if (!options.manual_time) return *(real = make_real_clock(io));
-    return *(manual = std::make_unique<ManualClock>(io));
-  }
   async<> wait_for_stop(std::function<bool()> end_early);
   async<Exchange> send(std::string uri, Exchange exchange);
   template <class T>
   T drive(async<T> work);
   void let_real_time_pass(milliseconds limit);
 
-  EngineOptions options;
-  std::unique_ptr<EngineProperties> properties;
-  std::shared_ptr<Log> log;
-  // Declared before io: waiting coroutines are destroyed with io and refer to these.
-  StopSource stop_source;
-  std::unique_ptr<ManualClock> manual;
-  std::unique_ptr<Clock> real;
-  asio::io_context io{1};
-  Clock& the_clock;
-  Rng rng;
-  EngineEnv env;
-  Registry registry;
-  Diagnostics diagnostics;
-  Counters counters;
-  TaskGroup tasks;
-  std::unique_ptr<EngineContext> context;
-  ProducerCache sends{*context, UriAuthor::program};
+  ShardSet shards{*this};
   ContextSpec spec;
-  uint64_t serial = 0;
-  BackgroundWork& background = BackgroundWork::of(*context);
-  RouteSet routes{loop_services(), background, Holders::of(*context), options.shutdown_timeout};
-  std::unique_ptr<Alarm> stop_asked;
-  // Set by run(): startup waits for the beans' servers and logs its completion.
-  bool serving = false;
   std::optional<Error> fatal;
   nanoseconds real_time{0};  // elapsed, but less than a millisecond of virtual time
-  bool built = false, started = false, stopped = false, abandoned = false;
+  bool built = false, started = false, stopped = false;
 };
-
-async<Result<void>> Engine::Impl::run_hooks(std::vector<EngineContext::Hook>& hooks) {
-  for (EngineContext::Hook& hook : hooks) {
-    async<Result<void>> work = serving ? start_when_there(hook, *stop_asked, *log) : hook.work();
-    Result<void> started_hook = co_await std::move(work);
-    if (!started_hook) {
-      Error error = started_hook.error();
-      error.what = hook.name + ": " + error.what;
-      co_return error;
-    }
-  }
-  co_return Result<void>();
-}
-
-LoopServices Engine::Impl::loop_services() {
-  const auto make = [] { return std::make_shared<TransactionTable>(); };
-  return {.clock = clock(),
-          .log = *log,
-          .rng = rng,
-          .tasks = tasks,
-          .stop = stop_source,
-          .serial = serial,
-          .fatal = [this](const Error& error) { end(error); },
-          .transactions = &context->shared<TransactionTable>(make),
-          .source_known = [this] { log_start(); }};
-}
 
 async<Result<void>> Engine::Impl::start() {
   DROM_ASSERT(built);
@@ -157,22 +64,8 @@ async<Result<void>> Engine::Impl::start() {
       log->warn("drom", "--stub '*' replaces only what this build lacks; these are real: " + list +
                             " (name a scheme after --stub to replace it)");
   }
-  Result<void> result = co_await run_hooks(context->bean_starts());
-  if (!result) co_return result;
-  for (auto& [key, entry] : context->endpoints().producers()) {
-    result = co_await context->endpoints().open_producer(entry);
-    if (!result) co_return result;
-  }
-  result = routes.attach_inline();
-  if (!result) co_return result;
-  const Listening& listening = context->shared<Listening>(std::make_shared<Listening>);
-  std::vector<EngineContext::Hook> others, ports;
-  for (const EngineContext::Hook& hook : context->starts())
-    (listening.hooks.contains(hook.name) ? ports : others).push_back(hook);
-  result = co_await run_hooks(others);
-  if (result) result = co_await run_hooks(ports);
-  if (result) routes.start_loops();
-  co_return result;
+  std::function<void()> on_running = [this] { log_start(); };
+  co_return co_await shards.start(std::move(on_running));
 }
 
 void Engine::Impl::log_start() {
@@ -184,26 +77,14 @@ void Engine::Impl::log_start() {
   std::list<std::string> sources;
   for (RouteAtStart& route : list)
     route.source = sources.emplace_back(properties->masked(std::string(route.source)));
+  for (const RoutePlacement& route : shards.placement()) log->info("drom", route.text());
   log->info("drom", start_report(list, listening.servers));
 }
 
 async<> Engine::Impl::stop() {
   if (stopped || !started) co_return;
   stopped = true;
-  const bool drained = co_await routes.drain();
-  abandoned = !drained;
-  const milliseconds grace = abandoned ? kAbandonGrace : milliseconds(1'000);
-  co_await tasks.stop(grace, grace);
-  background.tasks.cancel();
-  co_await background.tasks.wait(grace);
-  routes.detach_inline();
-  std::vector<async<>> closing;  // concurrently: each can wait for its server
-  for (auto& [key, entry] : context->endpoints().producers())
-    if (entry.open) closing.push_back(entry.producer->close());
-  co_await run_all(std::move(closing));
-  co_await sends.close();
-  std::vector<EngineContext::StopHook>& hooks = context->stops();
-  for (auto hook = hooks.rbegin(); hook != hooks.rend(); ++hook) co_await hook->work();
+  co_await shards.stop();
 }
 
 namespace {
@@ -284,7 +165,7 @@ Engine::Engine(EngineOptions options) : impl_(std::make_unique<Impl>(std::move(o
 Engine::~Engine() {
   if (impl_->started && !impl_->stopped) stop_now();
   // A task that survived cancellation still refers to the state, so leak it rather than crash.
-  if (impl_->tasks.empty() && impl_->background.tasks.empty()) return;
+  if (!impl_->shards.has_tasks() && !impl_->seat.crew->running()) return;
   [[maybe_unused]] const Impl* const left = impl_.release();
 }
 
@@ -324,15 +205,19 @@ bool Engine::build() {
   DROM_ASSERT(!impl_->built);
   impl_->built = true;
   Diagnostics earlier = impl_->diagnostics;
+  impl_->shards.begin();
   prepare(impl_->spec, *impl_->properties, *impl_->context);
-  Policies::of(*impl_->context).link();
-  for (BuiltRoute& route : impl_->context->planner().build(impl_->spec))
-    impl_->routes.add(std::move(route));
+  std::vector<BuiltRoute> routes = impl_->build_routes(impl_->spec);
+  impl_->shards.place();
+  impl_->add_routes(std::move(routes));
   impl_->context->endpoints().verify();
   check_settings(impl_->spec, *impl_->properties, *impl_->context);
+  impl_->shards.build(impl_->spec);
   impl_->properties->mask_since(std::move(earlier), impl_->diagnostics);
   return !impl_->diagnostics.has_errors();
 }
+
+const std::vector<RoutePlacement>& Engine::placement() const { return impl_->shards.placement(); }
 
 async<Result<void>> Engine::start() { return impl_->start(); }
 async<> Engine::stop() { return impl_->stop(); }
@@ -422,7 +307,7 @@ int Engine::run(const std::function<bool()>& end_early) {
   signals.async_wait([this, &signals](boost::system::error_code ec, int) {
     if (ec) return;
     signals.clear();
-    impl_->stop_asked->ring();
+    impl_->shards.ask_stop();
   });
   impl_->serving = true;
   Result<void> result = start_now();
@@ -441,7 +326,7 @@ int Engine::run(const std::function<bool()>& end_early) {
   if (impl_->fatal) {
     impl_->log->error("drom", "stopping: " + impl_->fatal->message());
   } else {
-    const std::string busy = impl_->routes.in_flight();
+    const std::string busy = impl_->drive(impl_->shards.in_flight());
     impl_->log->info("drom",
                      "stopping: finishing what is in flight" + (busy.empty() ? busy : ": " + busy));
   }
@@ -449,12 +334,12 @@ int Engine::run(const std::function<bool()>& end_early) {
   signals.clear();
   stop_now();
   if (impl_->fatal) return impl_->fatal->kind == ErrorKind::config ? kExitConfig : 1;
-  if (!impl_->abandoned) impl_->log->info("drom", "stopped");
-  return impl_->abandoned ? 1 : 0;
+  if (!impl_->shards.abandoned()) impl_->log->info("drom", "stopped");
+  return impl_->shards.abandoned() ? 1 : 0;
 }
 
 void Engine::request_stop() {
-  asio::post(impl_->io, [impl = impl_.get()] { impl->stop_asked->ring(); });
+  asio::post(impl_->io, [impl = impl_.get()] { impl->shards.ask_stop(); });
 }
 
 }  // namespace drom

@@ -19,6 +19,7 @@
 #include "expr/host.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
+#include "spi/placement.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/specs/block_handler_spec.hpp"
 #include "spi/step_support.hpp"
@@ -48,6 +49,16 @@ void keep_originals(const std::vector<BuiltRoute>& routes, std::set<std::string>
       });
   for (const BuiltRoute& route : routes)
     if (leads.at(&graph.routes().at(route.runner->id())) != 0) route.runner->keep_original();
+}
+
+void place_source(const BuiltRoute& route, BuildContext& context) {
+  Placement& placement = Placement::of(context);
+  if (!placement.recording()) return;
+  placement.add_source(route.runner->id());
+  if (!placement.source_is_shared())
+    return placement.pin("its source " + route.uri.substr(0, route.uri.find(':')));
+  const size_t at_once = route.consumer->traits().in_flight_max;
+  placement.limit(at_once, "its source (" + std::to_string(at_once) + " at a time)");
 }
 
 }  // namespace
@@ -89,6 +100,9 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
   Diagnostics& problems = context_.diagnostics();
   BuiltRoute out;
   const std::string id = name_route(spec);
+  const Placement::Building building(context_, Placement::Kind::route, id,
+                                     spec.from.where.file ? spec.from.where : spec.where);
+  step_place_ = spec.where;
   ConsumerNames::of(context_);  // its start must precede that of a server, which takes requests
   step_ids_.clear();
   step_numbers_.clear();
@@ -122,6 +136,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
     Result<std::unique_ptr<Consumer>> consumer = source->make_consumer();
     if (consumer) {
       out.consumer = std::move(*consumer);
+      place_source(out, context_);
     } else {
       problems.error("E0403", from.where("uri"), consumer.error().what,
                      catalog::direction_hint(context_.registry(), catalog::Kind::source, out.uri,
@@ -319,7 +334,11 @@ std::unique_ptr<Pipeline> Planner::build_pipeline(const std::vector<StepSpec>& s
 
 Step Planner::build_or_stand_in(const StepSpec& spec) {
   Trial trial(context_.registry(), context_.diagnostics());
+  Placement& placement = Placement::of(context_);
+  const Location outer = std::exchange(step_place_, spec.where);
+  placement.set_place(step_place_);
   Step step = build_step(spec);
+  placement.set_place(step_place_ = outer);
   if (!trial.excuse(StandIn::failure)) return step;
   step = make_process_step(trial.failure());
   step.id = spec.find("id") ? spec.find("id")->text : spec.name;
@@ -336,6 +355,7 @@ Step Planner::build_step(const StepSpec& spec) {
                    report.cause);
     return Step();
   }
+  Placement::of(context_).uses(context_.registry(), PartKind::step, info->name);
   std::string id = name_step(spec);
   RouteGraph::Route& route = RouteGraph::current(context_);
   route.step = id;

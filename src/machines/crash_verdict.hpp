@@ -9,6 +9,7 @@
 #include <chrono>
 #include <cstdint>
 #include <memory>
+#include <mutex>
 #include <string>
 
 namespace drom {
@@ -46,6 +47,7 @@ class SuspectTurn {
   using Held = std::shared_ptr<const void>;
   // Null while another suspect runs. The turn ends when the result is destroyed.
   Held take() {
+    const std::lock_guard lock(mutex_);
     if (!held_.expired()) return nullptr;
     Held out = std::make_shared<const bool>();
     held_ = out;
@@ -53,6 +55,7 @@ class SuspectTurn {
   }
 
  private:
+  std::mutex mutex_;  // the shards of an engine share one turn
   std::weak_ptr<const void> held_;
 };
 

@@ -58,6 +58,9 @@ class Counters {
   using ByRepositoryAndRoute = std::map<std::pair<std::string, std::string>, uint64_t>;
   const ByRepositoryAndRoute& duplicates() const { return duplicates_; }
 
+  // Adds those of another shard. A route has started when it has on all of its shards.
+  void add(const Counters& other);
+
  private:
   std::map<std::string, RouteCounters, std::less<>> routes_;
   std::map<std::string, Durations> sends_;

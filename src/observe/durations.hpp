@@ -26,6 +26,11 @@ class Durations {
     nanoseconds_ += static_cast<double>(time.count()) * static_cast<double>(count);
   }
 
+  void add(const Durations& other) {
+    for (size_t i = 0; i < counts_.size(); ++i) counts_[i] += other.counts_[i];
+    nanoseconds_ += other.nanoseconds_;
+  }
+
   // By bucket; the last one is above all bounds.
   const std::array<uint64_t, kBounds.size() + 1>& counts() const { return counts_; }
   double seconds() const { return nanoseconds_ / 1e9; }

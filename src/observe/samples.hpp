@@ -25,9 +25,13 @@ struct Figure {
     Number(const std::optional<T>& known) : value(known ? Number(*known).value : std::nullopt) {}
     std::optional<double> value;
   };
+  // How the values of several shards become one. Counters (`_total`) are always summed.
+  enum class Merge : uint8_t { maximum, minimum, sum };
+
   std::string_view name;
   std::string_view help;
   Number number;
+  Merge merge = Merge::maximum;
 };
 
 // The samples of one scrape, grouped by metric as the text format requires.
@@ -39,6 +43,7 @@ class Samples {
   };
 
   void add(const Labels& labels, std::initializer_list<Figure> figures);
+  void merge(const Samples& shard);
   std::vector<Sample> named(std::string_view name) const;
   void write(Exposition& page) const;
 
@@ -46,6 +51,7 @@ class Samples {
   struct Family {
     std::string_view name;
     std::string_view help;
+    Figure::Merge merge;
     std::vector<Sample> samples;
   };
   std::vector<Family> families_;
@@ -68,9 +74,13 @@ class SampleBoard {
 
   // An owner has one source: a second add() replaces the first.
   void add(const void* owner, SampleSource source);
+  void add_for_all(const void* owner, SampleSource source);  // regardless of runs_here
   void remove(const void* owner);
   const Sources& sources() const { return sources_; }
   Samples read() const;
+
+  // False while a part is built that never runs on this shard. Its source then stays silent.
+  std::function<bool()> runs_here = [] { return true; };
 
  private:
   Sources sources_;  // in the order of add()
@@ -82,8 +92,8 @@ T& shared_tally(Lifetime& engine) {
   SampleBoard& board = SampleBoard::of(engine);
   return engine.shared<T>([&] {
     auto tally = std::make_shared<T>();
-    board.add(tally.get(),
-              {.read = [tally](Samples& out, const Labels&, int) { tally->read(out); }});
+    board.add_for_all(tally.get(),
+                      {.read = [tally](Samples& out, const Labels&, int) { tally->read(out); }});
     return tally;
   });
 }

@@ -1,5 +1,7 @@
 #include "resilience/breaker_board.hpp"
 
+#include "spi/placement.hpp"
+
 namespace drom {
 namespace {
 
@@ -34,36 +36,91 @@ const char* to_string(State state) {
   return "held closed";
 }
 
-BreakerBoard::Entry::Entry(Lifetime& engine, const std::string& name, Breaker& breaker)
-    : board_(of(engine).shared_from_this()), name_(name) {
-  for (int nth = 2; !board_->breakers_.emplace(name_, &breaker).second; ++nth)
+SharedBreaker::SharedBreaker(const BreakerRules& rules, BreakerBoard* board,
+                             const std::string& name)
+    : board_(board ? board->shared_from_this() : nullptr), name_(name), breaker_(rules) {
+  if (!board_) return;
+  const std::lock_guard lock(board_->mutex_);
+  for (int nth = 2; !board_->breakers_.emplace(name_, this).second; ++nth)
     name_ = name + std::to_string(nth);
 }
 
+SharedBreaker::~SharedBreaker() {
+  if (!board_) return;
+  const std::lock_guard lock(board_->mutex_);
+  board_->breakers_.erase(name_);
+}
+
+std::optional<Breaker::Ticket> SharedBreaker::ask(SteadyTime now) {
+  const std::lock_guard lock(mutex_);
+  return breaker_.ask(latest(now));
+}
+
+void SharedBreaker::end(Breaker::Ticket ticket, Breaker::End how, SteadyTime now) {
+  const std::lock_guard lock(mutex_);
+  breaker_.end(ticket, how, latest(now));
+}
+
+void SharedBreaker::enter(State state, SteadyTime now) {
+  const std::lock_guard lock(mutex_);
+  breaker_.enter(state, latest(now));
+}
+
+std::optional<State> SharedBreaker::take_change() {
+  const std::lock_guard lock(mutex_);
+  if (std::exchange(told_, breaker_.state()) == breaker_.state()) return std::nullopt;
+  return told_;
+}
+
+State SharedBreaker::state() const {
+  const std::lock_guard lock(mutex_);
+  return breaker_.state();
+}
+
+bool SharedBreaker::forced() const {
+  const std::lock_guard lock(mutex_);
+  return breaker_.forced();
+}
+
+milliseconds SharedBreaker::time_left(SteadyTime now) const {
+  const std::lock_guard lock(mutex_);
+  return breaker_.time_left(std::max(now_, now));
+}
+
+Breaker SharedBreaker::snapshot() const {
+  const std::lock_guard lock(mutex_);
+  return breaker_;
+}
+
 BreakerBoard& BreakerBoard::of(Lifetime& engine) {
-  return engine.shared<BreakerBoard>([] { return std::make_shared<BreakerBoard>(); });
+  Crew& crew = *Placement::of(engine).seat().crew;
+  return engine.shared<BreakerBoard>(
+      [&] { return crew.common<BreakerBoard>("", std::make_shared<BreakerBoard>); });
 }
 
 List BreakerBoard::list(SteadyTime now) const {
   List out;
-  for (const auto& [name, breaker] : breakers_) {
+  const std::lock_guard lock(mutex_);
+  for (const auto& [name, shared] : breakers_) {
+    const Breaker breaker = shared->snapshot();
     const Breaker::Tally tally =
-        breaker->state() == State::open ? breaker->cause() : breaker->tally_at(now);
+        breaker.state() == State::open ? breaker.cause() : breaker.tally_at(now);
     Object row;
     row.set("name", name);
-    row.set("state", to_string(breaker->state()));
+    row.set("state", to_string(breaker.state()));
     row.set("calls", tally.calls);
     row.set("failed", tally.failed);
     row.set("slow", tally.slow);
-    row.set("minimum", breaker->calls_to_judge());
-    row.set("probeInMs", breaker->time_left(now).count());
-    row.set("why", why(*breaker, now));
+    row.set("minimum", breaker.calls_to_judge());
+    row.set("probeInMs", breaker.time_left(now).count());
+    row.set("why", why(breaker, now));
     out.emplace_back(std::move(row));
   }
   return out;
 }
 
 Result<void> BreakerBoard::set(const std::string& name, State state, SteadyTime now) {
+  const std::lock_guard lock(mutex_);
   if (const auto found = breakers_.find(name); found != breakers_.end()) {
     found->second->enter(state, now);
     return {};

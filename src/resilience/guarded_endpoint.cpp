@@ -4,6 +4,7 @@
 #include "resilience/policies.hpp"
 #include "rt/outside.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/placement.hpp"
 
 namespace drom {
 namespace {
@@ -146,6 +147,10 @@ Result<std::unique_ptr<Endpoint>> guard_endpoint(std::unique_ptr<Endpoint> endpo
                                                  BuildContext& context) {
   Policies& policies = Policies::of(context);
   if (!can_apply(choice, policies)) return endpoint;
+  if (choice.name.empty() && Placement::of(context).recording()) {
+    const std::string uri = endpoint->uri();
+    if (can_be_remote(uri.substr(0, uri.find(':')), context)) policies.place_standard();
+  }
   if (!choice.name.empty()) {
     if (const auto policy = policies.named(choice.name); !policy) return policy.error();
     if (choice.own_retries) return two_retries(choice.name);

@@ -1,6 +1,7 @@
 #include "resilience/policies.hpp"
 
 #include "resilience/policy.hpp"
+#include "spi/placement.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 
@@ -16,7 +17,8 @@ Result<void> Policies::add(const std::string& name, PolicyOptions options) {
         ErrorKind::config,
         name == kNone ? "`resilience: none` means no policy" : "another policy has this name",
         "choose another name");
-  named_[name] = std::make_shared<Policy>(name, std::move(options), context_);
+  if (options.last_good_key) Placement::of(context_).pin("lastGood of the policy '" + name + "'");
+  named_[name] = std::make_shared<Policy>(name, Policy::Of::bean, std::move(options), context_);
   return {};
 }
 
@@ -26,6 +28,7 @@ void Policies::link() {
     const std::string& uri = policy->options().fallback_uri;
     const Location& where = policy->options().fallback_where;
     if (uri.empty()) continue;
+    const Placement::Building building(context_, Placement::Kind::bean, name, where);
     const ComponentInfo* const component =
         context_.registry().component(uri.substr(0, uri.find(':')));
     if (!component || !component->calls_route) {
@@ -75,6 +78,7 @@ void Policies::publish() {
 
 Result<std::shared_ptr<Policy>> Policies::named(std::string_view reference) const {
   const std::string name(bean_name(reference));
+  Placement::of(context_).uses(Placement::Kind::bean, name);
   if (const auto found = named_.find(name); found != named_.end()) return found->second;
   std::vector<std::string> names;
   for (const auto& [known, policy] : named_) names.push_back(known);
@@ -94,7 +98,7 @@ std::shared_ptr<Policy> Policies::standard_for(const std::string& service) {
     });
     sweep_at_ = by_service_.size() + kServicesKept;
   }
-  const auto made = std::make_shared<Policy>(service, *standard_, context_);
+  const auto made = std::make_shared<Policy>(service, Policy::Of::service, *standard_, context_);
   if (model_) made->fallback() = model_->fallback();
   return by_service_[service] = made;
 }
@@ -119,9 +123,14 @@ void Policies::note_use(Policy& policy, Use use, const Location& where) {
         "set `repeatable: true` in the policy if it can");
 }
 
+void Policies::place_standard() const {
+  if (model_) Placement::of(context_).uses(Placement::Kind::bean, model_->name());
+}
+
 void Policies::note_standard_use(const Location& where) {
+  place_standard();
   if (model_) return note_use(*model_, {.remote = true}, where);
-  Policy any("standard", *standard_, context_);
+  Policy any("standard", Policy::Of::service, *standard_, context_);
   note_use(any, {.remote = true}, where);
 }
 
@@ -131,6 +140,7 @@ void register_resilience(Registry& registry) {
   };
   registry.add(
       BeanInfo{.type = "drom.resilience", .spec = policy_spec, .make = make, .aliases = {}});
+  registry.allow_copies(PartKind::bean_type, "drom.resilience");
 }
 
 }  // namespace drom

@@ -37,6 +37,8 @@ class Policies {
   void note_use(Policy& policy, Use use, const Location& where);
   // The same for the standard policy of a service that is not known yet.
   void note_standard_use(const Location& where);
+  // The part being built shares the placement of the bean behind the standard policy.
+  void place_standard() const;
 
  private:
   using ByName = std::map<std::string, std::shared_ptr<Policy>, std::less<>>;

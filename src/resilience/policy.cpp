@@ -4,6 +4,7 @@
 #include "drom/rt/body_stream.hpp"
 #include "model/header_nature.hpp"
 #include "spi/call_record.hpp"
+#include "spi/placement.hpp"
 #include "spi/required_call.hpp"
 #include "spi/trail.hpp"
 
@@ -41,18 +42,34 @@ bool is_temporary(const Exchange& failed) {
 
 }  // namespace
 
-Policy::Policy(std::string name, PolicyOptions options, BuildContext& context)
+struct Policy::Common {
+  Common(const std::string& name, const PolicyOptions& options, Clock& clock, BreakerBoard& board)
+      : running(clock, options.concurrent_max, milliseconds(0)),
+        rate(clock, options.rate_max, options.rate_period),
+        breaker(options.breaker, &board, name) {}
+
+  Gate running, rate;
+  SharedBreaker breaker;
+  std::shared_ptr<TimedRuns::Counts> runs = std::make_shared<TimedRuns::Counts>();
+};
+
+Policy::Policy(std::string name, Of of, PolicyOptions options, BuildContext& context)
     : name_(std::move(name)),
       options_(std::move(options)),
       clock_(context.clock()),
       log_(context.log()),
       graph_(RouteGraph::of(context)),
       last_good_(options_.last_good_age, options_.last_good_bytes),
-      running_(clock_, options_.concurrent_max, milliseconds(0)),
-      rate_(clock_, options_.rate_max, options_.rate_period),
-      breaker_(options_.breaker),
-      listed_(context, name_, breaker_),
-      runs_(context) {}
+      seat_(Placement::of(context).seat()),
+      common_(seat_.crew->common<Common>((of == Of::bean ? "bean " : "service ") + name_,
+                                         [this, &board = BreakerBoard::of(context)] {
+                                           return std::make_shared<Common>(name_, options_, clock_,
+                                                                           board);
+                                         })),
+      running_(common_->running),
+      rate_(common_->rate),
+      breaker_(common_->breaker),
+      runs_(context, common_->runs) {}
 
 async<> Policy::call(BoundedCall& target, const std::string& target_id, Exchange& exchange,
                      Scope& scope) {
@@ -152,7 +169,7 @@ async<> Policy::guard(BoundedCall& target, Exchange& exchange, Scope& scope,
         loan.end = Breaker::End::succeeded;
       }
     }
-    if (logged_ != breaker_.state()) log_change();
+    log_change();
     if (!exchange.failed()) co_return;
     const bool again = co_await wait_for_retry(exchange, attempt, began, scope);
     if (!again) break;
@@ -167,7 +184,7 @@ async<> Policy::guard(BoundedCall& target, Exchange& exchange, Scope& scope,
 async<bool> Policy::queue_at(Gate& gate, SteadyTime arrived, Exchange& exchange) {
   bool entered = false;
   if (waiting() < options_.waiting_max)
-    entered = co_await gate.enter(time_left(arrived, clock_.steady()));
+    entered = co_await gate.enter(time_left(arrived, clock_.steady()), clock_, seat_);
   if (!entered) refuse(exchange, &gate == &rate_ ? kThrottled : kBulkheadFull, gate.time_left());
   Recall::obey(exchange);
   co_return entered;
@@ -179,7 +196,7 @@ std::optional<Breaker::Ticket> Policy::admit(Exchange& exchange, SteadyTime now)
     return std::nullopt;
   }
   const std::optional<Breaker::Ticket> ticket = breaker_.ask(now);
-  if (logged_ != breaker_.state()) log_change();
+  log_change();
   if (!ticket) refuse(exchange, kBreakerOpen, breaker_.time_left(now));
   return ticket;
 }
@@ -252,11 +269,12 @@ milliseconds Policy::time_left(SteadyTime began, SteadyTime now) const {
 }
 
 void Policy::log_change() {
-  logged_ = breaker_.state();
-  const bool opened = logged_ == Breaker::State::open;
+  const std::optional<Breaker::State> state = breaker_.take_change();
+  if (!state) return;
+  const bool opened = *state == Breaker::State::open;
   if (opened) ++openings_;
   log_.write(opened ? LogLevel::warn : LogLevel::info, "resilience",
-             "the breaker of " + title() + " is " + to_string(logged_) +
+             "the breaker of " + title() + " is " + to_string(*state) +
                  (opened ? " for " + to_string(options_.breaker.open_for) : ""));
 }
 
@@ -273,7 +291,7 @@ void Policy::read(Samples& out) {
             "0 closed, 1 open, 2 half open, 3 held open, 4 held closed.",
             static_cast<int>(breaker_.state())},
            {"drom_resilience_window_calls", "Attempts in the breaker's window.",
-            breaker_.tally_at(clock_.steady()).calls},
+            breaker_.snapshot().tally_at(clock_.steady()).calls},
            {"drom_resilience_opened_total", "Times that the breaker opened.", openings_},
            {"drom_resilience_running", "Calls inside the concurrency limit.", running_.taken()},
            {"drom_resilience_waiting", "Calls in the queue.", waiting()},

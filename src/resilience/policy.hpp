@@ -1,5 +1,6 @@
 // A resilience policy: one limiter and one breaker for all its targets. From the outside in:
-// fallback, limits, total timeout, retry, breaker, attempt timeout. Event loop thread only.
+// fallback, limits, total timeout, retry, breaker, attempt timeout. Each shard has its own Policy;
+// those of one name share the limits and the breaker.
 #pragma once
 
 #include "observe/samples.hpp"
@@ -7,6 +8,7 @@
 #include "resilience/last_good.hpp"
 #include "resilience/policy_options.hpp"
 #include "resilience/timed_runs.hpp"
+#include "rt/crew.hpp"
 #include "rt/gate.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
@@ -45,7 +47,10 @@ class Policy {
     std::string source;
   };
 
-  Policy(std::string name, PolicyOptions options, BuildContext& context);
+  // A service and a bean can have the same name.
+  enum class Of : uint8_t { bean, service };
+
+  Policy(std::string name, Of of, PolicyOptions options, BuildContext& context);
 
   // `target_id` keeps the good replies of different targets apart. All arguments outlive the call.
   async<> call(BoundedCall& target, const std::string& target_id, Exchange& exchange, Scope& scope);
@@ -53,13 +58,15 @@ class Policy {
   const std::string& name() const { return name_; }
   std::string title() const { return "the policy '" + name_ + "'"; }
   const PolicyOptions& options() const { return options_; }
-  const Breaker& breaker() const { return breaker_; }
+  const SharedBreaker& breaker() const { return breaker_; }
   TimedRuns& runs() { return runs_; }
   Fallback& fallback() { return fallback_; }
   void read(Samples& out);
   std::string why_not_ready() const;
 
  private:
+  struct Common;
+
   async<> call_or_degrade(BoundedCall& target, const std::string& target_id, Exchange& exchange,
                           Scope& scope);
   async<bool> degrade(const std::string& key, Exchange& exchange, Scope& scope);
@@ -82,11 +89,12 @@ class Policy {
   const RouteGraph& graph_;
   Fallback fallback_;
   LastGood last_good_;
-  Gate running_, rate_;
-  Breaker breaker_;
-  BreakerBoard::Entry listed_;
+  Seat seat_;
+  std::shared_ptr<Common> common_;
+  Gate& running_;
+  Gate& rate_;
+  SharedBreaker& breaker_;
   TimedRuns runs_;
-  Breaker::State logged_ = Breaker::State::closed;
   uint64_t calls_ = 0, retries_ = 0, failures_ = 0, timeouts_ = 0, openings_ = 0;
   uint64_t refused_ = 0, limited_ = 0, fallbacks_ = 0, old_replies_ = 0;
 };

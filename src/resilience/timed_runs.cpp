@@ -1,7 +1,6 @@
 #include "resilience/timed_runs.hpp"
 
 #include "rt/completions.hpp"
-#include "rt/outside.hpp"
 #include "rt/run_all.hpp"
 
 namespace drom {
@@ -25,7 +24,12 @@ void TimedRun::hand_over(Exchange& original) {
 
 async<> TimedRuns::perform(std::shared_ptr<TimedRun> run, std::shared_ptr<Counts> counts,
                            Scope scope) {
-  const Counted running(counts->running);
+  struct Running {  // also when the run is cancelled
+    Counts& counts;
+    ~Running() { --counts.running; }
+  };
+  ++counts->running;
+  const Running running{*counts};
   co_await run_one(*run->steps, run->exchange, scope);
   if (run->exchange.completions) co_await Completions::end_branch(run->exchange);
   run->held = nullptr;

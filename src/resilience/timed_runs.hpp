@@ -2,6 +2,8 @@
 // step finishes in the background. Event loop thread only.
 #pragma once
 
+#include <atomic>
+
 #include "spi/background_work.hpp"
 #include "spi/call_record.hpp"
 #include "spi/recall.hpp"
@@ -30,7 +32,13 @@ struct TimedRun {
 
 class TimedRuns {
  public:
-  explicit TimedRuns(BuildContext& context) : background_(BackgroundWork::of(context)) {}
+  // Several shards can count together.
+  struct Counts {
+    std::atomic<size_t> running = 0, late = 0;
+  };
+
+  TimedRuns(BuildContext& context, std::shared_ptr<Counts> counts)
+      : background_(BackgroundWork::of(context)), counts_(std::move(counts)) {}
 
   // Returns when the steps have ended or are late. In a transaction it waits for late steps too.
   async<> run(std::shared_ptr<TimedRun> run, Scope& scope);
@@ -38,15 +46,12 @@ class TimedRuns {
   size_t late() const { return counts_->late; }
 
  private:
-  struct Counts {
-    size_t running = 0, late = 0;
-  };
   static async<> perform(std::shared_ptr<TimedRun> run, std::shared_ptr<Counts> counts,
                          Scope scope);
   async<> watch(TimedRun& run);
 
   BackgroundWork& background_;
-  std::shared_ptr<Counts> counts_ = std::make_shared<Counts>();  // a late run can outlive this
+  std::shared_ptr<Counts> counts_;  // a late run can outlive this
 };
 
 }  // namespace drom

@@ -1,6 +1,7 @@
 #include "rest/routes.hpp"
 
 #include "drom/base/json.hpp"
+#include "drom/spi/thread_safe.hpp"
 #include "rest/answer.hpp"
 #include "rest/check.hpp"
 #include "rest/model.hpp"
@@ -55,7 +56,7 @@ StepSpec call(ProcessFunction function, const Location& where) {
   StepSpec out;
   out.name = "process";
   out.where = where;
-  out.function = std::move(function);
+  out.function = thread_safe(std::move(function));  // they only read the contract
   return out;
 }
 

@@ -1,6 +1,7 @@
 #include "spi/engine_task.hpp"
 
 #include "rt/task_group.hpp"
+#include "spi/placement.hpp"
 
 namespace drom {
 namespace {
@@ -23,6 +24,7 @@ struct EngineTask {
 
 void run_with_engine(const std::string& title, PeriodicTask::Options options, milliseconds limit,
                      BuildContext& context) {
+  if (!Placement::of(context).seat().home()) return;
   const Shard shard = context.shard();
   const auto work =
       std::make_shared<EngineTask>(PeriodicTask(shard.clock, shard.log, std::move(options)),

@@ -6,7 +6,8 @@
 
 namespace drom {
 
-// Starts after the hooks that are registered so far. At the stop a round has `limit` to end.
+// Runs on the home shard only. Starts after the hooks that are registered so far. At the stop a
+// round has `limit` to end.
 void run_with_engine(const std::string& title, PeriodicTask::Options options, milliseconds limit,
                      BuildContext& context);
 

@@ -7,6 +7,7 @@
 #include <span>
 
 #include "drom/rt/body_stream.hpp"
+#include "drom/spi/thread_safe.hpp"
 #include "model/error_place.hpp"
 #include "rt/task_failures.hpp"
 #include "spi/handling.hpp"
@@ -259,6 +260,8 @@ std::unique_ptr<Processor> make_processor(ProcessFunction function) {
 }
 
 Step make_process_step(ProcessFunction function) {
+  if (const auto* const safe = function.target<ThreadSafeFunction>())
+    return make_process_step(safe->function);
   if (const ProcessCoroutine* coroutine = function.target<ProcessCoroutine>())
     return Step(std::make_unique<CoroutineProcessor>(*coroutine));
   return Step(make_processor(std::move(function)));

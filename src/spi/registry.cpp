@@ -1,6 +1,7 @@
 #include "drom/spi/registry.hpp"
 
 #include "drom/config/language.hpp"
+#include "drom/spi/thread_safe.hpp"
 
 namespace drom {
 namespace {
@@ -21,21 +22,30 @@ std::vector<std::string> keys(const Map& map) {
 }  // namespace
 
 void Registry::add(ComponentInfo info) {
+  note_added(PartKind::component, info.scheme);
   for (const std::string& alias : info.aliases) aliases_[alias] = info.scheme;
   components_[info.scheme] = std::move(info);
 }
 
-void Registry::add(StepInfo info) { steps_[info.name] = std::move(info); }
+void Registry::add(StepInfo info) {
+  note_added(PartKind::step, info.name);
+  steps_[info.name] = std::move(info);
+}
 
 void Registry::add(BeanInfo info) {
+  note_added(PartKind::bean_type, info.type);
   for (const std::string& alias : info.aliases) aliases_["bean " + alias] = info.type;
   bean_types_[info.type] = std::move(info);
 }
 
-void Registry::add_format(FormatInfo info) { formats_[info.name] = std::move(info); }
+void Registry::add_format(FormatInfo info) {
+  note_added(PartKind::format, info.name);
+  formats_[info.name] = std::move(info);
+}
 
 // Copies of a registry share the table, so it is replaced and not changed.
 void Registry::add_language(LanguageInfo info) {
+  note_added(PartKind::language, info.name);
   auto table = std::make_shared<Languages>(languages());
   table->add(std::move(info));
   languages_ = std::move(table);
@@ -50,7 +60,11 @@ void Registry::add_expander(ExpanderInfo info) {
   expanders_.push_back(std::move(info));
 }
 
-const FormatInfo* Registry::format(std::string_view name) const { return find_in(formats_, name); }
+const FormatInfo* Registry::format(std::string_view name) const {
+  const FormatInfo* const found = find_in(formats_, name);
+  if (found && watcher_) watcher_(PartKind::format, name, {});
+  return found;
+}
 
 const ComponentInfo* Registry::stand_in() const {
   for (const auto& [scheme, info] : components_)
@@ -95,13 +109,57 @@ std::vector<std::string> Registry::own_bean_types() const {
 }
 
 void Registry::bind_processor(std::string name, ProcessFunction function) {
+  if (!is_thread_safe(function)) note_added(PartKind::function, name);
   processors_[std::move(name)] = std::move(function);
 }
 
 const ProcessFunction* Registry::processor(std::string_view name) const {
-  return find_in(processors_, name);
+  const ProcessFunction* const found = find_in(processors_, name);
+  if (found && watcher_) watcher_(PartKind::function, name, {});
+  return found;
 }
 
 std::vector<std::string> Registry::processor_names() const { return keys(processors_); }
+
+void Registry::note_added(PartKind kind, const std::string& name) {
+  if (!filling_) single_.emplace(kind, name);
+}
+
+void Registry::per_thread(std::function<void(Registry&)> fill) {
+  const bool nested = std::exchange(filling_, true);
+  fill(*this);
+  filling_ = nested;
+  if (!nested) fills_.push_back(std::move(fill));
+}
+
+void Registry::allow_copies(PartKind kind, std::string name) {
+  copied_.emplace(kind, std::move(name));
+}
+
+bool Registry::is_per_thread(PartKind kind, std::string_view name) const {
+  return !single_.contains({kind, std::string(name)});
+}
+
+bool Registry::allows_copies(PartKind kind, std::string_view name) const {
+  const bool needs_none = kind == PartKind::bean || kind == PartKind::function ||
+                          (kind == PartKind::language && !languages().plugin(name));
+  return is_per_thread(kind, name) && (needs_none || copied_.contains({kind, std::string(name)}));
+}
+
+Registry Registry::for_another_thread() const {
+  Registry out;
+  for (const auto& fill : fills_) out.per_thread(fill);
+  for (const auto& [name, function] : processors_)
+    if (is_thread_safe(function) || !out.processor(name)) out.bind_processor(name, function);
+  return out;
+}
+
+void Registry::watch(const Watcher& watcher) {
+  filling_ = true;
+  watcher_ = watcher;
+  auto table = std::make_shared<Languages>(languages());
+  table->watcher = std::bind_front(watcher, PartKind::language);
+  languages_ = std::move(table);
+}
 
 }  // namespace drom

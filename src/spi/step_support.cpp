@@ -4,6 +4,7 @@
 
 #include "drom/config/language.hpp"
 #include "drom/spi/route_specs.hpp"
+#include "spi/placement.hpp"
 
 namespace drom {
 
@@ -39,6 +40,7 @@ OptionSpec enum_option(std::string name, std::vector<std::string> values, std::s
 }
 
 Config clause_config(const ConfigSpec& spec, const StepSpec& clause, BuildContext& context) {
+  Placement::of(context).inspect(clause, context.properties());
   return node_config(spec, clause.options, clause.where, context);
 }
 

@@ -2,6 +2,8 @@
 
 #include "base/lazy_library.hpp"
 #include "rt/virtual_time.hpp"
+#include "spi/placement.hpp"
+#include "sql/driver.hpp"
 #include "sql/send_keeper.hpp"
 #include "sql/sql.hpp"
 #include "sql/sql_server.hpp"
@@ -317,7 +319,18 @@ void read_server_options(const std::string& name, const Config& config, ServerOp
 void bind_database(const std::string& name, std::shared_ptr<Database> database,
                    const Config& config, BuildContext& context) {
   context.registry().bind<Database>(name, database);
-  context.on_start("data source '" + name + "'", [database] { return database->open(); });
+  Placement& placement = Placement::of(context);
+  constexpr size_t kPerShard = 5;  // with fewer connections, nested transactions starve
+  if (database->dialect() == Dialect::sqlite)
+    placement.pin("the SQLite data source '" + name + "'");
+  else
+    placement.limit(static_cast<size_t>(config.integer("poolSize")) / kPerShard,
+                    "poolSize of '" + name + "' (a thread needs 5 connections)");
+  context.on_start("data source '" + name + "'", [database, name, &placement] {
+    const ShardShare share = placement.share(Placement::Kind::bean, name);
+    if (share.count > 1) dynamic_cast<Driver&>(*database).take_share(placement.seat(), share);
+    return database->open();
+  });
   context.on_stop("data source '" + name + "'", [database] { return database->close(); });
   if (!config.has("outbox")) return;
   if (const auto* keeper = context.registry().find<SendKeeper>(SendKeeper::kName))
@@ -357,6 +370,10 @@ void register_sql(Registry& registry) {
                mysql_source_spec,
                make_mysql_source,
                {"org.mariadb.jdbc.MariaDbDataSource", "org.mariadb.jdbc.MariaDbPoolDataSource"}});
+  // bind_database() limits them.
+  for (const char* const type :
+       {"drom.sqlite", "drom.postgres", "drom.mysql", "drom.jdbc", kPgSource, kMysqlSource})
+    registry.allow_copies(PartKind::bean_type, type);
 }
 
 }  // namespace drom::sql

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "drom/sql/database.hpp"
+#include "rt/crew.hpp"
 #include "sql/cancellation.hpp"
 
 namespace drom {
@@ -64,6 +65,8 @@ class Driver : public Database {
   // Takes no connection before the first statement.
   virtual Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation level) = 0;
   virtual boost::asio::execution_context& shard() const = 0;
+  // Before open(), if several shards use the data source: each takes a part of the pool.
+  virtual void take_share(const Seat& /*seat*/, ShardShare /*share*/) {}
 
   async<Result<Rows>> execute(std::string sql, List params) final;
   async<Result<Rows>> run(Command command) final;

@@ -98,7 +98,7 @@ struct Pool::State : std::enable_shared_from_this<State> {
       serve(queue, queue);
   }
 
-  const size_t size;
+  size_t size;
   const Spares spares;
   std::deque<Queue> queues;  // grows without moving its elements
   size_t shared = 0;         // places in use
@@ -107,6 +107,8 @@ struct Pool::State : std::enable_shared_from_this<State> {
 };
 
 Pool::Pool(size_t size, Spares spares) : state_(std::make_shared<State>(size, spares)) {}
+
+void Pool::resize(size_t size) { state_->size = size; }
 
 Pool::Permit& Pool::Permit::operator=(Permit&& other) noexcept {
   if (this == &other) return *this;

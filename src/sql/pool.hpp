@@ -23,6 +23,7 @@ class Pool {
   enum class Use : uint8_t { statement, transaction };
 
   Pool(size_t size, Spares spares);
+  void resize(size_t size);  // before the first use
 
   // Passes the place on when destroyed. Can outlive the pool.
   class Permit {

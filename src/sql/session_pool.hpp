@@ -139,7 +139,13 @@ class PooledDriver : public Driver {
     co_return;
   }
 
-  void signal(std::string_view channel) override { core_->hints.signal(channel); }
+  void take_share(const Seat& seat, ShardShare share) final {
+    if (!seat.home()) core_->options.init.clear();
+    core_->places.resize(share.of(core_->options.pool_size));
+    core_->hints.join(seat, name());
+  }
+
+  void signal(std::string_view channel) override { core_->hints.announce(channel); }
   async<> wait(std::string channel, milliseconds timeout) override {
     const std::shared_ptr<Core> core = core_;
     co_await core->hints.wait(core->clock, std::move(channel), timeout);

@@ -134,6 +134,7 @@ void Campaign::prepare() {
   EngineOptions engine;
   engine.program = options_.program;
   engine.folder = options_.folder;
+  engine.threads = options_.place.threads;
   engine.routes = options_.folder + "/routes.yaml";
   std::ofstream(engine.routes) << route_file(options_.place, options_.broker);
   engine.defines = {"sink=" + std::to_string(sink_.port())};

@@ -31,6 +31,8 @@ void Engines::start(Slot& slot, const std::string& point, const std::string& pla
                      options_.routes,
                      "--log-level",
                      "warn",
+                     "--threads",
+                     std::to_string(options_.threads),
                      "--shutdown-timeout",
                      std::to_string(kShutdownTimeout.count()),
                      "-D",

@@ -17,6 +17,7 @@ struct EngineOptions {
   std::string folder;                // for logs
   std::string routes;                // the YAML file
   std::vector<std::string> defines;  // name=value
+  size_t threads = 1;
 };
 
 struct Slot {

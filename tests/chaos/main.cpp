@@ -42,6 +42,7 @@ struct Options {
   std::string report;
   std::string conninfo;
   size_t round = 100;
+  size_t threads = 1;
   std::string mode = "claim";
   std::string sink = "http";
   bool keep = false;
@@ -74,6 +75,7 @@ int run(const Options& options) {
   CampaignOptions common;
   common.program = fs::read_symlink("/proc/self/exe");
   common.round = options.round;
+  common.place.threads = options.threads;
   common.verbose = options.verbose;
   const std::unique_ptr<Broker> broker = open_broker(options.sink);
   common.broker = broker.get();
@@ -173,6 +175,7 @@ int main(int argc, char** argv) {
                  "has started for us alone")
       ->capture_default_str();
   app.add_option("--round", options.round, "Kills between two drains")->capture_default_str();
+  app.add_option("--threads", options.threads, "Of each engine")->capture_default_str();
   app.add_option("--report", options.report, "Also writes the report to this file (Markdown)");
   app.add_option("--postgres", options.conninfo,
                  "An empty database to use (libpq keywords) instead of a server of our own");

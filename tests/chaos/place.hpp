@@ -17,6 +17,7 @@ struct Place {
   std::string mode = "claim";  // of the outbox on PostgreSQL
   uint16_t port = 0;           // mariadb
   std::string file;            // sqlite
+  size_t threads = 1;          // of each engine; they divide its pool
 
   bool on_server() const { return database != Database::sqlite; }
   uint16_t server_port() const;

@@ -147,6 +147,7 @@ std::string route_file(const Place& place, const Broker* broker) {
   put(out, "{key}", mariadb ? "`key`" : "key");
   put(out, "{type}", bean_type);
   put(out, "{properties}", properties);
+  if (place.threads > 1) put(out, "poolSize: 8", "poolSize: " + std::to_string(5 * place.threads));
   put(out, "{lease}", drom::to_string(kLease));
   const bool tableless = mode == "tableless";
   const bool guid = mode == "guid";

@@ -22,6 +22,7 @@ class Combination : public ::testing::Test {
   // Fails with the simplest plan that breaks the same invariant, once for each such plan.
   void try_plan(const Plan& plan) {
     const Report report = run(book, plan);
+    spread += report.spread ? 1 : 0;
     for (const auto& [invariant, what] : report.violations) {
       const auto same_cause = [&, &name = invariant](const auto& known) {
         return known.first == name && std::ranges::all_of(known.second.recipes, [&](auto* recipe) {
@@ -34,13 +35,15 @@ class Combination : public ::testing::Test {
       Plan& simplest = failures.back().second;
       const Report told = shrink(simplest, report, invariant);
       ADD_FAILURE() << "# " << invariant << ": " << told.violations.at(invariant)
-                    << "\n# DROM_PLAN='" << simplest.names() << "'\n"
+                    << "\n# DROM_THREADS=" << plan.threads << " DROM_PLAN='" << simplest.names()
+                    << "'\n"
                     << simplest.route_file() << told.story;
     }
   }
 
   Report shrink(Plan& plan, Report report, const std::string& invariant) const {
-    for (const Plan& simpler : book.simpler(plan)) {
+    for (Plan& simpler : book.simpler(plan)) {
+      simpler.threads = plan.threads;
       Report other = run(book, simpler);
       if (!other.violations.contains(invariant)) continue;
       plan = simpler;
@@ -51,6 +54,7 @@ class Combination : public ::testing::Test {
 
   const Book book{file::read_text(DROM_SOURCE_DIR "/tests/combination/recipes.yaml").value_or("")};
   std::vector<std::pair<std::string, Plan>> failures;
+  size_t spread = 0;
 };
 
 TEST_F(Combination, EveryRegisteredPartHasARecipeOrAnExemption) {
@@ -71,10 +75,24 @@ TEST_F(Combination, EveryRegisteredPartHasARecipeOrAnExemption) {
 }
 
 TEST_F(Combination, AllPairsKeepTheInvariants) {
-  if (const char* const names = std::getenv("DROM_PLAN")) return try_plan(book.plan_of(names));
+  if (const char* const names = std::getenv("DROM_PLAN")) {
+    Plan plan = book.plan_of(names);
+    plan.threads = number("DROM_THREADS", 1);
+    return try_plan(plan);
+  }
   const std::vector<Plan> plans = book.all_pairs(number("DROM_SEED", 1));
   for (const Plan& plan : plans) try_plan(plan);
   std::printf("%zu routes\n", plans.size());
+}
+
+// These two sources can be shared. On virtual time the shards take turns on one thread.
+TEST_F(Combination, FourShardsKeepTheInvariants) {
+  for (Plan& plan : book.all_pairs(number("DROM_SEED", 1))) {
+    plan.threads = 4;
+    if (plan.has("partitions") || plan.has("caller")) try_plan(plan);
+  }
+  std::printf("%zu routes on several shards\n", spread);
+  EXPECT_GE(spread, 10U);
 }
 
 TEST_F(Combination, NestedRoutesThatFailedKeepTheInvariants) {

@@ -8,6 +8,7 @@
 #include "spi/call_id.hpp"
 #include "spi/call_record.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/placement.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::combination {
@@ -22,8 +23,15 @@ constexpr milliseconds kPollInterval{250};
 
 class Source final : public Consumer {
  public:
-  Source(Link& link, std::string kind, Clock& clock)
-      : link_(link), kind_(std::move(kind)), clock_(clock), changed_(clock.make_alarm()) {}
+  Source(Link& link, std::string kind, BuildContext& context)
+      : link_(link),
+        kind_(std::move(kind)),
+        clock_(context.clock()),
+        changed_(clock_.make_alarm()),
+        placement_(Placement::of(context)),
+        route_(context.route_id()) {
+    placement_.shares_source();
+  }
 
   ConsumerTraits traits() const override {
     const size_t at_once = kind_ == "partitions" || caller() ? kAtOnce : 1;
@@ -63,11 +71,19 @@ class Source final : public Consumer {
  private:
   bool caller() const { return kind_ == "caller"; }
 
+  // Each request, and each key of the other sources, belongs to one shard.
+  bool is_own(const Input& input) const {
+    const ShardShare share = placement_.share(Placement::Kind::route, route_);
+    const auto number = static_cast<size_t>(input.item.back());
+    return (caller() ? number : 1 + number % 2) % share.count == share.index;
+  }
+
   // The longest due first, and none before an earlier one of its key.
   std::vector<Input*> due(size_t max) const {
     std::vector<Input*> out;
     std::set<std::string> waiting_keys;
     for (Input& input : link_.world.inputs) {
+      if (!is_own(input)) continue;
       if (input.state != State::waiting || (!caller() && waiting_keys.contains(input.key)))
         continue;
       if (input.due > link_.world.now()) {
@@ -148,6 +164,8 @@ class Source final : public Consumer {
   std::string kind_;
   Clock& clock_;
   std::unique_ptr<Alarm> changed_;
+  Placement& placement_;
+  std::string route_;
   TargetWatch watch_{Backoff()};
   std::map<uint64_t, std::vector<Input*>> delivered_;
   std::set<uint64_t> overtaking_;  // deliveries behind one of their key that came back
@@ -231,7 +249,7 @@ class ModelEndpoint final : public Endpoint {
 
   std::string uri() const override { return "model:" + name_; }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
-    return std::unique_ptr<Consumer>(std::make_unique<Source>(link_, name_, context_.clock()));
+    return std::unique_ptr<Consumer>(std::make_unique<Source>(link_, name_, context_));
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     if (!broker_)
@@ -267,6 +285,7 @@ void register_models(Registry& registry, Link& link) {
   ComponentInfo info{"model", model_spec, make_model};
   info.message_id_headers = {kIdHeader};
   registry.add(std::move(info));
+  registry.allow_copies(PartKind::component, "model");
   registry.bind_processor("nothing", [](Exchange&) {});
 }
 

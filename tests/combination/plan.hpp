@@ -35,6 +35,7 @@ struct Limit {
 struct Plan {
   std::vector<const Recipe*> recipes;
   uint64_t seed = 0;
+  size_t threads = 1;
 
   bool has(const std::string& tag) const;
   bool meets(const Limit& limit) const;

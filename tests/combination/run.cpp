@@ -98,7 +98,7 @@ class Run {
       if (said_at_start_.find(limit.warning) == std::string::npos)
         violations.emplace("warns", "the start does not warn: " + limit.warning);
     }
-    return {std::move(violations), world_.story};
+    return {std::move(violations), world_.story, spread_};
   }
 
  private:
@@ -128,11 +128,13 @@ class Run {
     options.manual_time = true;
     options.seed = plan_.seed * 2 + (ended_at_.count() > 0 ? 2 : 1);
     options.shutdown_timeout = milliseconds(5'000);
+    options.threads = plan_.threads;
     engine_ = std::make_unique<Engine>(options);
     origin_ = engine_->clock().steady();
     engine_->manual_clock()->advance(ended_at_);
     register_builtin(engine_->registry());
-    register_models(engine_->registry(), process_->link);
+    engine_->registry().per_thread(
+        [&link = process_->link](Registry& registry) { register_models(registry, link); });
     ContextSpec spec;
     read_yaml(plan_.route_file(), "route.yaml", engine_->registry(), spec, engine_->diagnostics());
     engine_->add(std::move(spec));
@@ -140,6 +142,10 @@ class Run {
     for (const Diagnostic& problem : engine_->diagnostics().items())
       world_.note(problem.code + " " + problem.where.text() + ": " + problem.what);
     if (!built) return false;
+    for (const RoutePlacement& route : engine_->placement()) {
+      world_.note(route.text());
+      spread_ = spread_ || route.threads > 1;
+    }
     const Result<void> started = engine_->start_now();
     if (!started) world_.note(started.error().message());
     return started.ok();
@@ -202,6 +208,7 @@ class Run {
   milliseconds ended_at_{0};
   std::string said_at_start_;
   bool interrupted_ = false;
+  bool spread_ = false;
   int idle_looks_ = 0;
 };
 

@@ -8,6 +8,7 @@ namespace drom::combination {
 struct Report {
   Violations violations;  // without those that a limit waives
   std::string story;      // as YAML comments
+  bool spread = false;    // a route ran on several shards
 };
 
 Report run(const Book& book, const Plan& plan);

@@ -46,6 +46,9 @@ class Languages {
                         const PropertySource& properties, Diagnostics& diagnostics,
                         ExpressionError& error) const;
 
+  // Told of each expression before it is compiled. Can be null.
+  std::function<void(std::string_view language, std::string_view text)> watcher;
+
  private:
   std::vector<std::string> names_ = expression_languages();
   std::map<std::string, LanguageInfo, std::less<>> plugins_;

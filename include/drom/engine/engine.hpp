@@ -1,6 +1,7 @@
 // The engine builds route specs into plans, runs them, and stops them without losing messages.
-// Routes run on one event loop thread (the shard): the caller of run(). Call order: construct, fill
-// the registry, add(), build(), then run() or start()/stop(). Only request_stop() is thread-safe.
+// Routes run on the event loop of the caller of run(), the home shard, and with `threads` also on
+// further shards. Call order: construct, fill the registry, add(), build(), then run() or
+// start()/stop(). Only request_stop() is thread-safe.
 #pragma once
 
 #include <functional>
@@ -28,6 +29,17 @@ struct EngineOptions {
   bool manual_time = false;               // `drom test`: use a ManualClock
   uint64_t seed = 0;                      // 0: differs per process
   bool will_start = true;                 // false: only build() is called, to check the routes
+  // The most event loops that a route runs on; 0: one for each core that the process may use. All
+  // of them call `properties` and `log`. With manual_time they take turns on one thread.
+  size_t threads = 1;
+};
+
+struct RoutePlacement {
+  std::string route;
+  size_t threads = 1;
+  std::string because;  // "aggregate at orders.yaml:14"; empty if the route has all threads
+  // "orders: 1 thread, because of aggregate at orders.yaml:14"
+  std::string text() const;
 };
 
 class Engine {
@@ -39,7 +51,7 @@ class Engine {
 
   Registry& registry();
   Diagnostics& diagnostics();
-  const Counters& counters() const;
+  const Counters& counters() const;  // of the home shard
   Log& log();
   Clock& clock();
   ManualClock* manual_clock();  // null unless manual_time
@@ -50,6 +62,8 @@ class Engine {
   void add(ContextSpec spec);
   // Creates beans, endpoints and plans. Call once. If false, do not start; see diagnostics().
   bool build();
+  // After build(): the routes that have a source of their own. Empty with `threads` = 1.
+  const std::vector<RoutePlacement>& placement() const;
 
   // Opens everything and starts all routes; returns when intake has begun. May wait for databases.
   async<Result<void>> start();

@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <typeindex>
@@ -111,6 +112,9 @@ struct BeanInfo {
   std::vector<std::string> constructor = {};
 };
 
+// What a registry holds under a name.
+enum class PartKind : uint8_t { component, step, format, language, bean_type, bean, function };
+
 class Registry {
  public:
   void add(ComponentInfo info);
@@ -151,12 +155,15 @@ class Registry {
   // Named beans by C++ type: a data source is bind<sql::Database>("orders", ...).
   template <class T>
   void bind(std::string name, std::shared_ptr<T> bean) {
+    note_added(PartKind::bean, name);
     beans_[{std::type_index(typeid(T)), std::move(name)}] = std::move(bean);
   }
   template <class T>
   T* find(std::string_view name) const {
     auto it = beans_.find({std::type_index(typeid(T)), std::string(name)});
-    return it == beans_.end() ? nullptr : static_cast<T*>(it->second.get());
+    if (it == beans_.end()) return nullptr;
+    if (watcher_) watcher_(PartKind::bean, name, {});
+    return static_cast<T*>(it->second.get());
   }
   template <class T>
   std::vector<std::string> names() const {
@@ -166,7 +173,30 @@ class Registry {
     return out;
   }
 
+  // Several threads (EngineOptions::threads). Calls `fill` now, and again for the registry of each
+  // further thread. A route that uses anything registered elsewhere stays on the thread of run().
+  void per_thread(std::function<void(Registry&)> fill);
+  // Inside per_thread(): a copy of this component, step, format, language or bean type on each
+  // thread gives the results of a single one. Beans and functions need no such declaration.
+  void allow_copies(PartKind kind, std::string name);
+  bool allows_copies(PartKind kind, std::string_view name) const;
+  bool is_per_thread(PartKind kind, std::string_view name) const;
+
+  // For the engine. The result has what per_thread() makes, and copies of the other functions.
+  Registry for_another_thread() const;
+  // Reports each look-up of a bean, function or format, and each expression with its text.
+  using Watcher = std::function<void(PartKind kind, std::string_view name, std::string_view text)>;
+  // What is added from here on counts as made for each thread.
+  void watch(const Watcher& watcher);
+
  private:
+  using PartNames = std::set<std::pair<PartKind, std::string>>;
+  void note_added(PartKind kind, const std::string& name);
+
+  std::vector<std::function<void(Registry&)>> fills_;
+  bool filling_ = false;
+  PartNames copied_, single_;
+  Watcher watcher_;
   std::map<std::string, ComponentInfo, std::less<>> components_;
   std::map<std::string, std::string, std::less<>> aliases_;
   std::map<std::string, StepInfo, std::less<>> steps_;

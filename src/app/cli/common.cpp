@@ -8,6 +8,7 @@
 #include <set>
 
 #include "app/property_files.hpp"
+#include "app/threads_option.hpp"
 #include "config/properties.hpp"
 #include "config/suggest.hpp"
 #include "engine/catalog/catalog.hpp"
@@ -132,6 +133,19 @@ void add_file_options(CLI::App& verb, FileOptions& options, bool logging) {
   verb.add_option("--log-format", options.log_format, "Log lines for people or for machines")
       ->check(CLI::IsMember({"text", "json"}))
       ->capture_default_str();
+}
+
+void add_threads_option(CLI::App& verb, size_t& threads, const std::string& help) {
+  const auto read = [&threads](const std::string& text) {
+    const std::optional<size_t> count = parse_threads(text);
+    if (!count)
+      throw CLI::ValidationError(
+          "--threads", "expected " + std::string(kThreadsExpected) + ", found '" + text + "'");
+    threads = *count;
+  };
+  verb.add_option_function<std::string>("--threads", read, help)
+      ->type_name("N|auto")
+      ->default_str("1");
 }
 
 bool split_defines(const std::vector<std::string>& texts, Defines& out) {

@@ -45,6 +45,9 @@ struct FileOptions {
 // Adds FILE..., -D, and with `logging` --log-level and --log-format.
 void add_file_options(CLI::App& verb, FileOptions& options, bool logging);
 
+// Adds --threads N|auto; `threads` gets the value of EngineOptions::threads.
+void add_threads_option(CLI::App& verb, size_t& threads, const std::string& help);
+
 // An App with the files' routes added, not yet built. Null: the errors have been printed and
 // `exit_code` says how to end.
 std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine_options,

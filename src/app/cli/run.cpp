@@ -12,6 +12,7 @@ namespace fs = std::filesystem;
 struct RunOptions {
   FileOptions files;
   int64_t shutdown_timeout_s = 30;
+  size_t threads = 1;
   bool dev = false;
   std::string fail_once;
   std::string management_host;
@@ -48,6 +49,7 @@ class Watch {
 EngineOptions engine_options(const RunOptions& options) {
   EngineOptions out;
   out.shutdown_timeout = std::chrono::seconds(options.shutdown_timeout_s);
+  out.threads = options.threads;
   return out;
 }
 
@@ -107,6 +109,9 @@ void add_run(CLI::App& app, int& exit_code) {
   add_file_options(*verb, options->files, true);
   verb->add_flag("--dev", options->dev,
                  "Reloads when a file is saved; a wrong file changes nothing");
+  add_threads_option(
+      *verb, options->threads,
+      "Runs each route on up to so many threads, where that changes no result; auto is one for each core");
   verb->add_option("--shutdown-timeout", options->shutdown_timeout_s,
                    "Seconds to finish what is in flight after SIGTERM")
       ->check(CLI::Range(0, 86400))
@@ -127,6 +132,7 @@ void add_run(CLI::App& app, int& exit_code) {
       "Examples:\n"
       "  drom run routes.yaml\n"
       "  drom run routes.yaml --management-port 9876\n"
+      "  drom run routes.yaml --threads auto\n"
       "  drom run examples/quickstart/orders.yaml -D port=8080 -D data=/var/lib/orders\n"
       "  drom run routes/ --dev --log-level debug\n\n"
       "Exit codes: 0 ended by a signal with nothing left over, 1 work had to be given back to its "

@@ -11,6 +11,7 @@ namespace {
 struct ValidateOptions {
   FileOptions files;
   bool each = false;
+  size_t threads = 1;
 };
 
 EngineOptions checking() {
@@ -56,7 +57,13 @@ int validate(const ValidateOptions& options) {
     std::fputs(summary.render().c_str(), stdout);
     return (stubs ? summary.all_load() : summary.all_run()) ? kOk : kConfig;
   }
-  const bool loaded = load_files(options.files, checking(), exit_code) != nullptr;
+  EngineOptions engine_options = checking();
+  engine_options.threads = options.threads;
+  const std::unique_ptr<App> app = load_files(options.files, std::move(engine_options), exit_code);
+  const bool loaded = app != nullptr;
+  if (loaded)
+    for (const RoutePlacement& route : app->engine().placement())
+      std::printf("%s\n", route.text().c_str());
   const bool folder = std::ranges::any_of(options.files.files, [](const std::string& name) {
     std::error_code ignored;
     return std::filesystem::is_directory(name, ignored);
@@ -78,12 +85,15 @@ void add_validate(CLI::App& app, int& exit_code) {
   add_file_options(*verb, options->files, false);
   verb->add_flag("--each", options->each,
                  "Checks each file as a program of its own, and prints only the summary");
+  add_threads_option(*verb, options->threads,
+                     "Also prints on how many of these threads each route would run, and why");
   verb->footer(
       "Examples:\n"
       "  drom validate routes.yaml\n"
       "  drom validate routes/                   also sums up: runs, runs with stubs, needs what\n"
       "  drom validate routes/ --stub '*'        what this build lacks is only a warning\n"
       "  drom validate examples/ --each\n"
+      "  drom validate routes.yaml --threads 4\n"
       "  drom validate routes.yaml --stub kafka,rabbitmq\n\n"
       "Exit codes: 0 all files are right, 64 wrong call, 66 file not found, 78 errors were "
       "printed.");

@@ -66,6 +66,7 @@ Result<std::unique_ptr<Endpoint>> make_bean(const Config& config, BuildContext& 
 
 void register_bean_connector(Registry& registry) {
   registry.add(ComponentInfo{.scheme = "bean", .spec = bean_spec, .make = make_bean});
+  registry.allow_copies(PartKind::component, "bean");
 }
 
 }  // namespace drom

@@ -3,6 +3,7 @@
 #include <array>
 
 #include "observe/counters.hpp"
+#include "spi/placement.hpp"
 #include "spi/route_control.hpp"
 
 namespace drom {
@@ -198,6 +199,7 @@ Result<std::unique_ptr<Endpoint>> make_controlbus(const Config& config, BuildCon
   if (command.route.empty() && command.action != Action::stats)
     return Error(ErrorKind::config, "the action '" + name_of(command.action) + "' needs a routeId",
                  hint);
+  if (command.route != kCurrent) Placement::of(context).pin_route(command.route, "controlbus");
   return std::unique_ptr<Endpoint>(std::make_unique<ControlBusEndpoint>(std::move(command)));
 }
 

@@ -100,6 +100,7 @@ Result<std::unique_ptr<Endpoint>> make_dataformat(const Config& config, BuildCon
 void register_dataformat_connector(Registry& registry) {
   registry.add(
       ComponentInfo{.scheme = "dataformat", .spec = dataformat_spec, .make = make_dataformat});
+  registry.allow_copies(PartKind::component, "dataformat");
 }
 
 }  // namespace drom

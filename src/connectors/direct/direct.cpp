@@ -238,6 +238,7 @@ void register_direct_connector(Registry& registry) {
   info.make = make_direct;
   info.calls_route = true;
   registry.add(std::move(info));
+  registry.allow_copies(PartKind::component, "direct");
 }
 
 }  // namespace drom

@@ -15,6 +15,7 @@
 #include "spi/call_record.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
+#include "spi/placement.hpp"
 #include "spi/steering.hpp"
 
 namespace drom::http {
@@ -395,7 +396,7 @@ class HttpEndpoint final : public Endpoint {
       if (!prepared) return std::move(prepared.error());
       tokens_ = context_.shared<TokenSources>(std::make_shared<TokenSources>).get(client, oauth);
     }
-    if (options_.client.tls.trust_all)
+    if (options_.client.tls.trust_all && Placement::of(context_).seat().home())
       context_.log().warn("http", "trustAllCertificates is set: " + options_.uri +
                                       " is not authenticated, anybody may pretend to be it");
     std::shared_ptr<Lane> lane;
@@ -430,6 +431,8 @@ bool leaves_body_with(const std::vector<std::string>& names) {
 }
 
 Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& context) {
+  for (const char* const limit : {"connectionsPerRoute", "maxTotalConnections"})
+    if (config.given(limit)) Placement::of(context).pin(limit);
   Result<ProducerOptions> options = read_producer_options(config);
   if (!options) return std::move(options.error());
   return std::unique_ptr<Endpoint>(std::make_unique<HttpEndpoint>(context, std::move(*options)));
@@ -455,6 +458,7 @@ void register_http_connector(Registry& registry) {
                     http::kWrittenMethod,
                     {"GET", "HEAD", "POST", "PUT", "PATCH", "DELETE", "OPTIONS", "TRACE"}}));
   registry.bind("http", std::make_shared<LeavesBody>(LeavesBody{http::leaves_body_with}));
+  registry.allow_copies(PartKind::component, "http");
 }
 
 }  // namespace drom

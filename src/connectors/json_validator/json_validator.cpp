@@ -70,6 +70,7 @@ void register_json_validator_connector(Registry& registry) {
                              .spec = json_validator_spec,
                              .make = make_json_validator,
                              .path_is_code = true});
+  registry.allow_copies(PartKind::component, "json-validator");
 }
 
 }  // namespace drom

@@ -7,6 +7,7 @@
 #include "drom/spi/registry.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/list_items.hpp"
+#include "spi/placement.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -21,6 +22,34 @@ struct Shared {
   TransactionTable& table;
   SampleBoard& board;
 };
+
+constexpr const char* kTransactionsPart = "kafka transactions";
+
+// Each shard is a member of the group.
+void place_member(Options& options, BuildContext& context) {
+  Placement& placement = Placement::of(context);
+  placement.shares_source();
+  placement.limit(options.consumers, "consumersCount=" + std::to_string(options.consumers));
+  placement.uses(Placement::Kind::engine, kTransactionsPart);
+  if (!options.assigned.empty()) placement.pin("partitionNumber");
+  // With these two, a partition that moves to another member would be read again.
+  if (options.seek.kind != SeekTo::Kind::committed) placement.pin("seekTo");
+  if (!options.commits) placement.pin("a Kafka source that commits no offsets");
+  for (auto& [name, value] : options.consumer_settings)
+    if (name == "group.instance.id" && !placement.seat().home())
+      value += "-thread" + std::to_string(placement.seat().index);
+}
+
+// A transactional id has one owner, and all Kafka sources of the engine take part in transactions.
+void place_transactions(const Config& config, const ConnectionFactory* factory,
+                        BuildContext& context) {
+  if (!Placement::of(context).recording()) return;
+  const Result<Options> options = read_options(config, factory, Role::target);
+  if (!options || options->transaction_prefix.empty()) return;
+  const Placement::Building all(context, Placement::Kind::engine, kTransactionsPart,
+                                config.where());
+  Placement::of(context).pin("Kafka transactions");
+}
 
 class KafkaEndpoint final : public Endpoint, public NamedSource {
  public:
@@ -43,6 +72,7 @@ class KafkaEndpoint final : public Endpoint, public NamedSource {
     Result<void> fit = check_consumer(*options);
     if (fit) fit = add_serde(*options, Conversion::unmarshal);
     if (!fit) return fit.error();
+    place_member(*options, context_);
     Result<ClientSettings> settings = ClientSettings::make(uri_, options->consumer_settings);
     if (!settings) return settings.error();
     if (context_.will_start()) fit = settings->check(RD_KAFKA_CONSUMER, uri_);
@@ -118,6 +148,7 @@ Result<std::unique_ptr<Endpoint>> make_kafka(const Config& config, BuildContext&
   Result<Options> options = read_options(config, factory, Role::none);
   if (!options) return options.error();
   warn_of_idle_login(config, *options, context.diagnostics());
+  place_transactions(config, factory, context);
   const Shard services = context.shard();
   const auto make = [&] {
     auto out = std::make_shared<SharedTransactions>();
@@ -190,6 +221,10 @@ void register_kafka_connector(Registry& registry) {
                kafka::header_deserializer_spec,
                kafka::make_idle_bean,
                {"org.apache.camel.kamelets.utils.serialization.kafka.KafkaHeaderDeserializer"}});
+  for (const std::string& type : {std::string("drom.kafka"), kafka::commit_factory_spec().name,
+                                  kafka::header_deserializer_spec().name})
+    registry.allow_copies(PartKind::bean_type, type);
+  registry.allow_copies(PartKind::component, "kafka");
 }
 
 }  // namespace drom

@@ -189,6 +189,7 @@ Result<std::unique_ptr<Endpoint>> make_language(const Config& config, BuildConte
 void register_language_connector(Registry& registry) {
   registry.add(ComponentInfo{
       .scheme = "language", .spec = language_spec, .make = make_language, .path_is_code = true});
+  registry.allow_copies(PartKind::component, "language");
 }
 
 }  // namespace drom

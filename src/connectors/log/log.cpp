@@ -5,6 +5,7 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/placement.hpp"
 
 namespace drom {
 namespace {
@@ -197,6 +198,7 @@ Result<std::unique_ptr<Endpoint>> make_log(const Config& config, BuildContext& c
   if (by_size && by_time)
     return Error(ErrorKind::config, "groupSize and groupInterval exclude each other");
   if (by_size || by_time) {
+    Placement::of(context).pin("a throughput log");
     options.throughput.emplace();
     if (by_size) options.throughput->group_size = config.integer("groupSize");
     if (by_time) {
@@ -217,6 +219,7 @@ void register_log_connector(Registry& registry) {
   info.make = make_log;
   info.in_process = InProcess::yes;
   registry.add(std::move(info));
+  registry.allow_copies(PartKind::component, "log");
 }
 
 }  // namespace drom

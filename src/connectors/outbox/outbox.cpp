@@ -9,6 +9,7 @@
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/placement.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"
 #include "sql/data_source.hpp"
@@ -53,6 +54,7 @@ class OutboxEndpoint final : public Endpoint, public StoredSource, public NamedS
                    "one route takes the events of " + options_.uri +
                        " for itself, and another one subscribes to them under a name",
                    "give each route that reads them a name, like subscriber=billing");
+    place_relay();
     auto relay = named ? outbox::make_subscriber(services_, options_, reader->second)
                        : outbox::make_consumer(services_, options_);
     return outbox::failing_once(std::move(relay), uri(), context_);
@@ -69,6 +71,17 @@ class OutboxEndpoint final : public Endpoint, public StoredSource, public NamedS
   }
 
  private:
+  // Claim relays divide the buckets among themselves by leases.
+  void place_relay() const {
+    Placement& placement = Placement::of(context_);
+    placement.shares_source();
+    if (options_.mode != Mode::claim) placement.pin("an outbox that is read as a log");
+    if (!options_.subscriber.empty()) placement.pin("a subscriber");
+    if (options_.policy.ordering == Ordering::total) placement.pin("ordering=total");
+    placement.limit(options_.in_flight_max,
+                    "maxInFlight=" + std::to_string(options_.in_flight_max));
+  }
+
   BuildContext& context_;
   OutboxServices services_;
   OutboxOptions options_;
@@ -481,6 +494,7 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
 void register_outbox_connector(Registry& registry) {
   registry.add(ComponentInfo{"outbox", outbox_spec, make_outbox, {}});
   register_kept_sends(registry);
+  registry.allow_copies(PartKind::component, "outbox");
 }
 
 }  // namespace drom

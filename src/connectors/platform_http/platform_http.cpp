@@ -9,6 +9,7 @@
 #include "net/http/server/server.hpp"
 #include "net/http/wire/negotiation.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/placement.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::http {
@@ -22,6 +23,7 @@ struct ConsumerOptions {
   AnswerRules answer;
   KeyStore* keys = nullptr;
   std::vector<Login*> logins;
+  std::function<ShardShare()> share;  // of `queue_max`; known after the build
 };
 
 class PlatformHttpConsumer final : public Consumer, private RequestSink {
@@ -52,6 +54,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
 
   async<Result<void>> open() override {
     open_ = true;
+    queue_max_ = options_.share().of(options_.queue_max);
     route_->stopping = false;
     co_return Result<void>();
   }
@@ -104,7 +107,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
 
   void accept(std::shared_ptr<Responder> responder, Request& request,
               Router::Parameters& parameters) override {
-    const bool full = queue_.size() - taken_ >= options_.queue_max;
+    const bool full = queue_.size() - taken_ >= queue_max_;
     if (!open_ || full) {
       if (open_) server_->turned_away("queueSize of " + route_->path + " is reached");
       write_unavailable(answer_);
@@ -211,6 +214,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
   LoginGate gate_;
   std::vector<Exchange> queue_;  // from taken_ on
   size_t taken_ = 0;
+  size_t queue_max_ = 0;
   std::vector<Pending> pending_;
   std::vector<size_t> free_;
   Answer answer_;
@@ -231,9 +235,18 @@ class PlatformHttpEndpoint final : public Endpoint, public RouteFrame {
     auto route = std::make_shared<Route>(route_);
     Result<void> added = (*server)->add(route);
     if (!added) return std::move(added.error());
+    Placement& placement = Placement::of(context_);
+    placement.shares_source();
+    placement.limit(options_.concurrency, "concurrency=" + std::to_string(options_.concurrency));
+    placement.limit(options_.queue_max, "queueSize=" + std::to_string(options_.queue_max));
+    ConsumerOptions options = options_;
+    options.share = [&placement, id = std::string(context_.route_id())] {
+      return placement.share(Placement::Kind::route, id);
+    };
     std::unique_ptr<Consumer> consumer = std::make_unique<PlatformHttpConsumer>(
-        (*server)->shared_from_this(), std::move(route), options_, context_.clock(), context_.log(),
+        (*server)->shared_from_this(), route, std::move(options), context_.clock(), context_.log(),
         context_.env());
+    if (!placement.runs_here()) (*server)->pass_home(*route);
     return consumer;
   }
 
@@ -449,8 +462,12 @@ namespace drom {
 void register_platform_http_connector(Registry& registry) {
   registry.add(ComponentInfo{"platform-http", http::platform_http_spec, http::make});
   for (const auto bean : {http::key_store_bean, http::jwt_bean, http::basic_auth_bean,
-                          http::api_keys_bean, http::webhook_signature_bean})
-    registry.add(bean());
+                          http::api_keys_bean, http::webhook_signature_bean}) {
+    BeanInfo info = bean();
+    registry.allow_copies(PartKind::bean_type, info.type);
+    registry.add(std::move(info));
+  }
+  registry.allow_copies(PartKind::component, "platform-http");
 }
 
 }  // namespace drom

@@ -3,6 +3,7 @@
 #include "connectors/rabbitmq/ends.hpp"
 #include "drom/spi/build_context.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/placement.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom {
@@ -28,6 +29,7 @@ class RabbitEndpoint final : public Endpoint, public NamedSource {
     if (rabbitmq::has_queue_type(options_.topology, "stream") ||
         options_.topology.consumer_arguments.find("x-stream-offset"))
       return rabbitmq::no_stream(uri());
+    place_member();
     return rabbitmq::make_consumer(options_, context_);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
@@ -36,6 +38,19 @@ class RabbitEndpoint final : public Endpoint, public NamedSource {
   }
 
  private:
+  // The shards compete for the messages of a queue, as processes do.
+  void place_member() const {
+    Placement& placement = Placement::of(context_);
+    const rabbitmq::Topology& topology = options_.topology;
+    placement.shares_source();
+    if (options_.consumer.exclusive || topology.exclusive || topology.auto_delete ||
+        std::ranges::count(topology.queues, "") > 0 ||
+        topology.queue_arguments.find("x-single-active-consumer"))
+      placement.pin("a queue for one consumer");
+    placement.limit(options_.consumer.concurrent,
+                    "concurrentConsumers=" + std::to_string(options_.consumer.concurrent));
+  }
+
   rabbitmq::EndpointOptions options_;
   BuildContext& context_;
 };
@@ -62,6 +77,8 @@ void register_rabbitmq_connector(Registry& registry) {
   info.steering = {
       {"rabbitmq.", kInstead}, {"CamelRabbitmq", kInstead}, {"CamelSpringRabbitmq", kInstead}};
   registry.add(std::move(info));
+  registry.allow_copies(PartKind::component, "rabbitmq");
+  registry.allow_copies(PartKind::bean_type, "drom.rabbitmq");
 }
 
 }  // namespace drom

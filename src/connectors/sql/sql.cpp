@@ -266,6 +266,8 @@ Result<std::unique_ptr<Endpoint>> make_sql(const Config& config, BuildContext& c
 void register_sql_connector(Registry& registry) {
   registry.add(sqlc::claim_store_bean());
   registry.add(ComponentInfo{"sql", sql_spec, make_sql, {}, true});
+  registry.allow_copies(PartKind::component, "sql");
+  registry.allow_copies(PartKind::bean_type, "drom.sqlClaimStore");
 }
 
 }  // namespace drom

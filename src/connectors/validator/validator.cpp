@@ -105,6 +105,7 @@ Result<std::unique_ptr<Endpoint>> make_xsd(const Config& config, BuildContext&) 
 void register_validator_connector(Registry& registry) {
   registry.add(ComponentInfo{
       .scheme = "validator", .spec = xsd_spec, .make = make_xsd, .path_is_code = true});
+  registry.allow_copies(PartKind::component, "validator");
 }
 
 }  // namespace drom

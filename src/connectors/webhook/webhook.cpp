@@ -301,6 +301,7 @@ namespace drom {
 
 void register_webhook_connector(Registry& registry) {
   registry.add(ComponentInfo{"webhook", http::webhook_spec, http::make});
+  registry.allow_copies(PartKind::component, "webhook");
 }
 
 }  // namespace drom

@@ -6,6 +6,7 @@
 #include "eip/send/java_options.hpp"
 #include "observe/counters.hpp"
 #include "observe/timed_producer.hpp"
+#include "spi/placement.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trail.hpp"
@@ -181,6 +182,7 @@ Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions s
       guarded_uri(spec, config, config.list("allowedSchemes"), context);
   if (!uri) return Step();
   note_computed_send(config.text("uri"), spec.parameters, config.where("uri"), send, context);
+  Placement::of(context).sends_to(config.text("uri"), spec.parameters);
   const bool decided = config.given("escapeSlashes");
   if (decided && config.flag("escapeSlashes")) uri->escape_slashes();
   DynamicSend::Options options{std::move(*uri), config.list("allowedSchemes"),

@@ -7,6 +7,7 @@
 #include "eip/send/written_targets.hpp"
 #include "observe/counters.hpp"
 #include "observe/timed_producer.hpp"
+#include "spi/placement.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 
@@ -44,6 +45,13 @@ std::shared_ptr<DynamicTargets> DynamicTargets::make(const StepSpec& spec, const
     RouteGraph::add_call(context, {.kind = RouteGraph::Call::Kind::listed,
                                    .source = source.fixed.substr(0, source.fixed.find('?')),
                                    .joins = true});
+  Placement& placement = Placement::of(context);
+  for (const Source& source : out->sources_) {
+    if (source.computed)
+      placement.pin("a target that the message chooses");
+    else
+      placement.sends_to(source.pattern ? std::string(source.pattern->text()) : source.fixed);
+  }
   context.on_stop(spec.name, [out] { return out->written_.close(); });
   context.on_stop(spec.name, [out] { return out->computed_.close(); });
   return out;

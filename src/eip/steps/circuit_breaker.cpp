@@ -14,6 +14,7 @@
 #include "spi/caller.hpp"
 #include "spi/exception_match.hpp"
 #include "spi/left_to_caller.hpp"
+#include "spi/placement.hpp"
 #include "spi/recall.hpp"
 #include "spi/required_call.hpp"
 #include "spi/step_support.hpp"
@@ -60,15 +61,12 @@ class CircuitBreaker final : public AsyncProcessor {
 
   CircuitBreaker(Parts parts, const StepSpec& spec, BuildContext& context)
       : parts_(std::move(parts)),
-        breaker_(options().rules),
-        runs_(context),
+        seat_(Placement::of(context).seat()),
+        common_(common_of(spec, context)),
+        breaker_(common_->breaker),
+        bulkhead_(common_->bulkhead),
+        runs_(context, common_->runs),
         samples_(spec, context, [this](Samples& out, const Labels& labels) { read(out, labels); }) {
-    const std::string id = spec.text("id").empty() ? spec.name : std::string(spec.text("id"));
-    if (!parts_.guarded)
-      listed_.emplace(context, std::string(context.route_id()) + "/" + id, breaker_);
-    if (options().concurrent_max > 0)
-      bulkhead_ =
-          std::make_shared<Gate>(context.clock(), options().concurrent_max, milliseconds(0));
   }
 
   async<> run(Batch& batch, Scope& scope) override {
@@ -105,12 +103,35 @@ class CircuitBreaker final : public AsyncProcessor {
   }
 
  private:
+  // For the copies of the step on all shards.
+  struct Common {
+    Common(const BreakerRules& rules, BreakerBoard* board, const std::string& name)
+        : breaker(rules, board, name) {}
+    SharedBreaker breaker;
+    std::shared_ptr<Gate> bulkhead;
+    std::shared_ptr<TimedRuns::Counts> runs = std::make_shared<TimedRuns::Counts>();
+  };
+
+  std::shared_ptr<Common> common_of(const StepSpec& spec, BuildContext& context) const {
+    const std::string id = spec.text("id").empty() ? spec.name : std::string(spec.text("id"));
+    BreakerBoard* const board = parts_.guarded ? nullptr : &BreakerBoard::of(context);
+    return Placement::of(context).common<Common>(context.route_id(), [&] {
+      auto out = std::make_shared<Common>(options().rules, board,
+                                          std::string(context.route_id()) + "/" + id);
+      if (options().concurrent_max > 0)
+        out->bulkhead = std::make_shared<Gate>(context.clock(), options().concurrent_max);
+      return out;
+    });
+  }
+
   const BreakerOptions& options() const { return parts_.options; }
   std::string title() const { return "CircuitBreaker '" + name_ + "'"; }
-  const char* state_name() const {
+  static const char* name_of(Breaker::State state) {
     constexpr std::array kNames{"CLOSED", "OPEN", "HALF_OPEN", "FORCED_OPEN", "DISABLED"};
-    const Breaker& breaker = parts_.guarded ? parts_.guarded->policy().breaker() : breaker_;
-    return kNames.at(static_cast<size_t>(breaker.state()));
+    return kNames.at(static_cast<size_t>(state));
+  }
+  const char* state_name() const {
+    return name_of((parts_.guarded ? parts_.guarded->policy().breaker() : breaker_).state());
   }
 
   async<Verdict> attempt_by_policy(Exchange& exchange, Scope& scope) {
@@ -133,7 +154,7 @@ class CircuitBreaker final : public AsyncProcessor {
     if (room && bulkhead_) {
       room = bulkhead_->try_enter();
       if (!room && bulkhead_->waiting() < options().waiting_max)
-        room = co_await bulkhead_->enter(options().wait_max);
+        room = co_await bulkhead_->enter(options().wait_max, scope.clock, seat_);
       if (room) permit = std::make_shared<Gate::Permit>(bulkhead_);
     }
     if (!room) co_return refuse(exchange, Verdict::full, scope.clock);
@@ -214,11 +235,12 @@ class CircuitBreaker final : public AsyncProcessor {
   }
 
   void log_change(const Scope& scope) {
-    if (std::exchange(logged_, breaker_.state()) == breaker_.state()) return;
-    const bool opened = logged_ == Breaker::State::open;
+    const std::optional<Breaker::State> state = breaker_.take_change();
+    if (!state) return;
+    const bool opened = *state == Breaker::State::open;
     if (opened) ++openings_;
     scope.log.write(opened ? LogLevel::warn : LogLevel::info, scope.route,
-                    title() + " is " + state_name());
+                    title() + " is " + name_of(*state));
   }
 
   void read(Samples& out, const Labels& labels) const {
@@ -228,7 +250,8 @@ class CircuitBreaker final : public AsyncProcessor {
     out.add(labels,
             {{"drom_breaker_state", "0 closed, 1 open, 2 half open.",
               static_cast<int>(breaker_.state())},
-             {"drom_breaker_window_calls", "Calls in the sliding window.", breaker_.tally().calls},
+             {"drom_breaker_window_calls", "Calls in the sliding window.",
+              breaker_.snapshot().tally().calls},
              {"drom_breaker_opened_total", "Times that the breaker opened.", openings_},
              {"drom_breaker_calls_total", "Calls that were admitted.", calls_},
              {"drom_breaker_failures_total", "Calls that failed or timed out.", failures_},
@@ -237,12 +260,12 @@ class CircuitBreaker final : public AsyncProcessor {
   }
 
   Parts parts_;
-  Breaker breaker_;
+  Seat seat_;
+  std::shared_ptr<Common> common_;
+  SharedBreaker& breaker_;
   std::shared_ptr<Gate> bulkhead_;  // null: none
-  std::optional<BreakerBoard::Entry> listed_;
   TimedRuns runs_;
   std::string name_;  // the planner names a step after it is made
-  Breaker::State logged_ = Breaker::State::closed;
   uint64_t openings_ = 0, calls_ = 0, failures_ = 0, timeouts_ = 0, refused_ = 0, fallbacks_ = 0;
   StepSamples samples_;
 };

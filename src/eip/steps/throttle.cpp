@@ -6,6 +6,7 @@
 #include "eip/step_samples.hpp"
 #include "rt/completions.hpp"
 #include "spi/held_permits.hpp"
+#include "spi/placement.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -14,6 +15,14 @@ namespace {
 constexpr size_t kKeyBytesMax = 1024;
 constexpr size_t kSweepMin = 64;
 constexpr milliseconds kSweepPause{100};
+
+// For the copies of the step on all shards.
+struct ThrottleKeys {
+  std::mutex mutex;  // guards the following
+  std::unordered_map<std::string, std::shared_ptr<Gate>> gates;
+  size_t sweep_at = kSweepMin;
+  SteadyTime sweep_after{};
+};
 
 class Throttle final : public AsyncProcessor {
  public:
@@ -24,6 +33,9 @@ class Throttle final : public AsyncProcessor {
         period_(concurrent_ ? milliseconds(0) : config.duration("timePeriodMillis")),
         rejects_(config.flag("rejectExecution")),
         keys_max_(static_cast<size_t>(config.integer("maxKeys"))),
+        seat_(Placement::of(context).seat()),
+        keys_(Placement::of(context).common<ThrottleKeys>(context.route_id(),
+                                                          std::make_shared<ThrottleKeys>)),
         samples_(spec, context, [this](Samples& out, const Labels& labels) { read(out, labels); }) {
   }
 
@@ -46,7 +58,7 @@ class Throttle final : public AsyncProcessor {
           continue;
         }
         ++delayed_;
-        co_await gate.enter(milliseconds::max());
+        co_await gate.enter(milliseconds::max(), scope.clock, seat_);
       }
       ++passed_;
       if (concurrent_) hold(exchange, std::make_shared<Gate::Permit>(std::move(*found)));
@@ -82,7 +94,8 @@ class Throttle final : public AsyncProcessor {
     if (!limit) return std::move(limit.error());
     Result<std::string> key = key_of(exchange, scope.eval());
     if (!key) return std::move(key.error());
-    if (const auto known = gates_.find(*key); known != gates_.end()) {
+    const std::lock_guard lock(keys_->mutex);
+    if (const auto known = keys_->gates.find(*key); known != keys_->gates.end()) {
       if (*limit) known->second->set_limit(**limit);
       return known->second;
     }
@@ -90,7 +103,7 @@ class Throttle final : public AsyncProcessor {
       return Error(ErrorKind::data, "the limit of the throttle is null",
                    "the first message of a key must bring a limit");
     if (make_room(scope.clock.steady()))
-      return gates_[std::move(*key)] = std::make_shared<Gate>(scope.clock, **limit, period_);
+      return keys_->gates[std::move(*key)] = std::make_shared<Gate>(scope.clock, **limit, period_);
     ++rejected_;
     return refusal(kThrottled, "the throttle has " + std::to_string(keys_max_) + " keys in use",
                    "raise maxKeys");
@@ -99,14 +112,15 @@ class Throttle final : public AsyncProcessor {
   // Forgets idle keys when their number has doubled. After a sweep that left the table nearly full,
   // the next one waits, so that a flood of new keys cannot cause one sweep each.
   bool make_room(SteadyTime now) {
-    if (gates_.size() >= sweep_at_ || (gates_.size() >= keys_max_ && now >= sweep_after_)) {
-      std::erase_if(gates_, [](const auto& entry) {
+    if (keys_->gates.size() >= keys_->sweep_at ||
+        (keys_->gates.size() >= keys_max_ && now >= keys_->sweep_after)) {
+      std::erase_if(keys_->gates, [](const auto& entry) {
         return entry.second.use_count() == 1 && entry.second->taken() == 0;
       });
-      sweep_at_ = std::max(kSweepMin, 2 * gates_.size());
-      sweep_after_ = 2 * gates_.size() > keys_max_ ? now + kSweepPause : now;
+      keys_->sweep_at = std::max(kSweepMin, 2 * keys_->gates.size());
+      keys_->sweep_after = 2 * keys_->gates.size() > keys_max_ ? now + kSweepPause : now;
     }
-    return gates_.size() < keys_max_;
+    return keys_->gates.size() < keys_max_;
   }
 
   Error reject(Gate& gate) {
@@ -145,16 +159,18 @@ class Throttle final : public AsyncProcessor {
   void read(Samples& out, const Labels& labels) const {
     size_t taken = 0;
     size_t waiting = 0;
-    for (const auto& [key, gate] : gates_) {
+    const std::lock_guard lock(keys_->mutex);
+    for (const auto& [key, gate] : keys_->gates) {
       taken += gate->taken();
       waiting += gate->waiting();
     }
-    out.add(labels, {{"drom_throttle_passed_total", "Messages that got a permit.", passed_},
-                     {"drom_throttle_delayed_total", "Messages that had to wait.", delayed_},
-                     {"drom_throttle_rejected_total", "Messages that were refused.", rejected_},
-                     {"drom_throttle_permits", "Permits in use.", taken},
-                     {"drom_throttle_waiting", "Messages that wait for a permit.", waiting},
-                     {"drom_throttle_keys", "Keys that the throttle remembers.", gates_.size()}});
+    out.add(labels,
+            {{"drom_throttle_passed_total", "Messages that got a permit.", passed_},
+             {"drom_throttle_delayed_total", "Messages that had to wait.", delayed_},
+             {"drom_throttle_rejected_total", "Messages that were refused.", rejected_},
+             {"drom_throttle_permits", "Permits in use.", taken},
+             {"drom_throttle_waiting", "Messages that wait for a permit.", waiting},
+             {"drom_throttle_keys", "Keys that the throttle remembers.", keys_->gates.size()}});
   }
 
   ExpressionPtr limit_;
@@ -163,9 +179,8 @@ class Throttle final : public AsyncProcessor {
   milliseconds period_;
   bool rejects_;
   size_t keys_max_;
-  std::unordered_map<std::string, std::shared_ptr<Gate>> gates_;
-  size_t sweep_at_ = kSweepMin;
-  SteadyTime sweep_after_{};
+  Seat seat_;
+  std::shared_ptr<ThrottleKeys> keys_;
   uint64_t passed_ = 0, delayed_ = 0, rejected_ = 0;
   StepSamples samples_;
 };

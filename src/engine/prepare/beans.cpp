@@ -10,6 +10,7 @@
 #include "engine/prepare/walk.hpp"
 #include "engine/stand_ins.hpp"
 #include "spi/named_format.hpp"
+#include "spi/placement.hpp"
 
 namespace drom {
 namespace {
@@ -106,6 +107,7 @@ class BeanMaker {
 
   void try_make(const BeanSpec& bean) {
     const EngineContext::Visit visit(context_, {.bean = true});
+    const Placement::Building building(context_, Placement::Kind::bean, bean.name, bean.where);
     Trial trial(registry_, context_.diagnostics());
     if (const auto [first, added] = places_.emplace(bean.name, bean.where); !added)
       context_.diagnostics().warning("E0313", bean.where,
@@ -113,6 +115,7 @@ class BeanMaker {
                                      "the first is at " + first->second.text());
     const std::string scheme = scheme_of_class(bean.type);
     if (const BeanInfo* const info = registry_.bean_type(bean.type)) {
+      Placement::of(context_).uses(registry_, PartKind::bean_type, info->type);
       make(bean, *info);
     } else if (const ComponentInfo* const component = registry_.component(scheme)) {
       make_component(bean, *component);

@@ -42,8 +42,9 @@ void RouteSet::detach_inline() {
     if (route->inline_consumer) route->inline_consumer->detach();
 }
 
-void RouteSet::start_loops() {
-  for (Holder* const step : holders_.steps) step->start();
+void RouteSet::start_loops(bool home) {
+  if (home)
+    for (Holder* const step : holders_.steps) step->start();
   for (const auto& route : routes_) launch(*route);
   report_start();
 }
@@ -138,6 +139,8 @@ Result<RouteStatus> RouteSet::status(std::string_view id) const {
 
 void RouteSet::start(std::string_view id, milliseconds delay) {
   Route& route = *find(id);
+  const std::string& own = route.runner->id();
+  if (on_command) on_command(own, [own, delay](RouteSet& other) { other.start(own, delay); });
   if (s_.stop.stopping() || route.phase == Phase::opening || route.phase == Phase::running) return;
   route.wanted = RouteStatus::started;
   route.commanded = true;
@@ -149,6 +152,8 @@ void RouteSet::start(std::string_view id, milliseconds delay) {
 
 void RouteSet::stop(std::string_view id, RouteStatus as) {
   Route& route = *find(id);
+  const std::string& own = route.runner->id();
+  if (on_command) on_command(own, [own, as](RouteSet& other) { other.stop(own, as); });
   if (s_.stop.stopping()) return;
   route.wanted = as;
   route.commanded = true;
@@ -290,12 +295,17 @@ std::vector<RouteAtStart> RouteSet::started() const {
   return out;
 }
 
-std::string RouteSet::in_flight() const {
+void RouteSet::add_in_flight(InFlight& sum) const {
+  for (const auto& route : routes_)
+    if (route->loop) sum[route->runner->id()] += route->loop->in_flight();
+}
+
+std::string RouteSet::in_flight(InFlight of_others) const {
+  add_in_flight(of_others);
   std::string out;
   for (const auto& route : routes_)
-    if (route->loop && route->loop->in_flight() > 0)
-      out += (out.empty() ? "" : ", ") + std::to_string(route->loop->in_flight()) + " in " +
-             route->runner->id();
+    if (const size_t count = of_others[route->runner->id()]; count > 0)
+      out += (out.empty() ? "" : ", ") + std::to_string(count) + " in " + route->runner->id();
   return out;
 }
 

@@ -26,13 +26,19 @@ class RouteSet final : public RouteControl {
 
   // The two halves of the engine's start, for the routes with autoStartup.
   Result<void> attach_inline();
-  void start_loops();
+  void start_loops(bool home);  // steps that hold messages run only on the home shard
   // Ends intake and waits for routes and background work. False: exchanges were abandoned.
   async<bool> drain();
   void detach_inline();
 
   std::vector<RouteAtStart> started() const;
-  std::string in_flight() const;  // "2 in orders, 1 in audit"
+  using InFlight = std::map<std::string, size_t>;  // by route
+  void add_in_flight(InFlight& sum) const;
+  std::string in_flight(InFlight of_others = {}) const;  // "2 in orders, 1 in audit"
+
+  // Passes start() and stop() on to the other shards of the route. Can be null.
+  using Command = std::function<void(RouteSet&)>;
+  std::function<void(const std::string& id, const Command& command)> on_command;
 
   Result<RouteStatus> status(std::string_view id) const override;
   void start(std::string_view id, milliseconds delay) override;

@@ -115,6 +115,7 @@ std::unique_ptr<DataFormat> make_avro(const Config& config, BuildContext& contex
 
 void register_avro_format(Registry& registry) {
   registry.add_format({.name = "avro", .spec = avro_spec, .make = make_avro});
+  registry.allow_copies(PartKind::format, "avro");
 }
 
 }  // namespace drom

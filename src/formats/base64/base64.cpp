@@ -82,6 +82,7 @@ std::unique_ptr<DataFormat> make_base64(const Config& config, BuildContext& cont
 
 void register_base64_format(Registry& registry) {
   registry.add_format({.name = "base64", .spec = base64_spec, .make = make_base64});
+  registry.allow_copies(PartKind::format, "base64");
 }
 
 }  // namespace drom

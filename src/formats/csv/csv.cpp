@@ -52,6 +52,7 @@ std::unique_ptr<DataFormat> make(const Config& config, BuildContext& context) {
 
 void register_csv_format(Registry& registry) {
   registry.add_format({.name = "csv", .spec = csv::format_spec, .make = csv::make});
+  registry.allow_copies(PartKind::format, "csv");
 }
 
 }  // namespace drom

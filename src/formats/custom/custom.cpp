@@ -39,6 +39,7 @@ std::unique_ptr<DataFormat> make_custom(const Config& config, BuildContext& cont
 
 void register_custom_format(Registry& registry) {
   registry.add_format({.name = "custom", .spec = custom_spec, .make = make_custom});
+  registry.allow_copies(PartKind::format, "custom");
 }
 
 }  // namespace drom

@@ -74,6 +74,8 @@ FormatInfo deflater() {
 void register_deflate_format(Registry& registry) {
   registry.add_format(deflater<Framing::gzip>());
   registry.add_format(deflater<Framing::zlib>());
+  for (const char* const name : {"gzipDeflater", "zipDeflater"})
+    registry.allow_copies(PartKind::format, name);
 }
 
 }  // namespace drom

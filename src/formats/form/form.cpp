@@ -67,6 +67,7 @@ std::unique_ptr<DataFormat> make_form(const Config&, BuildContext&) {
 
 void register_form_format(Registry& registry) {
   registry.add_format({.name = "form", .spec = form_spec, .make = make_form});
+  registry.allow_copies(PartKind::format, "form");
 }
 
 }  // namespace drom

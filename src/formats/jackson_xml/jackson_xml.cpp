@@ -80,6 +80,7 @@ std::unique_ptr<DataFormat> make_xml(const Config& config, BuildContext& context
 
 void register_jackson_xml_format(Registry& registry) {
   registry.add_format({.name = "jacksonXml", .spec = xml_spec, .make = make_xml});
+  registry.allow_copies(PartKind::format, "jacksonXml");
 }
 
 }  // namespace drom

@@ -80,6 +80,7 @@ std::unique_ptr<DataFormat> make_json_format(const Config& config, BuildContext&
 
 void register_json_format(Registry& registry) {
   registry.add_format({"json", json_format_spec, make_json_format});
+  registry.allow_copies(PartKind::format, "json");
 }
 
 }  // namespace drom

@@ -119,6 +119,7 @@ std::unique_ptr<DataFormat> make_json_lines(const Config& config, BuildContext&)
 
 void register_json_lines_format(Registry& registry) {
   registry.add_format({.name = "jsonLines", .spec = json_lines_spec, .make = make_json_lines});
+  registry.allow_copies(PartKind::format, "jsonLines");
 }
 
 }  // namespace drom

@@ -105,6 +105,7 @@ std::unique_ptr<DataFormat> make_protobuf(const Config& config, BuildContext& co
 
 void register_protobuf_format(Registry& registry) {
   registry.add_format({.name = "protobuf", .spec = protobuf_spec, .make = make_protobuf});
+  registry.allow_copies(PartKind::format, "protobuf");
 }
 
 }  // namespace drom

@@ -105,6 +105,7 @@ void register_schema_registry_format(Registry& registry) {
   registry.add_format({.name = "schemaRegistry",
                        .spec = schema_registry::format_spec,
                        .make = schema_registry::make_format});
+  registry.allow_copies(PartKind::format, "schemaRegistry");
 }
 
 }  // namespace drom

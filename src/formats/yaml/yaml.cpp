@@ -70,6 +70,7 @@ std::unique_ptr<DataFormat> make_yaml(const Config& config, BuildContext& contex
 
 void register_yaml_format(Registry& registry) {
   registry.add_format({.name = "yaml", .spec = yaml_spec, .make = make_yaml});
+  registry.allow_copies(PartKind::format, "yaml");
 }
 
 }  // namespace drom

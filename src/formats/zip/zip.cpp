@@ -126,6 +126,7 @@ std::unique_ptr<DataFormat> make_zip(const Config& config, BuildContext& context
 
 void register_zip_format(Registry& registry) {
   registry.add_format({.name = "zipFile", .spec = zip_spec, .make = make_zip});
+  registry.allow_copies(PartKind::format, "zipFile");
 }
 
 }  // namespace drom

@@ -120,6 +120,7 @@ class Jq final : public SandboxedExpression, public Selection {
 
 void register_jq_language(Registry& registry) {
   registry.add_language(sandboxed_language<Jq>("jq", jq_spec, jq::make_interpreter()));
+  registry.allow_copies(PartKind::language, "jq");
 }
 
 }  // namespace drom

@@ -99,6 +99,7 @@ class Lua final : public SandboxedExpression, public Script {
 
 void register_lua_language(Registry& registry) {
   registry.add_language(sandboxed_language<Lua>("lua", lua_spec, lua::make_interpreter()));
+  registry.allow_copies(PartKind::language, "lua");
 }
 
 }  // namespace drom

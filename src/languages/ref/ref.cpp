@@ -133,6 +133,8 @@ void register_ref_language(Registry& registry) {
                         make_bean,
                         {"org.apache.camel.model.language.SimpleExpression",
                          "org.apache.camel.model.language.LanguageExpression"}});
+  registry.allow_copies(PartKind::language, "ref");
+  registry.allow_copies(PartKind::bean_type, "drom.expression");
 }
 
 }  // namespace drom

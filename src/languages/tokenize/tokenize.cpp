@@ -227,6 +227,7 @@ void register_tokenize_language(Registry& registry) {
                          .spec = tokenize::language_spec,
                          .compile = tokenize::compile,
                          .trims = false});
+  registry.allow_copies(PartKind::language, "tokenize");
 }
 
 }  // namespace drom

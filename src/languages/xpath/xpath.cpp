@@ -117,6 +117,7 @@ class XPath final : public SandboxedExpression, public Selection {
 
 void register_xpath_language(Registry& registry) {
   registry.add_language(sandboxed_language<XPath>("xpath", xpath_spec, xpath::serve));
+  registry.allow_copies(PartKind::language, "xpath");
 }
 
 }  // namespace drom

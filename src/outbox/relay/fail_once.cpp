@@ -1,6 +1,7 @@
 #include "outbox/relay/fail_once.hpp"
 
 #include "spi/forwarding.hpp"
+#include "spi/placement.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -97,6 +98,7 @@ Result<std::unique_ptr<Consumer>> failing_once(std::unique_ptr<Consumer> relay, 
   if (point.empty()) return relay;
   if (point != FailOnce::kSent)
     return Error(ErrorKind::config, "drom.failOnce cannot be '" + point + "'", "use outbox.sent");
+  Placement::of(context).pin(FailOnce::kProperty);
   return std::unique_ptr<Consumer>(
       std::make_unique<FailingOnce>(std::move(relay), std::move(uri), context));
 }

@@ -311,6 +311,7 @@ void register_sql_idempotent(Registry& registry) {
       "org.apache.camel.processor.idempotent.jdbc.JdbcOrphanLockAwareIdempotentRepository"};
   info.constructor = {"dataSource", "processorName"};
   registry.add(std::move(info));
+  registry.allow_copies(PartKind::bean_type, "drom.sqlIdempotentRepository");
 }
 
 }  // namespace drom

@@ -80,7 +80,7 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
   }
 
   void signal(std::string_view channel) override {
-    core_->hints.signal(channel);
+    core_->hints.announce(channel);
     notify_soon(core_, channel);
   }
   async<> wait(std::string channel, milliseconds timeout) override {

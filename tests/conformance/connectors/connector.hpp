@@ -27,7 +27,11 @@ struct Features {
   bool carries = true;    // its target hands whole messages to its source
   bool retries = false;   // its source or server keeps a failed message and decides when it runs
   bool gives_up = false;  // and can set it aside
+  bool in_order = true;   // the messages of one sender and key
+  bool spreads = false;   // the source is tested on kThreads threads
 };
+
+inline constexpr size_t kThreads = 4;
 
 // The source of such a queue retries after a millisecond or two. If it can, it gives a message up
 // at the second failure that counts.

@@ -14,6 +14,7 @@ namespace {
 
 class BytesTest : public ConnectorTest {};
 class KeepingTest : public ConnectorTest {};
+class BacklogTest : public ConnectorTest {};
 class AgainTest : public ConnectorTest {};
 class HoldingUpTest : public ConnectorTest {};
 class CuttableTest : public ConnectorTest {};
@@ -27,7 +28,12 @@ TEST_P(ConnectorTest, KeepsTheOrderOfOneSender) {
   for (const std::string& body : bodies) running.send(Value(body), headers);
   ASSERT_TRUE(running.until_out(bodies.size())) << running.said();
   running.look_on();
-  EXPECT_EQ(texts(running.out()), bodies);
+  const std::vector<std::string> got = texts(running.out());
+  if (connector_->features().in_order) {
+    EXPECT_EQ(got, bodies);
+  } else {
+    EXPECT_TRUE(std::ranges::is_permutation(got, bodies));
+  }
 }
 
 TEST_P(ConnectorTest, CarriesAnEmptyBody) {
@@ -123,7 +129,9 @@ TEST_P(KeepingTest, DrainsOnStopAndGoesOnWhereItStood) {
     ASSERT_TRUE(first.until_out(5)) << first.said();
     first.engine().stop_now();
     got = texts(first.out());
-    EXPECT_EQ(first.taken().completed, got.size());
+    if (!connector_->features().spreads) {
+      EXPECT_EQ(first.taken().completed, got.size());
+    }
   }
   Running second(*connector_, queue_);
   ASSERT_TRUE(second.until_out(30 - got.size())) << second.said();
@@ -133,7 +141,7 @@ TEST_P(KeepingTest, DrainsOnStopAndGoesOnWhereItStood) {
   EXPECT_EQ(set_of(got), set_of(numbered("m", 30)));
 }
 
-TEST_P(KeepingTest, ABusyRouteLeavesTheRestWithItsServer) {
+TEST_P(BacklogTest, ABusyRouteLeavesTheRestWithItsServer) {
   constexpr size_t kBody = size_t{64} * 1024;
   constexpr size_t kCount = 2000;
   {
@@ -288,6 +296,9 @@ INSTANTIATE_TEST_SUITE_P(All, ConnectorTest, ::testing::ValuesIn(names(&Features
                          name_of);
 INSTANTIATE_TEST_SUITE_P(All, BytesTest, ::testing::ValuesIn(names(&Features::bytes)), name_of);
 INSTANTIATE_TEST_SUITE_P(All, KeepingTest, ::testing::ValuesIn(names(&Features::keeps)), name_of);
+// Each thread fetches ahead, so the bound on memory is one of a single thread.
+INSTANTIATE_TEST_SUITE_P(All, BacklogTest, ::testing::ValuesIn(names(&Features::keeps, false)),
+                         name_of);
 INSTANTIATE_TEST_SUITE_P(All, AgainTest, ::testing::ValuesIn(names(&Features::again)), name_of);
 INSTANTIATE_TEST_SUITE_P(All, HoldingUpTest, ::testing::ValuesIn(names(&Features::holds_up)),
                          name_of);

@@ -7,6 +7,8 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 #include <boost/asio/io_context.hpp>
+#include <deque>
+#include <mutex>
 #include <set>
 #include <stdexcept>
 
@@ -29,17 +31,42 @@ struct Variant {
   std::string given_up;               // URI of a source whose messages go to mock:given-up
 };
 
+// The end of a log that several threads write.
+class LogEnd final : public Log {
+ public:
+  bool enabled(LogLevel) const override { return true; }
+  void write(LogLevel, std::string_view category, std::string_view message) override {
+    const std::lock_guard lock(mutex_);
+    lines_.push_back(std::string(category) + ": " + std::string(message) + "\n");
+    if (lines_.size() > 30) lines_.pop_front();
+  }
+  std::string text() const {
+    const std::lock_guard lock(mutex_);
+    std::string out;
+    for (const std::string& line : lines_) out += line;
+    return out;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  std::deque<std::string> lines_;
+};
+
 // An engine with two routes: `direct:send` into the connector, the connector into `mock:out`.
 class Running {
  public:
   Running(Connector& connector, const std::string& queue, const Variant& setup = {}) {
     EngineOptions options;
-    log_ = std::make_shared<testing::CapturedLog>();
+    options.threads = connector.features().spreads ? kThreads : 1;
     options.log = log_;
     options.shutdown_timeout = seconds(20);
     Diagnostics problems;
     options.properties = load_properties(connector.properties(), {}, problems);
     app_ = std::make_unique<App>(std::move(options));
+    app_->registry().per_thread([all = std::make_shared<Mocks>()](Registry& registry) {
+      registry.bind("mocks", all);  // they lock
+      registry.allow_copies(PartKind::component, "mock");
+    });
     connector.prepare(app_->routes(), queue);
     Route& send = app_->routes().from("direct:send").route_id("send");
     send.on_exception("java.lang.Exception")
@@ -54,6 +81,10 @@ class Running {
     take.to("mock:out");
     if (!setup.given_up.empty()) app_->routes().from(setup.given_up).to("mock:given-up");
     if (!app_->build()) throw std::runtime_error(app_->engine().diagnostics().render());
+    for (const RoutePlacement& route : engine().placement())
+      if (route.route == "take") {
+        EXPECT_EQ(route.threads, kThreads) << route.text();
+      }
     const Result<void> started = engine().start_now();
     if (!started) throw std::runtime_error(started.error().message());
   }
@@ -63,14 +94,7 @@ class Running {
   Mock& out() { return mock("out"); }
   Mock& mock(const std::string& name) { return mocks(app_->registry()).get(name); }
   const RouteCounters& taken() { return engine().counters().routes().at("take"); }
-  // The end of the log.
-  std::string said() const {
-    std::string out;
-    const auto& lines = log_->lines;
-    for (size_t i = lines.size() < 30 ? 0 : lines.size() - 30; i < lines.size(); ++i)
-      out += lines[i].category + ": " + lines[i].message + "\n";
-    return out;
-  }
+  std::string said() const { return log_->text(); }
 
   void send(Value body, Headers headers = {}) {
     const Exchange sent =
@@ -99,7 +123,7 @@ class Running {
     if (!sent.failed()) ++ended_;
   }
 
-  std::shared_ptr<testing::CapturedLog> log_;
+  std::shared_ptr<LogEnd> log_ = std::make_shared<LogEnd>();
   std::unique_ptr<App> app_;
   size_t ended_ = 0;
 };
@@ -139,10 +163,11 @@ class ConnectorTest : public ::testing::TestWithParam<std::string> {
   std::string queue_;
 };
 
-inline std::vector<std::string> names(bool Features::* promised) {
+inline std::vector<std::string> names(bool Features::* promised, bool also_spread = true) {
   std::vector<std::string> out;
   for (const auto& [name, make] : connectors())
-    if (make()->features().*promised) out.push_back(name);
+    if (make()->features().*promised && (also_spread || !make()->features().spreads))
+      out.push_back(name);
   return out;
 }
 

@@ -3,7 +3,7 @@
 namespace drom::conformance {
 namespace {
 
-class Http final : public Proxied {
+class Http : public Proxied {
  public:
   std::string name() const override { return "http"; }
   Features features() const override {
@@ -25,8 +25,18 @@ class Http final : public Proxied {
   uint16_t port_ = chaos::free_port();
 };
 
+class HttpOnThreads final : public Http {
+ public:
+  Features features() const override {
+    return {.again = true, .unicode_headers = false, .cuttable = true, .spreads = true};
+  }
+};
+
 }  // namespace
 
-void register_http(Connectors& all) { all.add<Http>("http"); }
+void register_http(Connectors& all) {
+  all.add<Http>("http");
+  all.add<HttpOnThreads>("http_threads");
+}
 
 }  // namespace drom::conformance

@@ -4,7 +4,7 @@
 namespace drom::conformance {
 namespace {
 
-class Kafka final : public OnServer {
+class Kafka : public OnServer {
  public:
   Kafka() : OnServer("DROM_TEST_KAFKA", "DROM_TEST_KAFKA_PIDFILE") {}
   std::string name() const override { return "kafka"; }
@@ -17,7 +17,7 @@ class Kafka final : public OnServer {
   void create(const std::string& queue) override {
     proxy_ = std::make_unique<chaos::FaultProxy>(port_in("DROM_TEST_KAFKA_BEHIND"),
                                                  port_in("DROM_TEST_KAFKA_PROXY"));
-    testing::make_kafka_topic(std::getenv("DROM_TEST_KAFKA"), queue, 1,
+    testing::make_kafka_topic(std::getenv("DROM_TEST_KAFKA"), queue, features().spreads ? 8 : 1,
                               {{"max.message.bytes", "16000000"}});
   }
   void prepare(Routes& routes, const std::string&) override {
@@ -39,8 +39,21 @@ class Kafka final : public OnServer {
   }
 };
 
+class KafkaOnThreads final : public Kafka {
+ public:
+  Features features() const override {
+    return {.keeps = true, .again = true, .again_in_order = true, .spreads = true};
+  }
+  std::string source(const std::string& queue) const override {
+    return Kafka::source(queue) + "&consumersCount=4";
+  }
+};
+
 }  // namespace
 
-void register_kafka(Connectors& all) { all.add<Kafka>("kafka"); }
+void register_kafka(Connectors& all) {
+  all.add<Kafka>("kafka");
+  all.add<KafkaOnThreads>("kafka_threads");
+}
 
 }  // namespace drom::conformance

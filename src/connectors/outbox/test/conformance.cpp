@@ -1,3 +1,4 @@
+#include <cstdlib>
 #include <filesystem>
 
 #include "conformance/connectors/connector.hpp"
@@ -5,7 +6,7 @@
 namespace drom::conformance {
 namespace {
 
-class Outbox final : public Connector {
+class Outbox : public Connector {
  public:
   Outbox()
       : folder_(std::filesystem::temp_directory_path() /
@@ -37,8 +38,26 @@ class Outbox final : public Connector {
   std::filesystem::path folder_;
 };
 
+class OutboxOnThreads final : public Outbox {
+ public:
+  Features features() const override {
+    return {.keeps = true, .again = true, .again_in_order = true, .spreads = true};
+  }
+  std::optional<std::string> missing() const override {
+    if (std::getenv("DROM_TEST_POSTGRES")) return std::nullopt;
+    return "DROM_TEST_POSTGRES is not set";
+  }
+  void prepare(Routes& routes, const std::string&) override {
+    routes.bean("db", "drom.postgres",
+                {{"url", std::getenv("DROM_TEST_POSTGRES")}, {"poolSize", "20"}});
+  }
+};
+
 }  // namespace
 
-void register_outbox(Connectors& all) { all.add<Outbox>("outbox"); }
+void register_outbox(Connectors& all) {
+  all.add<Outbox>("outbox");
+  all.add<OutboxOnThreads>("outbox_threads");
+}
 
 }  // namespace drom::conformance

@@ -3,7 +3,7 @@
 namespace drom::conformance {
 namespace {
 
-class Rabbit final : public OnServer {
+class Rabbit : public OnServer {
  public:
   Rabbit() : OnServer("DROM_TEST_RABBITMQ", "DROM_TEST_RABBITMQ_PID") {}
   std::string name() const override { return "rabbitmq"; }
@@ -34,8 +34,21 @@ class Rabbit final : public OnServer {
   }
 };
 
+class RabbitOnThreads final : public Rabbit {
+ public:
+  Features features() const override {
+    return {.keeps = true, .again = true, .in_order = false, .spreads = true};
+  }
+  std::string source(const std::string& queue) const override {
+    return Rabbit::source(queue) + "&concurrentConsumers=4";
+  }
+};
+
 }  // namespace
 
-void register_rabbitmq(Connectors& all) { all.add<Rabbit>("rabbitmq"); }
+void register_rabbitmq(Connectors& all) {
+  all.add<Rabbit>("rabbitmq");
+  all.add<RabbitOnThreads>("rabbitmq_threads");
+}
 
 }  // namespace drom::conformance

@@ -11,6 +11,7 @@
 #include "net/http/server/tally.hpp"
 #include "observe/listening.hpp"
 #include "rt/task_failures.hpp"
+#include "spi/placement.hpp"
 
 namespace drom::http {
 namespace {
@@ -21,6 +22,7 @@ using ErrorCode = boost::system::error_code;
 
 constexpr milliseconds kSessionSweepPeriod(250);
 constexpr milliseconds kAcceptPause(100);
+constexpr milliseconds kRoomPause(20);  // other shards do not tell when they have room
 constexpr milliseconds kFlushPause(2);
 constexpr milliseconds kComplaintPeriod(10'000);  // between overload log lines
 
@@ -43,6 +45,9 @@ Result<HttpServer*> HttpServer::of(BuildContext& context) {
   HttpServer& server = context.shared<HttpServer>([&] {
     auto made = std::make_shared<HttpServer>(context.io(), context.clock(), context.log(),
                                              *settings, &tally);
+    made->seat_ = Placement::of(context).seat();
+    made->group_ = made->seat_.crew->common<ServerGroup>("", std::make_shared<ServerGroup>);
+    const Placement::Building everywhere(context, Placement::Kind::engine, "http server");
     listening.hooks.insert("http server");
     context.on_start("http server", [made, &listening] { return start_server(made, listening); });
     context.on_stop("http server", [made] { return stop_server(made); });
@@ -66,13 +71,15 @@ HttpServer::HttpServer(asio::io_context& io, Clock& clock, Log& log, ServerSetti
 HttpServer::~HttpServer() = default;
 
 Result<void> HttpServer::add(const std::shared_ptr<Route>& route) {
+  routes_.push_back(route);
   return router_.add(route->path, route->prefix, route->methods, route);
 }
 
 void HttpServer::remove(const Route* route) { router_.remove(route); }
 
 async<Result<void>> HttpServer::start() {
-  if (acceptor_.is_open()) co_return Result<void>();
+  if (!seat_.home()) join_group();
+  if (!seat_.home() || acceptor_.is_open()) co_return Result<void>();
   if (!settings_.tls.certificate.empty()) {
     Result<TlsContext> tls = make_server_context(settings_.tls, log_);
     if (!tls) co_return std::move(tls.error());
@@ -100,6 +107,7 @@ async<Result<void>> HttpServer::start() {
   }
   port_ = acceptor_.local_endpoint(ec).port();
   draining_ = false;
+  join_group();
   spawn_detached(io_, settings_.name, accept_loop(shared_from_this()));
   co_return Result<void>();
 }
@@ -123,7 +131,7 @@ async<> HttpServer::accept_loop(std::shared_ptr<HttpServer> self) {
     if (!ec) co_await self->make_room();
     if (self->draining_) break;
     if (!ec) {
-      start_session(self, std::move(socket), self->tls_);
+      self->distribute(std::move(socket));
       continue;
     }
     self->log_.warn(self->settings_.name, "cannot accept a connection: " + ec.message());
@@ -134,26 +142,31 @@ async<> HttpServer::accept_loop(std::shared_ptr<HttpServer> self) {
 // Closes the longest-idle connection, so that keep-alive clients cannot lock others out. If all are
 // busy, the next client waits here and the rest wait in the listen backlog.
 async<> HttpServer::make_room() {
-  while (open_ >= settings_.connections_max && !draining_) {
-    Session* idlest = nullptr;
-    for (Session* session : sessions_)
-      if (session->idle() && (!idlest || session->idle_since_ < idlest->idle_since_))
-        idlest = session;
-    if (idlest) {
-      idlest->close();
-      continue;
-    }
+  while (open_in_group() >= settings_.connections_max && !draining_) {
+    bool closed = close_idlest();
+    if (!closed && !seat_.alone()) closed = co_await close_idlest_elsewhere();
+    if (closed) continue;
     if (may_complain())
-      log_.warn(settings_.name, "new clients wait: none of the " + std::to_string(open_) +
+      log_.warn(settings_.name, "new clients wait: none of the " + std::to_string(open_in_group()) +
                                     " connections is idle (" + settings_.properties +
                                     ".maxConnections)");
-    co_await room_->wait(milliseconds::max());
+    co_await room_->wait(seat_.alone() ? milliseconds::max() : kRoomPause);
   }
+}
+
+bool HttpServer::close_idlest() {
+  Session* idlest = nullptr;
+  for (Session* session : sessions_)
+    if (session->idle() && (!idlest || session->idle_since_ < idlest->idle_since_))
+      idlest = session;
+  if (idlest) idlest->close();
+  return idlest != nullptr;
 }
 
 async<> HttpServer::stop() {
   if (draining_) co_return;
   draining_ = true;
+  leave_group();
   ErrorCode ignored;  // never opened or already closed; both are fine
   acceptor_.close(ignored);
   room_->ring();
@@ -190,8 +203,8 @@ std::vector<Session*> HttpServer::writing(const Route* route) const {
 void HttpServer::holds_answer(Session& session, size_t bytes) {
   session.answer_bytes_ = bytes;
   session.answer_since_ = ++answers_;
-  held_answers_ += bytes;
-  while (held_answers_ > settings_.answer_memory_max) {
+  group_->held_answers += bytes;
+  while (group_->held_answers > settings_.answer_memory_max) {
     Session* oldest = nullptr;
     for (Session* each : sessions_)
       if (each != &session && each->answer_bytes_ > 0 &&
@@ -207,7 +220,7 @@ void HttpServer::holds_answer(Session& session, size_t bytes) {
 }
 
 void HttpServer::answer_ended(Session& session) {
-  held_answers_ -= std::exchange(session.answer_bytes_, 0);
+  if (session.answer_bytes_ > 0) group_->held_answers -= std::exchange(session.answer_bytes_, 0);
 }
 
 void HttpServer::answers(int status) {
@@ -242,6 +255,7 @@ void HttpServer::joined(Session& session) {
   session.place_ = sessions_.size();
   sessions_.push_back(&session);
   ++open_;
+  ++*load_;
 }
 
 void HttpServer::left(Session& session) {
@@ -252,6 +266,7 @@ void HttpServer::left(Session& session) {
 }
 
 void HttpServer::closed() {
+  --*load_;
   if (open_-- == settings_.connections_max) room_->ring();
 }
 

@@ -1,6 +1,6 @@
 // An engine's HTTP server, shared by all platform-http consumers. It listens once all routes are
 // ready, handles requests that need no route (404, 405, 413, 415, OPTIONS ...), and passes the
-// others to their route's sink. Event loop thread only.
+// others to their route's sink. Each shard has one, and they form a ServerGroup. Event loop thread only.
 #pragma once
 
 #include <boost/asio/ip/tcp.hpp>
@@ -14,6 +14,7 @@
 #include "drom/rt/log.hpp"
 #include "net/http/server/cors.hpp"
 #include "net/http/server/router.hpp"
+#include "net/http/server/server_group.hpp"
 #include "net/http/server/server_tls.hpp"
 #include "net/http/wire/message_reader.hpp"
 #include "net/stream/deadline.hpp"
@@ -103,6 +104,8 @@ class HttpServer : public std::enable_shared_from_this<HttpServer> {
 
   Result<void> add(const std::shared_ptr<Route>& route);
   void remove(const Route* route);
+  // The route does not run on this shard, so its requests go to the home shard.
+  void pass_home(Route& route);
 
   // Listens. Errors are ErrorKind::config.
   async<Result<void>> start();
@@ -136,25 +139,38 @@ class HttpServer : public std::enable_shared_from_this<HttpServer> {
   void answers(int status);
   // False if `requests_max` is reached.
   bool request_begins() {
-    if (requests_ >= settings_.requests_max) return false;
-    ++requests_;
+    if (group_->requests++ >= settings_.requests_max) {
+      --group_->requests;
+      return false;
+    }
     ++outside_.guests;
     return true;
   }
   void request_ended() {
-    --requests_;
+    --group_->requests;
     --outside_.guests;
   }
   // Logs the rejection, rate limited.
   void turned_away(std::string_view reason);
-  size_t requests() const { return requests_; }
-  void hold_body(size_t bytes) { held_bodies_ += bytes; }
-  void release_body(size_t bytes) { held_bodies_ -= bytes; }
-  size_t held_bodies() const { return held_bodies_; }
+  size_t requests() const { return group_->requests; }
+  void hold_body(size_t bytes) {
+    if (bytes > 0) group_->held_bodies += bytes;
+  }
+  void release_body(size_t bytes) {
+    if (bytes > 0) group_->held_bodies -= bytes;
+  }
+  size_t held_bodies() const { return group_->held_bodies; }
 
  private:
   static async<> accept_loop(std::shared_ptr<HttpServer> self);
   async<> make_room();
+  bool close_idlest();
+  // In server_group.cpp.
+  void join_group();
+  void leave_group();
+  size_t open_in_group() const;
+  void distribute(boost::asio::ip::tcp::socket socket);
+  async<bool> close_idlest_elsewhere();
   bool may_complain();
   std::vector<Session*> writing(const Route* route) const;
 
@@ -172,9 +188,12 @@ class HttpServer : public std::enable_shared_from_this<HttpServer> {
   std::vector<Session*> sessions_;
   size_t open_ = 0;  // sessions not yet closed
   uint64_t answers_ = 0;
-  size_t requests_ = 0;
-  size_t held_bodies_ = 0;
-  size_t held_answers_ = 0;
+  Seat seat_;
+  std::shared_ptr<ServerGroup> group_ = std::make_shared<ServerGroup>();
+  // Connections that are open here or on their way.
+  std::shared_ptr<std::atomic<size_t>> load_ = std::make_shared<std::atomic<size_t>>(0);
+  std::vector<std::weak_ptr<Route>> routes_;  // in the order of add(), equal on all shards
+  std::vector<std::unique_ptr<RequestSink>> home_sinks_;
   size_t turned_away_ = 0;  // not yet in the log
   SteadyTime quiet_until_{};
   uint16_t port_ = 0;
