@@ -85,14 +85,23 @@ TEST_F(Combination, AllPairsKeepTheInvariants) {
   std::printf("%zu routes\n", plans.size());
 }
 
-// These two sources can be shared. On virtual time the shards take turns on one thread.
+// Each recipe behind a source that can be shared. On virtual time the shards take turns on one thread.
 TEST_F(Combination, FourShardsKeepTheInvariants) {
-  for (Plan& plan : book.all_pairs(number("DROM_SEED", 1))) {
+  uint64_t seed = number("DROM_SEED", 1);
+  for (const Recipe& recipe : book.recipes) {
+    if (recipe.role == Role::source) continue;
+    const bool inner = recipe.role == Role::block || recipe.role == Role::step;
+    std::string names = std::to_string(++seed) + " ";
+    names += recipe.role == Role::handler ? recipe.name : "default_handler";
+    names += seed % 2 == 0 ? " partitions " : " caller ";
+    names += inner ? recipe.name + " " : "";
+    names += recipe.role == Role::target ? recipe.name : "service";
+    Plan plan = book.plan_of(names);
     plan.threads = 4;
-    if (plan.has("partitions") || plan.has("caller")) try_plan(plan);
+    try_plan(plan);
   }
   std::printf("%zu routes on several shards\n", spread);
-  EXPECT_GE(spread, 10U);
+  EXPECT_GE(spread, 25U);
 }
 
 TEST_F(Combination, NestedRoutesThatFailedKeepTheInvariants) {

@@ -16,7 +16,7 @@ TOKEN = "a-token-for-this-test"
 ROUTES = """
 - rest:
     get:
-      - { id: id, path: /id, to: "direct:id" }
+      - { path: /id, to: "direct:id" }
 - from: { uri: "direct:id", steps: [{ setBody: { simple: "${exchangeId}" } }] }
 - route:
     id: count
@@ -111,7 +111,7 @@ class Shards(unittest.TestCase):
 
     def test_one_connection_reaches_spread_and_pinned_routes(self):
         self.start()
-        self.assertIn("id: 4 threads", self.service.log())
+        self.assertIn("rest-get-id: 4 threads", self.service.log())
         self.assertRegex(self.service.log(), r"count: 1 thread, because of a shared variable at \S*routes.yaml:11")
         large = os.urandom(200_000)
         for number, connection in enumerate(self.one_for_each_shard(), 1):
@@ -119,8 +119,8 @@ class Shards(unittest.TestCase):
                              (200, b"ada 7 text " + b"x" * number))
             self.assertEqual(ask(connection, "/echo", large), (200, large))
             self.assertEqual(ask(connection, "/nowhere")[0], 404)
-        self.assertEqual(self.metric('drom_route_completed_total{route="id"}'), 8)
-        self.assertEqual(self.metric('drom_route_duration_seconds_count{route="id"}'), 8)
+        self.assertEqual(self.metric('drom_route_completed_total{route="rest-get-id"}'), 8)
+        self.assertEqual(self.metric('drom_route_duration_seconds_count{route="rest-get-id"}'), 8)
         self.assertEqual(self.metric('drom_http_answers_total{status="404"}'), 4)
         for path in ("/health/live", "/health/startup", "/health/ready"):
             self.assertEqual(ask(self.connect(self.admin), path)[0], 200)

@@ -71,7 +71,9 @@ class PassedRequest final : public Responder {
     // A stream reads the start of its body from the session's request.
     if (from.stream) stream_.emplace(seat, std::exchange(from.stream, nullptr));
     std::string body = stream_ ? std::string() : std::exchange(from.body, {});
+    Headers headers = std::exchange(from.headers, {});
     request_ = from;
+    request_.headers = std::move(headers);
     request_.body = std::move(body);
     request_.path = path_;
     request_.query = query_;
