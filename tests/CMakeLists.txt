@@ -25,6 +25,12 @@ drom_gtest(connector_conformance_test NAME conformance.connectors LABEL system S
   SOURCES conformance/connectors/connector_conformance_test.cpp conformance/connectors/outage_test.cpp)
 drom_plugin_tests(connector_conformance_test conformance.cpp connectors)
 drom_register(connector_conformance_test drom::conformance connectors Connectors ${connectors})
+if("kafka" IN_LIST connectors AND "rabbitmq" IN_LIST connectors AND DROM_POSTGRES)
+  add_test(NAME conformance.threads COMMAND ${CMAKE_COMMAND} -E env "DROM_SERVERS=kafka rabbitmq postgres"
+    ${PROJECT_SOURCE_DIR}/tests/support/with_servers.sh $<TARGET_FILE:connector_conformance_test> --gtest_filter=*_threads)
+  set_tests_properties(conformance.threads PROPERTIES LABELS system SKIP_RETURN_CODE 77
+    ENVIRONMENT "DROM_CONFORMANCE_THREADS=1;GTEST_OUTPUT=xml:${PROJECT_BINARY_DIR}/test-results/conformance.threads.xml")
+endif()
 
 # The second source shows that the builders of all connectors compile, and do so together.
 list(TRANSFORM DROM_BUILDER_HEADERS REPLACE ".+" "#include \"\\0\"" OUTPUT_VARIABLE includes)

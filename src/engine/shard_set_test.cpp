@@ -10,9 +10,11 @@
 #include "drom/config/language.hpp"
 #include "drom/spi/thread_safe.hpp"
 #include "dsl/yaml_reader.hpp"
+#include "observe/samples.hpp"
 #include "observe/spd_log.hpp"
 #include "rt/files/text_file.hpp"
 #include "spi/placement.hpp"
+#include "sql/wait_hub.hpp"
 
 namespace drom {
 namespace {
@@ -352,6 +354,49 @@ TEST_F(FourShards, TheReasonNamesThePart) {
   EXPECT_EQ(placed(fed("{to: 'sql:select 1'}") +
                    "- beans: [{name: db, type: drom.sqlite, properties: {file: ':memory:'}}]\n"),
             "a: 1 thread, because of the SQLite data source 'db' at t.yaml:2");
+}
+
+async<> wait_for_hint(sql::WaitHub& hub, Clock& clock, std::string channel) {
+  co_await hub.wait(clock, std::move(channel), milliseconds(1000));
+}
+
+TEST_F(FourShards, ASignalReachesTheSameDatabaseOnOtherShards) {
+  start(fed("{log: x}"), true);
+  const Seat& home = Placement::of(engine->context()).seat();
+  sql::WaitHub writer, relay, stranger;
+  writer.join(home.of_shard(1), "db");
+  relay.join(home, "db");
+  stranger.join(home.of_shard(2), "other");
+  const auto waited = [&](sql::WaitHub& hub) {
+    const SteadyTime began = engine->clock().steady();
+    engine->run_now(wait_for_hint(hub, engine->clock(), "orders"));
+    return engine->clock().steady() - began;
+  };
+  for (int round = 0; round < 2; ++round) {
+    writer.announce("orders");
+    EXPECT_EQ(waited(relay), milliseconds(0));
+  }
+  EXPECT_EQ(waited(stranger), milliseconds(1000));
+}
+
+TEST(SamplesOfShards, AreMergedByTheirRules) {
+  const auto shard = [](int value) {
+    Samples out;
+    out.add({{"route", "a"}}, {{"sent_total", "", value},
+                               {"due", "", value},
+                               {"up", "", value, Figure::Merge::minimum},
+                               {"in_flight", "", value, Figure::Merge::sum}});
+    out.add({{"partition", std::to_string(value)}}, {{"lag", "", 1}});
+    return out;
+  };
+  Samples all = shard(3);
+  all.merge(shard(5));
+  all.merge(shard(2));
+  EXPECT_EQ(all.named("sent_total").at(0).value, 10);
+  EXPECT_EQ(all.named("due").at(0).value, 5);
+  EXPECT_EQ(all.named("up").at(0).value, 2);
+  EXPECT_EQ(all.named("in_flight").at(0).value, 10);
+  EXPECT_EQ(all.named("lag").size(), 3U);
 }
 
 // DROM_GOLDEN_UPDATE=1 writes the file anew. A new part pins until it is declared.

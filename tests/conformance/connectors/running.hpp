@@ -163,7 +163,10 @@ class ConnectorTest : public ::testing::TestWithParam<std::string> {
   std::string queue_;
 };
 
-inline std::vector<std::string> names(bool Features::* promised, bool also_spread = true) {
+// The cases on several threads are a test of their own, `conformance.threads`.
+inline std::vector<std::string> names(bool Features::* promised,
+                                      bool also_spread = std::getenv("DROM_CONFORMANCE_THREADS") !=
+                                                         nullptr) {
   std::vector<std::string> out;
   for (const auto& [name, make] : connectors())
     if (make()->features().*promised && (also_spread || !make()->features().spreads))
