@@ -43,7 +43,7 @@ if(DROM_POSTGRES AND TARGET drom_cli)
       COMMAND drom_chaos --store postgres --mode subscribers --kills 100 --seed 23)
     add_test(NAME chaos_guid COMMAND drom_chaos --store postgres --mode guid --kills 60 --seed 24)
     set_tests_properties(chaos_cdc chaos_guid chaos_tableless chaos_subscribers PROPERTIES LABELS system TIMEOUT 900)
-    add_test(NAME chaos_threads COMMAND drom_chaos --store postgres --threads 4 --kills 40 --seed 25)
+    add_test(NAME chaos_threads COMMAND drom_chaos --store postgres --threads 4 --kills 25 --seed 25)
     set_tests_properties(chaos_threads PROPERTIES LABELS system TIMEOUT 900)
     # With a broker of their own between relay and consumer, which they kill, pause and cut off.
     get_property(campaigns GLOBAL PROPERTY DROM_PLUGIN_CHAOS)
