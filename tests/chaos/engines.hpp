@@ -18,6 +18,7 @@ struct EngineOptions {
   std::string routes;                // the YAML file
   std::vector<std::string> defines;  // name=value
   bool planted = false;              // see CampaignOptions
+  size_t threads = 1;
 };
 
 struct Slot {
