@@ -44,9 +44,11 @@ if(NOT DROM_MYSQL)
 endif()
 
 drom_sources_are_hot(
-  src/base/value.cpp src/model/exchange.cpp src/model/headers.cpp src/spi/pipeline.cpp
+  src/base/value.cpp src/base/value_storage.cpp src/base/value_object.cpp
+  src/base/json_reader.cpp src/base/json_writer.cpp src/formats/csv/reader.cpp src/formats/csv/table.cpp
+  src/model/exchange.cpp src/model/headers.cpp src/spi/pipeline.cpp
   src/machines/breaker.cpp src/resilience/policy.cpp
-  src/expr/basic_nodes.cpp src/expr/languages.cpp src/expr/references.cpp
+  src/expr/basic_nodes.cpp src/expr/path.cpp src/expr/languages.cpp src/expr/references.cpp
   src/eip/aggregation.cpp src/eip/fan_out.cpp src/eip/steps/aggregate/group_content.cpp src/eip/holding_step.cpp
   src/eip/gathering.cpp src/eip/steps/split/split_pieces.cpp
   src/eip/steps/aggregate.cpp src/eip/steps/set_value.cpp src/eip/steps/split.cpp)

@@ -3,10 +3,8 @@
 #include <algorithm>
 #include <boost/json/basic_parser_impl.hpp>
 #include <charconv>
-#include <cmath>
 
-#include "base/base64.hpp"
-#include "base/json_rules.hpp"
+#include "base/json_reader.hpp"
 #include "base/utf8.hpp"
 
 namespace drom {
@@ -161,96 +159,6 @@ std::string without_lone_surrogates(std::string_view text) {
   return out;
 }
 
-void append_escaped(std::string& out, std::string_view text) {
-  out += '"';
-  for (const char c : text) {
-    const auto u = static_cast<unsigned char>(c);
-    switch (c) {
-      case '"': out += "\\\""; break;
-      case '\\': out += "\\\\"; break;
-      case '\n': out += "\\n"; break;
-      case '\r': out += "\\r"; break;
-      case '\t': out += "\\t"; break;
-      default:
-        if (u < 0x20) {
-          constexpr char kHex[] = "0123456789abcdef";
-          out += "\\u00";
-          out += kHex[u >> 4];
-          out += kHex[u & 15];
-        } else {
-          out += c;
-        }
-    }
-  }
-  out += '"';
-}
-
-void newline(std::string& out, int indent) {
-  if (indent < 0) return;
-  out += '\n';
-  out.append(static_cast<size_t>(indent) * 2, ' ');
-}
-
-// `indent` < 0: compact.
-void append(std::string& out, const Value& value, int indent) {
-  const int inner = indent < 0 ? indent : indent + 1;
-  switch (value.kind()) {
-    case Value::Kind::null: out += "null"; return;
-    case Value::Kind::boolean: out += *value.as_bool() ? "true" : "false"; return;
-    case Value::Kind::integer: {
-      char buffer[24];
-      const auto [end, error] = std::to_chars(buffer, buffer + sizeof buffer, *value.as_int());
-      out.append(buffer, end);
-      return;
-    }
-    case Value::Kind::real:
-      // JSON has no NaN or infinity.
-      out += std::isfinite(*value.as_real()) ? value.to_text() : "null";
-      return;
-    case Value::Kind::decimal: out += value.as_decimal()->digits; return;
-    case Value::Kind::text: append_escaped(out, *value.as_text()); return;
-    case Value::Kind::time:
-      out += '"';
-      out += to_iso8601(*value.as_time());
-      out += '"';
-      return;
-    case Value::Kind::bytes:
-      if (value.is_readable()) return append_escaped(out, value.letters());
-      out += '"';
-      out += encode_base64(value.as_bytes()->view());
-      out += '"';
-      return;
-    case Value::Kind::list: {
-      const List& list = *value.as_list();
-      out += '[';
-      for (size_t i = 0; i < list.size(); ++i) {
-        if (i > 0) out += ',';
-        newline(out, inner);
-        append(out, list[i], inner);
-      }
-      if (!list.empty()) newline(out, indent);
-      out += ']';
-      return;
-    }
-    case Value::Kind::object: {
-      const Object& object = *value.as_object();
-      out += '{';
-      bool first = true;
-      for (const auto& [key, item] : object) {
-        if (!first) out += ',';
-        first = false;
-        newline(out, inner);
-        append_escaped(out, key);
-        out += indent < 0 ? ":" : ": ";
-        append(out, item, inner);
-      }
-      if (!object.empty()) newline(out, indent);
-      out += '}';
-      return;
-    }
-  }
-}
-
 Result<Value> parse(std::string_view text, const JsonRules& rules) {
   const std::string_view document = without_byte_order_mark(text);
   const size_t mark = text.size() - document.size();
@@ -304,6 +212,11 @@ Result<Value> read_json(std::string_view text, const JsonRules& rules) {
     return Error(ErrorKind::data,
                  "the JSON needs more than " + std::to_string(rules.bytes_max) + " bytes of memory",
                  "unmarshal it with a larger maxResultSize of json, or stream it as jsonLines");
+  if (Value out; read_json_quickly(text, rules, out)) return out;
+  return read_json_thoroughly(text, rules);
+}
+
+Result<Value> read_json_thoroughly(std::string_view text, const JsonRules& rules) {
   Result<Value> out = parse(text, rules);
   if (out) return out;
   const std::string mended = without_lone_surrogates(text);
@@ -316,19 +229,5 @@ Result<Value> parse_json(std::string_view text, size_t depth_max) {
 }
 
 Result<Value> read_json(std::string_view text) { return read_json(text, {}); }
-
-std::string to_json(const Value& value) {
-  std::string out;
-  append(out, value, -1);
-  return out;
-}
-
-void append_json(std::string& out, const Value& value) { append(out, value, -1); }
-
-std::string to_json_pretty(const Value& value) {
-  std::string out;
-  append(out, value, 0);
-  return out;
-}
 
 }  // namespace drom

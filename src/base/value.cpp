@@ -101,47 +101,6 @@ bool equal_numbers(const Value& a, const Value& b) {
 
 }  // namespace
 
-List& Value::list() {
-  auto* p = std::get_if<std::shared_ptr<List>>(&data_);
-  DROM_ASSERT(p);
-  if (p->use_count() > 1) *p = std::make_shared<List>(**p);
-  return **p;
-}
-
-Object& Value::object() {
-  auto* p = std::get_if<std::shared_ptr<Object>>(&data_);
-  DROM_ASSERT(p);
-  if (p->use_count() > 1) *p = std::make_shared<Object>(**p);
-  return **p;
-}
-
-Value::LongText::LongText(std::string own) : text(std::make_shared<std::string>(std::move(own))) {}
-
-Value::LongText::LongText(const LongText& other)
-    : text(other.lent ? std::make_shared<std::string>(other.get()) : other.text) {}
-
-const std::string& Value::LongText::none() {
-  static const std::string empty;
-  return empty;
-}
-
-Value::Data Value::shared(std::string text) { return LongText(std::move(text)); }
-
-std::string& Value::text() {
-  if (auto* own = std::get_if<std::string>(&data_)) return *own;
-  auto* p = std::get_if<LongText>(&data_);
-  DROM_ASSERT(p);
-  if (p->text.use_count() != 1) *p = LongText(p->get());
-  p->lent = true;
-  return *p->text;
-}
-
-std::string_view Value::raw() const {
-  if (const auto* t = as_text()) return *t;
-  if (const auto* b = as_bytes()) return b->view();
-  return {};
-}
-
 std::string_view Value::letters() const {
   if (const auto* t = as_text()) return *t;
   if (const auto* b = as_bytes())
@@ -213,8 +172,11 @@ bool operator==(const Value& a, const Value& b) {
   if (a.kind() != b.kind()) return false;
   if (const List* x = a.as_list()) return x == b.as_list() || *x == *b.as_list();
   if (const Object* x = a.as_object()) return x == b.as_object() || *x == *b.as_object();
-  if (a.data_.index() != b.data_.index()) return a.raw() == b.raw();  // one text is shared
-  return a.data_ == b.data_;
+  if (const bool* x = a.as_bool()) return *x == *b.as_bool();
+  if (const WallTime* x = a.as_time()) return *x == *b.as_time();
+  const std::string_view x = a.raw();
+  const std::string_view y = b.raw();
+  return x.size() == y.size() && (x.data() == y.data() || x == y);
 }
 
 std::string_view to_string(Value::Kind kind) {

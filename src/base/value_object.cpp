@@ -4,12 +4,11 @@
 #include <bit>
 #include <cstring>
 
-#include "drom/base/value.hpp"
+#include "base/in_place.hpp"
 
 namespace drom {
 namespace {
 
-constexpr size_t kUnindexedKeysMax = 32;
 // Making a table costs about as much as this many searches through the entries.
 constexpr uint8_t kSearchesBeforeIndex = 16;
 
@@ -88,10 +87,10 @@ void Object::Index::add_last(const Object& object) {
 void Object::Index::destroy() { delete table_; }
 
 const Value* Object::find(std::string_view key) const {
-  if (entries_.size() > kUnindexedKeysMax) [[unlikely]]
+  if (entries_.size() > InPlace::kUnindexedKeysMax) [[unlikely]]
     if (const Index::Table* const table = index_.table_for(*this)) return table->find(*this, key);
   for (const Entry& entry : entries_)
-    if (entry.first == key) return &entry.second;
+    if (same_text(entry.first, key)) return &entry.second;
   if (ignores_case_)
     for (const Entry& entry : entries_)
       if (iequals(entry.first, key)) return &entry.second;
@@ -106,8 +105,7 @@ void Object::set(std::string_view key, Value value) {
   if (Value* found = find(key)) {
     *found = std::move(value);
   } else {
-    entries_.emplace_back(std::string(key), std::move(value));
-    index_.add_last(*this);
+    append(std::string(key), std::move(value));
   }
 }
 

@@ -4,7 +4,9 @@
 // synchronised; copies can be passed to other threads.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
+#include <cstring>
 #include <memory>
 #include <optional>
 #include <string>
@@ -44,7 +46,6 @@ class Object;
 
 class Value {
  public:
-  // Must match the order of the alternatives in `data_`.
   enum class Kind : uint8_t {
     null,
     boolean,
@@ -58,63 +59,81 @@ class Value {
     object
   };
 
-  Value() = default;
-  Value(std::nullptr_t) {}                                // NOLINT: implicit
-  Value(bool v) : data_(v) {}                             // NOLINT: implicit
-  Value(int v) : data_(int64_t{v}) {}                     // NOLINT: implicit
-  Value(int64_t v) : data_(v) {}                          // NOLINT: implicit
-  Value(long long v) : data_(static_cast<int64_t>(v)) {}  // NOLINT: implicit
-  Value(double v) : data_(v) {}                           // NOLINT: implicit
-  Value(Decimal v) : data_(std::move(v)) {}               // NOLINT: implicit
-  Value(std::string v) : data_(held(std::move(v))) {}     // NOLINT: implicit
-  Value(std::string_view v) : data_(held(v)) {}           // NOLINT: implicit
-  Value(const char* v) : Value(std::string_view(v)) {}    // NOLINT: implicit
-  Value(Bytes v) : data_(std::move(v)) {}                 // NOLINT: implicit
-  Value(WallTime v) : data_(v) {}                         // NOLINT: implicit
-  Value(List v);                                          // NOLINT: implicit
-  Value(Object v);                                        // NOLINT: implicit
+  constexpr Value() noexcept : int_(0) {}
+  Value(std::nullptr_t) : Value() {}                                          // NOLINT: implicit
+  Value(bool v) : int_(0), tag_(Kind::boolean) { bool_ = v; }                 // NOLINT: implicit
+  Value(int v) : int_(v), tag_(Kind::integer) {}                              // NOLINT: implicit
+  Value(int64_t v) : int_(v), tag_(Kind::integer) {}                          // NOLINT: implicit
+  Value(long long v) : int_(static_cast<int64_t>(v)), tag_(Kind::integer) {}  // NOLINT: implicit
+  Value(double v) : real_(v), tag_(Kind::real) {}                             // NOLINT: implicit
+  Value(Decimal v) : decimal_(std::move(v)), tag_(Kind::decimal) {}           // NOLINT: implicit
+  Value(std::string v);                                                       // NOLINT: implicit
+  Value(std::string_view v);                                                  // NOLINT: implicit
+  Value(const char* v) : Value(std::string_view(v)) {}                        // NOLINT: implicit
+  Value(Bytes v) : bytes_(std::move(v)), tag_(Kind::bytes) {}                 // NOLINT: implicit
+  Value(WallTime v) : time_(v), tag_(Kind::time) {}                           // NOLINT: implicit
+  Value(List v);                                                              // NOLINT: implicit
+  Value(Object v);                                                            // NOLINT: implicit
 
-  Kind kind() const {
-    return std::holds_alternative<LongText>(data_) ? Kind::text : static_cast<Kind>(data_.index());
+  Value(const Value& other) : int_(0) {
+    if (other.is_one_of(kPlain))
+      copy_word(other);
+    else
+      copy_owned(other);
   }
-  bool is_null() const { return holds(Kind::null); }
-  bool is_bool() const { return holds(Kind::boolean); }
-  bool is_int() const { return holds(Kind::integer); }
-  bool is_text() const { return kind() == Kind::text; }
-  bool is_bytes() const { return holds(Kind::bytes); }
-  bool is_list() const { return holds(Kind::list); }
-  bool is_object() const { return holds(Kind::object); }
-  bool is_number() const {
-    return holds(Kind::integer) || holds(Kind::real) || holds(Kind::decimal);
+  Value(Value&& other) noexcept : int_(0) { take(other); }
+  // `other` may be a part of what it replaces.
+  Value& operator=(const Value& other) {
+    if (is_one_of(kPlain) && other.is_one_of(kPlain))
+      copy_word(other);
+    else
+      assign(other);
+    return *this;
   }
+  Value& operator=(Value&& other) noexcept {
+    if (is_one_of(kPlain))
+      take(other);
+    else
+      replace(other);
+    return *this;
+  }
+  ~Value() {
+    if (!is_one_of(kPlain)) destroy();
+  }
+
+  Kind kind() const { return tag_ >= kLongText ? Kind::text : tag_; }
+  bool is_null() const { return tag_ == Kind::null; }
+  bool is_bool() const { return tag_ == Kind::boolean; }
+  bool is_int() const { return tag_ == Kind::integer; }
+  bool is_text() const { return tag_ == Kind::text || tag_ >= kLongText; }
+  bool is_bytes() const { return tag_ == Kind::bytes; }
+  bool is_list() const { return tag_ == Kind::list; }
+  bool is_object() const { return tag_ == Kind::object; }
+  bool is_number() const { return tag_ >= Kind::integer && tag_ <= Kind::decimal; }
 
   // Typed access without conversion: nullptr when the kind differs.
-  const bool* as_bool() const { return std::get_if<bool>(&data_); }
-  const int64_t* as_int() const { return std::get_if<int64_t>(&data_); }
-  const double* as_real() const { return std::get_if<double>(&data_); }
-  const Decimal* as_decimal() const { return std::get_if<Decimal>(&data_); }
+  const bool* as_bool() const { return is_bool() ? &bool_ : nullptr; }
+  const int64_t* as_int() const { return is_int() ? &int_ : nullptr; }
+  const double* as_real() const { return tag_ == Kind::real ? &real_ : nullptr; }
+  const Decimal* as_decimal() const { return tag_ == Kind::decimal ? &decimal_ : nullptr; }
   const std::string* as_text() const {
-    if (const auto* p = std::get_if<std::string>(&data_)) return p;
-    const auto* p = std::get_if<LongText>(&data_);
-    return p ? &p->get() : nullptr;
+    if (tag_ == Kind::text) return &text_;
+    return tag_ >= kLongText ? &long_text_->content : nullptr;
   }
-  const Bytes* as_bytes() const { return std::get_if<Bytes>(&data_); }
-  const WallTime* as_time() const { return std::get_if<WallTime>(&data_); }
-  const List* as_list() const {
-    const auto* p = std::get_if<std::shared_ptr<List>>(&data_);
-    return p ? p->get() : nullptr;
-  }
-  const Object* as_object() const {
-    const auto* p = std::get_if<std::shared_ptr<Object>>(&data_);
-    return p ? p->get() : nullptr;
-  }
+  const Bytes* as_bytes() const { return is_bytes() ? &bytes_ : nullptr; }
+  const WallTime* as_time() const { return tag_ == Kind::time ? &time_ : nullptr; }
+  const List* as_list() const;
+  const Object* as_object() const;
   // Mutable access; copies shared data first. The kind must match.
   List& list();
   Object& object();
   std::string& text();
 
   // Text or bytes, as they are; empty view for other kinds.
-  std::string_view raw() const;
+  std::string_view raw() const {
+    if (const std::string* const own = as_text()) return *own;
+    return is_bytes() ? bytes_.view() : std::string_view();
+  }
   // Like raw(), but bytes are decoded from their charset and lose a leading byte order mark.
   std::string_view letters() const;
   // True if the value is written as text where the target allows it (JSON, a header, a text
@@ -131,34 +150,55 @@ class Value {
   friend bool operator==(const Value& a, const Value& b);
 
  private:
-  struct LongText {
-    explicit LongText(std::string own);
-    LongText(const LongText& other);
-    LongText(LongText&&) noexcept = default;
-    LongText& operator=(const LongText& other) { return *this = LongText(other); }
-    LongText& operator=(LongText&&) noexcept = default;
-    friend bool operator==(const LongText& a, const LongText& b) {
-      return a.text == b.text || a.get() == b.get();
-    }
-    const std::string& get() const { return text ? *text : none(); }
-    static const std::string& none();
+  friend struct InPlace;
 
-    std::shared_ptr<std::string> text;  // null after a move
-    bool lent = false;  // text() has given out a reference, which must not change a later copy
+  template <class T>
+  struct Shared {
+    T content;
+    std::atomic<size_t> owners{1};
   };
-  using Data = std::variant<std::monostate, bool, int64_t, double, Decimal, std::string, Bytes,
-                            WallTime, std::shared_ptr<List>, std::shared_ptr<Object>, LongText>;
+
   static constexpr size_t kLongTextBytes = 256;
+  // Further tags of texts. Of a lent one, text() has given out a reference, which must not change a
+  // later copy.
+  static constexpr Kind kLongText{10};
+  static constexpr Kind kLentText{11};
+  // Sets of tags, as bits.
+  static constexpr unsigned kPlain = 0b0010001111;  // null, boolean, integer, real, time
+  static constexpr unsigned kTrees = 0b1100000000;  // list, object
 
-  template <class Text>
-  static Data held(Text&& text) {
-    if (text.size() >= kLongTextBytes) return shared(std::string(std::forward<Text>(text)));
-    return Data(std::in_place_type<std::string>, std::forward<Text>(text));
+  bool is_one_of(unsigned tags) const { return ((tags >> static_cast<unsigned>(tag_)) & 1U) != 0; }
+  // These four need a value that owns nothing.
+  void copy_word(const Value& other) {
+    std::memmove(&int_, &other.int_, sizeof int_);
+    tag_ = other.tag_;
   }
-  static Data shared(std::string text);
-  bool holds(Kind kind) const { return data_.index() == static_cast<size_t>(kind); }
+  void take(Value& other) noexcept {
+    if (!other.is_one_of(kPlain | kTrees)) return take_owned(other);
+    copy_word(other);
+    if (is_one_of(kTrees)) other.tag_ = Kind::null;
+  }
+  void copy_owned(const Value& other);
+  void take_owned(Value& other) noexcept;
 
-  Data data_;
+  void assign(const Value& other);
+  void replace(Value& other) noexcept;
+  void destroy() noexcept;
+
+  // A std::variant would copy, move and destroy through a table of jumps.
+  union {
+    bool bool_;
+    int64_t int_;
+    double real_;
+    Decimal decimal_;
+    std::string text_;
+    Bytes bytes_;
+    WallTime time_;
+    Shared<List>* list_;
+    Shared<Object>* object_;
+    Shared<std::string>* long_text_;
+  };
+  Kind tag_ = Kind::null;
 };
 
 // Keeps insertion order. Lookup is linear at typical message sizes, where that is fastest, and uses
@@ -194,6 +234,8 @@ class Object {
   friend bool operator==(const Object& a, const Object& b);
 
  private:
+  friend struct InPlace;
+
   // The hash table of a large object, made after a few lookups. Threads that share the object can
   // look up at the same time. A copy starts without a table.
   class Index {
@@ -242,8 +284,8 @@ class Object {
   bool ignores_case_ = false;
 };
 
-inline Value::Value(List v) : data_(std::make_shared<List>(std::move(v))) {}
-inline Value::Value(Object v) : data_(std::make_shared<Object>(std::move(v))) {}
+inline const List* Value::as_list() const { return is_list() ? &list_->content : nullptr; }
+inline const Object* Value::as_object() const { return is_object() ? &object_->content : nullptr; }
 
 std::string_view to_string(Value::Kind kind);
 

@@ -3,25 +3,11 @@
 #pragma once
 
 #include <algorithm>
-#include <cstring>
 
+#include "base/short_text.hpp"
 #include "drom/model/exchange.hpp"
 
 namespace drom {
-
-// For texts of N to 2N bytes. Comparisons of constant size need no library call.
-template <size_t N>
-bool same_ends(const char* a, const char* b, size_t size) {
-  return std::memcmp(a, b, N) == 0 && std::memcmp(a + size - N, b + size - N, N) == 0;
-}
-
-inline bool same_text(const std::string& a, const std::string& b) {
-  const size_t size = a.size();
-  if (size != b.size()) return false;
-  if (size >= 8 && size <= 16) return same_ends<8>(a.data(), b.data(), size);
-  if (size > 16 && size <= 32) return same_ends<16>(a.data(), b.data(), size);
-  return &a == &b || a == b;  // copies of a long text share it
-}
 
 // Can be false for equal entries.
 inline bool same_entry(const Object::Entry& one, const Object::Entry& other) {
@@ -31,6 +17,8 @@ inline bool same_entry(const Object::Entry& one, const Object::Entry& other) {
   if (a.is_text()) return same_text(*a.as_text(), *b.as_text());
   if (a.is_int()) return *a.as_int() == *b.as_int();
   if (a.is_bool()) return *a.as_bool() == *b.as_bool();
+  if (a.is_list()) return a.as_list() == b.as_list();
+  if (a.is_object()) return a.as_object() == b.as_object();
   return a.is_null() || (a.as_time() && *a.as_time() == *b.as_time());
 }
 
