@@ -1,6 +1,8 @@
 #include "expr/basic_nodes.hpp"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 
 #include "expr/compare.hpp"
 
@@ -25,22 +27,52 @@ class Literal final : public Node {
   Value value_;
 };
 
+// Joins values as text. A short result is allocated once.
+class TextBuilder {
+ public:
+  void append(const Value& value) {
+    constexpr size_t kIntegerBytesMax = 20;
+    if (const std::string* const text = value.as_text()) {
+      append_text(*text);
+    } else if (value.is_int() && left() >= kIntegerBytesMax) {
+      char* const at = buffer_.data() + used_;
+      used_ += static_cast<size_t>(std::to_chars(at, at + left(), *value.as_int()).ptr - at);
+    } else if (value.is_bytes()) {
+      append_text(value.letters());
+    } else {
+      append_text(value.to_text());
+    }
+  }
+  Value take() && {
+    if (earlier_.empty()) return std::string_view(buffer_.data(), used_);
+    return std::move(earlier_.append(buffer_.data(), used_));
+  }
+
+ private:
+  size_t left() const { return buffer_.size() - used_; }
+  void append_text(std::string_view text) {
+    if (text.size() <= left())
+      used_ += text.copy(buffer_.data() + used_, text.size());
+    else
+      earlier_.append(buffer_.data(), std::exchange(used_, 0)).append(text);
+  }
+
+  std::string earlier_;
+  std::array<char, 512> buffer_;
+  size_t used_ = 0;
+};
+
 class Template final : public Node {
  public:
   explicit Template(Nodes parts) : parts_(std::move(parts)) {}
   Result<Operand> evaluate(Frame& frame) const override {
-    std::string out;
+    TextBuilder out;
     for (const NodePtr& part : parts_) {
       Result<Operand> value = part->evaluate(frame);
       if (!value) return value;
-      const Value& v = value->get();
-      if (v.is_text() || v.is_bytes()) {
-        out += v.letters();
-      } else {
-        out += v.to_text();
-      }
+      out.append(value->get());
     }
-    return Operand(Value(std::move(out)));
+    return Operand(std::move(out).take());
   }
   bool reads_body() const override { return any_reads_body(parts_); }
 

@@ -14,7 +14,24 @@ bool JsonPathEvaluator::visit() {
   return false;
 }
 
+// The usual path of names that are all there. Null: walk() decides.
+const Value* JsonPathEvaluator::member_at(const Value& from, const JsonPath& path) {
+  if (path.function != JsonFunction::none || failure_ ||
+      visits_ + path.segments.size() > kJsonPathVisitsMax)
+    return nullptr;
+  const Value* at = &from;
+  for (const JsonSegment& segment : path.segments) {
+    if (!at->is_object() || !segment.definite() || segment.selectors[0].kind != Kind::name)
+      return nullptr;
+    at = at->as_object()->find(segment.selectors[0].name);
+    if (!at) return nullptr;
+  }
+  visits_ += path.segments.size();
+  return at;
+}
+
 std::optional<Value> JsonPathEvaluator::value_at(const Value& from, const JsonPath& path) {
+  if (const Value* const member = member_at(from, path)) return *member;
   Found found;
   if (!walk(from, path, found)) return std::nullopt;
   if (path.function != JsonFunction::none) return function_of(path, found);
@@ -26,11 +43,15 @@ std::optional<Value> JsonPathEvaluator::value_at(const Value& from, const JsonPa
 }
 
 bool JsonPathEvaluator::walk(const Value& from, const JsonPath& path, Found& out) {
+  constexpr size_t kFirstRoom = 16;
+  Found next;
+  next.reserve(kFirstRoom);
+  out.reserve(kFirstRoom);
   out = {&from};
   bool definite = true;  // while true, an absent value counts as missing
   for (const JsonSegment& segment : path.segments) {
     const bool last = &segment == &path.segments.back() && path.function == JsonFunction::none;
-    Found next;
+    next.clear();
     for (const Value* node : out) {
       if (segment.descendant) {
         descend(*node, segment, last, next);
@@ -43,7 +64,7 @@ bool JsonPathEvaluator::walk(const Value& from, const JsonPath& path, Found& out
     }
     if (failure_) return false;
     definite = definite && segment.definite();
-    out = std::move(next);
+    out.swap(next);
   }
   return !out.empty() || !path.definite();
 }

@@ -2,7 +2,7 @@
 // values pass a filter, jsonpath_function.cpp has the functions at the end. Its work is bounded.
 #pragma once
 
-#include <deque>
+#include <list>
 
 #include "expr/jsonpath.hpp"
 
@@ -22,6 +22,7 @@ class JsonPathEvaluator {
   using Found = std::vector<const Value*>;
 
   // jsonpath_eval.cpp. False: no match.
+  const Value* member_at(const Value& from, const JsonPath& path);
   bool walk(const Value& from, const JsonPath& path, Found& out);
   bool step(const Value& node, const JsonSegment& segment, bool definite, Found& out);
   void descend(const Value& node, const JsonSegment& segment, bool last, Found& out);
@@ -44,7 +45,7 @@ class JsonPathEvaluator {
   Value apply(const JsonPath& path, const Value& value);
 
   const Value& root_;
-  std::deque<Value> built_;  // objects that ['a','b'] makes; pointers to them stay valid
+  std::list<Value> built_;  // objects that ['a','b'] makes; pointers to them stay valid
   size_t visits_ = 0;
   std::optional<Error> failure_;
   const JsonSelector* missing_ = nullptr;

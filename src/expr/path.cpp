@@ -4,6 +4,7 @@
 
 #include "base/json_rules.hpp"
 #include "expr/methods.hpp"
+#include "model/parsed_body.hpp"
 
 namespace drom::expr {
 namespace {
@@ -34,6 +35,10 @@ Operand at_index(const Operand& value, size_t index) {
 bool lacks_field(const Result<Operand>& parsed, std::string_view text, std::string_view name) {
   const Result<Value> first = parsed ? parsed->get() : read_json(text, {.ignores_rest = true});
   return first && first->is_object() && !first->as_object()->find(name);
+}
+
+bool is_plain_field(const PathStep& step) {
+  return step.kind == PathStep::Kind::index || (step.kind == PathStep::Kind::field && !step.method);
 }
 
 class Follower {
@@ -160,7 +165,7 @@ Result<Operand> document_of(Frame& frame, Operand value) {
   if (!holds_text(value.get())) return value;
   const bool is_body = &value.get() == &frame.body;
   if (is_body && frame.parsed_body) return Operand::borrow(&*frame.parsed_body);
-  Result<Value> parsed = read_json(value->letters());
+  Result<Value> parsed = json_once(frame.exchange, value.get());
   if (!parsed) return std::move(parsed.error());
   if (!is_body) return Operand(std::move(*parsed));
   frame.parsed_body = std::move(*parsed);
@@ -168,6 +173,13 @@ Result<Operand> document_of(Frame& frame, Operand value) {
 }
 
 Result<Operand> follow(Frame& frame, Operand value, const Path& path, size_t from) {
+  if (value.borrowed()) {  // plain fields of objects need no operand each
+    const Value* at = &value.get();
+    for (; at && at->is_object() && from < path.size() && is_plain_field(path[from]); ++from)
+      at = at->as_object()->find(path[from].name);
+    if (!at || from == path.size()) return Operand::borrow(at);
+    value = Operand::borrow(at);
+  }
   return Follower(frame, std::move(value)).run(path, from);
 }
 

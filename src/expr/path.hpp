@@ -29,7 +29,7 @@ Result<Operand> follow(Frame& frame, Operand value, const Path& path, size_t fro
 // True if a computed key or an argument in the path reads the body.
 bool reads_body(const Path& path);
 
-// The value as a JSON document, parsing text or bytes. A body is parsed once per frame.
+// The value as a JSON document, parsing text or bytes. A body is parsed once.
 Result<Operand> document_of(Frame& frame, Operand value);
 
 NodePtr make_path(NodePtr base, Path path);

@@ -46,6 +46,7 @@ Exchange Exchange::copy() const {
   out.completions = completions;
   out.attachments = attachments;
   out.from_route = from_route;
+  out.parsed_ = parsed_;
   return out;
 }
 
@@ -58,6 +59,7 @@ Exchange Exchange::detached() const {
   out.original = nullptr;
   out.completions = nullptr;
   out.attachments = nullptr;
+  out.parsed_ = nullptr;
   for (const Attachment* one = attachments.get(); one; one = one->next.get())
     if (one->lasting) attach_lasting(out, *one->type, one->value);
   out.depth = 0;

@@ -35,6 +35,9 @@ void Headers::set(std::string_view name, Value value, HeaderOrigin origin) {
     if (hides_) drop_from(i + 1, name);
     return;
   }
+  constexpr size_t kFirstRoom = 6;
+  if (entries_.capacity() < kFirstRoom && entries_.size() == entries_.capacity())
+    entries_.reserve(kFirstRoom);
   entries_.emplace_back(std::string(name), std::move(value), origin);
 }
 

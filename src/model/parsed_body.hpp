@@ -18,6 +18,9 @@ std::shared_ptr<const void> kept_document(const Exchange& exchange, const Value&
 void keep_document(const Exchange& exchange, const Value& text, const std::type_info& type,
                    std::shared_ptr<const void> document);
 
+// Frees the document of an earlier body. For an exchange that is about to wait.
+void forget_replaced_body(const Exchange& exchange);
+
 // `parse()` returns a Result<Document> that depends on nothing but `text`. The type stands for the
 // way of parsing, so each way needs a type of its own. Errors are not kept.
 template <class Document, class Parse>

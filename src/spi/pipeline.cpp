@@ -8,6 +8,7 @@
 
 #include "drom/rt/body_stream.hpp"
 #include "model/error_place.hpp"
+#include "model/parsed_body.hpp"
 #include "rt/task_failures.hpp"
 #include "spi/handling.hpp"
 #include "spi/left_to_caller.hpp"
@@ -66,8 +67,7 @@ void fail_by_exception(Exchange& exchange) {
   }
 }
 
-// Call it in a catch clause. Inlined, its Error would enlarge the frame of run_steps() beyond the
-// 1,020 bytes that Asio recycles.
+// Call it in a catch clause. Inlined, its Error would enlarge the frame of run_steps().
 [[gnu::noinline]] void fail_running(Batch& batch) {
   // Of several exchanges any can be the cause, so each deserves another try.
   const Error error(batch.size() == 1 ? ErrorKind::bug : ErrorKind::transient,
@@ -226,6 +226,7 @@ async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope) {
     if (step.plain) {
       run_caught(*step.plain, running, scope);
     } else {
+      for (const Exchange& exchange : running) forget_replaced_body(exchange);
       co_await step.waiting->run(running, scope);
     }
     place_errors(running, step, scope.route);

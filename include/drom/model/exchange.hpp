@@ -62,6 +62,8 @@ class UnitOfWork;
 class Completions;
 // State that steps keep with an exchange. Internal to the engine.
 struct Attachment;
+// A body as a document, for the next expression that reads it. Internal to the engine.
+class ParsedBody;
 
 // Exchange properties and variables: names are case-sensitive, as in Camel.
 using Properties = Object;
@@ -140,6 +142,9 @@ class Exchange {
   const std::string* from_route = nullptr;  // the id of the first route; owned by the plan
 
  private:
+  friend class ParsedBody;
+
+  mutable std::shared_ptr<const ParsedBody> parsed_;
   bool order_fixed_ = false;
 };
 
