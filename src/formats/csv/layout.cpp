@@ -83,17 +83,24 @@ Result<char> best_delimiter(std::string_view text, std::vector<Fit> fits) {
 Result<size_t> guess_delimiter(std::string_view text, std::string_view candidates,
                                Dialect& dialect) {
   const std::string_view first_line = text.substr(0, text.find_first_of("\r\n"));
+  if (first_line.size() == 5 && first_line.starts_with("sep=") &&
+      candidates.find(first_line.back()) != std::string_view::npos) {
+    dialect.delimiter = first_line.back();
+    Reader reader({.text = text}, dialect);
+    reader.skip_line();
+    return reader.used();
+  }
+  const auto occurs = [&](char sign) { return text.find(sign) != std::string_view::npos; };
+  const auto is_rival = [&](char sign) {
+    return dialect.delimiter != std::string_view(&sign, 1) && occurs(sign) &&
+           fit_of(text, dialect, sign).rows > 0;
+  };
+  if (std::ranges::none_of(candidates, is_rival)) return 0;
   std::vector<Fit> fits;
   for (const char candidate : candidates) {
-    if (first_line == std::string("sep=") + candidate) {
-      dialect.delimiter = candidate;
-      Reader reader({.text = text}, dialect);
-      reader.skip_line();
-      return reader.used();
-    }
+    if (!occurs(candidate)) continue;
     if (const Fit fit = fit_of(text, dialect, candidate); fit.rows > 0) fits.push_back(fit);
   }
-  if (fits.empty()) return 0;
   const Result<char> best = best_delimiter(text, std::move(fits));
   if (!best) return best.error();
   dialect.delimiter = *best;
@@ -193,7 +200,10 @@ bool has_spaced_names(std::string_view text, const Dialect& dialect) {
 
 bool is_number(const Value& field) { return parse_number(trimmed(field.raw())).has_value(); }
 
-bool is_blank(const Value& field) { return field.is_text() && trimmed(field.raw()).empty(); }
+bool is_blank(const Value& field) {
+  const auto is_space = [](char c) { return c == ' ' || c == '\t' || c == '\r' || c == '\n'; };
+  return field.is_text() && std::ranges::all_of(field.raw(), is_space);
+}
 
 Result<size_t> find_layout(std::string_view text, const Options& options, Dialect& dialect) {
   text = text.substr(0, kSampleBytes);

@@ -1,5 +1,7 @@
 #include "formats/csv/reader.hpp"
 
+#include "base/byte_scan.hpp"
+#include "base/in_place.hpp"
 #include "config/option_value.hpp"
 
 namespace drom::csv {
@@ -42,7 +44,9 @@ Result<void> Reader::read_fields(List& row) {
                        "rows must end with LF, CRLF or CR");
     if (dialect_.skips_spaces) skip_spaces();
     if (dialect_.trailing_delimiter && !row.empty() && at_line_end()) break;
-    if (at_ < text_.size() && text_[at_] == dialect_.quote) {
+    if (std::string_view text; take_ordinary(text)) {
+      InPlace::text(row.emplace_back(), text, text_.data() + text_.size());
+    } else if (at_ < text_.size() && text_[at_] == dialect_.quote) {
       Result<Value> field = quoted_field();
       if (!field) return field.error();
       row.push_back(std::move(*field));
@@ -68,8 +72,9 @@ bool Reader::at_end_mark() const {
 }
 
 bool Reader::at_field_end() const {
-  return at_line_end() || (text_[at_] == dialect_.delimiter.front() &&
-                           text_.substr(at_).starts_with(dialect_.delimiter));
+  return at_line_end() ||
+         (text_[at_] == dialect_.delimiter.front() &&
+          (dialect_.delimiter.size() == 1 || text_.substr(at_).starts_with(dialect_.delimiter)));
 }
 
 void Reader::skip_line() {
@@ -94,10 +99,39 @@ bool Reader::take_escaped(std::string& out) {
   return true;
 }
 
+// The usual field is a part of the text. False if it needs more care.
+bool Reader::take_ordinary(std::string_view& out) {
+  if (at_ == text_.size()) return false;
+  const size_t start = at_;
+  const char* const end = text_.data() + text_.size();
+  const bool quoted = text_[at_] == dialect_.quote;
+  const char* const begin = text_.data() + at_ + (quoted ? 1 : 0);
+  const auto sign = static_cast<signed char>(quoted ? text_[at_] : dialect_.delimiter.front());
+  const auto escape = static_cast<signed char>(dialect_.escape.value_or('\n'));
+  const char* const stop = find_byte(begin, end, [sign, escape](auto b) {
+    return (b == sign) | (b == escape) | (b == '\n') | (b == '\r');
+  });
+  out = {begin, stop};
+  if (quoted && (stop == end || *stop != text_[at_] || dialect_.escape == *stop)) return false;
+  at_ = static_cast<size_t>(stop - text_.data()) + (quoted ? 1 : 0);
+  if (dialect_.trims || (dialect_.skips_spaces && !quoted)) out = trimmed(out);
+  const bool is_doubled = quoted && at_ < text_.size() && text_[at_] == *stop;
+  if (!is_doubled && at_field_end() && out != dialect_.null_text) return true;
+  at_ = start;
+  return false;
+}
+
 Result<Value> Reader::quoted_field() {
+  const auto quote = static_cast<signed char>(text_[at_]);
+  const auto escape = static_cast<signed char>(dialect_.escape.value_or(text_[at_]));
+  const auto is_special = [quote, escape](auto b) { return (b == quote) | (b == escape); };
   const size_t start = at_++;
   std::string out;
   while (true) {
+    const char* const begin = text_.data() + at_;
+    const std::string_view run(begin, find_byte(begin, text_.data() + text_.size(), is_special));
+    out += run;
+    at_ += run.size();
     if (at_ == text_.size())
       return window_.error(
           start, "a quoted field is not closed",

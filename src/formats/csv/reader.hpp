@@ -28,6 +28,7 @@ class Reader {
   bool at_field_end() const;
   void skip_spaces();
   bool take_escaped(std::string& out);
+  bool take_ordinary(std::string_view& out);
   Result<Value> quoted_field();
   Value plain_field();
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <set>
 
+#include "base/in_place.hpp"
 #include "config/option_value.hpp"
 #include "formats/csv/layout.hpp"
 
@@ -73,8 +74,9 @@ Result<size_t> Table::cut(const TextWindow& window, List& out) {
       continue;
     }
     // If such a row is too wide, it can be the real header, and the rows above it are no data.
-    const bool like_header =
-        at_start && out.size() - before < kSampleRows && std::ranges::none_of(fields, is_number);
+    const bool like_header = at_start && options_.maps && fields.size() > names_.size() &&
+                             out.size() - before < kSampleRows &&
+                             std::ranges::none_of(fields, is_number);
     Result<Value> row = options_.maps ? to_map(fields, reader) : Value(fields);
     if (!row && like_header) out.resize(before);
     if (!row) return row.error();
@@ -124,12 +126,14 @@ Result<void> Table::take_names(List& fields, const Reader& reader) {
 }
 
 Result<Value> Table::to_map(List& fields, const Reader& reader) const {
-  Object out;
+  Value row;
+  Object& out = InPlace::object(row);
   out.reserve(std::min(fields.size(), names_.size()));
   if (options_.ignores_case) out.ignore_case();
   for (size_t i = 0; i < fields.size(); ++i) {
     if (i < names_.size()) {
-      if (!names_[i].empty() || i == last_unnamed_) out.append(names_[i], std::move(fields[i]));
+      if (!names_[i].empty() || i == last_unnamed_)
+        InPlace::append(out, names_[i]) = std::move(fields[i]);
     } else if (!options_.ignores_extra_fields && !trimmed(fields[i].raw()).empty()) {
       return reader.row_error(
           "the row has " + std::to_string(fields.size()) + " fields, the header has " +
@@ -138,7 +142,7 @@ Result<Value> Table::to_map(List& fields, const Reader& reader) const {
           "ignoreExtraFields drops the rest of a row");
     }
   }
-  return Value(std::move(out));
+  return row;
 }
 
 }  // namespace drom::csv
