@@ -67,7 +67,8 @@ drom_optional(DROM_XML libxml/parser.h xml2 libxml2-dev "the plugins for XML are
 drom_optional(DROM_PROTOBUF google/protobuf/compiler/importer.h protobuf "libprotobuf-dev libprotoc-dev"
   "the plugins for Protocol Buffers are left out")
 # Users of the library must compile with these too: the library carries Asio's own code.
-set(DROM_PUBLIC_DEFINITIONS
+# Asio would recycle two coroutine frames and take the others from aligned_alloc; operator new is faster.
+set(DROM_PUBLIC_DEFINITIONS BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED BOOST_BEAST_SEPARATE_COMPILATION)
 
 # Only this repository needs the rest.
