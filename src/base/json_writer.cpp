@@ -42,7 +42,10 @@ class JsonWriter {
     return at + 1;
   }
   char* put(char* at, std::string_view text) {
-    if (text.size() <= left(at)) return at + text.copy(at, text.size());
+    if (text.size() <= left(at)) {
+      copy_text(at, text);
+      return at + text.size();
+    }
     at = flush(at);
     out_ += text;
     return at;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstring>
+#include <memory>
 #include <string>
 #include <string_view>
 
@@ -19,10 +20,37 @@ inline constexpr size_t kShortText = 15;
   return out;
 }
 
-// For texts of N to 2N bytes.
+// These two are for texts of N to 2N bytes.
+template <size_t N>
+void copy_ends(char* to, std::string_view text) {
+  std::memcpy(to, text.data(), N);
+  std::memcpy(to + text.size() - N, text.data() + text.size() - N, N);
+}
 template <size_t N>
 bool same_ends(const char* a, const char* b, size_t size) {
   return std::memcmp(a, b, N) == 0 && std::memcmp(a + size - N, b + size - N, N) == 0;
+}
+
+[[gnu::always_inline]] inline void copy_text(char* to, std::string_view text) {
+  if (text.size() > 16) {
+    std::memcpy(to, text.data(), text.size());
+  } else if (text.size() >= 8) {
+    copy_ends<8>(to, text);
+  } else if (text.size() >= 4) {
+    copy_ends<4>(to, text);
+  } else if (text.size() >= 2) {
+    copy_ends<2>(to, text);
+  } else if (!text.empty()) {
+    *to = text[0];
+  }
+}
+
+// Gives a new string at most kShortText bytes.
+[[gnu::always_inline]] inline void fill_short_text(std::string& fresh, std::string_view text) {
+  std::destroy_at(&fresh);
+  new (&fresh) std::string(kShortText, '\0');
+  copy_text(fresh.data(), text);
+  fresh.erase(text.size());
 }
 
 inline bool same_text(std::string_view a, std::string_view b) {

@@ -67,7 +67,9 @@ Value::Value(std::string v) : int_(0), tag_(v.size() < kLongTextBytes ? Kind::te
 
 Value::Value(std::string_view v)
     : int_(0), tag_(v.size() < kLongTextBytes ? Kind::text : kLongText) {
-  if (tag_ == Kind::text)
+  if (v.size() <= kShortText)
+    fill_short_text(*new (&text_) std::string(), v);
+  else if (tag_ == Kind::text)
     new (&text_) std::string(v);
   else
     long_text_ = new Shared<std::string>{std::string(v)};

@@ -4,6 +4,7 @@
 #include <array>
 #include <charconv>
 
+#include "base/short_text.hpp"
 #include "expr/compare.hpp"
 
 namespace drom::expr {
@@ -51,10 +52,12 @@ class TextBuilder {
  private:
   size_t left() const { return buffer_.size() - used_; }
   void append_text(std::string_view text) {
-    if (text.size() <= left())
-      used_ += text.copy(buffer_.data() + used_, text.size());
-    else
+    if (text.size() <= left()) {
+      copy_text(buffer_.data() + used_, text);
+      used_ += text.size();
+    } else {
       earlier_.append(buffer_.data(), std::exchange(used_, 0)).append(text);
+    }
   }
 
   std::string earlier_;

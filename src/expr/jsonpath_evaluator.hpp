@@ -21,8 +21,9 @@ class JsonPathEvaluator {
  private:
   using Found = std::vector<const Value*>;
 
-  // jsonpath_eval.cpp. False: no match.
+  // jsonpath_eval.cpp
   const Value* member_at(const Value& from, const JsonPath& path);
+  // False: no match.
   bool walk(const Value& from, const JsonPath& path, Found& out);
   bool step(const Value& node, const JsonSegment& segment, bool definite, Found& out);
   void descend(const Value& node, const JsonSegment& segment, bool last, Found& out);

@@ -39,6 +39,17 @@ class Simple : public ::testing::Test {
   Exchange exchange;
 };
 
+TEST_F(Simple, TemplatesJoinPartsOfAnySize) {
+  exchange.message.headers.set("n", INT64_MIN);
+  for (size_t size = 0; size < 540; size += size < 40 || size > 470 ? 1 : 100) {
+    std::string text;
+    while (text.size() < size) text += static_cast<char>('a' + text.size() % 26);
+    exchange.message.body = text;
+    EXPECT_EQ(value("${body}${header.n}-${body}."),
+              Value(text + "-9223372036854775808-" + text + "."));
+  }
+}
+
 TEST_F(Simple, TemplatesGiveText) {
   body(R"({"name":"Ann","n":2})");
   EXPECT_EQ(value("Hello ${body.name}!"), Value("Hello Ann!"));

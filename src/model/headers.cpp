@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/short_text.hpp"
 #include "generated/header_names.hpp"
 #include "model/header_nature.hpp"
 
@@ -35,10 +36,13 @@ void Headers::set(std::string_view name, Value value, HeaderOrigin origin) {
     if (hides_) drop_from(i + 1, name);
     return;
   }
-  constexpr size_t kFirstRoom = 6;
-  if (entries_.capacity() < kFirstRoom && entries_.size() == entries_.capacity())
-    entries_.reserve(kFirstRoom);
-  entries_.emplace_back(std::string(name), std::move(value), origin);
+  constexpr size_t kFirstRoom = 4;
+  if (entries_.capacity() == 0) entries_.reserve(kFirstRoom);
+  // `name` can be a part of an entry, which growing would move.
+  if (name.size() <= kShortText && entries_.size() < entries_.capacity())
+    fill_short_text(entries_.emplace_back(std::string(), std::move(value), origin).first, name);
+  else
+    entries_.emplace_back(std::string(name), std::move(value), origin);
 }
 
 void Headers::set_before(std::string_view name, Value value, HeaderOrigin origin) {

@@ -115,6 +115,7 @@ bool Reader::take_ordinary(std::string_view& out) {
   if (quoted && (stop == end || *stop != text_[at_] || dialect_.escape == *stop)) return false;
   at_ = static_cast<size_t>(stop - text_.data()) + (quoted ? 1 : 0);
   if (dialect_.trims || (dialect_.skips_spaces && !quoted)) out = trimmed(out);
+  if (out.empty()) out = {begin, begin};  // trimmed() can point nowhere
   const bool is_doubled = quoted && at_ < text_.size() && text_[at_] == *stop;
   if (!is_doubled && at_field_end() && out != dialect_.null_text) return true;
   at_ = start;
