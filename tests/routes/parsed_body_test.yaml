@@ -27,4 +27,4 @@ tests:
       - send: { to: "direct:parts", body: '{"n":1,"items":[{"n":2},{"n":3}]}' }
         expect: { body: 1 }
     expect:
-      mocks: { "mock:parts": { bodies: [2, 3] } }
+      mocks: { parts: { bodies: [2, 3] } }
