@@ -1,6 +1,7 @@
 #include "eip/children.hpp"
 
 #include "spi/deliveries.hpp"
+#include "spi/postponed.hpp"
 
 namespace drom {
 namespace {
@@ -8,7 +9,9 @@ namespace {
 class PlainGroup final : public Processor {
  public:
   explicit PlainGroup(std::unique_ptr<Pipeline> children) : children_(std::move(children)) {}
-  void run(Batch& batch, Scope& scope) override { children_->run_plain(batch, scope); }
+  void run(Batch& batch, Scope& scope) override {
+    run_plain_children(*this, *children_, batch, scope);
+  }
 
  private:
   std::unique_ptr<Pipeline> children_;

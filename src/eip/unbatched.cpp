@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "expr/variables.hpp"
+#include "spi/postponed.hpp"
 
 namespace drom {
 namespace {
@@ -11,8 +12,9 @@ class Unbatched final : public AsyncProcessor {
  public:
   explicit Unbatched(std::unique_ptr<Processor> inner) : inner_(std::move(inner)) {}
   async<> run(Batch& batch, Scope& scope) override {
-    inner_->run(batch, scope);
-    co_return;
+    const std::string_view id = scope.step;
+    if (start_plain_step(*inner_, batch, scope))
+      co_await resume_plain_step(*inner_, id, batch, scope);
   }
   bool takes_streams() const override { return inner_->takes_streams(); }
 

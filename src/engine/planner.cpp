@@ -20,6 +20,7 @@
 #include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/route_graph.hpp"
+#include "spi/scripts_loaded.hpp"
 #include "spi/specs/block_handler_spec.hpp"
 #include "spi/step_support.hpp"
 #include "spi/trail.hpp"
@@ -143,7 +144,9 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
     return steps;
   };
   RouteFrame* const frame = source ? interface_of<RouteFrame>(*source) : nullptr;
+  const size_t scripts_before = scripts_loaded();
   std::unique_ptr<Pipeline> pipeline = frame ? frame->frame(build_steps) : build_steps();
+  if (scripts_loaded() > scripts_before && pipeline->plain()) out.runner->set_waits_for_scripts();
   out.runner->set_completions(arounds.end_route());
   out.runner->set_body(std::move(pipeline), std::move(policy));
   return out;

@@ -12,6 +12,9 @@
 #include <thread>
 #include <vector>
 
+#include "rt/outside.hpp"
+#include "rt/work_in_flight.hpp"
+
 namespace drom {
 namespace {
 
@@ -37,34 +40,13 @@ class HandlerWaiter final : public Waiter {
 // Keeps the io_context running while a lane call is pending.
 using Guard = asio::executor_work_guard<asio::io_context::executor_type>;
 
-// Counts the pending lane calls of one io_context. Event loop thread.
-class LaneActivity final : public asio::execution_context::service {
- public:
-  static inline asio::execution_context::id id;
-  explicit LaneActivity(asio::execution_context& owner) : service(owner) {}
-  size_t calls = 0;
-
- private:
-  void shutdown() override {}
-};
-
-class CountedCall {
- public:
-  explicit CountedCall(asio::io_context& io) : activity_(asio::use_service<LaneActivity>(io)) {
-    ++activity_.calls;
-  }
-  ~CountedCall() { --activity_.calls; }
-  CountedCall(const CountedCall&) = delete;
-
- private:
-  LaneActivity& activity_;
-};
-
 }  // namespace
 
-size_t lane_calls_in_flight(asio::io_context& shard) {
-  return asio::use_service<LaneActivity>(shard).calls;
+WorkInFlight& WorkInFlight::of(asio::execution_context& shard) {
+  return asio::use_service<WorkInFlight>(shard);
 }
+
+size_t lane_calls_in_flight(asio::io_context& shard) { return WorkInFlight::of(shard).calls; }
 
 struct Lane::State {
   // An awaited job or fire-and-forget work.
@@ -140,7 +122,7 @@ void Lane::push(std::function<void()> work) {
 }
 
 async<> Lane::run(Job& job) {
-  const CountedCall counted(state_->shard);
+  const Counted counted(WorkInFlight::of(state_->shard).calls);
   auto start = [state = state_.get(), &job](auto handler) {
     State::Entry entry;
     entry.job = &job;

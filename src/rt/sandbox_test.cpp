@@ -2,9 +2,13 @@
 
 #include <fcntl.h>
 #include <gtest/gtest.h>
-#include <sys/wait.h>
+#include <poll.h>
+#include <sys/syscall.h>
 #include <unistd.h>
 
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+#include <boost/asio/io_context.hpp>
 #include <csignal>
 
 #include "base/value_wire.hpp"
@@ -14,10 +18,19 @@ namespace {
 
 Result<Value> serve(const List& request, const Sandbox::Ask& ask) {
   if (request[0] == "pid") return Value(getpid());
+  if (request[0] == "parent") return Value(getppid());
+  if (request[0] == "pause") return Value(pause());
   if (request[0] == "raise") return Value(raise(static_cast<int>(*request[1].as_int())));
   if (request[0] == "open")
     return Value(fcntl(static_cast<int>(*request[1].as_int()), F_GETFD) >= 0);
   return ask("echo", "");
+}
+
+void kill_and_wait(int killed, int awaited) {
+  pollfd ended{static_cast<int>(syscall(SYS_pidfd_open, awaited, 0)), POLLIN, 0};
+  kill(killed, SIGKILL);
+  EXPECT_EQ(poll(&ended, 1, 60'000), 1);
+  close(ended.fd);
 }
 
 struct SandboxTest : ::testing::Test {
@@ -25,7 +38,7 @@ struct SandboxTest : ::testing::Test {
     return sandbox.call({verb, argument}, {milliseconds(60'000), 1 << 30},
                         [&](auto, auto) { return argument; });
   }
-  Sandbox sandbox{"test", serve};
+  Sandbox sandbox{"test", [] { return Sandbox::Serve(serve); }};
 };
 
 TEST_F(SandboxTest, CarriesEveryKindAndLargeValues) {
@@ -47,10 +60,37 @@ TEST_F(SandboxTest, BlamesTheDataForACrashButNotForAKill) {
 
 TEST_F(SandboxTest, ReplacesAChildThatDiedBetweenCalls) {
   const auto first = static_cast<int>(*call("pid")->as_int());
-  kill(first, SIGKILL);
-  siginfo_t info{};
-  waitid(P_PID, first, &info, WEXITED | WNOWAIT);
+  kill_and_wait(first, first);
   EXPECT_NE(*call("pid")->as_int(), first);
+}
+
+TEST_F(SandboxTest, ForksFromAParentOfItsOwnAndReplacesThat) {
+  const auto parent = static_cast<int>(*call("parent")->as_int());
+  ASSERT_NE(parent, getpid());
+  kill_and_wait(parent, static_cast<int>(*call("pid")->as_int()));
+  EXPECT_NE(*call("parent")->as_int(), parent);
+}
+
+TEST_F(SandboxTest, GivesEachCallOfABatchItsOwnResult) {
+  std::vector<Sandbox::Call> calls;
+  for (const char* const verb : {"echo", "echo", "raise", "pause", "echo"})
+    calls.push_back({{verb, SIGSEGV}, {milliseconds(60'000), 1 << 30}, [](auto, auto) {
+                       return Value("asked");
+                     }});
+  calls[1].known.emplace_back(List{"echo", "", "known"});
+  calls[3].wanted = [looks = 0]() mutable { return ++looks < 4; };
+  std::vector<Sandbox::Call*> all;
+  all.reserve(calls.size());
+  for (Sandbox::Call& one : calls) all.push_back(&one);
+  boost::asio::io_context io;
+  boost::asio::co_spawn(io, sandbox.call_all(all), boost::asio::detached);
+  io.run();
+  std::string results;
+  for (const Sandbox::Call& one : calls) {
+    const Result<Value> result = one.result.value_or(Value("none"));
+    results.append(result ? result->raw() : to_string(result.error().kind)).append(" ");
+  }
+  EXPECT_EQ(results, "asked known data cancelled asked ");
 }
 
 TEST_F(SandboxTest, HoldsNoDescriptorOfTheEngine) {

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/cancellation_state.hpp>
 #include <boost/asio/this_coro.hpp>
+#include <list>
 #include <optional>
 #include <span>
 
@@ -11,6 +12,7 @@
 #include "rt/task_failures.hpp"
 #include "spi/handling.hpp"
 #include "spi/left_to_caller.hpp"
+#include "spi/postponed.hpp"
 #include "spi/recall.hpp"
 
 namespace drom {
@@ -86,6 +88,81 @@ void run_caught(Processor& step, Batch& batch, Scope& scope) {
   }
 }
 
+// Makes `turn` that of the thread, and returns true if an exchange of its round is postponed.
+bool run_in_turn(PlainTurn turn, Processor& step, Batch& batch, Scope& scope) {
+  std::swap(turn, plain_turn);
+  run_caught(step, batch, scope);
+  std::swap(turn, plain_turn);
+  return turn.postponed;
+}
+
+// Scripts are postponed if `waits`, and else block.
+void run_plain_steps(std::span<Step> steps, bool waits, Batch& batch, Scope& scope) {
+  const bool resumes = waits && plain_turn.resumes;
+  for (size_t i = resumes ? take_stage(batch.front()) : 0; i < steps.size(); ++i) {
+    Step& step = steps[i];
+    std::optional<Extracted> part;
+    Batch& running = all_running(batch) ? batch : part.emplace(batch).running;
+    if (part && running.empty()) return;
+    scope.step = step.id;
+    const PlainTurn turn{waits ? step.plain.get() : nullptr, resumes,
+                         waits && plain_turn.postponed};
+    if (run_in_turn(turn, *step.plain, running, scope)) {
+      plain_turn.postponed = true;
+      for (Exchange& exchange : running) note_stage(exchange, i);
+    }
+    if (part) part->put_back(batch);
+    place_errors(batch, step, scope.route);
+  }
+}
+
+// Where calls of a pipeline overlap, batches leave a step in the order in which they reached it,
+// also if some wait for a child process.
+class PlaceInLine {
+ public:
+  static bool has_line(const Step& step) {
+    const std::shared_ptr<Places>& all = places();
+    return all && std::ranges::find(*all, &step, &PlaceInLine::step_) != all->end();
+  }
+
+  PlaceInLine(const Step& step, Clock& clock) : step_(&step), alarm_(clock.make_alarm()) {
+    if (!places()) places() = std::make_shared<Places>();
+    all_ = places();
+    all_->push_back(this);
+  }
+  PlaceInLine(const PlaceInLine&) = delete;
+  ~PlaceInLine() {
+    all_->remove(this);
+    if (const PlaceInLine* const next = first()) next->alarm_->ring();
+  }
+
+  async<> wait() {
+    while (first() != this) co_await alarm_->wait(milliseconds::max());
+  }
+
+ private:
+  using Places = std::list<const PlaceInLine*>;
+  static std::shared_ptr<Places>& places() {
+    thread_local std::shared_ptr<Places> all;
+    return all;
+  }
+  const PlaceInLine* first() const {
+    const auto found = std::ranges::find(*all_, step_, &PlaceInLine::step_);
+    return found == all_->end() ? nullptr : *found;
+  }
+
+  const Step* step_;
+  std::unique_ptr<Alarm> alarm_;
+  std::shared_ptr<Places> all_;
+};
+
+async<> resume_step(Step& step, bool overlaps, Batch& batch, Scope& scope) {
+  std::optional<PlaceInLine> place;
+  if (overlaps) place.emplace(step, scope.clock);
+  co_await resume_plain_step(*step.plain, step.id, batch, scope);
+  if (place) co_await place->wait();
+}
+
 class FunctionProcessor final : public Processor {
  public:
   explicit FunctionProcessor(ProcessFunction function) : function_(std::move(function)) {}
@@ -145,17 +222,34 @@ bool Pipeline::pipelines() const {
 
 void Pipeline::run_plain(Batch& batch, Scope& scope) {
   DROM_ASSERT(plain_);
-  for (Step& step : steps_) {
-    scope.step = step.id;
-    if (all_running(batch)) {
-      run_caught(*step.plain, batch, scope);
-    } else {
-      Extracted part(batch);
-      if (part.running.empty()) return;
-      run_caught(*step.plain, part.running, scope);
-      part.put_back(batch);
+  run_plain_steps(steps_, false, batch, scope);
+}
+
+void run_plain_children(const Processor& parent, Pipeline& children, Batch& batch, Scope& scope) {
+  DROM_ASSERT(children.plain());
+  run_plain_steps(children.steps(), plain_turn.step == &parent, batch, scope);
+}
+
+bool start_plain_step(Processor& step, Batch& batch, Scope& scope) {
+  return run_in_turn({&step}, step, batch, scope);
+}
+
+async<> resume_plain_step(Processor& step, std::string_view id, Batch& batch, Scope& scope) {
+  std::vector<Exchange*> postponed;
+  for (Exchange& exchange : batch) postponed.push_back(&exchange);
+  Batch one(1);
+  while (true) {
+    std::erase_if(postponed, [](const Exchange* exchange) { return !is_postponed(*exchange); });
+    if (postponed.empty()) co_return;
+    co_await await_scripts(postponed, scope);
+    bool again = false;
+    for (Exchange* const exchange : postponed) {
+      if (!exchange->running()) continue;
+      scope.step = id;
+      one.front() = std::move(*exchange);
+      again = run_in_turn({&step, true, again}, step, one, scope);
+      *exchange = std::move(one.front());
     }
-    place_errors(batch, step, scope.route);
   }
 }
 
@@ -202,7 +296,7 @@ async<> cancellation_point() { co_return; }
 
 // Runs each step over the running exchanges, then lets the error policy decide about each that
 // failed there. One coroutine runs all steps, so a plain step needs no frame.
-async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope) {
+async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope, bool overlaps = false) {
   if (is_bridged_error(batch) && scope.errors && !steps.empty()) {
     batch[0].error->where = scope.route;
     co_await scope.errors->handle(batch[0], nullptr, steps.front(), scope);
@@ -223,10 +317,12 @@ async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope) {
     scope.step = step.id;
     ErrorPolicy* const policy = scope.errors;
     const Batch before = copies_for(policy, running);
-    if (step.plain) {
-      run_caught(*step.plain, running, scope);
-    } else {
+    if (!step.plain) {
       co_await step.waiting->run(running, scope);
+    } else if (start_plain_step(*step.plain, running, scope) ||
+               (overlaps && PlaceInLine::has_line(step))) {
+      co_await resume_step(step, overlaps, running, scope);
+      waited = true;
     }
     place_errors(running, step, scope.route);
     for (size_t i = 0; policy && i < running.size(); ++i) {
@@ -247,7 +343,7 @@ async<> Pipeline::run(Batch& batch, Scope& scope) { return run_steps(steps_, bat
 async<> Pipeline::run_to_send(Batch& batch, Batch& before, Scope& scope) {
   DROM_ASSERT(pipelines());
   const std::span<Step> steps(steps_);
-  if (steps.size() > 1) co_await run_steps(steps.first(steps.size() - 1), batch, scope);
+  if (steps.size() > 1) co_await run_steps(steps.first(steps.size() - 1), batch, scope, true);
   before = copies_for(scope.errors, batch);
   Scope unguarded = scope;
   unguarded.errors = nullptr;
@@ -272,7 +368,8 @@ async<> run_one(Step& step, Exchange& exchange, Scope& scope) {
   if (!batch.front().running()) {
     // Its stream cannot be read.
   } else if (step.plain) {
-    run_caught(*step.plain, batch, scope);
+    if (start_plain_step(*step.plain, batch, scope))
+      co_await resume_plain_step(*step.plain, step.id, batch, scope);
   } else {
     co_await step.waiting->run(batch, scope);
   }

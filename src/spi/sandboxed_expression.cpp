@@ -1,12 +1,61 @@
 #include "spi/sandboxed_expression.hpp"
 
+#include <algorithm>
+
 #include "base/lazy_library.hpp"
 #include "config/language_specs.hpp"
 #include "expr/host.hpp"
 #include "expr/references.hpp"
 #include "expr/suggest.hpp"
+#include "expr/variables.hpp"
+#include "spi/postponed.hpp"
+#include "spi/postponed_call.hpp"
+#include "spi/scripts_loaded.hpp"
 
 namespace drom {
+namespace {
+
+bool asks_for_shared(std::string_view subject, std::string_view name) {
+  if (subject == "function:simple") return name.find("ariable") != std::string_view::npos;
+  return subject == "variable" && is_shared_variable(name);
+}
+
+}  // namespace
+
+// What the child has asked for this expression. Later calls bring these answers along.
+class SandboxedExpression::Habits {
+ public:
+  using Questions = std::vector<std::pair<std::string, std::string>>;
+
+  void note(std::string_view subject, std::string_view name) {
+    constexpr size_t kQuestionsMax = 8, kNameBytesMax = 256;
+    const std::lock_guard lock(mutex_);
+    if (asks_for_shared(subject, name)) {
+      shares_ = true;
+    } else if (subject != "random" && !subject.starts_with("function:") &&
+               questions_.size() < kQuestionsMax && name.size() <= kNameBytesMax) {
+      const Questions::value_type question(subject, name);
+      if (std::ranges::count(questions_, question) == 0) questions_.push_back(question);
+    }
+  }
+  Questions questions() const {
+    const std::lock_guard lock(mutex_);
+    return questions_;
+  }
+  bool shares() const {
+    const std::lock_guard lock(mutex_);
+    return shares_;
+  }
+
+ private:
+  mutable std::mutex mutex_;
+  Questions questions_;
+  bool shares_ = false;
+};
+
+SandboxedExpression::SandboxedExpression(std::shared_ptr<Sandbox> sandbox, std::string_view text,
+                                         ExpressionUse use)
+    : text_(text), use_(use), sandbox_(std::move(sandbox)), habits_(std::make_shared<Habits>()) {}
 
 void SandboxedExpression::add_options(ConfigSpec& spec) {
   spec.options.insert(
@@ -20,7 +69,7 @@ void SandboxedExpression::add_options(ConfigSpec& spec) {
         .fallback = "false"},
        {.name = "maxCpuTime",
         .type = OptionType::duration,
-        .doc = "The processor time of one evaluation, during which no route runs.",
+        .doc = "The processor time of one evaluation.",
         .fallback = "2s",
         .minimum = 100,
         .maximum = 600'000},
@@ -33,6 +82,7 @@ void SandboxedExpression::add_options(ConfigSpec& spec) {
 
 bool SandboxedExpression::prepare(std::string_view language, const Config& options,
                                   ExpressionError& error) {
+  ++scripts_loaded();
   source_name_ = options.text("source");
   source_ = expr::compile_source(source_name_);
   suppress_ = options.flag("suppressExceptions");
@@ -55,7 +105,9 @@ bool SandboxedExpression::prepare(std::string_view language, const Config& optio
 
 Result<Value> SandboxedExpression::evaluate(const Exchange& exchange,
                                             const EvalScope& scope) const {
-  Result<Value> out = compute(exchange, scope);
+  StepAttempt* const attempt = StepAttempt::of(scope);
+  Result<Value> out =
+      attempt && attempt->gives_way() ? StepAttempt::placeholder() : compute(exchange, scope);
   if (out && type_ && use_ == ExpressionUse::value) {
     out = expr::convert(*out, *type_);
     if (!out) out.error().what.insert(0, "resultType: ");
@@ -75,18 +127,83 @@ Result<Value> SandboxedExpression::input(const Exchange& exchange, const EvalSco
   return out;
 }
 
+std::optional<Result<Value>> SandboxedExpression::reply_in_process(const Value&, const Exchange&,
+                                                                   const Sandbox::Ask&) const {
+  return std::nullopt;
+}
+
 Result<Value> SandboxedExpression::call(Value input, const Exchange& exchange,
                                         const EvalScope& scope) const {
+  StepAttempt* const attempt = StepAttempt::of(scope);
+  if (attempt && (attempt->postponed() || attempt->gives_way())) return StepAttempt::placeholder();
+  if (attempt && attempt->earlier_call())
+    if (auto reply = earlier_reply(*attempt, input, exchange, scope)) return std::move(*reply);
   std::optional<Error> failed;
-  List request{text_, settings_};
-  request.push_back(std::move(input));
-  Result<Value> out = sandbox_->call(std::move(request), limits_,
-                                     [&](std::string_view subject, std::string_view name) {
-                                       Result<Value> value = answer(subject, name, exchange, scope);
-                                       if (!value) failed = value.error();
-                                       return value ? std::move(*value) : Value();
-                                     });
+  const auto ask = [&](std::string_view subject, std::string_view name) {
+    Result<Value> value = answer(subject, name, exchange, scope);
+    if (!value) failed = value.error();
+    return value ? std::move(*value) : Value();
+  };
+  std::optional<Result<Value>> out = reply_in_process(input, exchange, std::cref(ask));
+  if (!out) {
+    failed.reset();
+    if (attempt && attempt->earlier_call()) attempt->discard_earlier_call();
+    if (attempt && attempt->may_postpone()) {
+      attempt->postpone(prepare_call(std::move(input), exchange, scope));
+      return StepAttempt::placeholder();
+    }
+    out = sandbox_->call({text_, settings_, std::move(input)}, limits_, ask);
+  }
   if (failed) return *failed;
+  return std::move(*out);
+}
+
+// Other exchanges have run since the call. It counts only if it would be the same now, so a step
+// that reads and writes a shared variable stays atomic.
+std::optional<Result<Value>> SandboxedExpression::earlier_reply(StepAttempt& attempt,
+                                                                const Value& input,
+                                                                const Exchange& exchange,
+                                                                const EvalScope& scope) const {
+  const PostponedCall& earlier = *attempt.earlier_call();
+  const auto holds = [&](const PostponedCall::Answer& one) {
+    const Result<Value> now = answer(one.subject, one.name, exchange, scope);
+    return now && now->kind() == one.value.kind() && *now == one.value;
+  };
+  if (earlier.expression != this || earlier.call.request.back() != input ||
+      earlier.exchange.message.body != exchange.message.body ||
+      !std::ranges::all_of(earlier.shared, holds))
+    return std::nullopt;
+  attempt.use_earlier_call();
+  if (earlier.failed) return *earlier.failed;
+  return earlier.call.result;
+}
+
+std::unique_ptr<PostponedCall> SandboxedExpression::prepare_call(Value input,
+                                                                 const Exchange& exchange,
+                                                                 const EvalScope& scope) const {
+  auto out =
+      std::make_unique<PostponedCall>(PostponedCall{this, sandbox_.get(), exchange.copy(), scope});
+  const bool shared_source = is_shared_variable(
+      std::string_view(source_name_).substr(source_name_.starts_with("variable:") ? 9 : 0));
+  out->shares = shared_source || habits_->shares();
+  out->call.request = {text_, settings_, std::move(input)};
+  out->call.limits = limits_;
+  out->call.answer = [this, shared_source, &call = *out](std::string_view subject,
+                                                         std::string_view name) {
+    Result<Value> value = answer(subject, name, call.exchange, call.scope);
+    if (!value) {
+      call.failed = value.error();
+      return Value();
+    }
+    const bool of_source = shared_source && subject == "input";
+    if (of_source || asks_for_shared(subject, name))
+      call.shared.push_back({std::string(subject), std::string(name), *value});
+    if (!of_source) habits_->note(subject, name);
+    return std::move(*value);
+  };
+  for (const auto& [subject, name] : habits_->questions())
+    if (Result<Value> value = answer(subject, name, exchange, scope))
+      out->call.known.emplace_back(List{subject, name, std::move(*value)});
   return out;
 }
 
@@ -99,13 +216,13 @@ Result<Value> SandboxedExpression::answer(std::string_view subject, std::string_
     if (!value) return value.error();
     return std::move(*value).take();
   };
+  if (subject == "input") return input(exchange, scope);
   if (subject == "header") return read(expr::make_named(header, std::string(name)));
   if (subject == "property") return read(expr::make_named(property, std::string(name)));
   if (subject == "variable") return read(expr::make_named(variable, std::string(name)));
   if (subject == "headers") return read(expr::make_all_named(header));
   if (subject == "properties") return Value(exchange.properties);
   if (subject == "variables") return Value(exchange.variables);
-  if (subject == "input") return input(exchange, scope);
   if (subject == "body") return exchange.message.body;
   if (subject == "now") return expr::convert(scope.env.now(), expr::TypeName::integer);
   if (subject == "random") return Value(static_cast<int64_t>(scope.env.random()));

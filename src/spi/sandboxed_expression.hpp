@@ -1,5 +1,6 @@
 // The engine's side of a language that runs in a Sandbox: the common options, the input, and the
-// answers to questions about the exchange. Immutable after prepare(); any thread.
+// answers to questions about the exchange. A call is tried in this process first; one to the child is
+// awaited where a step allows it (spi/postponed.hpp). Immutable after prepare(); any thread.
 #pragma once
 
 #include "drom/config/language.hpp"
@@ -8,23 +9,30 @@
 
 namespace drom {
 
+class StepAttempt;
+struct PostponedCall;
+
 // A request is [text, settings, input]. Without the input, the child only checks the text.
 class SandboxedExpression : public Expression {
  public:
   // Adds source, resultType, suppressExceptions and the budgets.
   static void add_options(ConfigSpec& spec);
 
-  SandboxedExpression(std::shared_ptr<Sandbox> sandbox, std::string_view text, ExpressionUse use)
-      : text_(text), use_(use), sandbox_(std::move(sandbox)) {}
+  SandboxedExpression(std::shared_ptr<Sandbox> sandbox, std::string_view text, ExpressionUse use);
 
   // Reads the common options, loads the library and checks the text. False after filling `error`.
   bool prepare(std::string_view language, const Config& options, ExpressionError& error);
 
   Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const final;
   bool reads_body() const final;
+  virtual bool can_write_shared_variables() const { return false; }
 
  protected:
   virtual Result<Value> compute(const Exchange& exchange, const EvalScope& scope) const = 0;
+  // What the child would reply, at a bounded cost and without effects. nullopt: ask the child.
+  virtual std::optional<Result<Value>> reply_in_process(const Value& input,
+                                                        const Exchange& exchange,
+                                                        const Sandbox::Ask& ask) const;
   // Subjects with a name: header, property, variable. Without: input, body, headers, properties,
   // variables, now (in milliseconds), random. Others are those of `extras_`.
   Result<Value> call(Value input, const Exchange& exchange, const EvalScope& scope) const;
@@ -41,10 +49,18 @@ class SandboxedExpression : public Expression {
   std::string source_name_;
 
  private:
+  class Habits;
+
+  std::optional<Result<Value>> earlier_reply(StepAttempt& attempt, const Value& input,
+                                             const Exchange& exchange,
+                                             const EvalScope& scope) const;
+  std::unique_ptr<PostponedCall> prepare_call(Value input, const Exchange& exchange,
+                                              const EvalScope& scope) const;
   Result<Value> answer(std::string_view subject, std::string_view name, const Exchange& exchange,
                        const EvalScope& scope) const;
 
   std::shared_ptr<Sandbox> sandbox_;
+  std::shared_ptr<Habits> habits_;
   Sandbox::Limits limits_{};
   ExpressionPtr source_;
   bool suppress_ = false;
@@ -53,12 +69,12 @@ class SandboxedExpression : public Expression {
 // Null for no result, the result itself for one, else the list.
 Value one_or_all(Value results);
 
-// The entry of a language whose expressions share one child process. `T` derives from
+// The entry of a language whose expressions share child processes. `T` derives from
 // SandboxedExpression and has `bool configure(const Config&, ExpressionError&)`.
 template <class T>
 LanguageInfo sandboxed_language(const std::string& name, ConfigSpec (*spec)(),
-                                Sandbox::Serve serve) {
-  const auto sandbox = std::make_shared<Sandbox>(name, std::move(serve));
+                                Sandbox::MakeServe make_serve) {
+  const auto sandbox = std::make_shared<Sandbox>(name, make_serve);
   const auto compile = [=](std::string_view text, ExpressionUse use, const Config& options,
                            ExpressionError& error) -> ExpressionPtr {
     auto out = std::make_shared<T>(sandbox, text, use);

@@ -6,6 +6,7 @@
 
 #include "eip/children.hpp"
 #include "spi/call_sites.hpp"
+#include "spi/postponed.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -25,13 +26,25 @@ class Branches {
 
   Pipeline& children(size_t branch) { return *branches_[branch].children; }
 
-  // The first branch whose predicate holds. An exchange whose predicate cannot be evaluated fails
-  // and takes none.
-  size_t choose(Exchange& exchange, const EvalScope& scope) const {
-    const size_t chosen = find(exchange, scope);
-    if (!status_property_.empty() && exchange.running())
-      exchange.properties.set(status_property_, chosen != kNoBranch);
-    return chosen;
+  // The first branch whose predicate holds.
+  Result<size_t> find(const Exchange& exchange, const EvalScope& scope) const {
+    for (size_t i = 0; i < branches_.size(); ++i) {
+      if (!branches_[i].when) return i;
+      Result<bool> matched = branches_[i].when->matches(exchange, scope);
+      if (!matched) return std::move(matched.error());
+      if (*matched) return i;
+    }
+    return kNoBranch;
+  }
+
+  // An exchange whose predicate cannot be evaluated fails and takes no branch.
+  size_t take(Result<size_t>& found, Exchange& exchange) const {
+    if (!found) {
+      exchange.fail(std::move(found.error()));
+      return kNoBranch;
+    }
+    if (!status_property_.empty()) exchange.properties.set(status_property_, *found != kNoBranch);
+    return *found;
   }
 
   bool read_bodies() const {
@@ -40,19 +53,6 @@ class Branches {
   }
 
  private:
-  size_t find(Exchange& exchange, const EvalScope& scope) const {
-    for (size_t i = 0; i < branches_.size(); ++i) {
-      if (!branches_[i].when) return i;
-      Result<bool> matched = branches_[i].when->matches(exchange, scope);
-      if (!matched) {
-        exchange.fail(std::move(matched.error()));
-        return kNoBranch;
-      }
-      if (*matched) return i;
-    }
-    return kNoBranch;
-  }
-
   std::vector<Branch> branches_;
   std::string status_property_;
 };
@@ -60,10 +60,7 @@ class Branches {
 // Cuts a batch into runs of neighbours that chose the same branch.
 class Runs {
  public:
-  Runs(Batch& batch, const Branches& branches, const EvalScope& scope) : batch_(batch) {
-    chosen_.reserve(batch.size());
-    for (Exchange& exchange : batch) chosen_.push_back(branches.choose(exchange, scope));
-  }
+  Runs(Batch& batch, std::vector<size_t> chosen) : batch_(batch), chosen_(std::move(chosen)) {}
   // False at the end. Otherwise part() holds the next run, moved out of the batch.
   bool next() {
     while (end_ < chosen_.size() && chosen_[end_] == kNoBranch) ++end_;
@@ -92,19 +89,36 @@ class PlainChoice final : public Processor {
  public:
   explicit PlainChoice(Branches branches) : branches_(std::move(branches)) {}
   void run(Batch& batch, Scope& scope) override {
+    const EvalScope eval = scope.eval();
     if (batch.size() == 1) {
-      const size_t branch = branches_.choose(batch.front(), scope.eval());
-      if (branch != kNoBranch) branches_.children(branch).run_plain(batch, scope);
+      const size_t branch = choose(batch.front(), eval);
+      if (branch != kNoBranch) run_branch(branch, batch, scope);
       return;
     }
-    Runs runs(batch, branches_, scope.eval());
+    std::vector<size_t> chosen;
+    chosen.reserve(batch.size());
+    for (Exchange& exchange : batch) chosen.push_back(choose(exchange, eval));
+    Runs runs(batch, std::move(chosen));
     while (runs.next()) {
-      branches_.children(runs.branch()).run_plain(runs.part(), scope);
+      run_branch(runs.branch(), runs.part(), scope);
       runs.put_back();
     }
   }
 
  private:
+  // Stage 0 is the predicates; the branches follow.
+  size_t choose(Exchange& exchange, const EvalScope& eval) const {
+    if (const size_t stage = resumed_stage(*this, exchange); stage > 0) return stage - 1;
+    Result<size_t> found =
+        attempt(*this, exchange, eval, [&] { return branches_.find(exchange, eval); });
+    return branches_.take(found, exchange);
+  }
+  void run_branch(size_t branch, Batch& batch, Scope& scope) {
+    run_plain_children(*this, branches_.children(branch), batch, scope);
+    for (Exchange& exchange : batch)
+      if (exchange.failed()) note_stage(exchange, branch + 1);
+  }
+
   Branches branches_;
 };
 
@@ -113,12 +127,21 @@ class WaitingChoice final : public AsyncProcessor {
   explicit WaitingChoice(Branches branches) : branches_(std::move(branches)) {}
   bool takes_streams() const override { return !branches_.read_bodies(); }
   async<> run(Batch& batch, Scope& scope) override {
-    if (batch.size() == 1) {
-      const size_t branch = branches_.choose(batch.front(), scope.eval());
-      if (branch != kNoBranch) co_await branches_.children(branch).run(batch, scope);
-      co_return;
+    const EvalScope eval = scope.eval();
+    std::vector<size_t> chosen;
+    for (Exchange& exchange : batch) {
+      const auto find = [&] { return branches_.find(exchange, eval); };
+      Result<size_t> found = first_attempt(exchange, eval, find);
+      if (!found) co_await attempt_again(found, exchange, scope, eval, find);
+      const size_t branch = branches_.take(found, exchange);
+      if (batch.size() > 1) {
+        chosen.push_back(branch);
+      } else if (branch != kNoBranch) {
+        co_await branches_.children(branch).run(batch, scope);
+        co_return;
+      }
     }
-    Runs runs(batch, branches_, scope.eval());
+    Runs runs(batch, std::move(chosen));
     while (runs.next()) {
       co_await branches_.children(runs.branch()).run(runs.part(), scope);
       runs.put_back();

@@ -1,6 +1,7 @@
 // Logs one line per message. Plain; nothing is evaluated when the level is off. The line contains
 // only the template's output: a body appears only where ${body} is written.
 #include "drom/config/language.hpp"
+#include "spi/postponed.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -21,21 +22,24 @@ class LogLine final : public Processor {
     if (!scope.log.enabled(options_.level)) return;
     const EvalScope eval = scope.eval();
     for (Exchange& exchange : batch) {
-      Result<Value> message = options_.message->evaluate(exchange, eval);
+      std::string computed;
+      const auto evaluate = [&] {
+        Result<Value> out = options_.message->evaluate(exchange, eval);
+        if (out && options_.computed_name) {
+          Result<Value> name = options_.computed_name->evaluate(exchange, eval);
+          if (name) computed = name->to_text();
+          if (!name) out = std::move(name);
+        }
+        return out;
+      };
+      Result<Value> message = attempt(*this, exchange, eval, evaluate, StepAttempt::Order::kept);
       if (!message) {
         exchange.fail(std::move(message.error()));
-        continue;
-      }
-      if (!options_.computed_name) {
+      } else if (options_.computed_name) {
+        write(scope, computed, *message);
+      } else {
         write(scope, options_.name.empty() ? scope.route : options_.name, *message);
-        continue;
       }
-      Result<Value> name = options_.computed_name->evaluate(exchange, eval);
-      if (!name) {
-        exchange.fail(std::move(name.error()));
-        continue;
-      }
-      write(scope, name->to_text(), *message);
     }
   }
   bool takes_streams() const override {

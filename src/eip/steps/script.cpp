@@ -1,19 +1,25 @@
-// script: evaluates an expression for its effects and drops its value. Plain.
+// script: evaluates an expression for its effects and drops its value. Plain, unless it can write
+// a shared variable.
 #include "drom/spi/build_context.hpp"
 #include "eip/unbatched.hpp"
 #include "expr/abilities.hpp"
+#include "spi/postponed.hpp"
+#include "spi/sandboxed_expression.hpp"
 
 namespace drom {
 namespace {
 
 class RunScript final : public Processor {
  public:
-  explicit RunScript(ExpressionPtr expression)
+  RunScript(ExpressionPtr expression, bool sandboxed)
       : expression_(std::move(expression)),
-        script_(dynamic_cast<const Script*>(expression_.get())) {}
+        script_(dynamic_cast<const Script*>(expression_.get())),
+        repeatable_(sandboxed || !script_) {}
   void run(Batch& batch, Scope& scope) override {
+    const EvalScope eval = scope.eval();
     for (Exchange& exchange : batch) {
-      Result<void> done = apply(exchange, scope.eval());
+      const auto run = [&] { return apply(exchange, eval); };
+      Result<void> done = repeatable_ ? attempt(*this, exchange, eval, run) : run();
       if (!done) exchange.fail(std::move(done.error()));
     }
   }
@@ -27,6 +33,7 @@ class RunScript final : public Processor {
 
   ExpressionPtr expression_;
   const Script* script_;  // null: the language cannot change an exchange
+  bool repeatable_;       // it changes the exchange only at its end
 };
 
 ConfigSpec script_spec() {
@@ -45,8 +52,11 @@ ConfigSpec script_spec() {
 }
 
 Step make_script(const StepSpec&, const Config& config, BuildContext&) {
-  // A script can compute the names of the variables that it writes.
-  return unbatched(Step(std::make_unique<RunScript>(config.expression("expression"))));
+  const ExpressionPtr expression = config.expression("expression");
+  const auto* const sandboxed = dynamic_cast<const SandboxedExpression*>(expression.get());
+  Step step(std::make_unique<RunScript>(expression, sandboxed != nullptr));
+  if (sandboxed && !sandboxed->can_write_shared_variables()) return step;
+  return unbatched(std::move(step));  // a script can compute the names of the variables
 }
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include "config/option_value.hpp"
 #include "eip/send/written_targets.hpp"
 #include "expr/variables.hpp"
+#include "spi/postponed.hpp"
 #include "spi/steering.hpp"
 #include "spi/step_support.hpp"
 
@@ -66,15 +67,22 @@ struct Assignment {
 };
 
 template <class Target>
-void assign(const Assignment& assignment, Exchange& exchange, const EvalScope& scope) {
-  Result<Value> value = assignment.value->evaluate(exchange, scope);
+void assign(const Processor& step, const Assignment& assignment, Exchange& exchange,
+            const EvalScope& scope) {
+  std::string computed;
+  Result<Value> value = attempt(step, exchange, scope, [&] {
+    Result<Value> out = assignment.value->evaluate(exchange, scope);
+    if (out && !assignment.name.fixed()) {
+      Result<std::string> name = assignment.name.compute(exchange, scope);
+      if (name) computed = std::move(*name);
+      if (!name) out = std::move(name.error());
+    }
+    return out;
+  });
   if (!value) return exchange.fail(std::move(value.error()));
   if (assignment.targets) WrittenTargets::note(exchange, assignment.targets);
-  if (assignment.name.fixed())
-    return Target::put(exchange, assignment.name.text(), std::move(*value), scope);
-  Result<std::string> name = assignment.name.compute(exchange, scope);
-  if (!name) return exchange.fail(std::move(name.error()));
-  Target::put(exchange, *name, std::move(*value), scope);
+  Target::put(exchange, assignment.name.fixed() ? assignment.name.text() : computed,
+              std::move(*value), scope);
 }
 
 template <class Target>
@@ -83,7 +91,7 @@ class SetValue final : public Processor {
   explicit SetValue(Assignment assignment) : assignment_(std::move(assignment)) {}
   void run(Batch& batch, Scope& scope) override {
     const EvalScope eval = scope.eval();
-    for (Exchange& exchange : batch) assign<Target>(assignment_, exchange, eval);
+    for (Exchange& exchange : batch) assign<Target>(*this, assignment_, exchange, eval);
   }
   bool takes_streams() const override { return !assignment_.reads_body(); }
 
@@ -98,9 +106,11 @@ class SetSeveral final : public Processor {
   void run(Batch& batch, Scope& scope) override {
     const EvalScope eval = scope.eval();
     for (Exchange& exchange : batch)
-      for (const Assignment& assignment : assignments_) {
-        assign<Target>(assignment, exchange, eval);
-        if (!exchange.running()) break;
+      for (size_t i = resumed_stage(*this, exchange); i < assignments_.size(); ++i) {
+        assign<Target>(*this, assignments_[i], exchange, eval);
+        if (exchange.running()) continue;
+        note_stage(exchange, i);
+        break;
       }
   }
   bool takes_streams() const override {

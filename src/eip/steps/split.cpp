@@ -22,6 +22,7 @@
 #include "model/part_bytes.hpp"
 #include "model/polled_row.hpp"
 #include "spi/call_id.hpp"
+#include "spi/postponed.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 
@@ -135,7 +136,7 @@ class Split final : public AsyncProcessor {
   async<> run(Batch& batch, Scope& scope) override {
     const EvalScope eval = scope.eval();
     for (Exchange& exchange : batch) {
-      Result<std::unique_ptr<SplitPieces>> pieces = co_await open(exchange, eval);
+      Result<std::unique_ptr<SplitPieces>> pieces = co_await open(exchange, eval, scope);
       if (!pieces) {
         exchange.fail(std::move(pieces.error()));
         continue;
@@ -193,7 +194,8 @@ class Split final : public AsyncProcessor {
     return {};
   }
 
-  async<Result<std::unique_ptr<SplitPieces>>> open(Exchange& exchange, const EvalScope& eval) {
+  async<Result<std::unique_ptr<SplitPieces>>> open(Exchange& exchange, const EvalScope& eval,
+                                                   Scope& scope) {
     Result<std::unique_ptr<TextCutter>> lazy = cutter(exchange, eval);
     if (!lazy) co_return std::move(lazy.error());
     if (*lazy) co_return pieces_of(exchange.message, std::move(*lazy));
@@ -201,7 +203,9 @@ class Split final : public AsyncProcessor {
       Result<void> read = co_await read_in(exchange.message);
       if (!read) co_return std::move(read.error());
     }
-    Result<Value> value = options_.expression->evaluate(exchange, eval);
+    const auto evaluate = [&] { return options_.expression->evaluate(exchange, eval); };
+    Result<Value> value = first_attempt(exchange, eval, evaluate);
+    if (!value) co_await attempt_again(value, exchange, scope, eval, evaluate);
     if (!value) co_return std::move(value.error());
     if (stays_whole(*value, exchange)) *value = List(1, *value);
     if (!options_.delimiter.empty())

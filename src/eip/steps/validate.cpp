@@ -1,4 +1,5 @@
 // validate: fails a message for which a condition does not hold. Plain.
+#include "spi/postponed.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -12,17 +13,22 @@ class Validate final : public Processor {
     return !condition_->reads_body() && !(message_ && message_->reads_body());
   }
   void run(Batch& batch, Scope& scope) override {
+    const EvalScope eval = scope.eval();
     for (Exchange& exchange : batch) {
-      const Result<bool> valid = condition_->matches(exchange, scope.eval());
-      if (!valid || !*valid) exchange.fail(valid ? refusal(exchange, scope) : valid.error());
+      Result<void> done = attempt(*this, exchange, eval, [&]() -> Result<void> {
+        const Result<bool> valid = condition_->matches(exchange, eval);
+        if (!valid) return valid.error();
+        return *valid ? Result<void>() : refusal(exchange, eval);
+      });
+      if (!done) exchange.fail(std::move(done.error()));
     }
   }
 
  private:
   // The text can reach an HTTP caller, so it omits the condition, which can hold a secret.
-  Error refusal(const Exchange& exchange, const Scope& scope) const {
+  Error refusal(const Exchange& exchange, const EvalScope& scope) const {
     const Result<Value> text =
-        message_ ? message_->evaluate(exchange, scope.eval())
+        message_ ? message_->evaluate(exchange, scope)
                  : Value("Validation failed for Predicate[" + std::string(scope.step) + "]");
     if (!text) return text.error();
     Error error(ErrorKind::data, text->to_text());

@@ -158,7 +158,9 @@ void RouteLoop::prepare(Batch& batch) {
 
 async<> RouteLoop::poll_until_stopped() {
   while (true) {
-    const bool together = runner_.batchwise();
+    // Independent requests must not wait behind a slow script.
+    const bool apart = runner_.waits_for_scripts() && traits_.in_flight_max > 1 && !traits_.keyed;
+    const bool together = runner_.batchwise() && !apart;
     ExchangeTransactions* const transactions = s_.transactions ? s_.transactions->keeper : nullptr;
     if (!window_.can_poll() || (held_ && held_->full() && !stopping_)) {
       co_await changed_->wait(milliseconds::max());

@@ -30,6 +30,9 @@ class RouteRunner final : public RouteEntry {
 
   // True if further exchanges can begin while earlier ones wait at the last step.
   bool pipelines() const { return completions_.empty() && pipeline_->pipelines(); }
+  // True if the steps are plain, but have a script that can need a child process.
+  bool waits_for_scripts() const { return waits_for_scripts_; }
+  void set_waits_for_scripts() { waits_for_scripts_ = true; }
 
   // Runs the batch to its end, error handling included.
   async<> run_batch(Batch& batch);
@@ -68,6 +71,7 @@ class RouteRunner final : public RouteEntry {
   std::unique_ptr<RoutePolicy> policy_;
   std::vector<OnCompletion*> completions_;
   std::unique_ptr<CallOrigins> origins_;  // null: the route sends no ids
+  bool waits_for_scripts_ = false;
   bool keeps_original_ = false;
 };
 

@@ -119,7 +119,7 @@ class Jq final : public SandboxedExpression, public Selection {
 }  // namespace
 
 void register_jq_language(Registry& registry) {
-  registry.add_language(sandboxed_language<Jq>("jq", jq_spec, jq::make_interpreter()));
+  registry.add_language(sandboxed_language<Jq>("jq", jq_spec, jq::make_interpreter));
 }
 
 }  // namespace drom

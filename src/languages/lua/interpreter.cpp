@@ -1,73 +1,11 @@
 #include "languages/lua/interpreter.hpp"
 
-#include <deque>
-#include <map>
-
-#include "base/utf8.hpp"
-#include "drom/base/json.hpp"
-#include "languages/lua/values.hpp"
+#include "languages/lua/run.hpp"
 
 namespace drom::lua {
 namespace {
 
 constexpr size_t kProgramsMax = 1000;
-
-// Removes what reaches outside, and fetches the parts of the exchange on first use. It returns the
-// table of these parts, and the table of the shared variables that the script has used.
-constexpr std::string_view kPrelude = R"lua(
-local ask, decode, encode, null = ...
-local next, rawget, rawset, error, setmetatable, string = next, rawget, rawset, error, setmetatable, string
-local time, date, random, seed = os.time, os.date, math.random, math.randomseed
-dofile, loadfile, load, print, warn, string.dump, math.randomseed = nil
-json = {decode = decode, encode = encode, null = null}
-local function now() return ask('now') // 1000 end
-os = {time = function(t) return t and time(t) or now() end,
-      date = function(format, t) return date(format, t or now()) end}
-function math.random(...)
-  if seed then seed(ask('random')) seed = nil end
-  return random(...)
-end
-getmetatable('').__index = function(_, key)
-  return string[key] or error("a string has no field '" .. key .. "': parse JSON with json.decode", 2)
-end
-
-local parts, shared, fetched = {}, {}, {}
-local function spelled(headers, name)
-  local lower = name:lower()
-  for key in next, headers do if key:lower() == lower then return key end end
-  return name
-end
-local function is_shared(name)
-  if not (name:find('^global:') or name:find('^route:') or name:find('^group:')) then return false end
-  if not fetched[name] then fetched[name], shared[name] = true, ask('variable', name) end
-  return true
-end
-local tables = {
-  properties = {},
-  headers = {
-    __index = function(t, name) return rawget(t, spelled(t, name)) end,
-    __newindex = function(t, name, value) rawset(t, spelled(t, name), value) end},
-  variables = {
-    __index = function(_, name) if is_shared(name) then return shared[name] end end,
-    __newindex = function(t, name, value) rawset(is_shared(name) and shared or t, name, value) end}}
-local function is_part(name)
-  if name ~= 'body' and not tables[name] then return false end
-  if fetched[name] then return true end
-  fetched[name] = true
-  if name == 'body' then parts.body = ask('input') else parts[name] = setmetatable(ask(name), tables[name]) end
-  return true
-end
-setmetatable(_G, {
-  __metatable = false,
-  __index = function(_, name)
-    if is_part(name) then return parts[name] end
-    if name == 'exception' or name == 'exchangeId' or name == 'routeId' then return ask(name) end
-  end,
-  __newindex = function(t, name, value) rawset(is_part(name) and parts or t, name, value) end})
-return parts, shared
-)lua";
-constexpr int kParts = 1;  // their places on the stack
-constexpr int kShared = 2;
 
 // Never returns null, so no allocation raises a Lua error, which would skip C++ destructors.
 void* allocate(void*, void* memory, size_t, size_t size) {
@@ -80,161 +18,32 @@ void* allocate(void*, void* memory, size_t, size_t size) {
   return out;
 }
 
-// A missing value is null. A change of kind counts, although 1 equals 1.0.
-bool differs(const Value& before, const Value& after) {
-  return before.kind() != after.kind() || before != after;
-}
-
-Result<void> add_changes(const std::string& place, const Value& before, const Value& after,
-                         List& out) {
-  if (!after.is_object() && after != Value(List()))
-    return Error(ErrorKind::data, "lua: " + place + " must be a table of names and values");
-  std::map<std::string_view, std::pair<Value, Value>> both;
-  for (const auto& [name, value] : *before.as_object()) both[name].first = value;
-  if (after.is_object())
-    for (const auto& [name, value] : *after.as_object()) both[name].second = value;
-  for (const auto& [name, pair] : both)
-    if (differs(pair.first, pair.second)) out.emplace_back(List{place, name, pair.second});
-  return {};
-}
-
-class Run {
- public:
-  explicit Run(const Sandbox::Ask& ask) : ask_(ask), state_(lua_newstate(allocate, this)) {}
-  ~Run() { lua_close(state_); }
-  Run(const Run&) = delete;
-  Run& operator=(const Run&) = delete;
-
-  // The byte code of an expression, else of statements.
-  Result<std::string> compile(const std::string& text, bool strip) {
-    if (!load("return " + text, "t") && !load(text, "t")) return failure();
-    std::string out;
-    const auto append = [](lua_State*, const void* bytes, size_t size, void* into) {
-      static_cast<std::string*>(into)->append(static_cast<const char*>(bytes), size);
-      return 0;
-    };
-    lua_dump(state_, append, &out, strip);
-    return out;
-  }
-
-  Result<Value> execute(const std::string& prelude, const std::string& code, int steps,
-                        bool script) {
-    for (const luaL_Reg& library : {luaL_Reg{"_G", luaopen_base},
-                                    {"string", luaopen_string},
-                                    {"table", luaopen_table},
-                                    {"math", luaopen_math},
-                                    {"utf8", luaopen_utf8},
-                                    {"os", luaopen_os}})
-      luaL_requiref(state_, library.name, library.func, 1);
-    lua_settop(state_, 0);
-    load(prelude, "b");
-    lua_pushcfunction(state_, function<&Run::ask>);
-    lua_pushcfunction(state_, function<&Run::decode>);
-    lua_pushcfunction(state_, function<&Run::encode>);
-    lua_pushlightuserdata(state_, nullptr);
-    if (lua_pcall(state_, 4, 2, 0) != LUA_OK) return failure();
-    lua_sethook(
-        state_, [](lua_State*, lua_Debug*) { Sandbox::exceed(Sandbox::Budget::steps); },
-        LUA_MASKCOUNT, steps);
-    if (!load(code, "b") || lua_pcall(state_, 0, 1, 0) != LUA_OK) return failure();
-    lua_gc(state_, LUA_GCSTOP);  // a finalizer could change a table while it is read
-    Result<Value> result = script ? Value() : pop(state_);
-    if (!result) return result;
-    List out{std::move(*result)};
-    if (const Result<void> read = read_changes(script, out); !read) return read.error();
-    return Value(std::move(out));
-  }
-
- private:
-  bool load(std::string_view chunk, const char* mode) {
-    return luaL_loadbufferx(state_, chunk.data(), chunk.size(), "=lua", mode) == LUA_OK;
-  }
-
-  Error failure() {
-    const Result<Value> thrown = pop(state_);
-    std::string what = (thrown ? thrown->to_text() : "the script failed").substr(0, 500);
-    what.resize(std::min(what.size(), find_invalid_utf8(what)));
-    return Error(ErrorKind::data, what.starts_with("lua:") ? what : "lua: " + what);
-  }
-
-  Result<void> read_changes(bool script, List& out) {
-    for (const auto& [question, before] : answers_) {
-      const auto& [subject, name] = question;
-      const bool body = subject == "input", shared = subject == "variable";
-      if (body ? !script : !shared && !before.is_object()) continue;
-      const std::string place = body ? "body" : shared ? "variables" : subject;
-      lua_getfield(state_, shared ? kShared : kParts, (shared ? name : place).c_str());
-      const Result<Value> after = pop(state_, &before);
-      if (!after) return after.error();
-      if (body || shared) {
-        if (differs(before, *after)) out.emplace_back(List{place, name, *after});
-      } else if (Result<void> added = add_changes(place, before, *after, out); !added) {
-        return added;
-      }
-    }
-    return {};
-  }
-
-  // Raises the error only after the C++ objects of `kMethod` are gone.
-  template <bool (Run::*kMethod)()>
-  static int function(lua_State* state) {
-    void* self = nullptr;
-    lua_getallocf(state, &self);
-    return (static_cast<Run*>(self)->*kMethod)() ? 1 : lua_error(state);
-  }
-  bool fail(const Error& error) {
-    push(state_, error.message());
-    return false;
-  }
-  bool ask() {
-    const std::string subject(text_at(state_, 1)), name(text_at(state_, 2));
-    const auto [at, added] = answers_.try_emplace({subject, name});
-    if (added) at->second = ask_(subject, name);
-    push(state_, at->second);
-    return true;
-  }
-  bool decode() {
-    lua_settop(state_, 1);
-    if (lua_istable(state_, 1)) return true;
-    Result<Value> document = read_json(text_at(state_, 1));
-    if (!document) return fail(document.error());
-    push(state_, documents_.emplace_back(std::move(*document)));
-    return true;
-  }
-  bool encode() {
-    lua_settop(state_, 1);
-    lua_gc(state_, LUA_GCSTOP);
-    const Result<Value> value = pop(state_);
-    lua_gc(state_, LUA_GCRESTART);
-    if (!value) return fail(value.error());
-    push(state_, to_json(*value));
-    return true;
-  }
-
-  const Sandbox::Ask& ask_;
-  lua_State* state_;
-  // The origins of tables.
-  std::map<std::pair<std::string, std::string>, Value> answers_;
-  std::deque<Value> documents_;
-};
+using State = std::unique_ptr<lua_State, void (*)(lua_State*)>;
+State new_state() { return {lua_newstate(allocate, nullptr), lua_close}; }
 
 struct Interpreter {
   std::string prelude;
   std::map<std::string, std::string> programs;
 
   Result<Value> operator()(const List& request, const Sandbox::Ask& ask) {
-    Run run(ask);
-    if (prelude.empty()) prelude = *run.compile(std::string(kPrelude), true);
+    if (prelude.empty()) prelude = *to_byte_code(new_state().get(), prelude_text(), true);
     const std::string& text = *request[0].as_text();
     if (!programs.contains(text)) {
-      Result<std::string> code = run.compile(text, false);
+      Result<std::string> code = to_byte_code(new_state().get(), text, false);
       if (!code) return code.error();
       if (programs.size() >= kProgramsMax) programs.clear();
       programs[text] = std::move(*code);
     }
     if (request.size() < 3) return Value();
-    return run.execute(prelude, programs[text], static_cast<int>(*request[1].as_int()),
-                       *request[2].as_bool());
+    std::optional<Run> run;  // outlives the state, whose finalizers can use it
+    const State state = new_state();
+    open_libraries(state.get());
+    if (Result<void> loaded = load_script(state.get(), prelude, programs[text]); !loaded)
+      return loaded.error();
+    lua_sethook(
+        state.get(), [](lua_State*, lua_Debug*) { Sandbox::exceed(Sandbox::Budget::steps); },
+        LUA_MASKCOUNT, static_cast<int>(*request[1].as_int()));
+    return run.emplace(state.get(), ask, nullptr).execute(*request[2].as_bool());
   }
 };
 

@@ -7,7 +7,7 @@
 namespace drom::lua {
 
 // The settings of a request are its budget of steps; its input is true for the step `script`. The
-// result is a list: the returned value, then [place, name, value] for each change to the exchange.
+// result is that of Run::execute().
 Sandbox::Serve make_interpreter();
 
 }  // namespace drom::lua

@@ -4,7 +4,9 @@
 #include "config/language_specs.hpp"
 #include "drom/spi/registry.hpp"
 #include "expr/abilities.hpp"
+#include "expr/scan.hpp"
 #include "expr/variables.hpp"
+#include "languages/lua/in_process.hpp"
 #include "languages/lua/interpreter.hpp"
 #include "spi/sandboxed_expression.hpp"
 
@@ -58,6 +60,7 @@ class Lua final : public SandboxedExpression, public Script {
 
   bool configure(const Config& options, ExpressionError& error) {
     settings_ = options.integer("maxSteps");
+    in_process_.emplace(text_, options.integer("maxSteps"));
     for (const auto& [name, text] : {std::pair{"exception", "${exception.message}"},
                                      {"exchangeId", "${exchangeId}"},
                                      {"routeId", "${routeId}"}})
@@ -82,7 +85,23 @@ class Lua final : public SandboxedExpression, public Script {
     return {};
   }
 
+  // The name of a shared variable has a colon, so `variables.name` is none.
+  bool can_write_shared_variables() const override {
+    constexpr std::string_view kTable = "variables";
+    const std::string_view text = text_;
+    for (size_t at = 0; (at = text.find(kTable, at)) != text.npos;) {
+      const std::string_view rest = text.substr(at += kTable.size());
+      if (rest.size() < 2 || rest[0] != '.' || !expr::is_name_char(rest[1])) return true;
+    }
+    return text.find("_G") != text.npos || text.find("_ENV") != text.npos;
+  }
+
  private:
+  std::optional<Result<Value>> reply_in_process(const Value& script, const Exchange&,
+                                                const Sandbox::Ask& ask) const override {
+    return in_process_->run(*script.as_bool(), ask);
+  }
+
   Result<Value> compute(const Exchange& exchange, const EvalScope& scope) const override {
     Result<Value> reply = call(false, exchange, scope);
     if (!reply) return reply;
@@ -93,12 +112,14 @@ class Lua final : public SandboxedExpression, public Script {
     if (use_ == ExpressionUse::predicate) return Value(is_truthy(parts[0]));
     return std::move(parts[0]);
   }
+
+  std::optional<lua::InProcess> in_process_;
 };
 
 }  // namespace
 
 void register_lua_language(Registry& registry) {
-  registry.add_language(sandboxed_language<Lua>("lua", lua_spec, lua::make_interpreter()));
+  registry.add_language(sandboxed_language<Lua>("lua", lua_spec, lua::make_interpreter));
 }
 
 }  // namespace drom

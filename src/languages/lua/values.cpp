@@ -1,5 +1,7 @@
 #include "languages/lua/values.hpp"
 
+#include <algorithm>
+#include <bit>
 #include <charconv>
 #include <cmath>
 #include <set>
@@ -11,6 +13,7 @@ namespace drom::lua {
 namespace {
 
 constexpr int kSlotsPerLevel = 8;
+constexpr size_t kWorkOfValue = 128;  // in bytes
 
 Error cannot(const std::string& what, std::string hint = {}) {
   return Error(ErrorKind::data, "lua: a message cannot hold " + what, std::move(hint));
@@ -60,12 +63,45 @@ Result<Value> read_float(lua_State* state) {
   return type == LUA_TSTRING && origin != Value(number) ? origin : Value(number);
 }
 
-void push_table(lua_State* state, const Value& value) {
-  lua_newtable(state);
+void spend(lua_State* state, size_t work) {
+  if (Allowance* const allowance = StateOwner::of(state).allowance) allowance->spend(work);
+}
+
+// These two are about the table on top of the stack.
+void set_origin(lua_State* state, const Value& value) {
+  if (Allowance* const allowance = StateOwner::of(state).allowance) {
+    allowance->origins.emplace_back(lua_topointer(state, -1), &value);
+    return;
+  }
   lua_pushvalue(state, -1);
   lua_pushlightuserdata(state, const_cast<Value*>(&value));
   lua_rawset(state, LUA_REGISTRYINDEX);
-  if (const Object* object = value.as_object()) {
+}
+
+const Value* origin_of(lua_State* state) {
+  if (Allowance* const allowance = StateOwner::of(state).allowance) {
+    auto& all = allowance->origins;
+    if (std::exchange(allowance->origins_sorted, all.size()) != all.size())
+      std::ranges::sort(all, {}, &Allowance::Origin::first);
+    const void* const table = lua_topointer(state, -1);
+    const auto found = std::ranges::lower_bound(all, table, {}, &Allowance::Origin::first);
+    return found != all.end() && found->first == table ? found->second : nullptr;
+  }
+  lua_pushvalue(state, -1);
+  lua_rawget(state, LUA_REGISTRYINDEX);
+  const auto* const origin = static_cast<const Value*>(lua_touserdata(state, -1));
+  lua_pop(state, 1);
+  return origin;
+}
+
+// A list gets the room that appending would give it, because `#` of a list with gaps depends on it.
+void push_table(lua_State* state, const Value& value) {
+  const Object* const object = value.as_object();
+  const size_t size = object ? object->size() : value.as_list()->size();
+  const int room = size == 0 ? 0 : static_cast<int>(std::bit_ceil(std::min<size_t>(size, 1 << 20)));
+  lua_createtable(state, object ? 0 : room, object ? room : 0);
+  set_origin(state, value);
+  if (object) {
     for (const auto& [key, item] : *object) {
       push_text(state, key);
       push(state, item);
@@ -97,14 +133,13 @@ Result<Value> read_list(lua_State* state, size_t size, const List* before, size_
 Result<Value> read_table(lua_State* state, size_t depth) {
   if (depth > kJsonDepthMax)
     return cannot("a table that contains itself or nests deeper than 64 levels");
-  lua_pushvalue(state, -1);
-  lua_rawget(state, LUA_REGISTRYINDEX);
-  const auto* const origin = static_cast<const Value*>(lua_touserdata(state, -1));
-  lua_pop(state, 1);
+  const Value* const origin = origin_of(state);
   std::set<std::string_view> names;
   size_t size = 0;
-  for (lua_pushnil(state); lua_next(state, -2) != 0; lua_pop(state, 1), ++size)
+  for (lua_pushnil(state); lua_next(state, -2) != 0; lua_pop(state, 1), ++size) {
+    spend(state, kWorkOfValue + text_at(state, -2).size());
     if (lua_type(state, -2) == LUA_TSTRING) names.insert(text_at(state, -2));
+  }
   const Object* const object = origin ? origin->as_object() : nullptr;
   if (size > names.size() || (size == 0 && !object))
     return read_list(state, size, origin ? origin->as_list() : nullptr, depth);
@@ -127,6 +162,7 @@ Result<Value> read_table(lua_State* state, size_t depth) {
 }
 
 Result<Value> read(lua_State* state, const Value* before, size_t depth) {
+  spend(state, kWorkOfValue + text_at(state, -1).size());
   if (before && !before->is_list() && !before->is_object()) {
     push(state, *before);
     const bool same =
@@ -167,9 +203,14 @@ void push(lua_State* state, const Value& value) {
   if (value.is_int()) return lua_pushinteger(state, *value.as_int());
   if (value.as_real()) return lua_pushnumber(state, *value.as_real());
   if (value.is_list() || value.is_object()) return push_table(state, value);
-  if (value.is_text() || value.is_bytes())
+  if (const std::string* const text = value.as_text()) return push_text(state, *text);
+  if (const Bytes* const bytes = value.as_bytes()) {
+    // A child gets bytes of another character set as text, and gives that back.
+    spend(state, bytes->encoded() ? SIZE_MAX : value.raw().size());
     return push_text(state, value.is_readable() ? value.letters() : value.raw());
+  }
   const std::string text = value.to_text();
+  spend(state, kWorkOfValue + text.size());
   const bool fraction = value.is_number() && text.find_first_of(".eE") != std::string::npos;
   if (const auto real = value.to_double(); real && fraction) {
     note_origin(state, text, *real);

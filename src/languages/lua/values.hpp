@@ -8,6 +8,41 @@
 
 namespace drom::lua {
 
+// Ends a run in the engine's process from anywhere, also through the frames of the Lua library. No
+// script can catch it, and the state is not used again.
+struct GiveUp {};
+
+// What is left of a run in the engine's process.
+struct Allowance {
+  using Origin = std::pair<const void*, const Value*>;
+
+  void spend(size_t work) {
+    if (work > bytes) throw GiveUp();
+    bytes -= work;
+  }
+
+  int64_t hooks;
+  milliseconds deadline;
+  size_t bytes;  // that may be converted
+  // Such a run collects no garbage, so the address of a table identifies it.
+  std::vector<Origin>& origins;
+  size_t origins_sorted = 0;
+};
+
+// push() and pop() need a state that has an owner.
+struct StateOwner {
+  StateOwner(lua_State* state, Allowance* given) : allowance(given) { place_in(state) = this; }
+  StateOwner(const StateOwner&) = delete;
+  static StateOwner& of(lua_State* state) { return *place_in(state); }
+
+  Allowance* const allowance;  // null in a child process
+
+ private:
+  static StateOwner*& place_in(lua_State* state) {
+    return *static_cast<StateOwner**>(lua_getextraspace(state));
+  }
+};
+
 // `value` must outlive the state.
 void push(lua_State* state, const Value& value);
 

@@ -1,7 +1,9 @@
 #include "languages/xpath/evaluator.hpp"
 
+#include <libxml/globals.h>
 #include <libxml/xpathInternals.h>
 
+#include <algorithm>
 #include <charconv>
 #include <cmath>
 #include <cstring>
@@ -9,6 +11,7 @@
 #include "codec/xml/document.hpp"
 #include "drom/base/json.hpp"
 #include "expr/text_tools.hpp"
+#include "model/parsed_body.hpp"
 
 namespace drom::xpath {
 namespace {
@@ -19,13 +22,28 @@ using Owned = std::unique_ptr<T, void (*)(T*)>;
 constexpr const char* kIn = "http://camel.apache.org/xml/in/";
 constexpr const char* kFunction = "http://camel.apache.org/xml/function/";
 
+// The limits in the engine's process. Work is counted in bytes that are compared.
+constexpr size_t kDocumentBytesMax = 64 * 1024;
+constexpr size_t kDocumentMarksMax = 6000;  // tags and attributes
+constexpr size_t kWorkInProcess = 16'000'000;
+constexpr size_t kWorkOfCopy = 16;  // for a byte
+constexpr size_t kOperationsMax = 100'000;
+constexpr size_t kNodeVisitsMax = 4'000'000;
+
 struct Evaluation {
   const Sandbox::Ask& ask;
+  size_t work_left = SIZE_MAX;
   int error = 0;  // an xmlParserErrors
   bool rounded = false;
 
   static Evaluation& of(xmlXPathParserContext* parser) {
     return *static_cast<Evaluation*>(parser->context->userData);
+  }
+
+  // False if the evaluation must end.
+  bool spend(size_t work) {
+    work_left -= std::min(work, work_left);
+    return work_left > 0;
   }
 
   // The library would write 3000000000 as 3e+09, which XPath does not allow.
@@ -72,14 +90,45 @@ void join(xmlXPathParserContext* parser, int count) {
   if (count == 0) return xmlXPathStringFunction(parser, count);
   std::string out;
   while (count-- > 0) out.insert(0, pop_text(parser));
+  if (!Evaluation::of(parser).spend(kWorkOfCopy * out.size()))
+    return xmlXPathErr(parser, XPATH_OP_LIMIT_EXCEEDED);
   valuePush(parser, to_object(out));
+}
+
+// The library counts one operation for these functions, but they go through their first argument
+// byte by byte, and can compare each with all of the others.
+template <void (*kOriginal)(xmlXPathParserContext*, int)>
+void metered(xmlXPathParserContext* parser, int count) {
+  size_t first = 0, others = kWorkOfCopy;
+  if (count == 0)
+    first = xml::view(xml::Text(xmlXPathCastNodeToString(parser->context->node)).get()).size();
+  for (int i = 0; i < count && count <= parser->valueNr; ++i) {
+    const xml::Text text(xmlXPathCastToString(parser->valueTab[parser->valueNr - count + i]));
+    (i == 0 ? first : others) += xml::view(text.get()).size();
+  }
+  if (!Evaluation::of(parser).spend(first * others))
+    return xmlXPathErr(parser, XPATH_OP_LIMIT_EXCEEDED);
+  kOriginal(parser, count);
+}
+
+// Null if the budget does not cover the value.
+xmlXPathObject* to_object(const Value& value, Evaluation& evaluation) {
+  const bool unbounded =
+      evaluation.work_left <= kWorkInProcess &&
+      (value.is_list() || value.is_object() || (value.is_bytes() && value.as_bytes()->encoded()));
+  if (!evaluation.spend(unbounded ? SIZE_MAX : kWorkOfCopy * value.raw().size())) return nullptr;
+  return to_object(value);
 }
 
 void ask_engine(xmlXPathParserContext* parser, int count) {
   const std::string name(xml::view(parser->context->function));
   if (count != (name == "body" ? 0 : 1)) return xmlXPathErr(parser, XPATH_INVALID_ARITY);
   const std::string subject = name == "body" || name == "header" ? name : "function:" + name;
-  valuePush(parser, to_object(Evaluation::of(parser).ask(subject, count ? pop_text(parser) : "")));
+  Evaluation& evaluation = Evaluation::of(parser);
+  xmlXPathObject* const value =
+      to_object(evaluation.ask(subject, count ? pop_text(parser) : ""), evaluation);
+  if (!value) return xmlXPathErr(parser, XPATH_OP_LIMIT_EXCEEDED);
+  valuePush(parser, value);
 }
 
 xmlXPathFunction find_function(void*, const xmlChar* function, const xmlChar* space) {
@@ -90,15 +139,28 @@ xmlXPathFunction find_function(void*, const xmlChar* function, const xmlChar* sp
   return ours ? ask_engine : nullptr;
 }
 
-xmlXPathObject* find_variable(void* evaluation, const xmlChar* variable, const xmlChar* space) {
+xmlXPathFunction find_metered(void* data, const xmlChar* function, const xmlChar* space) {
+  const std::string_view name = space ? "" : xml::view(function);
+  if (name == "contains") return metered<xmlXPathContainsFunction>;
+  if (name == "substring-before") return metered<xmlXPathSubstringBeforeFunction>;
+  if (name == "substring-after") return metered<xmlXPathSubstringAfterFunction>;
+  if (name == "normalize-space") return metered<xmlXPathNormalizeFunction>;
+  if (name == "string-length") return metered<xmlXPathStringLengthFunction>;
+  if (name == "translate") return metered<xmlXPathTranslateFunction>;
+  return find_function(data, function, space);
+}
+
+xmlXPathObject* find_variable(void* context, const xmlChar* variable, const xmlChar* space) {
   if (space && xml::view(space) != kIn) return nullptr;
-  const Sandbox::Ask& ask = static_cast<Evaluation*>(evaluation)->ask;
+  Evaluation& evaluation =
+      *static_cast<Evaluation*>(static_cast<xmlXPathContext*>(context)->userData);
+  const Sandbox::Ask& ask = evaluation.ask;
   const std::string_view name = xml::view(variable);
   Value value = ask("header", name);
   if (value.is_null() && name == "body") value = ask(name, "");
   for (const char* const subject : {"property", "variable"})
     if (value.is_null() && !space) value = ask(subject, name);
-  return to_object(value);
+  return to_object(value, evaluation);
 }
 
 // An element becomes a document that declares the namespaces it uses; other nodes become their text.
@@ -135,8 +197,10 @@ Result<Value> result_of(xmlXPathObject* found, std::string_view form, Evaluation
   if (found->type != XPATH_NODESET) return Value(evaluation.text(found));
   List out;
   for (int i = 0; i < xmlXPathNodeSetGetLength(found->nodesetval) && (i == 0 || form != "NODE");
-       ++i)
+       ++i) {
     out.push_back(to_value(found->nodesetval->nodeTab[i]));
+    if (!evaluation.spend(4 * kWorkOfCopy * out.back().raw().size())) break;
+  }
   return Value(std::move(out));
 }
 
@@ -163,49 +227,162 @@ Error failure(int code) {
   }
 }
 
-Owned<xmlXPathContext> make_context(xmlDoc* document, const Object& namespaces,
-                                    Evaluation& evaluation) {
-  Owned<xmlXPathContext> context(xmlXPathNewContext(document), xmlXPathFreeContext);
-  context->node = reinterpret_cast<xmlNode*>(document);
+Owned<xmlXPathContext> make_context(const Value& settings, xmlXPathFuncLookupFunc functions) {
+  Owned<xmlXPathContext> context(xmlXPathNewContext(nullptr), xmlXPathFreeContext);
+  if (!context) throw std::bad_alloc();
   context->flags = XML_XPATH_CHECKNS;
-  context->userData = &evaluation;
   context->error = [](void* state, auto* error) {
     int& first = static_cast<Evaluation*>(state)->error;
     if (first == 0) first = error->code;
   };
   xmlXPathRegisterNs(context.get(), xml::chars("in"), xml::chars(kIn));
   xmlXPathRegisterNs(context.get(), xml::chars("function"), xml::chars(kFunction));
-  for (const auto& [prefix, uri] : namespaces)
+  for (const auto& [prefix, uri] : *settings.as_list()->back().as_object())
     xmlXPathRegisterNs(context.get(), xml::chars(prefix), xml::chars(*uri.as_text()));
-  xmlXPathRegisterFuncLookup(context.get(), find_function, nullptr);
-  xmlXPathRegisterVariableLookup(context.get(), find_variable, &evaluation);
+  xmlXPathRegisterFuncLookup(context.get(), functions, nullptr);
+  xmlXPathRegisterVariableLookup(context.get(), find_variable, context.get());
   return context;
 }
 
-}  // namespace
+void begin_evaluation(xmlXPathContext& context, xmlDoc* document, Evaluation& evaluation) {
+  context.doc = document;
+  context.node = reinterpret_cast<xmlNode*>(document);
+  context.userData = &evaluation;
+  context.contextSize = context.proximityPosition = -1;
+  context.depth = 0;
+  context.opCount = 0;
+}
 
-Result<Value> serve(const List& request, const Sandbox::Ask& ask) {
-  xmlMemSetup([](void* memory) { std::free(memory); },
-              [](size_t size) { return granted(std::malloc(size)); },
-              [](void* memory, size_t size) { return granted(std::realloc(memory, size)); },
-              [](const char* text) { return static_cast<char*>(granted(strdup(text))); });
-  // As in Camel, a null body is an empty document. The check at load time runs on one too.
-  const bool empty = request.size() < 3 || request[2].is_null();
-  const Result<xml::Document> document =
-      empty ? xml::Document(xmlNewDoc(nullptr)) : xml::parse(request[2]);
-  if (!document) return document.error();
+struct Tree {
+  xml::Document document;
+  size_t marks = 0;
+};
+
+// As in Camel, a null body is an empty document.
+Result<Tree> parse_tree(const Value& input) {
+  Result<xml::Document> document =
+      input.is_null() ? xml::Document(xmlNewDoc(nullptr)) : xml::parse(input);
+  if (!document) return std::move(document.error());
   xmlXPathOrderDocElems(document->get());  // else sorting siblings takes quadratic time
-  const List& settings = *request[1].as_list();
+  return Tree{std::move(*document)};
+}
+
+Result<Value> reply_of(xmlXPathObject* found, const Value& settings, Evaluation& evaluation) {
+  Result<Value> out = result_of(found, settings.as_list()->front().raw(), evaluation);
+  if (evaluation.rounded)
+    return Error(ErrorKind::data, "xpath would round a number of 2^53 or more",
+                 "select the node without computing, with `resultType: long`");
+  return out;
+}
+
+// The check at load time runs on an empty document.
+Result<Value> serve(const List& request, const Sandbox::Ask& ask) {
+  const Result<Tree> tree = parse_tree(request.size() < 3 ? Value() : request[2]);
+  if (!tree) return tree.error();
   Evaluation evaluation{ask};
-  const auto context = make_context(document->get(), *settings[1].as_object(), evaluation);
+  const auto context = make_context(request[1], find_function);
+  begin_evaluation(*context, tree->document.get(), evaluation);
   const Owned<xmlXPathObject> found(xmlXPathEval(xml::chars(*request[0].as_text()), context.get()),
                                     xmlXPathFreeObject);
   if (!found || evaluation.error != 0) return failure(evaluation.error);
   if (request.size() < 3) return Value();
-  Result<Value> out = result_of(found.get(), settings[0].raw(), evaluation);
-  if (evaluation.rounded)
-    return Error(ErrorKind::data, "xpath would round a number of 2^53 or more",
-                 "select the node without computing, with `resultType: long`");
+  return reply_of(found.get(), request[1], evaluation);
+}
+
+// True if the path only descends, and its predicates look only at a node and its children. All
+// operations of one step together then read the document about once for each of its levels.
+bool is_local(std::string_view path) {
+  std::string code;  // without literals and spaces
+  int brackets = 0;
+  char quote = 0;
+  for (const char c : path) {
+    if (quote != 0) {
+      if (c == quote) quote = 0;
+      continue;
+    }
+    if (c == '\'' || c == '"') quote = c;
+    brackets += (c == '[') - (c == ']');
+    if (static_cast<unsigned char>(c) > ' ') code += c;
+    if (c == '|' || (c == '/' && brackets != 0)) return false;
+  }
+  const auto lacks = [&](const char* text) { return code.find(text) == std::string::npos; };
+  return lacks("::") && lacks("..") && lacks("id(") && code.find("//") == code.rfind("//");
+}
+
+// Some errors of the library go to stderr unless the thread has a handler for them.
+class Silence {
+ public:
+  Silence() : handler_(xmlGenericError), context_(xmlGenericErrorContext) {
+    xmlSetGenericErrorFunc(nullptr, ignore);
+  }
+  ~Silence() { xmlSetGenericErrorFunc(context_, handler_); }
+  Silence(const Silence&) = delete;
+
+ private:
+  static void ignore(void*, const char*, ...) {}
+
+  xmlGenericErrorFunc handler_;
+  void* context_;
+};
+
+}  // namespace
+
+Sandbox::Serve make_evaluator() {
+  xmlMemSetup([](void* memory) { std::free(memory); },
+              [](size_t size) { return granted(std::malloc(size)); },
+              [](void* memory, size_t size) { return granted(std::realloc(memory, size)); },
+              [](const char* text) { return static_cast<char*>(granted(strdup(text))); });
+  static_cast<void>(xml::prepare());  // the engine has reported a failure
+  return serve;
+}
+
+struct InProcess::Compiled {
+  Owned<xmlXPathContext> context;
+  Owned<xmlXPathCompExpr> path{nullptr, xmlXPathFreeCompExpr};
+};
+
+InProcess::InProcess(std::string text, Value settings)
+    : text_(std::move(text)), settings_(std::move(settings)), local_(is_local(text_)) {}
+
+InProcess::~InProcess() = default;
+
+std::optional<Result<Value>> InProcess::run(const Value& input, const Exchange& exchange,
+                                            const Sandbox::Ask& ask) {
+  const std::string_view bytes = input.raw();
+  if ((!input.is_text() && !input.is_bytes()) || bytes.size() > kDocumentBytesMax)
+    return std::nullopt;
+  const Silence silence;
+  const auto tree = parsed_once<Tree>(exchange, input, [&]() -> Result<Tree> {
+    const auto marks =
+        static_cast<size_t>(std::ranges::count(bytes, '<') + std::ranges::count(bytes, '='));
+    if (marks > kDocumentMarksMax) return Tree();
+    const bool encoded = input.is_bytes() && input.as_bytes()->encoded();  // as for the child
+    Result<Tree> out = parse_tree(encoded ? Value(input.letters()) : input);
+    if (out) out->marks = marks;
+    return out;
+  });
+  if (!tree) return tree.error();
+  xmlDoc* const document = (*tree)->document.get();
+  if (!document) return std::nullopt;
+
+  const std::lock_guard lock(mutex_);
+  Evaluation evaluation{ask, kWorkInProcess};
+  if (!compiled_) {
+    compiled_ = std::make_unique<Compiled>(Compiled{make_context(settings_, find_metered)});
+    begin_evaluation(*compiled_->context, document, evaluation);
+    compiled_->path.reset(xmlXPathCtxtCompile(compiled_->context.get(), xml::chars(text_)));
+  }
+  if (!compiled_->path) return std::nullopt;
+  xmlXPathContext& context = *compiled_->context;
+  begin_evaluation(context, document, evaluation);
+  // One operation of any other path can visit the whole document.
+  const size_t visits = local_ ? 1 : (*tree)->marks + bytes.size() / 64 + 1;
+  context.opLimit = std::min(kOperationsMax, kNodeVisitsMax / visits);
+  const Owned<xmlXPathObject> found(xmlXPathCompiledEval(compiled_->path.get(), &context),
+                                    xmlXPathFreeObject);
+  if (!found || evaluation.error != 0 || context.opCount >= context.opLimit) return std::nullopt;
+  Result<Value> out = reply_of(found.get(), settings_, evaluation);
+  if (evaluation.work_left == 0) return std::nullopt;
   return out;
 }
 

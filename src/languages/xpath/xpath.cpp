@@ -69,6 +69,7 @@ class XPath final : public SandboxedExpression, public Selection {
     }
     settings_ = List{use_ == ExpressionUse::predicate ? "BOOLEAN" : form_of(options),
                      std::move(namespaces)};
+    in_process_ = std::make_shared<xpath::InProcess>(text_, settings_);
     if (options.text("resultType").starts_with("org.w3c.dom.")) type_ = expr::TypeName::any;
     if (options.flag("saxon"))
       error = {"Saxon is not supported",
@@ -110,13 +111,19 @@ class XPath final : public SandboxedExpression, public Selection {
     return one_or_all(std::move(*out));
   }
 
+  std::optional<Result<Value>> reply_in_process(const Value& input, const Exchange& exchange,
+                                                const Sandbox::Ask& ask) const override {
+    return in_process_->run(input, exchange, ask);
+  }
+
+  std::shared_ptr<xpath::InProcess> in_process_;
   bool lists_ = false;
 };
 
 }  // namespace
 
 void register_xpath_language(Registry& registry) {
-  registry.add_language(sandboxed_language<XPath>("xpath", xpath_spec, xpath::serve));
+  registry.add_language(sandboxed_language<XPath>("xpath", xpath_spec, xpath::make_evaluator));
 }
 
 }  // namespace drom

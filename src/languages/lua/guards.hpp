@@ -1,0 +1,12 @@
+// A hook cannot interrupt a function of Lua's libraries. Most take time in proportion to the memory
+// of the state; the others get a check of their arguments that can throw GiveUp.
+#pragma once
+
+#include <lua5.4/lua.hpp>
+
+namespace drom::lua {
+
+// Call it after open_libraries(). A guarded function keeps its results and its error texts.
+void guard_libraries(lua_State* state);
+
+}  // namespace drom::lua
