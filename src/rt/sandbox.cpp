@@ -84,6 +84,8 @@ class Sandbox::Conversation {
       if (sent_ == 0 && !begin_calls()) continue;
       const bool writes = written_ < out_.size();
       const bool moved = writes ? write() : read();
+      // A quick child could else keep the caller from ever waiting.
+      if (moved && writes && written_ == out_.size()) return Need::read;
       if (moved || errno == EINTR) continue;
       if (errno == EAGAIN) return writes ? Need::write : Need::read;
       if (was_idle_) {  // it has died between calls

@@ -1,11 +1,9 @@
 # Scripts that need a child process: `tostream` in jq, collectgarbage() in Lua, a large document in XPath.
 inline: |
-  - beans:
-      - { name: twice, type: drom.expression, properties: { language: lua, expression: "collectgarbage() return body * 2" } }
   - from:
       uri: direct:nested
       steps:
-        - setBody: { simple: "${map(${body},${ref:twice})} ${jq([tostream] | length)}" }
+        - setBody: { simple: "${forEach(${body},${jq([tostream][0][1] * 2)})} ${jq([tostream] | length)}" }
   - from:
       uri: direct:parts
       steps:

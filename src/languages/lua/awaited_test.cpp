@@ -38,7 +38,7 @@ TEST_F(AwaitedScript, LetsOtherRoutesRunInEachKindOfStep) {
       "- beans: [{name: 'yes', type: drom.expression, properties: {language: lua, expression: 'collectgarbage()'}}]\n";
   for (size_t i = 0; i < steps.size(); ++i)
     route("r" + std::to_string(i), "direct:" + std::to_string(i), steps[i]);
-  route("other", "direct:other", "{setBody: {lua: body}}");
+  route("other", "direct:other", "{setBody: {constant: other}}");
   start();
   for (size_t i = 0; i < steps.size(); ++i) {
     send("direct:" + std::to_string(i));

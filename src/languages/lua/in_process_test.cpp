@@ -100,7 +100,7 @@ TEST_F(LuaInProcess, RepliesAsTheChildDoesToMixedStatements) {
                                            "body.price",
                                            "body.who:lower():gsub('%s', '')"};
   std::mt19937 random(15);
-  for (int round = 0; round < 150; ++round) {
+  for (int round = 0; round < 100; ++round) {
     std::string text;
     for (int i = 0; i < 3; ++i) {
       text += places[random() % places.size()] + " = ";

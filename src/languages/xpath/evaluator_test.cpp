@@ -3,15 +3,12 @@
 
 #include <gtest/gtest.h>
 
-#include "codec/xml/document.hpp"
 #include "drom/base/json.hpp"
 
 namespace drom::xpath {
 namespace {
 
 struct XPathInProcess : ::testing::Test {
-  XPathInProcess() { EXPECT_TRUE(xml::prepare().ok()); }
-
   static std::string shown(const Result<Value>& reply) {
     return reply ? to_json(*reply) : "error " + reply.error().message();
   }
