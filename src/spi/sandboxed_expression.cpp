@@ -47,6 +47,7 @@ bool SandboxedExpression::prepare(std::string_view language, const Config& optio
   constexpr Sandbox::Limits kToCompile{milliseconds(10'000), 512 << 20};
   const auto nothing = [](std::string_view, std::string_view) { return Value(); };
   const Result<void> loaded = load_libraries(language);
+  if (loaded && known_valid_) return true;
   const Result<Value> checked =
       loaded ? sandbox_->call({text_, settings_}, kToCompile, nothing) : loaded.error();
   if (!checked) error = {checked.error().what, checked.error().hint};

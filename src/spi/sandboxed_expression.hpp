@@ -29,6 +29,8 @@ class SandboxedExpression : public Expression {
   // variables, now (in milliseconds), random. Others are those of `extras_`.
   Result<Value> call(Value input, const Exchange& exchange, const EvalScope& scope) const;
   Result<Value> input(const Exchange& exchange, const EvalScope& scope) const;
+  Result<Value> answer(std::string_view subject, std::string_view name, const Exchange& exchange,
+                       const EvalScope& scope) const;
   bool suppresses(const Error& error) const {
     return suppress_ && error.type.empty() && !error.retryable();
   }
@@ -39,11 +41,9 @@ class SandboxedExpression : public Expression {
   std::map<std::string, ExpressionPtr, std::less<>> extras_;
   std::optional<expr::TypeName> type_;
   std::string source_name_;
+  bool known_valid_ = false;  // prepare() need not start the child to check the text
 
  private:
-  Result<Value> answer(std::string_view subject, std::string_view name, const Exchange& exchange,
-                       const EvalScope& scope) const;
-
   std::shared_ptr<Sandbox> sandbox_;
   Sandbox::Limits limits_{};
   ExpressionPtr source_;

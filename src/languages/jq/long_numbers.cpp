@@ -17,16 +17,6 @@ double nearest(const Value& number) {
   return std::strtod(number.to_text().c_str(), nullptr);
 }
 
-bool is_long_fraction(const Value& number) {
-  const Decimal* const decimal = number.as_decimal();
-  if (!decimal) return false;
-  constexpr size_t kSafeDigits = 15;
-  const std::string& digits = decimal->digits;
-  if (digits.size() <= kSafeDigits && digits.find_first_of("eE") == std::string::npos) return false;
-  const double near = nearest(number);
-  return !is_large(near) && Value(near) != number;
-}
-
 // True for two results of one computation, of which one used the neighbours of long fractions.
 // Whole numbers must be equal, because they can be ids of rows that have changed places.
 bool differ_by_rounding(double a, double b) {
@@ -55,6 +45,16 @@ Value take_number(std::string_view& text) {
 }  // namespace
 
 bool is_large(double number) { return std::abs(number) >= 0x1p53; }
+
+bool is_long_fraction(const Value& number) {
+  const Decimal* const decimal = number.as_decimal();
+  if (!decimal) return false;
+  constexpr size_t kSafeDigits = 15;
+  const std::string& digits = decimal->digits;
+  if (digits.size() <= kSafeDigits && digits.find_first_of("eE") == std::string::npos) return false;
+  const double near = nearest(number);
+  return !is_large(near) && Value(near) != number;
+}
 
 bool LongNumbers::ByValue::operator()(const Value& a, const Value& b) const {
   return expr::compare_values(a, b).value_or(0) < 0;

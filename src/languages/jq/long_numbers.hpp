@@ -1,6 +1,6 @@
 // Keeps the digits of numbers that the doubles of libjq cannot hold. An input with such numbers runs
 // twice, with different stand-ins for them, and the two results show where they were only moved.
-// Runs in the child process.
+// The class runs in the child process.
 #pragma once
 
 #include <map>
@@ -12,6 +12,8 @@ namespace drom::jq {
 
 // From here on, doubles skip integers.
 bool is_large(double number);
+// True for a Decimal below that size whose digits no double has.
+bool is_long_fraction(const Value& number);
 
 // A large number is a double in the first pass and a marked text in the second, so that arithmetic
 // on it fails or shows. A long fraction is the nearest double, then a neighbour of that, so that

@@ -1,0 +1,118 @@
+#include "languages/jq/direct/program.hpp"
+
+#include <gtest/gtest.h>
+
+#include "drom/base/json.hpp"
+
+namespace drom::jq::direct {
+namespace {
+
+// The outputs as JSON, "declined" for the program, or "gave up" for the input.
+std::string verdict(std::string_view text, const Value& input, int64_t steps_max = 2'000'000) {
+  const std::optional<Program> program = Program::compile(text);
+  if (!program) return "declined";
+  const auto ask = [](std::string_view subject, std::string_view) -> Result<Value> {
+    if (subject == "variable") return Error(ErrorKind::data, "unreadable");
+    return subject == "header" ? Value(7) : Value();
+  };
+  const std::optional<List> out = program->outputs(input, ask, steps_max);
+  return out ? to_json(*out) : "gave up";
+}
+
+Value parcel() {
+  return *read_json(R"({"id":9007199254740993,"to":"Zoë","tags":["b","a"],"lines":[
+      {"sku":"x","n":2,"kg":1.50},{"sku":"y","n":1,"kg":2.0},{"sku":"x","n":4,"kg":0.25}]})");
+}
+
+TEST(JqDirect, RunsEverydayPrograms) {
+  for (const auto& [text, outputs] : std::initializer_list<std::pair<const char*, const char*>>{
+           {"{id, kg: (.lines | map(.n * .kg) | add)}", R"([{"id":9007199254740993,"kg":6}])"},
+           {R"~("\(.id) to \(.to[:3] | ascii_upcase)")~", R"(["9007199254740993 to ZOë"])"},
+           {".lines[] | select(.n > 1 and .sku != null) | .kg", "[1.5,0.25]"},
+           {".lines | map(.n / 2 | . / 2)", "[[0.5,0.25,1]]"},
+           {".lines | group_by(.sku) | map({(.[0].sku): length}) | add", R"([{"x":2,"y":1}])"},
+           {"reduce .lines[] as {$sku, $n} ({}; .[$sku] += $n)", R"([{"x":6,"y":1}])"},
+           {"del(.lines, .id) | .tags |= sort | .a.b //= 1",
+            R"([{"to":"Zoë","tags":["a","b"],"a":{"b":1}}])"},
+           {R"(.to | tonumber? // "none")", R"(["none"])"},
+           {R"(if .nope then 1 elif .tags | index("a") then .tags | join("+") else 3 end)",
+            R"(["b+a"])"},
+           {R"(header("a"), property("b"), property("b"; 1))", R"(["7",null,"1"])"},
+           {".to[]?", "[]"}})
+    EXPECT_EQ(verdict(text, parcel()), outputs) << text;
+}
+
+TEST(JqDirect, DeclinesWhatSomeLibjqRefusesOrReadsDifferently) {
+  for (const char* const text : {"",
+                                 "if . then 1 end",
+                                 ".a.[0]",
+                                 "{a: 1 + 2}",
+                                 ".e1",
+                                 ".a?//1",
+                                 "1 / 0",
+                                 "{(1): 2}",
+                                 "$ENV",
+                                 "$x",
+                                 "(1 as $x | 2), $x",
+                                 "reduce . as $x ($x; 1)",
+                                 "1 + 2 as $x | 3",
+                                 "8 / -2 / 2",
+                                 "1 < 2 < 3",
+                                 "9007199254740993",
+                                 "def f: 1; f",
+                                 "length(1)",
+                                 "try 1 catch .",
+                                 "\"\\ud83d\"",
+                                 "\"a",
+                                 "1 # a \\\n + 1",
+                                 "@nope \"a\"",
+                                 "env",
+                                 "(.a)?.b"})
+    EXPECT_EQ(verdict(text, parcel()), "declined") << text;
+  EXPECT_EQ(verdict(std::string(5000, '[') + std::string(5000, ']'), 1), "declined");
+}
+
+TEST(JqDirect, LeavesErrorsAndDoubtsToLibjq) {
+  for (const char* const text :
+       {".to.x", "1, error", ".id + 1", "(.id + 1)?", ".id | type", "variable(\"a\")",
+        "1.50 | tostring", "0 * -1 | tostring", ".tags[] |= empty", "first(.to | length?)",
+        "((1, 2)? | .a)?", "reduce 1 as $x (0; empty)", "94906267 * 94906267"})
+    EXPECT_EQ(verdict(text, parcel()), "gave up") << text;
+}
+
+TEST(JqDirect, SeesRowsAsLibjqDoes) {
+  Object row;
+  row.ignore_case();
+  row.append("ID", 1);
+  row.append("blob", Bytes("\x01"));
+  EXPECT_EQ(verdict(".id, .", row), R"([null,{"ID":1,"blob":"AQ=="}])");
+  for (int i = 0; i < 50; ++i) row.append("c" + std::to_string(i), i);
+  EXPECT_EQ(verdict(".id, .C7, .c7, (.id = 2 | .ID)", row), "[null,null,7,1]");
+}
+
+TEST(JqDirect, GivesUpBeforeTimeMemoryOrStackRunOut) {
+  for (const char* const text :
+       {"range(.) | empty", "[range(.)]", "reduce range(.) as $i (0; [.]) | 1",
+        "reduce range(.) as $i (0; {a: .}) | 1", "reduce range(.) as $i ({}; .a = .) | 1",
+        "reduce range(99) as $i (\"x\"; . + .) | 1", "reduce range(60) as $i (0; [., .])",
+        "reduce range(40) as $i (0; [., .]) | . == ., tojson", ". as $n | null | .[$n] = 1",
+        "reduce range(.) as $i ({}; . + {a: .}) | 1", "reduce range(.) as $i (0; . |= [.]) | 1",
+        "[0] | .[range(5000) * 0] |= [.] | 1", "null | setpath([range(5000) * 0]; 1) | 1"})
+    EXPECT_EQ(verdict(text, 900'000'000), "gave up") << text;
+  Value deep;
+  for (int i = 0; i < 500; ++i) deep = List{deep};
+  for (const char* const text :
+       {".", "[..] | 1", "flatten", ". == .", "walk(.) | 1", "[paths] | 1"})
+    EXPECT_EQ(verdict(text, deep), "gave up") << text;
+}
+
+TEST(JqDirect, HasABudgetThatGrowsWithTheInput) {
+  const Value many = List(30'000, 1);
+  EXPECT_EQ(verdict("map(. + 1) | add", many), "[60000]");
+  EXPECT_EQ(verdict("reduce .[] as $x ([]; . + [$x]) | length", many), "[30000]");
+  EXPECT_EQ(verdict("map(. + 1) | add", many, 50'000), "gave up");
+  EXPECT_EQ(verdict("[range(30000) | . + 1 + 1 + 1] | add", 1), "gave up");
+}
+
+}  // namespace
+}  // namespace drom::jq::direct
