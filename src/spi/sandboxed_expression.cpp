@@ -76,19 +76,26 @@ Result<Value> SandboxedExpression::input(const Exchange& exchange, const EvalSco
   return out;
 }
 
+std::optional<Result<Value>> SandboxedExpression::reply_in_process(const Value&, const Exchange&,
+                                                                   const Sandbox::Ask&) const {
+  return std::nullopt;
+}
+
 Result<Value> SandboxedExpression::call(Value input, const Exchange& exchange,
                                         const EvalScope& scope) const {
   std::optional<Error> failed;
-  List request{text_, settings_};
-  request.push_back(std::move(input));
-  Result<Value> out = sandbox_->call(std::move(request), limits_,
-                                     [&](std::string_view subject, std::string_view name) {
-                                       Result<Value> value = answer(subject, name, exchange, scope);
-                                       if (!value) failed = value.error();
-                                       return value ? std::move(*value) : Value();
-                                     });
+  const auto ask = [&](std::string_view subject, std::string_view name) {
+    Result<Value> value = answer(subject, name, exchange, scope);
+    if (!value) failed = value.error();
+    return value ? std::move(*value) : Value();
+  };
+  std::optional<Result<Value>> out = reply_in_process(input, exchange, std::cref(ask));
+  if (!out) {
+    failed.reset();
+    out = sandbox_->call({text_, settings_, std::move(input)}, limits_, ask);
+  }
   if (failed) return *failed;
-  return out;
+  return std::move(*out);
 }
 
 Result<Value> SandboxedExpression::answer(std::string_view subject, std::string_view name,

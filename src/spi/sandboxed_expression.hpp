@@ -25,12 +25,13 @@ class SandboxedExpression : public Expression {
 
  protected:
   virtual Result<Value> compute(const Exchange& exchange, const EvalScope& scope) const = 0;
+  // What the child would reply, at a bounded cost and without effects. nullopt: ask the child.
+  virtual std::optional<Result<Value>> reply_in_process(const Value& input, const Exchange& exchange,
+                                                        const Sandbox::Ask& ask) const;
   // Subjects with a name: header, property, variable. Without: input, body, headers, properties,
   // variables, now (in milliseconds), random. Others are those of `extras_`.
   Result<Value> call(Value input, const Exchange& exchange, const EvalScope& scope) const;
   Result<Value> input(const Exchange& exchange, const EvalScope& scope) const;
-  Result<Value> answer(std::string_view subject, std::string_view name, const Exchange& exchange,
-                       const EvalScope& scope) const;
   bool suppresses(const Error& error) const {
     return suppress_ && error.type.empty() && !error.retryable();
   }
@@ -40,10 +41,13 @@ class SandboxedExpression : public Expression {
   Value settings_;
   std::map<std::string, ExpressionPtr, std::less<>> extras_;
   std::optional<expr::TypeName> type_;
-  std::string source_name_;
   bool known_valid_ = false;  // prepare() need not start the child to check the text
+  std::string source_name_;
 
  private:
+  Result<Value> answer(std::string_view subject, std::string_view name, const Exchange& exchange,
+                       const EvalScope& scope) const;
+
   std::shared_ptr<Sandbox> sandbox_;
   Sandbox::Limits limits_{};
   ExpressionPtr source_;

@@ -11,9 +11,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   const size_t line = std::min(input.find('\n'), input.size());
   const auto program = drom::jq::direct::Program::compile(input.substr(0, line));
   if (!program) return 0;
-  const auto echo = [](std::string_view, std::string_view name) -> drom::Result<drom::Value> {
-    return drom::Value(name);
-  };
+  const auto echo = [](std::string_view, std::string_view name) { return drom::Value(name); };
   for (const std::string_view text :
        {input.substr(std::min(line + 1, input.size())),
         std::string_view(R"({"a":[{"b":1,"c":"x"},{"b":2.50},null,true],"d":{"e":{"f":[]}}})")}) {

@@ -5,6 +5,7 @@
 #include "drom/base/json.hpp"
 #include "drom/spi/registry.hpp"
 #include "expr/abilities.hpp"
+#include "expr/scan.hpp"
 #include "languages/jq/direct/program.hpp"
 #include "languages/jq/interpreter.hpp"
 #include "model/body_text.hpp"
@@ -24,6 +25,23 @@ ConfigSpec jq_spec() {
   SandboxedExpression::add_options(spec);
   spec.example = "- setBody:\n    jq: \"{id, total: (.items | map(.price) | add)}\"\n";
   return spec;
+}
+
+// The names of `.a.b`; empty for any other program.
+std::vector<std::string> plain_fields(std::string_view text) {
+  std::vector<std::string> out;
+  for (const char c : text) {
+    if (c == '.') {
+      out.emplace_back();
+    } else if (out.empty() || !expr::is_name_char(c) || c == '-') {
+      return {};
+    } else {
+      out.back() += c;
+    }
+  }
+  for (const std::string& name : out)
+    if (name.empty() || expr::is_digit(name[0])) return {};
+  return out;
 }
 
 Result<Value> to_document(Result<Value> input, const Exchange& exchange) {
@@ -51,6 +69,7 @@ class Jq final : public SandboxedExpression, public Selection {
   bool configure(const Config& options, ExpressionError&) {
     if (options.text("resultType").starts_with("com.fasterxml.jackson.databind."))
       type_ = expr::TypeName::any;
+    fields_ = plain_fields(text_);
     direct_ = jq::direct::Program::compile(text_);
     steps_max_ =
         jq::direct::steps_within(options.duration("maxCpuTime"), options.integer("maxMemory"));
@@ -69,9 +88,9 @@ class Jq final : public SandboxedExpression, public Selection {
   Result<Value> compute(const Exchange& exchange, const EvalScope& scope) const override {
     Result<Value> document = to_document(input(exchange, scope), exchange);
     if (!document) return document;
-    std::optional<Value> direct = try_in_process(*document, exchange, scope);
+    const Value* const field = plain_field(*document);
     Result<Value> outputs =
-        direct ? std::move(*direct) : call(std::move(*document), exchange, scope);
+        field ? Value(List{*field}) : call(std::move(*document), exchange, scope);
     if (!outputs) return with_advice(std::move(outputs.error()));
     if (use_ == ExpressionUse::predicate) return Value(holds(outputs->list()));
     Value out = one_or_all(std::move(*outputs));
@@ -88,16 +107,28 @@ class Jq final : public SandboxedExpression, public Selection {
     return error;
   }
 
-  // The outputs of the program; nullopt if libjq must decide.
-  std::optional<Value> try_in_process(const Value& document, const Exchange& exchange,
-                                      const EvalScope& scope) const {
-    if (!direct_) return std::nullopt;
-    const auto ask = [&](std::string_view subject, std::string_view name) {
-      return answer(subject, name, exchange, scope);
-    };
-    return direct_->outputs(document, ask, steps_max_);
+  std::optional<Result<Value>> reply_in_process(const Value& document, const Exchange&,
+                                                const Sandbox::Ask& ask) const override {
+    std::optional<List> outputs =
+        direct_ ? direct_->outputs(document, ask, steps_max_) : std::nullopt;
+    if (!outputs) return std::nullopt;
+    return Result<Value>(Value(std::move(*outputs)));
   }
 
+  // Passes a plain field on as it is, also a text that is not UTF-8. Null for anything else.
+  const Value* plain_field(const Value& document) const {
+    const Value* at = &document;
+    for (const std::string& name : fields_) {
+      const Object* const object = at->as_object();
+      if (!object) return nullptr;
+      const auto found = std::ranges::find(*object, name, &Object::Entry::first);
+      if (found == object->end()) return nullptr;
+      at = &found->second;
+    }
+    return !fields_.empty() && (at->is_text() || at->is_int() || at->is_bool()) ? at : nullptr;
+  }
+
+  std::vector<std::string> fields_;
   std::optional<jq::direct::Program> direct_;
   int64_t steps_max_ = 0;
   bool lists_ = false;

@@ -1,3 +1,5 @@
+#include <sys/wait.h>
+
 #include "support/language_fixture.hpp"
 
 namespace drom {
@@ -30,6 +32,16 @@ TEST_F(Jq, ReadsTheExchange) {
                 {"now | todate", R"("2024-02-29T13:05:09Z")"},
                 {". + 1", "6", {{"source", "property:n"}}},
                 {".", "data: the source 'header:x' is not set", {{"source", "header:x"}}}});
+}
+
+TEST_F(Jq, StartsItsChildOnlyForWhatTheEngineCannotDo) {
+  const auto has_child = [] { return waitpid(-1, nullptr, WNOHANG) == 0; };
+  check(R"({"a":[1,2]})",
+        {{R"({sum: (.a | add), of: header("tenant")})", R"({"sum":3,"of":"acme"})"}});
+  EXPECT_FALSE(has_child());
+  check(R"({"a":[1,"x"]})",
+        {{".a | add", R"(data: jq: number (1) and string ("x") cannot be added)"}});
+  EXPECT_TRUE(has_child());
 }
 
 TEST_F(Jq, IsAPredicate) {

@@ -87,12 +87,40 @@ struct Composer {
   }
 };
 
+// test, sub and gsub, if all their arguments are literal texts.
+const Node* make_search(Tree& tree, std::string_view name,
+                        const std::vector<const Node*>& arguments) {
+  const size_t needed = name == "test" ? 1 : 2;
+  if (arguments.size() != needed && arguments.size() != needed + 1) return nullptr;
+  for (const Node* const argument : arguments)
+    if (argument->op != Op::literal || !argument->value.is_text()) return nullptr;
+  const std::string_view flags = arguments.size() > needed ? arguments.back()->value.raw() : "";
+  if (flags.find_first_not_of("gi") != std::string_view::npos) return nullptr;
+  using enum Pattern::Use;
+  const bool global = name == "gsub" || flags.find('g') != std::string_view::npos;
+  std::optional<Pattern> pattern =
+      Pattern::compile(arguments[0]->value.raw(), flags.find('i') != std::string_view::npos,
+                       global        ? all
+                       : needed == 1 ? test
+                                     : first);
+  if (!pattern) return nullptr;
+  const int64_t number = std::ssize(tree.patterns);
+  tree.patterns.push_back(std::move(*pattern));
+  if (needed == 1) return tree.call(test_pattern, tree.identity, tree.literal(number));
+  std::string replacement;
+  for (const char c : arguments[1]->value.raw())
+    replacement.append(c == '$' || c == '\\' ? "\\" : "") += c;
+  return tree.call(replace_pattern, tree.identity,
+                   tree.literal(List{number, replacement, !global}));
+}
+
 }  // namespace
 
 const Node* make_builtin(Tree& tree, std::string_view name,
                          const std::vector<const Node*>& arguments) {
   if (const Function function = function_named(name, arguments.size()))
     return tree.call(function, tree.identity, arguments.empty() ? tree.identity : arguments[0]);
+  if (name == "test" || name == "sub" || name == "gsub") return make_search(tree, name, arguments);
   Composer composer{tree};
   switch (arguments.size()) {
     case 0: return composer.compose(name);

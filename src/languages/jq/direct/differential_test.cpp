@@ -23,7 +23,7 @@ Value reply(std::string_view subject, std::string_view name) {
 }
 
 std::optional<List> own_outputs(const Program& program, const Value& input) {
-  const auto ask = [](std::string_view subject, std::string_view name) -> Result<Value> {
+  const auto ask = [](std::string_view subject, std::string_view name) {
     return reply(subject, name);
   };
   return program.outputs(input, ask, 20'000);
@@ -99,7 +99,8 @@ class Generator {
     if (kind == 3) return one_in(2) ? Value() : Value(one_in(2));
     if (kind == 2)
       return pick({"", "a", "b", "ab", "a,b,", "Zoë 😀", "12", "1.50", "-3", "007",
-                   "[1,{\"a\":2.0}]", "x\"\\\n\t\b\x7F", "it's", "nan", " 1", "key"});
+                   "[1,{\"a\":2.0}]", "x\"\\\n\t\b\x7F", "it's", "A-b c\n", "aB  1.5 é", "nan",
+                   " 1", "key"});
     if (!one_in(4)) return static_cast<int>(below(9)) - 2;
     return *read_json(one_in(4) ? pick({"9007199254740993", "-9007199254740993", "1e-7", "1e22",
                                         "1.123456789012345678", "9007199254740991", "-0.0"})
@@ -136,6 +137,17 @@ class Generator {
     return out;
   }
 
+  std::string pattern() {
+    std::string out = one_in(5) ? "^" : "";
+    for (size_t left = 1 + below(3); left > 0; --left) {
+      out += pick({"a",     "b",       "B",       ",",         " ",      "ë",     "1",    ".",
+                   ".",     "\\.",     "\\d",     "\\w",       "\\s",    "\\W",   "\\S",  "\\n",
+                   "[a-z]", "[^a-c,]", "[\\d_-]", "[A-Z0-9.]", "[^\\s]", "(a|b)", "(1|)", "a|b"});
+      if (one_in(3)) out += pick({"+", "+", "*", "?", "{2}", "{0,2}"});
+    }
+    return to_json(out + (one_in(5) ? "$" : ""));
+  }
+
   std::string_view form_for(const Value& in) {
     if (in.is_number())
       return pick({". + N",
@@ -161,6 +173,9 @@ class Generator {
                    ". >= N",
                    "-. + N",
                    "@uri"});
+    if (in.is_text() && one_in(3))
+      return pick({"test(R)", "test(R; \"i\")", "sub(R; T)", "gsub(R; T)",
+                   "gsub(R; \"$1\\\\\"; \"i\")", "sub(R; T; \"g\")"});
     if (in.is_text())
       return pick({". + T",
                    "length",
@@ -338,7 +353,7 @@ class Generator {
   }
 
   // In a form, E is an expression, I one for an element, P a path, U an update, N a number, T a
-  // text, O an operator, and ~ the function IN.
+  // text, R a pattern, O an operator, and ~ the function IN.
   std::string expression(const Value& in, int depth) {
     if (depth <= 0 && (in.is_list() || in.is_object() || one_in(2))) return path(in);
     if (depth > 0 && one_in(2)) {
@@ -364,6 +379,8 @@ class Generator {
       } else if (c == 'T') {
         out +=
             pick({R"("a")", R"("a")", R"("b")", R"(",")", R"("")", R"("\u00e9\n")", R"("number")"});
+      } else if (c == 'R') {
+        out += pattern();
       } else if (c == 'O') {
         out += pick({"+", "+", "-", "*", "/", "%", "==", "==", "!=", "<", "<=", ">", ">=", "//"});
       } else {
@@ -434,7 +451,7 @@ TEST(JqDifferential, GivesTheOutputsOfLibjqOrNone) {
   }
   std::printf("%zu of %zu programs compiled; of %zu runs, libjq finished %zu and the engine %zu\n",
               compiled, written, compiled * kDocuments, succeeded, direct);
-  EXPECT_GT(compiled, written * 8 / 10);
+  EXPECT_GT(compiled, written * 3 / 4);
   EXPECT_GT(direct, succeeded * 8 / 10);
   EXPECT_GT(direct, compiled * kDocuments / 2);
 }

@@ -77,6 +77,8 @@ class Evaluation {
   void note_spelling(double number);
   bool has_spelling(double number) const;
 
+  const Pattern& pattern(const Value& number) const { return tree_.patterns[*number.as_int()]; }
+
   // The place at `path`, which is made if it is missing. Null after giving up.
   Value* place(Value& root, const List& path);
 

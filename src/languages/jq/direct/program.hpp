@@ -28,7 +28,7 @@ class Callback {
 };
 
 // Reads the exchange: a subject, such as "header", and a name.
-using Ask = Callback<Result<Value>, std::string_view, std::string_view>;
+using Ask = Callback<Value, std::string_view, std::string_view>;
 
 // The most steps of an evaluation with these limits. A step takes about 10 ns.
 int64_t steps_within(milliseconds cpu_time, int64_t memory_bytes);

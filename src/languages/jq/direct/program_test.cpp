@@ -11,8 +11,7 @@ namespace {
 std::string verdict(std::string_view text, const Value& input, int64_t steps_max = 2'000'000) {
   const std::optional<Program> program = Program::compile(text);
   if (!program) return "declined";
-  const auto ask = [](std::string_view subject, std::string_view) -> Result<Value> {
-    if (subject == "variable") return Error(ErrorKind::data, "unreadable");
+  const auto ask = [](std::string_view subject, std::string_view) {
     return subject == "header" ? Value(7) : Value();
   };
   const std::optional<List> out = program->outputs(input, ask, steps_max);
@@ -38,6 +37,8 @@ TEST(JqDirect, RunsEverydayPrograms) {
            {R"(if .nope then 1 elif .tags | index("a") then .tags | join("+") else 3 end)",
             R"(["b+a"])"},
            {R"(header("a"), property("b"), property("b"; 1))", R"(["7",null,"1"])"},
+           {R"~(.to | test("^Z.+$"), gsub("[a-z]"; "$"), (.[:1] | test("z"; "i")))~",
+            R"([true,"Z$ë",true])"},
            {".to[]?", "[]"}})
     EXPECT_EQ(verdict(text, parcel()), outputs) << text;
 }
@@ -67,6 +68,11 @@ TEST(JqDirect, DeclinesWhatSomeLibjqRefusesOrReadsDifferently) {
                                  "1 # a \\\n + 1",
                                  "@nope \"a\"",
                                  "env",
+                                 R"~(test("(a+)+"))~",
+                                 R"~(gsub("a*"; ""))~",
+                                 R"~(gsub("^a"; ""))~",
+                                 R"~(test("[[:alpha:]]"))~",
+                                 "test(.)",
                                  "(.a)?.b"})
     EXPECT_EQ(verdict(text, parcel()), "declined") << text;
   EXPECT_EQ(verdict(std::string(5000, '[') + std::string(5000, ']'), 1), "declined");
@@ -74,7 +80,8 @@ TEST(JqDirect, DeclinesWhatSomeLibjqRefusesOrReadsDifferently) {
 
 TEST(JqDirect, LeavesErrorsAndDoubtsToLibjq) {
   for (const char* const text :
-       {".to.x", "1, error", ".id + 1", "(.id + 1)?", ".id | type", "variable(\"a\")",
+       {".to.x", "1, error", R"~(.to | test("\\w"))~", ".tags[] |= try 2", "[limit(0; 1, 2)]",
+        "try .nope catch 1 | ascii_downcase", ".id + 1", "(.id + 1)?", ".id | type",
         "1.50 | tostring", "0 * -1 | tostring", ".tags[] |= empty", "first(.to | length?)",
         "((1, 2)? | .a)?", "reduce 1 as $x (0; empty)", "94906267 * 94906267"})
     EXPECT_EQ(verdict(text, parcel()), "gave up") << text;
@@ -92,12 +99,13 @@ TEST(JqDirect, SeesRowsAsLibjqDoes) {
 
 TEST(JqDirect, GivesUpBeforeTimeMemoryOrStackRunOut) {
   for (const char* const text :
-       {"range(.) | empty", "[range(.)]", "reduce range(.) as $i (0; [.]) | 1",
-        "reduce range(.) as $i (0; {a: .}) | 1", "reduce range(.) as $i ({}; .a = .) | 1",
-        "reduce range(99) as $i (\"x\"; . + .) | 1", "reduce range(60) as $i (0; [., .])",
-        "reduce range(40) as $i (0; [., .]) | . == ., tojson", ". as $n | null | .[$n] = 1",
-        "reduce range(.) as $i ({}; . + {a: .}) | 1", "reduce range(.) as $i (0; . |= [.]) | 1",
-        "[0] | .[range(5000) * 0] |= [.] | 1", "null | setpath([range(5000) * 0]; 1) | 1"})
+       {"range(.) | empty", "[range(.)]", R"~([range(99) | "a"] | add | test("a*a*a*a*b"))~",
+        "reduce range(.) as $i (0; [.]) | 1", "reduce range(.) as $i (0; {a: .}) | 1",
+        "reduce range(.) as $i ({}; .a = .) | 1", "reduce range(99) as $i (\"x\"; . + .) | 1",
+        "reduce range(60) as $i (0; [., .])", "reduce range(40) as $i (0; [., .]) | . == ., tojson",
+        ". as $n | null | .[$n] = 1", "reduce range(.) as $i ({}; . + {a: .}) | 1",
+        "reduce range(.) as $i (0; . |= [.]) | 1", "[0] | .[range(5000) * 0] |= [.] | 1",
+        "null | setpath([range(5000) * 0]; 1) | 1"})
     EXPECT_EQ(verdict(text, 900'000'000), "gave up") << text;
   Value deep;
   for (int i = 0; i < 500; ++i) deep = List{deep};

@@ -214,10 +214,9 @@ Value date_text(Evaluation& run, const Value& input, const Value&) {
 Value asked(Evaluation& run, std::string_view subject, std::string_view name) {
   constexpr size_t kStepsToAsk = 16;
   if (!run.spend(kStepsToAsk)) return {};
-  const Result<Value> answer = run.ask(subject, name);
-  if (!answer) return run.give_up();
-  if (answer->is_null()) return {};
-  const Value text = answer->is_text() ? *answer : Value(answer->to_text());
+  const Value answer = run.ask(subject, name);
+  if (answer.is_null()) return {};
+  const Value text = answer.is_text() ? answer : Value(answer.to_text());
   return slow_text(run, text);
 }
 
@@ -240,7 +239,26 @@ Value seconds_now(Evaluation& run, const Value&, const Value&) {
   return *run.now;
 }
 
+bool can_search(Evaluation& run, const Pattern& pattern, const Value& input) {
+  const std::optional<size_t> steps = pattern.steps_for(slow_text(run, input));
+  return steps && run.spend(*steps);
+}
+
 }  // namespace
+
+Value test_pattern(Evaluation& run, const Value& input, const Value& pattern) {
+  if (!can_search(run, run.pattern(pattern), input)) return run.give_up();
+  const Result<bool> found = run.pattern(pattern).regex().found_in(input.raw());
+  return found ? Value(*found) : run.give_up();
+}
+
+Value replace_pattern(Evaluation& run, const Value& input, const Value& settings) {
+  const List& parts = *settings.as_list();
+  const Pattern& pattern = run.pattern(parts[0]);
+  if (!can_search(run, pattern, input)) return run.give_up();
+  Result<std::string> out = pattern.regex().replace(input.raw(), parts[1].raw(), is_true(parts[2]));
+  return out && run.spend(out->size()) ? Value(std::move(*out)) : run.give_up();
+}
 
 Value split_text(Evaluation& run, const Value& input, const Value& separator) {
   if (!input.is_text() || !separator.is_text()) return run.mismatch(input, separator);

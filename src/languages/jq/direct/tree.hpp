@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "drom/base/value.hpp"
+#include "languages/jq/direct/pattern.hpp"
 
 namespace drom::jq::direct {
 
@@ -80,6 +81,7 @@ struct Tree {
   const Node* identity = add(Op::identity);
   const Node* root = nullptr;
   size_t slots = 0;
+  std::vector<Pattern> patterns;
   std::vector<double> spelled;  // see Evaluation::note_spelling()
 };
 
