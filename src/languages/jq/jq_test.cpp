@@ -1,4 +1,9 @@
-#include <sys/wait.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <set>
 
 #include "support/language_fixture.hpp"
 
@@ -8,6 +13,27 @@ namespace {
 struct Jq : testing::LanguageTest {
   Jq() : LanguageTest("jq") {}
 };
+
+// The name in parentheses, and the parent.
+std::pair<std::string, int> process_facts(const std::filesystem::path& folder) {
+  std::string number, name, state;
+  int parent = 0;
+  std::ifstream(folder / "stat") >> number >> name >> state >> parent;
+  return {name, parent};
+}
+
+// The processes for jq that descend from this one.
+std::set<std::string> jq_processes() {
+  std::set<std::string> out;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc")) {
+    auto [name, parent] = process_facts(entry.path());
+    if (name != "(drom-jq)") continue;
+    while (parent > 0 && parent != getpid())
+      parent = process_facts("/proc/" + std::to_string(parent)).second;
+    if (parent > 0) out.insert(entry.path().string());
+  }
+  return out;
+}
 
 TEST_F(Jq, YieldsNullOneValueOrAList) {
   check(R"({"a":[1,2],"s":"é","p":1.50})",
@@ -35,7 +61,8 @@ TEST_F(Jq, ReadsTheExchange) {
 }
 
 TEST_F(Jq, StartsItsChildOnlyForWhatTheEngineCannotDo) {
-  const auto has_child = [] { return waitpid(-1, nullptr, WNOHANG) == 0; };
+  const std::set<std::string> earlier = jq_processes();
+  const auto has_child = [&] { return !std::ranges::includes(earlier, jq_processes()); };
   check(R"({"a":[1,2]})",
         {{R"({sum: (.a | add), of: header("tenant")})", R"({"sum":3,"of":"acme"})"}});
   EXPECT_FALSE(has_child());
