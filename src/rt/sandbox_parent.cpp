@@ -141,6 +141,11 @@ class Parent {
     return *parent;
   }
 
+  void prepare() {
+    const std::lock_guard lock(mutex_);
+    if (!usable()) fork_anew();
+  }
+
   Result<uint64_t> start(const std::string& name, Sandbox::MakeServe make_serve, int socket) {
     const std::lock_guard lock(mutex_);
     Order order{Order::Verb::start, ++children_, make_serve};
@@ -230,6 +235,8 @@ class Parent {
 };
 
 }  // namespace
+
+void start_parent() { Parent::get().prepare(); }
 
 Result<uint64_t> start_child(const std::string& name, Sandbox::MakeServe make_serve, int socket) {
   return Parent::get().start(name, make_serve, socket);

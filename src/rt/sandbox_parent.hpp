@@ -7,6 +7,9 @@
 
 namespace drom::sandbox {
 
+// Starts it while the engine is small and has no threads. A failure shows in start_child().
+void start_parent();
+
 // Orders a child that serves `socket`, and returns its number without waiting for it.
 Result<uint64_t> start_child(const std::string& name, Sandbox::MakeServe make_serve, int socket);
 

@@ -8,6 +8,7 @@
 #include "expr/references.hpp"
 #include "expr/suggest.hpp"
 #include "expr/variables.hpp"
+#include "rt/sandbox_parent.hpp"
 #include "spi/postponed.hpp"
 #include "spi/postponed_call.hpp"
 #include "spi/scripts_loaded.hpp"
@@ -97,6 +98,10 @@ bool SandboxedExpression::prepare(std::string_view language, const Config& optio
   constexpr Sandbox::Limits kToCompile{milliseconds(10'000), 512 << 20};
   const auto nothing = [](std::string_view, std::string_view) { return Value(); };
   const Result<void> loaded = load_libraries(language);
+  if (loaded && known_valid_) {
+    sandbox::start_parent();
+    return true;
+  }
   const Result<Value> checked =
       loaded ? sandbox_->call({text_, settings_}, kToCompile, nothing) : loaded.error();
   if (!checked) error = {checked.error().what, checked.error().hint};

@@ -46,6 +46,7 @@ class SandboxedExpression : public Expression {
   Value settings_;
   std::map<std::string, ExpressionPtr, std::less<>> extras_;
   std::optional<expr::TypeName> type_;
+  bool known_valid_ = false;  // prepare() need not start the child to check the text
   std::string source_name_;
 
  private:

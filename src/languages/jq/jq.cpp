@@ -6,8 +6,10 @@
 #include "drom/spi/registry.hpp"
 #include "expr/abilities.hpp"
 #include "expr/scan.hpp"
+#include "languages/jq/direct/program.hpp"
 #include "languages/jq/interpreter.hpp"
 #include "model/body_text.hpp"
+#include "model/parsed_body.hpp"
 #include "spi/sandboxed_expression.hpp"
 
 namespace drom {
@@ -42,10 +44,11 @@ std::vector<std::string> plain_fields(std::string_view text) {
   return out;
 }
 
-Result<Value> to_document(Result<Value> input) {
+Result<Value> to_document(Result<Value> input, const Exchange& exchange) {
   if (input && input->is_null())
     return Error(ErrorKind::data, "jq needs JSON, but the body is null");
   if (!input || (!input->is_text() && !input->is_bytes())) return input;
+  if (Result<Value> parsed = json_once(exchange, *input)) return parsed;
   std::string buffer;
   const Result<std::string_view> text = text_to_parse(*input, buffer);
   if (!text) return text.error();
@@ -67,6 +70,11 @@ class Jq final : public SandboxedExpression, public Selection {
     if (options.text("resultType").starts_with("com.fasterxml.jackson.databind."))
       type_ = expr::TypeName::any;
     fields_ = plain_fields(text_);
+    direct_ = jq::direct::Program::compile(text_);
+    steps_max_ =
+        jq::direct::steps_within(options.duration("maxCpuTime"), options.integer("maxMemory"));
+    // A child that starts late compiles the program within the budget of a message.
+    known_valid_ = direct_ && options.duration("maxCpuTime") >= milliseconds(1000);
     return true;
   }
 
@@ -78,7 +86,7 @@ class Jq final : public SandboxedExpression, public Selection {
 
  private:
   Result<Value> compute(const Exchange& exchange, const EvalScope& scope) const override {
-    Result<Value> document = to_document(input(exchange, scope));
+    Result<Value> document = to_document(input(exchange, scope), exchange);
     if (!document) return document;
     const Value* const field = plain_field(*document);
     Result<Value> outputs =
@@ -99,7 +107,15 @@ class Jq final : public SandboxedExpression, public Selection {
     return error;
   }
 
-  // Spares the commonest programs the child process. Null: libjq decides.
+  std::optional<Result<Value>> reply_in_process(const Value& document, const Exchange&,
+                                                const Sandbox::Ask& ask) const override {
+    std::optional<List> outputs =
+        direct_ ? direct_->outputs(document, ask, steps_max_) : std::nullopt;
+    if (!outputs) return std::nullopt;
+    return Result<Value>(Value(std::move(*outputs)));
+  }
+
+  // Passes a plain field on as it is, also a text that is not UTF-8. Null for anything else.
   const Value* plain_field(const Value& document) const {
     const Value* at = &document;
     for (const std::string& name : fields_) {
@@ -113,6 +129,8 @@ class Jq final : public SandboxedExpression, public Selection {
   }
 
   std::vector<std::string> fields_;
+  std::optional<jq::direct::Program> direct_;
+  int64_t steps_max_ = 0;
   bool lists_ = false;
 };
 

@@ -1,3 +1,10 @@
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <fstream>
+#include <set>
+
 #include "support/language_fixture.hpp"
 
 namespace drom {
@@ -6,6 +13,27 @@ namespace {
 struct Jq : testing::LanguageTest {
   Jq() : LanguageTest("jq") {}
 };
+
+// The name in parentheses, and the parent.
+std::pair<std::string, int> process_facts(const std::filesystem::path& folder) {
+  std::string number, name, state;
+  int parent = 0;
+  std::ifstream(folder / "stat") >> number >> name >> state >> parent;
+  return {name, parent};
+}
+
+// The processes for jq that descend from this one.
+std::set<std::string> jq_processes() {
+  std::set<std::string> out;
+  for (const auto& entry : std::filesystem::directory_iterator("/proc")) {
+    auto [name, parent] = process_facts(entry.path());
+    if (name != "(drom-jq)") continue;
+    while (parent > 0 && parent != getpid())
+      parent = process_facts("/proc/" + std::to_string(parent)).second;
+    if (parent > 0) out.insert(entry.path().string());
+  }
+  return out;
+}
 
 TEST_F(Jq, YieldsNullOneValueOrAList) {
   check(R"({"a":[1,2],"s":"é","p":1.50})",
@@ -30,6 +58,17 @@ TEST_F(Jq, ReadsTheExchange) {
                 {"now | todate", R"("2024-02-29T13:05:09Z")"},
                 {". + 1", "6", {{"source", "property:n"}}},
                 {".", "data: the source 'header:x' is not set", {{"source", "header:x"}}}});
+}
+
+TEST_F(Jq, StartsItsChildOnlyForWhatTheEngineCannotDo) {
+  const std::set<std::string> earlier = jq_processes();
+  const auto has_child = [&] { return !std::ranges::includes(earlier, jq_processes()); };
+  check(R"({"a":[1,2]})",
+        {{R"({sum: (.a | add), of: header("tenant")})", R"({"sum":3,"of":"acme"})"}});
+  EXPECT_FALSE(has_child());
+  check(R"({"a":[1,"x"]})",
+        {{".a | add", R"(data: jq: number (1) and string ("x") cannot be added)"}});
+  EXPECT_TRUE(has_child());
 }
 
 TEST_F(Jq, IsAPredicate) {
