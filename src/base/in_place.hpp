@@ -52,8 +52,8 @@ struct InPlace {
 
   // Gives back the room of a guess that was much too large.
   template <class T>
-  static void fit(std::vector<T>& items) {
-    if (items.capacity() > 2 * items.size()) items.shrink_to_fit();
+  [[gnu::always_inline]] static void fit(std::vector<T>& items) {
+    if (items.capacity() > 2 * items.size()) shrink(items);
   }
   static void fit(Object& object) { fit(object.entries_); }
 
@@ -61,6 +61,10 @@ struct InPlace {
   static constexpr size_t kUnindexedKeysMax = 32;
 
  private:
+  template <class T>
+  [[gnu::noinline]] static void shrink(std::vector<T>& items) {
+    items.shrink_to_fit();
+  }
   static bool is_short(std::string_view text, const char* end) {
     return text.size() <= kShortText && static_cast<size_t>(end - text.data()) >= kShortText;
   }
