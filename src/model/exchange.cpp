@@ -26,28 +26,43 @@ bool operator==(const BodyMark& a, const BodyMark& b) {
 
 Exchange Exchange::copy() const {
   Exchange out;
-  out.message = message;
+  out.message.body = message.body;
+  out.message.headers = message.headers;
   out.properties = properties;
-  out.variables = variables;
-  out.pattern = pattern;
-  out.depth = depth;
-  out.delivery = delivery;
-  out.kept = kept;
-  if (caught) out.caught = std::make_unique<Error>(*caught);
-  out.unit = unit;
-  out.serial = serial;
-  if (!key.empty()) out.key = key;
-  if (!sequence.empty()) out.sequence = sequence;
-  out.order_fixed_ = order_fixed_;
-  out.transaction = transaction;
-  out.created = created;
-  out.original = original;
-  out.sent_to = sent_to;
-  out.completions = completions;
-  out.attachments = attachments;
-  out.from_route = from_route;
-  out.parsed_ = parsed_;
+  out.reset_to(*this);
   return out;
+}
+
+// Most members are equal already, and a comparison is cheaper than these assignments.
+void Exchange::reset_to(const Exchange& model) {
+  const auto take = [](auto& own, const auto& other) {
+    if (own != other) own = other;
+  };
+  take(message.stream, model.message.stream);
+  message.answer = model.message.answer;
+  message.described = model.message.described;
+  if (!variables.empty() || !model.variables.empty()) variables = model.variables;
+  pattern = model.pattern;
+  flow = Flow::running;
+  error_exhausted = handled = false;
+  depth = model.depth;
+  delivery = model.delivery;
+  kept = model.kept;
+  error = nullptr;
+  caught = model.caught ? std::make_unique<Error>(*model.caught) : nullptr;
+  unit = model.unit;
+  serial = model.serial;
+  take(key, model.key);
+  take(sequence, model.sequence);
+  order_fixed_ = model.order_fixed_;
+  transaction = model.transaction;
+  created = model.created;
+  take(original, model.original);
+  sent_to = model.sent_to;
+  take(completions, model.completions);
+  take(attachments, model.attachments);
+  from_route = model.from_route;
+  take(parsed_, model.parsed_);
 }
 
 Exchange Exchange::detached() const {

@@ -78,6 +78,8 @@ class Exchange {
 
   // Copies the message, properties, variables, unit of work and ids, but not the error.
   Exchange copy() const;
+  // Becomes like model.copy(), but keeps its own body, headers and properties.
+  void reset_to(const Exchange& model);
   // A copy for another route that can outlive this exchange. It does not share this exchange's
   // transactions or ordering.
   Exchange detached() const;

@@ -57,7 +57,6 @@ class SplitParts final : public PartSource {
     bare_.message.described = BodyMark();
     if (std::string outer = part_number(original); !outer.empty())
       attach(bare_, std::make_shared<OuterPart>(OuterPart{std::move(outer)}));
-    std::swap(attachments_, bare_.attachments);
     std::swap(headers_, bare_.message.headers);
     std::swap(properties_, bare_.properties);
     properties_.erase("CamelSplitIndex");  // of a split around this one
@@ -95,17 +94,9 @@ class SplitParts final : public PartSource {
  private:
   // Reusing the headers and properties of the previous part allocates nothing.
   void renew(Exchange& part) const noexcept {
-    Headers headers = std::move(part.message.headers);
-    Properties properties = std::move(part.properties);
-    std::shared_ptr<const Attachment> attachments = std::move(part.attachments);
-    if (attachments != attachments_) attachments = attachments_;
-    restore(headers, headers_);
-    restore(properties, properties_);
-    std::destroy_at(&part);
-    new (&part) Exchange(bare_.copy());  // in place: an assignment would move every member
-    part.message.headers = std::move(headers);
-    part.properties = std::move(properties);
-    part.attachments = std::move(attachments);
+    restore(part.message.headers, headers_);
+    restore(part.properties, properties_);
+    part.reset_to(bare_);
   }
 
   Value take_group() {
@@ -119,8 +110,7 @@ class SplitParts final : public PartSource {
   const size_t per_part_;
   const CallPlacePtr place_;
   std::optional<size_t> size_;
-  Exchange bare_;  // without body and the three below
-  std::shared_ptr<const Attachment> attachments_;
+  Exchange bare_;  // without body and the two below
   Headers headers_;
   Properties properties_;  // the last is CamelSplitIndex
   size_t next_ = 0;
