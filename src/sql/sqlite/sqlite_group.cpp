@@ -289,18 +289,18 @@ void SqliteGroup::commit_members() {
     if (!holder_) connection_.replay().keep_lock(false);
   });
   take_back();
-  const auto attempt = [this](std::span<SqliteUnit* const> units) {
+  const auto try_commit = [this](std::span<SqliteUnit* const> units) {
     const Result<void> restored = restore(units);
     // A checkpoint can follow, and other processes can write meanwhile.
     if (!holder_) connection_.replay().keep_lock(false);
     return restored ? commit(units) : restored;
   };
-  if (const Result<void> together = attempt(members_); !together) {
+  if (const Result<void> together = try_commit(members_); !together) {
     // On a full disk, the work of some can still fit.
     for (SqliteUnit* const& unit : members_) {
       if (unit->lost) continue;
       const bool retries = members_.size() > 1 && together.error().type != "SQLITE_BUSY";
-      const Result<void> single = retries ? attempt({&unit, 1}) : together;
+      const Result<void> single = retries ? try_commit({&unit, 1}) : together;
       if (!single) unit->lost = single.error();
     }
   }
