@@ -36,11 +36,13 @@ using expr::Operand;
 
 class TreeExpression final : public Expression, public Script {
  public:
-  explicit TreeExpression(NodePtr root) : root_(std::move(root)) {}
+  explicit TreeExpression(NodePtr root) : root_(std::move(root)), constant_(root_->constant()) {}
   Result<Value> evaluate(const Exchange& exchange, const EvalScope& scope) const override {
+    if (constant_) return *constant_;
     Frame frame(exchange, scope, exchange.message.body);
     Result<Operand> value = root_->evaluate(frame);
     if (!value) return std::move(value.error());
+    if (value->borrowed()) return value->get();
     return std::move(*value).take();
   }
   Result<bool> matches(const Exchange& exchange, const EvalScope& scope) const override {
@@ -58,6 +60,7 @@ class TreeExpression final : public Expression, public Script {
 
  private:
   NodePtr root_;
+  const Value* constant_;
 };
 
 // A predicate used as a value evaluates to a boolean.

@@ -292,6 +292,18 @@ bool is_bridged_error(const Batch& batch) {
          batch[0].properties.find("CamelErrorHandlerBridge");
 }
 
+// Runs the plain step at `at`, and those after it for as long as all exchanges simply go on. Leaves
+// `at` at the last one that ran; true if that one is postponed.
+bool start_plain_steps(std::span<Step> steps, size_t& at, Batch& batch, Scope& scope) {
+  while (!start_plain_step(*steps[at].plain, batch, scope)) {
+    if (at + 1 == steps.size() || !steps[at + 1].plain) return false;
+    for (const Exchange& exchange : batch)
+      if (!exchange.running() || exchange.message.stream) return false;
+    scope.step = steps[++at].id;
+  }
+  return true;
+}
+
 // Asio throws when a cancelled coroutine awaits another one.
 async<> cancellation_point() { co_return; }
 
@@ -303,35 +315,36 @@ async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope, bool overla
     co_await scope.errors->handle(batch[0], nullptr, steps.front(), scope);
   }
   bool waited = true;
-  for (Step& step : steps) {
+  for (size_t at = 0; at < steps.size(); ++at) {
     if (waited && end_recalled(batch))
       for (Exchange& exchange : batch)
         if (Handling::is_partial(exchange)) co_await Handling::complete(exchange, scope);
-    waited = !step.plain;
-    if (has_streams(batch) && !step.takes_streams() && any_running(batch))
-      co_await read_in_for(step, batch, scope);
+    waited = !steps[at].plain;
+    if (has_streams(batch) && !steps[at].takes_streams() && any_running(batch))
+      co_await read_in_for(steps[at], batch, scope);
     if (!any_running(batch)) co_return;
     const asio::cancellation_state state = co_await asio::this_coro::cancellation_state;
     if (state.cancelled() != asio::cancellation_type::none) co_await cancellation_point();
     std::optional<Extracted> part;
     Batch& running = all_running(batch) ? batch : part.emplace(batch).running;
-    scope.step = step.id;
+    scope.step = steps[at].id;
     ErrorPolicy* const policy = scope.errors;
     const Batch before = copies_for(policy, running);
-    if (!step.plain) {
+    if (!steps[at].plain) {
       for (const Exchange& exchange : running) forget_replaced_body(exchange);
-      co_await step.waiting->run(running, scope);
-    } else if (start_plain_step(*step.plain, running, scope) ||
-               (overlaps && PlaceInLine::has_line(step))) {
-      co_await resume_step(step, overlaps, running, scope);
+      co_await steps[at].waiting->run(running, scope);
+    } else if (const bool single = overlaps || !before.empty();
+               start_plain_steps(single ? steps.first(at + 1) : steps, at, running, scope) ||
+               (overlaps && PlaceInLine::has_line(steps[at]))) {
+      co_await resume_step(steps[at], overlaps, running, scope);
       waited = true;
     }
-    place_errors(running, step, scope.route);
+    place_errors(running, steps[at], scope.route);
     for (size_t i = 0; policy && i < running.size(); ++i) {
       if (!running[i].failed() || running[i].error_exhausted) continue;
       if (LeftToCaller::take(running[i])) continue;
       const Exchange* copy = before.empty() ? nullptr : &before[i];
-      co_await policy->handle(running[i], copy, step, scope);
+      co_await policy->handle(running[i], copy, steps[at], scope);
       waited = true;
     }
     if (part) part->put_back(batch);

@@ -16,23 +16,24 @@ namespace {
 
 // Where a value goes. `name` is unused by the body.
 struct ToBody {
-  static void put(Exchange& exchange, std::string_view, Value value, const EvalScope&) {
+  static void put(Exchange& exchange, std::string_view, Value&& value, const EvalScope&) {
     exchange.message.body = std::move(value);
     exchange.message.stream.reset();
   }
 };
 struct ToHeader {
-  static void put(Exchange& exchange, std::string_view name, Value value, const EvalScope&) {
+  static void put(Exchange& exchange, std::string_view name, Value&& value, const EvalScope&) {
     exchange.message.headers.set(name, std::move(value));
   }
 };
 struct ToProperty {
-  static void put(Exchange& exchange, std::string_view name, Value value, const EvalScope&) {
+  static void put(Exchange& exchange, std::string_view name, Value&& value, const EvalScope&) {
     exchange.properties.set(name, std::move(value));
   }
 };
 struct ToVariable {
-  static void put(Exchange& exchange, std::string_view name, Value value, const EvalScope& scope) {
+  static void put(Exchange& exchange, std::string_view name, Value&& value,
+                  const EvalScope& scope) {
     Result<void> set = set_variable(exchange, scope, name, std::move(value));
     if (!set) exchange.fail(std::move(set.error()));
   }

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/asio/this_coro.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <set>
 
 #include "machines/backoff.hpp"
@@ -161,7 +160,7 @@ void RouteLoop::prepare(Batch& batch) {
 
 async<> RouteLoop::poll_until_stopped() {
   const boost::asio::any_io_executor loop = co_await boost::asio::this_coro::executor;
-  FairShare share;
+  FairShare share(loop);
   while (true) {
     // Independent requests must not wait behind a slow script.
     const bool apart = runner_.waits_for_scripts() && traits_.in_flight_max > 1 && !traits_.keyed;
@@ -180,8 +179,8 @@ async<> RouteLoop::poll_until_stopped() {
       want = std::min(std::max(traits_.poll_max, most), share_.max());
     }
     const SteadyTime asked = s_.clock.steady();
-    if (share.is_used_up(asked, loop)) {
-      co_await boost::asio::post(loop, boost::asio::use_awaitable);
+    if (share.is_used_up(asked)) {
+      co_await share.give_way();
       continue;
     }
     Result<Batch> polled = co_await consumer_->poll(want);
