@@ -200,7 +200,10 @@ class QuickReader {
       return at != first && at - first <= most;
     };
     constexpr ptrdiff_t kDigitsMax = 400;
-    if (peek(at) == '.' && (++at, !skip_digits(kDigitsMax))) return nullptr;
+    if (peek(at) == '.') {
+      ++at;
+      if (!skip_digits(kDigitsMax)) return nullptr;
+    }
     if (peek(at) == 'e' || peek(at) == 'E') {
       at += peek(at + 1) == '+' || peek(at + 1) == '-' ? 2 : 1;
       if (!skip_digits(3)) return nullptr;
@@ -234,9 +237,10 @@ class QuickReader {
 
 bool read_json_quickly(std::string_view text, const JsonRules& rules, Value& out) {
   text = without_byte_order_mark(text);
-  const char* const end = text.data() + text.size();
+  const char* const begin = text.data();
+  const char* const end = begin + text.size();
   QuickReader reader(end, rules);
-  const char* const at = text.empty() ? nullptr : reader.value(text.data(), out, 0);
+  const char* const at = text.empty() ? nullptr : reader.value(begin, out, 0);
   if (!at) return false;
   return reader.skip_space(at) == end || (rules.ignores_rest && (out.is_list() || out.is_object()));
 }

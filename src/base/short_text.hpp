@@ -27,8 +27,9 @@ void copy_ends(char* to, std::string_view text) {
   std::memcpy(to + text.size() - N, text.data() + text.size() - N, N);
 }
 template <size_t N>
-bool same_ends(const char* a, const char* b, size_t size) {
-  return std::memcmp(a, b, N) == 0 && std::memcmp(a + size - N, b + size - N, N) == 0;
+bool same_ends(std::string_view a, std::string_view b) {
+  const size_t last = a.size() - N;
+  return std::memcmp(&a.front(), &b.front(), N) == 0 && std::memcmp(&a[last], &b[last], N) == 0;
 }
 
 [[gnu::always_inline]] inline void copy_text(char* to, std::string_view text) {
@@ -57,10 +58,10 @@ inline bool same_text(std::string_view a, std::string_view b) {
   const size_t size = a.size();
   if (size != b.size()) return false;
   if (size > 32) return a.data() == b.data() || a == b;  // copies of a long text share it
-  if (size > 16) return same_ends<16>(a.data(), b.data(), size);
-  if (size >= 8) return same_ends<8>(a.data(), b.data(), size);
-  if (size >= 4) return same_ends<4>(a.data(), b.data(), size);
-  if (size >= 2) return same_ends<2>(a.data(), b.data(), size);
+  if (size > 16) return same_ends<16>(a, b);
+  if (size >= 8) return same_ends<8>(a, b);
+  if (size >= 4) return same_ends<4>(a, b);
+  if (size >= 2) return same_ends<2>(a, b);
   return size == 0 || a[0] == b[0];
 }
 

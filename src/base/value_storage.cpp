@@ -115,7 +115,7 @@ void Value::take_owned(Value& other) noexcept {
 void Value::assign(const Value& other) {
   if (tag_ == Kind::text && other.tag_ == Kind::text)
     text_ = other.text_;
-  else if (this != &other && !(is_one_of(kTrees) && tag_ == other.tag_ && list_ == other.list_))
+  else if (this != &other && (!is_one_of(kTrees) || tag_ != other.tag_ || list_ != other.list_))
     *this = Value(other);
 }
 

@@ -87,7 +87,7 @@ void ShardSet::connect(EngineShard& other) {
   };
   other.on_sources_known = [this] { home_.seat.post([this] { count_running(); }); };
   OtherShards::of(*home_.context)
-      .all.push_back({&other.counters, &SampleBoard::of(*other.context)});
+      .all.emplace_back(&other.counters, &SampleBoard::of(*other.context));
 }
 
 std::vector<async<>> ShardSet::visit_others(const Work& work) const {

@@ -74,7 +74,7 @@ class Source final : public Consumer {
   // Each request, and each key of the other sources, belongs to one shard.
   bool is_own(const Input& input) const {
     const ShardShare share = placement_.share(Placement::Kind::route, route_);
-    const auto number = static_cast<size_t>(input.item.back());
+    const size_t number = static_cast<unsigned char>(input.item.back());
     return (caller() ? number : 1 + number % 2) % share.count == share.index;
   }
 

@@ -112,7 +112,8 @@ void check_metatable(lua_State* state) {
 // from the form with `!`.
 void check_date(lua_State* state) {
   const std::string_view format = text_at(state, 1);
-  insist(!format.empty() && format.size() < 1000 && format.find_first_of("Zcs") == format.npos);
+  insist(!format.empty() && format.size() < 1000 &&
+         format.find_first_of("Zcs") == std::string_view::npos);
   if (format.starts_with('!')) return;
   lua_pushliteral(state, "!");
   lua_pushvalue(state, 1);

@@ -89,11 +89,11 @@ class Lua final : public SandboxedExpression, public Script {
   bool can_write_shared_variables() const override {
     constexpr std::string_view kTable = "variables";
     const std::string_view text = text_;
-    for (size_t at = 0; (at = text.find(kTable, at)) != text.npos;) {
+    for (size_t at = 0; (at = text.find(kTable, at)) != std::string_view::npos;) {
       const std::string_view rest = text.substr(at += kTable.size());
       if (rest.size() < 2 || rest[0] != '.' || !expr::is_name_char(rest[1])) return true;
     }
-    return text.find("_G") != text.npos || text.find("_ENV") != text.npos;
+    return text.find("_G") != std::string_view::npos || text.find("_ENV") != std::string_view::npos;
   }
 
  private:

@@ -41,7 +41,12 @@ class Outbox : public Connector {
 class OutboxOnThreads final : public Outbox {
  public:
   Features features() const override {
-    return {.keeps = true, .again = true, .again_in_order = true, .spreads = true};
+    return {.keeps = true,
+            .again = true,
+            .again_in_order = true,
+            .retries = true,
+            .gives_up = true,
+            .spreads = true};
   }
   std::optional<std::string> missing() const override {
     if (std::getenv("DROM_TEST_POSTGRES")) return std::nullopt;

@@ -37,7 +37,12 @@ class Rabbit : public OnServer {
 class RabbitOnThreads final : public Rabbit {
  public:
   Features features() const override {
-    return {.keeps = true, .again = true, .in_order = false, .spreads = true};
+    return {.keeps = true,
+            .again = true,
+            .retries = true,
+            .gives_up = true,
+            .in_order = false,
+            .spreads = true};
   }
   std::string source(const std::string& queue) const override {
     return Rabbit::source(queue) + "&concurrentConsumers=4";

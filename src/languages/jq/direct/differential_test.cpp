@@ -123,7 +123,7 @@ class Generator {
         if (key == "é" || one_in(8))
           out += one_in(6) ? "[]" : "[\"" + key + "\"]";
         else
-          out += (out == "." ? "" : ".") + (one_in(12) ? pick({"a", "b", "A"}).data() : key);
+          out += (out == "." ? "" : ".") + (one_in(12) ? std::string(pick({"a", "b", "A"})) : key);
         at = &item;
       } else if (const List* const list = at->as_list()) {
         out += pick({"[]", "[]", "[]", "[0]", "[1]", "[-1]", "[-2]", "[5]", "[0,1]"});

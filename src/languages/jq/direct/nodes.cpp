@@ -293,8 +293,12 @@ bool Evaluation::limit(const Node& node, const Value& input, Sink out) {
   int64_t wanted = small_integer(count).value_or(0);
   if (wanted <= 0) return refuse();
   const size_t before = attempts_;
-  return each(node[1], input, [&](const Value& value) { return out(value) && --wanted > 0; }) ||
-         (wanted == 0 && may_break(before));
+  const auto take = [&](const Value& value) {
+    if (!out(value)) return false;
+    --wanted;
+    return wanted > 0;
+  };
+  return each(node[1], input, take) || (wanted == 0 && may_break(before));
 }
 
 // libjq 1.6 takes one more output from the source after the one that decides.
