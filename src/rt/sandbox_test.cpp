@@ -68,6 +68,7 @@ TEST_F(SandboxTest, ForksFromAParentOfItsOwnAndReplacesThat) {
   const auto parent = static_cast<int>(*call("parent")->as_int());
   ASSERT_NE(parent, getpid());
   kill_and_wait(parent, static_cast<int>(*call("pid")->as_int()));
+  kill_and_wait(parent, parent);  // a sanitizer's thread can keep its socket open a little longer
   EXPECT_NE(*call("parent")->as_int(), parent);
 }
 
