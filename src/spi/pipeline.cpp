@@ -294,9 +294,11 @@ bool is_bridged_error(const Batch& batch) {
 
 // Runs the plain step at `at`, and those after it for as long as all exchanges simply go on. Leaves
 // `at` at the last one that ran; true if that one is postponed.
-bool start_plain_steps(std::span<Step> steps, size_t& at, Batch& batch, Scope& scope) {
+bool start_plain_steps(std::span<Step> steps, size_t& at, Batch& batch, Scope& scope,
+                       const asio::cancellation_state& state) {
   while (!start_plain_step(*steps[at].plain, batch, scope)) {
     if (at + 1 == steps.size() || !steps[at + 1].plain) return false;
+    if (state.cancelled() != asio::cancellation_type::none) return false;
     for (const Exchange& exchange : batch)
       if (!exchange.running() || exchange.message.stream) return false;
     scope.step = steps[++at].id;
@@ -334,7 +336,7 @@ async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope, bool overla
       for (const Exchange& exchange : running) forget_replaced_body(exchange);
       co_await steps[at].waiting->run(running, scope);
     } else if (const bool single = overlaps || !before.empty();
-               start_plain_steps(single ? steps.first(at + 1) : steps, at, running, scope) ||
+               start_plain_steps(single ? steps.first(at + 1) : steps, at, running, scope, state) ||
                (overlaps && PlaceInLine::has_line(steps[at]))) {
       co_await resume_step(steps[at], overlaps, running, scope);
       waited = true;

@@ -13,7 +13,6 @@ namespace {
 
 constexpr int64_t kStepsInProcess = 200'000;
 constexpr int64_t kStepsOfHook = 100;
-constexpr milliseconds kTimeInProcess{10};
 constexpr size_t kImagesMax = 1000;
 
 // One instruction or library function can take time in proportion to the arena, so the clock counts
@@ -32,7 +31,7 @@ struct Image {
 // A state is never closed: all that it has is in the arena.
 class Images {
  public:
-  lua_State* restore(uint64_t id, const std::string& text, int hook_steps) {
+  lua_State* restore(uint64_t id, const std::string& text, int hook_steps, milliseconds time) {
     auto found = images_.find(id);
     if (found == images_.end()) {
       if (images_.size() >= kImagesMax) images_.clear();
@@ -40,7 +39,7 @@ class Images {
       found->second = make(text, hook_steps);
     }
     arena_.restore(found->second.bytes);
-    arena_.deadline = coarse_time() + kTimeInProcess;
+    arena_.deadline = coarse_time() + time;
     return found->second.state;
   }
 
@@ -82,14 +81,17 @@ uint64_t next_script_id() {
 
 }  // namespace
 
-InProcess::InProcess(std::string text, int64_t steps_max)
-    : text_(std::move(text)), steps_(std::min(steps_max, kStepsInProcess)), id_(next_script_id()) {}
+InProcess::InProcess(std::string text, int64_t steps_max, milliseconds time_max)
+    : text_(std::move(text)),
+      steps_(std::min(steps_max, kStepsInProcess)),
+      time_max_(time_max),
+      id_(next_script_id()) {}
 
 std::optional<Result<Value>> InProcess::run(bool script, const Sandbox::Ask& ask) const {
   thread_local Images images;
   const int64_t hook_steps = std::min(steps_, kStepsOfHook);
   try {
-    lua_State* const state = images.restore(id_, text_, static_cast<int>(hook_steps));
+    lua_State* const state = images.restore(id_, text_, static_cast<int>(hook_steps), time_max_);
     if (!state) return std::nullopt;
     images.origins.clear();
     Allowance allowance{.hooks = steps_ / hook_steps,

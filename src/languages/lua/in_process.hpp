@@ -9,7 +9,7 @@ namespace drom::lua {
 class InProcess {
  public:
   // `text` is known to compile.
-  InProcess(std::string text, int64_t steps_max);
+  InProcess(std::string text, int64_t steps_max, milliseconds time_max = milliseconds(10));
 
   // The reply of the interpreter (interpreter.hpp). nullopt: the script needs too many instructions,
   // too much time or memory, or a function that cannot be bounded. It has had no effect then.
@@ -18,6 +18,7 @@ class InProcess {
  private:
   std::string text_;
   int64_t steps_;
+  milliseconds time_max_;
   uint64_t id_;
 };
 

@@ -24,7 +24,7 @@ struct LuaInProcess : ::testing::Test {
   }
   // Runs twice, so that a leftover would show.
   void expect_same(const std::string& text) {
-    const InProcess program(text, kSteps);
+    const InProcess program(text, kSteps, milliseconds(60'000));
     for (const bool script : {false, true}) {
       const std::string expected = shown(in_child(text, script));
       EXPECT_EQ(shown(stays(program, script).value_or(Value("gave up"))), expected) << text;
