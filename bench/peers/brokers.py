@@ -95,7 +95,10 @@ def forwarders() -> Iterator[Race]:
 
 def debezium() -> Mover:
     outbox, topic = Outbox("outbox"), Topic()
-    outbox.run("CREATE TABLE outbox (id bigserial PRIMARY KEY, key text, type text, payload text)")
+    # The columns of our own table, since the server decodes each of them.
+    outbox.run("""CREATE TABLE outbox (id bigserial PRIMARY KEY, event_id text DEFAULT gen_random_uuid()::text, key text, type text,
+        payload text, payload_bytes bytea, headers text, created_at timestamptz DEFAULT now(), available_at timestamptz,
+        expires_at timestamptz)""")
     port = psycopg.conninfo.conninfo_to_dict(outbox.url)["port"]
     offsets = new_file(".offsets")
     offsets.unlink()
@@ -134,7 +137,8 @@ def outbox_to_kafka() -> Iterator[Race]:
     theirs = debezium()
     with theirs.program:
         expected = theirs.sample()
-        theirs.rate(300_000)
+        for _ in range(3):
+            theirs.rate(250_000)
         for mode, target in (("claim", 1.3), ("log", 2.5), ("cdc", 1.5)):
             ours = relay(drom, mode, Topic())
             with ours.program:

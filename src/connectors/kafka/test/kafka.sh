@@ -84,7 +84,9 @@ num.io.threads=2
 metadata.max.idle.interval.ms=0
 log.cleaner.dedupe.buffer.size=2097152
 CONF
-  local java=(java -Xms96m -Xmx384m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -noverify -cp "$jars/*")
+  # The default starts quickly; a benchmark wants the optimising compiler instead.
+  # shellcheck disable=SC2206
+  local java=(java ${DROM_KAFKA_JVM:--Xms96m -Xmx384m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -noverify} -cp "$jars/*")
   "${java[@]}" kafka.tools.StorageTool format -t 4L6g3nShT-eMCtK--X86sw -c "$dir/server.properties" \
     --add-scram 'SCRAM-SHA-256=[name=app,password=app-secret]' >>"$dir/log" 2>&1 || return 1
   (keep_running "$dir" "$(id -un)" "${java[@]}" kafka.Kafka "$dir/server.properties" >>"$dir/log" 2>&1) &
