@@ -8,7 +8,6 @@ namespace drom {
 namespace {
 
 constexpr milliseconds kPurgeEvery{60'000};
-constexpr milliseconds kPurgeAgain{100};
 constexpr milliseconds kLongPause{1000};
 constexpr milliseconds kStall{100};
 constexpr std::string_view kOneKey = "*";  // the key of every row under total ordering
@@ -296,7 +295,7 @@ void OutboxRelay::on(relay::DataAnswer answer, SteadyTime now, RelayEffects&) {
     if (mark.to == FailedMark::To::retry) retry_at_ = std::min(retry_at_, now + mark.delay);
   }
   if (answer.refused > 0) lease_.check(now);
-  if (trip.purge > 0) purge_at_ = now + (answer.purge_on ? kPurgeAgain : kPurgeEvery);
+  if (trip.purge > 0) purge_at_ = now + (answer.purge_on ? policy_.purge_again : kPurgeEvery);
   if (!trip.read) return;
 
   const bool found = !answer.rows.empty();

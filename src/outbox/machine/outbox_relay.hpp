@@ -53,7 +53,8 @@ struct RelayPolicy : RetryPolicy {
   milliseconds poll_min{5};  // pause after an empty read; doubles up to poll_max
   milliseconds poll_max{1000};
   Backoff pause{milliseconds(200), 2, milliseconds(30'000), 0.2};  // during a target outage
-  size_t purge_max = 0;  // sent rows deleted in one go when too old; 0 = never
+  size_t purge_max = 0;           // sent rows deleted in one go when too old; 0 = never
+  milliseconds purge_again{100};  // the pause between two of them
   WindowPolicy window;
   size_t ahead_max = 0;  // rows in one read ahead of a backlog; 0 = never. Needs unique ids
   size_t ahead_bytes = 4 << 20;

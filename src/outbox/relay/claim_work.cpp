@@ -58,6 +58,11 @@ class ClaimWork {
     RelayPolicy policy = r_.options.policy;
     if (store_->guarded()) policy.lease = kGuardedLease;
     if (r_.options.foreign || r_.database.dialect() != sql::Dialect::postgres) policy.ahead_max = 0;
+    // A deletion holds SQLite's only writer, so the same rows go in smaller parts.
+    if (r_.database.dialect() == sql::Dialect::sqlite) {
+      policy.purge_max = std::min<size_t>(policy.purge_max, 200);
+      policy.purge_again = milliseconds(10);
+    }
     store_->set_lease(policy.lease);
     return Machine(policy);
   }
