@@ -12,7 +12,7 @@ MIDDLE = ["base", "model", "expr", "machines", "config", "rt", "spi", "observe",
           "outbox/machine", "outbox/table", "outbox/operate", "outbox/relay", "durable", "saga",
           "eip", "eip/steps", "engine", "dsl"]
 PLUGINS = ["formats", "languages", "connectors", "rest"]
-LAYERS = [*MIDDLE, *PLUGINS, "admin", "app"]
+LAYERS = [*MIDDLE, *PLUGINS, "otel", "history", "admin", "app"]
 HIGHEST_LIBRARY = "saga"
 PURE = {"machines": {"base", "machines"}, "outbox/machine": {"base", "machines", "outbox/machine"}}
 # A library can use the name of the connector that is built on it.

@@ -6,6 +6,8 @@
 #include "app/property_files.hpp"
 #include "app/threads_option.hpp"
 #include "dsl/yaml_reader.hpp"
+#include "history/history.hpp"
+#include "otel/otel.hpp"
 #include "rt/files/text_file.hpp"
 
 namespace drom {
@@ -94,6 +96,7 @@ bool App::build() {
   if (!management)
     engine_->diagnostics().error("E0212", Location(), management.error().what,
                                  management.error().hint);
+  if (!engine_->diagnostics().has_errors()) history::prepare(*engine_);
   return !engine_->diagnostics().has_errors();
 }
 
@@ -109,6 +112,7 @@ int App::run() {
 }
 
 int App::serve(const std::function<bool()>& end_early) {
+  otel::export_from(*engine_);
   const auto settings = http::read_management_settings(engine_->context().properties());
   if (settings && *settings) {
     const Result<void> serving = serve_management(*engine_, **settings);

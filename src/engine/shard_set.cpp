@@ -86,8 +86,9 @@ void ShardSet::connect(EngineShard& other) {
     home_.seat.post([this, error] { home_.on_fatal(error); });
   };
   other.on_sources_known = [this] { home_.seat.post([this] { count_running(); }); };
-  OtherShards::of(*home_.context)
-      .all.emplace_back(&other.counters, &SampleBoard::of(*other.context));
+  OtherShards& others = OtherShards::of(*home_.context);
+  others.all.emplace_back(&other.counters, &SampleBoard::of(*other.context));
+  others.contexts.push_back(other.context.get());
 }
 
 std::vector<async<>> ShardSet::visit_others(const Work& work) const {

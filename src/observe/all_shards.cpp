@@ -47,6 +47,12 @@ std::shared_ptr<const AllShards> as_one_shard(const std::shared_ptr<ShardSum>& s
 
 }  // namespace
 
+std::vector<BuildContext*> shard_contexts(BuildContext& home) {
+  std::vector<BuildContext*> out = OtherShards::of(home).contexts;
+  out.insert(out.begin(), &home);
+  return out;
+}
+
 async<std::shared_ptr<const AllShards>> read_all_shards(BuildContext& home) {
   const Seat& seat = Placement::of(home).seat();
   const auto sum = std::make_shared<ShardSum>(ShardSum{Counters::of(home)});

@@ -12,7 +12,11 @@ struct OtherShards {
     return engine.shared<OtherShards>(std::make_shared<OtherShards>);
   }
   std::vector<std::pair<const Counters*, const SampleBoard*>> all;  // from shard 1 on
+  std::vector<BuildContext*> contexts;
 };
+
+// That of each shard, by its number. Once the engine has started, use each on its own shard only.
+std::vector<BuildContext*> shard_contexts(BuildContext& home);
 
 struct AllShards {
   Counters counters;

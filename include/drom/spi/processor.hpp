@@ -18,6 +18,8 @@
 
 namespace drom {
 
+class Probe;  // spi/observer.hpp
+
 class Processor {
  public:
   virtual ~Processor() = default;
@@ -49,6 +51,7 @@ struct Step {
   std::unique_ptr<AsyncProcessor> waiting;
   std::string id;  // ${stepId}, metrics, error locations
   Location where;
+  Probe* probe = nullptr;  // null while nothing can observe the step
 
   bool takes_streams() const { return plain ? plain->takes_streams() : waiting->takes_streams(); }
 

@@ -1,0 +1,115 @@
+// How spans, history, step figures and the live tap see messages pass. Each shard has its own
+// ObserverBoard. Event loop thread only.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <deque>
+#include <span>
+#include <string>
+#include <vector>
+
+#include "drom/spi/build_context.hpp"
+
+namespace drom {
+
+using TraceId = std::array<uint8_t, 16>;
+
+struct SpanContext {
+  TraceId trace{};
+  uint64_t id = 0;
+  bool sampled = true;
+};
+
+enum class SpanLevel : uint8_t {
+  route,  // an exchange, from a source or a call into the route, to its end
+  step,   // each attempt
+  send,   // to an endpoint; also after a commit, from an outbox and to a dead letter channel
+};
+
+enum class SpanKind : uint8_t { internal = 1, server, client, producer, consumer };  // as in OTLP
+
+struct SpanFacts {
+  std::string name;
+  SpanKind kind = SpanKind::internal;
+  Object attributes{};  // by OpenTelemetry's conventions; without secrets
+};
+
+// An optional interface of an endpoint: what its spans are called, at the levels route and send.
+class SpanDescriber {
+ public:
+  virtual ~SpanDescriber() = default;
+  virtual void describe(SpanLevel level, const Exchange& exchange, SpanFacts& facts) const = 0;
+};
+
+// Where a span happens. It lives as long as the engine.
+struct StepPlace {
+  SpanLevel level = SpanLevel::step;
+  size_t index = 0;  // in ObserverBoard::places(); equal on all shards
+  std::string route{};
+  std::string id{};        // of the step; empty for a route
+  std::string name{};      // the kind of step: "to", "choice"
+  std::string label{};     // a short summary for people: a URI or an expression, without secrets
+  std::string endpoint{};  // route: its source; send: its target. Without secrets
+  Location where{};
+  const StepPlace* parent = nullptr;  // the enclosing step; the route for one at its top
+  std::string branch{};               // of the parent, if it has several: "when ${x}", "otherwise"
+  const SpanDescriber* describer = nullptr;
+};
+
+enum class SpanEnd : uint8_t {
+  ok,
+  stopped,  // ended early without a failure: filtered, a duplicate, a handled error
+  failed,
+  rolled_back,  // a step that owns a transaction, which did not commit
+  cancelled,    // a timeout or the shutdown
+};
+
+struct Span {
+  SpanContext context;
+  uint64_t parent = 0;  // the nearest enclosing span that an observer wants, or the remote one
+  bool remote_parent = false;
+  std::span<const SpanContext> links{};  // the members of a group
+  std::chrono::time_point<std::chrono::system_clock, std::chrono::nanoseconds> began{};
+  std::chrono::nanoseconds took{0};
+  size_t batch = 1;  // so many exchanges shared `took`
+  int attempt = 1;
+  SpanEnd outcome = SpanEnd::ok;
+  const Error* error = nullptr;
+  std::string_view endpoint{};  // a computed target, without secrets
+};
+
+// Never waits, and never changes or fails an exchange.
+class Observer {
+ public:
+  virtual ~Observer() = default;
+  // Asked when observers or places change, not for each message.
+  virtual bool wants(const StepPlace& place) const = 0;
+  // False for one that needs no ids: then spans have none, and no message gets a `traceparent`.
+  virtual bool traces() const { return true; }
+  // Once for each exchange, also if the trace is not sampled. The arguments live during the call.
+  virtual void ended(const StepPlace& place, const Exchange& exchange, const Span& span) = 0;
+};
+
+class ObserverBoard {
+ public:
+  static ObserverBoard& of(Lifetime& engine);
+
+  // At any time. The observer outlives its membership.
+  void add(Observer& observer);
+  void remove(Observer& observer);
+  // In the order of the route files: a parent before its children.
+  const std::deque<StepPlace>& places() const { return places_; }
+
+  // Decides for a trace whose root is here (`parent` is null), or that arrives with a message.
+  std::function<bool(const TraceId& trace, const SpanContext* parent)> sampler =
+      [](const TraceId&, const SpanContext* parent) { return !parent || parent->sampled; };
+
+ private:
+  std::vector<Observer*> observers_;
+  std::deque<StepPlace> places_;
+};
+
+std::string to_hex(const TraceId& trace);
+
+}  // namespace drom

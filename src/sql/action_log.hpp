@@ -1,0 +1,23 @@
+// The table drom_actions: what operators have done to stored work, who and why, and the message
+// before an edit. Event loop thread only.
+#pragma once
+
+#include "drom/sql/database.hpp"
+#include "spi/stored_work.hpp"
+
+namespace drom::sql {
+
+// Creates the table if it is missing. False: this login cannot; then an edit must be refused, and
+// other orders are recorded in the log alone.
+async<Result<bool>> prepare_action_log(Database& database);
+
+// The statements that record `order` for the items `ids`, for the transaction that changes them.
+std::vector<Command> record_order(Dialect dialect, const work::Info& store,
+                                  const work::Order& order, const std::vector<std::string>& ids,
+                                  const std::optional<work::StoredMessage>& original);
+
+// Adds the recorded orders and originals of the item. A missing table adds nothing.
+async<Result<void>> add_recorded_orders(Database& database, const work::Info& store,
+                                        work::Detail& detail);
+
+}  // namespace drom::sql
