@@ -1,0 +1,97 @@
+// A route drawn as a flow, with the rate, the time and the errors of each step.
+import { useMemo } from "preact/hooks";
+import type { Figures, Route, Routes, Step } from "../api_types";
+import { changed } from "../core/address";
+import { duration, plural, rate } from "../core/format";
+import { meanOf, type Pick, type Rate, recent } from "../core/rates";
+import { BOX, draw } from "./layout";
+
+const SLOW_SECONDS = 0.005;
+const SLOW_SHARE = 0.3;
+
+/** Those without steps inside that take a large share of the route's time. */
+function slowSteps(steps: Step[]): Step[] {
+  const parents = new Set(steps.map(({ parent }) => parent));
+  const leaves = steps.filter(({ place }) => !parents.has(place));
+  const all = leaves.reduce((sum, { seconds }) => sum + seconds, 0);
+  return leaves.filter((step) => step.seconds >= all * SLOW_SHARE && (meanOf(step) ?? 0) >= SLOW_SECONDS);
+}
+
+function Box(props: {
+  name: string;
+  label: string;
+  href: string;
+  figures: Figures;
+  now?: Rate;
+  slow: boolean;
+  chosen: boolean;
+}) {
+  const { figures, now } = props;
+  return (
+    <a
+      class={`box ${figures.errors ? "bad" : props.slow ? "warn" : "plain"}`}
+      href={props.href}
+      title={props.label}
+      aria-current={props.chosen}
+    >
+      <span>
+        <b>{props.name}</b>
+        {figures.errors > 0 && <span class="count bad">{plural(figures.errors, "error")}</span>}
+        {props.slow && <span class="count warn">slow</span>}
+        <small>{figures.count ? `${rate(now?.perSecond)} · ${duration(meanOf(figures, now))}` : "idle"}</small>
+      </span>
+      <small class="mono clip">{props.label}</small>
+    </a>
+  );
+}
+
+export function Flow({ route, readings, chosen }: { route: Route; readings: Routes[]; chosen: string }) {
+  const steps = route.steps ?? [];
+  const shape = steps.map(({ place, parent, branch, name }) => [place, parent, branch, name]).join();
+  // biome-ignore lint/correctness/useExhaustiveDependencies: figures do not move the boxes
+  const { width, height, boxes, frames, arrows } = useMemo(() => draw(route), [route.place, shape]);
+  const slow = slowSteps(steps);
+  const pick =
+    (index: number): Pick =>
+    (routes) => {
+      const read = routes.find(({ id }) => id === route.id);
+      return index ? read?.steps?.[index - 1] : read;
+    };
+  return (
+    <div class="flow">
+      <svg viewBox={`0 0 ${width} ${height}`} style={{ "--width": `${width}px` }}>
+        <title>The steps of {route.id}</title>
+        <marker id="tip" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="6" markerHeight="6" orient="auto">
+          <path d="M0 0l8 4-8 4z" />
+        </marker>
+        {frames.map((frame, index) => (
+          <rect key={index} class="frame" rx="10" {...frame} />
+        ))}
+        {arrows.map(({ path }, index) => (
+          <path key={index} class="arrow" d={path} marker-end="url(#tip)" />
+        ))}
+        {arrows.map(
+          ({ label, x, y }, index) =>
+            label && (
+              <text key={index} x={x} y={y + 4}>
+                {label}
+              </text>
+            ),
+        )}
+        {[{ ...route, name: "from", label: route.from }, ...steps].map((one, index) => (
+          <foreignObject key={one.place} {...boxes.get(one.place)} {...BOX}>
+            <Box
+              name={one.name}
+              label={one.label}
+              href={changed({ step: index ? one.place : "" })}
+              figures={one}
+              now={recent(readings, pick(index))}
+              slow={slow.some(({ place }) => place === one.place)}
+              chosen={one.place === chosen}
+            />
+          </foreignObject>
+        ))}
+      </svg>
+    </div>
+  );
+}

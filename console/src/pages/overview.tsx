@@ -1,0 +1,49 @@
+// The first page: what needs attention, then how things run.
+import { useLive } from "../core/live";
+import { useProcess } from "../core/process";
+import { ofAll } from "../core/rates";
+import { Charts } from "../ui/chart";
+import { Loaded } from "../ui/notices";
+import { Badge, Card, Heading, Table } from "../ui/parts";
+import { Attention } from "./attention";
+import { BreakersCard } from "./breakers";
+import { StoresCard } from "./stores";
+
+function NodesCard() {
+  return (
+    <Card title="Nodes" of="database">
+      <Loaded live={useLive("nodes", {}, { everyMs: 5000 })}>
+        {({ nodes }) => (
+          <Table columns={["Host", ">Pid", "Holds leases of"]}>
+            {nodes.map((node, index) => (
+              <tr key={index}>
+                <td class="name" title={node.owner}>
+                  {node.host || node.owner} {node.self && <Badge word="this one" />}
+                </td>
+                <td class="figure">{node.pid || "–"}</td>
+                <td class="faint">{node.holds.join(", ") || "–"}</td>
+              </tr>
+            ))}
+          </Table>
+        )}
+      </Loaded>
+    </Card>
+  );
+}
+
+export function OverviewPage() {
+  const { info, readings } = useProcess();
+  const breakers = useLive("breakers", {}, { off: !info.running });
+  return (
+    <>
+      <Heading title="Overview" />
+      <Attention breakers={breakers} />
+      {info.running && <Charts readings={readings} pick={ofAll} />}
+      <StoresCard />
+      <div class="pair">
+        {info.running && <BreakersCard live={breakers} />}
+        <NodesCard />
+      </div>
+    </>
+  );
+}

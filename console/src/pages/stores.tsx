@@ -1,0 +1,63 @@
+// All stores with their counts.
+import type { Phase } from "../api_types";
+import { link } from "../core/address";
+import { age, capital, capped } from "../core/format";
+import { useProcess } from "../core/process";
+import { Empty, Loaded, Notes } from "../ui/notices";
+import { Card, Heading, Table, toneOf } from "../ui/parts";
+
+export const PHASES: Phase[] = ["open", "scheduled", "due", "running", "retrying", "parked", "dead", "done"];
+
+export const StoresCard = () => (
+  <Card title="Stored work" of="database">
+    <Loaded live={useProcess().stores}>
+      {({ stores, countMax, now, problems }) => (
+        <>
+          <Notes tone="warn" texts={problems} />
+          {stores.length > 0 && (
+            <Table columns={["Store", ...PHASES.map((phase) => `>${capital(phase)}`), ">Oldest"]}>
+              {stores.map(({ id, kind, name, source, counts, oldest, trouble }) => (
+                <tr key={id}>
+                  <td class="name">
+                    <a href={link("store", { store: id })}>{name}</a>{" "}
+                    <span class="faint">
+                      {kind} in {source}
+                    </span>
+                    {trouble && <p class="error">{trouble}</p>}
+                  </td>
+                  {PHASES.map((phase) => (
+                    <td key={phase} class="figure">
+                      {counts[phase] ? (
+                        <a
+                          class={`count ${phase === "done" ? "plain" : toneOf(phase)}`}
+                          href={link("store", { store: id, phase })}
+                        >
+                          {capped(counts[phase], counts[phase] >= countMax)}
+                        </a>
+                      ) : (
+                        <span class="faint">0</span>
+                      )}
+                    </td>
+                  ))}
+                  <td class="figure faint">{oldest === null ? "–" : age(now - oldest)}</td>
+                </tr>
+              ))}
+            </Table>
+          )}
+          {!stores.length && !problems.length && (
+            <Empty title="No work is stored" setting="to: outbox:events">
+              Outboxes, sagas, durable groups and timers appear here. This step makes an outbox:
+            </Empty>
+          )}
+        </>
+      )}
+    </Loaded>
+  </Card>
+);
+
+export const StoresPage = () => (
+  <>
+    <Heading title="Stores" below="Outboxes, subscribers, sagas, groups, timers and dead letter tables." />
+    <StoresCard />
+  </>
+);

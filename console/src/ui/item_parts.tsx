@@ -1,0 +1,84 @@
+// What is said of a stored item wherever it appears.
+import type { Detail, Item } from "../api_types";
+import { link } from "../core/address";
+import { clock, dateTime, number, relative } from "../core/format";
+import { Icon } from "./icons";
+import { Badge, Table, toneOf } from "./parts";
+
+export const itemLink = (store: string, id: string) => link("item", { store, id });
+
+/** A saga that was undone has ended, but not well. */
+export const State = ({ item }: { item: Item }) => {
+  const undone = item.phase === "done" && /compensated|cancel|discard|abandon/.test(item.state);
+  return <Badge word={item.state || item.phase} tone={undone ? "plain" : toneOf(item.phase)} />;
+};
+
+export function Waiting({ item: { wait, store } }: { item: Item }) {
+  if (!wait) return null;
+  return (
+    <p class="wait">
+      <Icon name="wait" />
+      <span>
+        Waits for {wait.text}
+        {wait.item && (
+          <>
+            : <a href={itemLink(store, wait.item)}>{wait.item}</a>
+          </>
+        )}
+        {wait.until !== null && <time title={dateTime(wait.until)}> · {relative(wait.until)}</time>}
+        {wait.target && (
+          <>
+            {" · "}
+            <code>{wait.target}</code>
+          </>
+        )}
+      </span>
+    </p>
+  );
+}
+
+/** The steps of a saga in the order in which they began, each with its latest event. */
+export function SagaSteps({ detail }: { detail: Detail }) {
+  const latest = [...new Map(detail.events.filter(({ step }) => step).map((event) => [event.step, event])).values()];
+  const shown = latest.slice(-12);
+  if (!shown.length) return null;
+  return (
+    <ol class="steps" aria-label="Steps">
+      {(shown.length < latest.length || detail.eventsBefore > 0) && <li class="plain">…</li>}
+      {shown.map(({ step, what, failed }) => (
+        <li key={step} class={failed ? "bad" : /undo|compensat/.test(what) ? "plain" : "good"}>
+          <b>{step}</b>
+          <small>{what}</small>
+        </li>
+      ))}
+    </ol>
+  );
+}
+
+export function Events({ detail, failures }: { detail: Detail; failures: boolean }) {
+  const events = detail.events.filter(({ failed }) => failed || !failures);
+  const hasSteps = events.some(({ step }) => step);
+  return (
+    <>
+      {detail.eventsBefore > 0 && <p class="aside">{number(detail.eventsBefore)} earlier events are left out.</p>}
+      {!events.length && <p class="aside">None of these events is a failure.</p>}
+      {events.length > 0 && (
+        <Table columns={["Time", ...(hasSteps ? ["Step"] : []), "Event", "Detail"]}>
+          {events.map((event, index) => (
+            <tr key={index}>
+              <td class="tight faint">
+                {event.at === null ? "–" : <time title={dateTime(event.at)}>{clock(event.at)}</time>}
+              </td>
+              {hasSteps && <td class="tight">{event.step}</td>}
+              <td class={event.failed ? "tight error" : "tight"}>{event.what}</td>
+              <td class="text">
+                {event.actor && <b>{event.actor} </b>}
+                {event.detail}
+              </td>
+            </tr>
+          ))}
+        </Table>
+      )}
+    </>
+  );
+}
