@@ -1,26 +1,28 @@
-// Opens and closes breakers for an operator who has the management token. Loopback alone is not
-// enough: other users of the machine and pages in a browser reach it too. Event loop thread only.
+// Opens and closes breakers for an operator. Event loop thread only.
 #pragma once
 
+#include "admin/access.hpp"
 #include "admin/page.hpp"
 #include "admin/page_mask.hpp"
-#include "drom/spi/build_context.hpp"
-#include "net/http/wire/message_reader.hpp"
 
 namespace drom {
 
-inline constexpr const char* kManagementToken = "drom.management.token";
+// `name` is as `mask` has shown it. Errors: data for a wrong state, rejected for an unknown name.
+Result<void> set_breaker_state(BuildContext& context, const PageMask& mask, const std::string& name,
+                               std::string_view state);
 
+// The page /breakers/state. It takes only a token that the user has set.
 class BreakerOrders {
  public:
-  BreakerOrders(BuildContext& context, PageMask& mask);
+  BreakerOrders(BuildContext& context, const PageMask& mask, const admin::Access& access)
+      : context_(context), mask_(mask), access_(access) {}
   // The body is {"name": ..., "state": "held open" | "closed" | "held closed"}.
   Page operator()(const http::Request& request) const;
 
  private:
   BuildContext& context_;
-  PageMask& mask_;
-  std::string authorization_;  // empty: all orders are refused
+  const PageMask& mask_;
+  const admin::Access& access_;
 };
 
 }  // namespace drom

@@ -1,9 +1,15 @@
 #include "admin/management.hpp"
 
-#include <boost/asio/io_context.hpp>
+#include <unistd.h>
 
+#include <boost/asio/io_context.hpp>
+#include <cstdio>
+#include <filesystem>
+
+#include "admin/api_server.hpp"
 #include "admin/breaker_orders.hpp"
 #include "admin/page_mask.hpp"
+#include "admin/runtime_file.hpp"
 #include "config/secrets.hpp"
 #include "drom/base/json.hpp"
 #include "engine/engine_properties.hpp"
@@ -81,7 +87,9 @@ class Management {
             std::bind_front(&EngineProperties::masked_label,
                             &dynamic_cast<const EngineProperties&>(engine.context().properties()))),
         server_(std::make_shared<HttpServer>(engine.io(), engine.clock(), engine.log(),
-                                             std::move(settings))) {
+                                             std::move(settings))),
+        access_(engine.context(), server_->settings().host),
+        api_(engine, *server_, access_) {
     process_.version = DROM_VERSION;
     process_.started = engine.clock().wall();
     BuildContext& context = engine.context();
@@ -105,12 +113,47 @@ class Management {
           return Page{200, "application/json", mask_.apply(to_json(list), true)};
         }));
     add("/breakers/state", http::Method::post,
-        std::make_unique<PageSink>(BreakerOrders(context, mask_)));
+        std::make_unique<PageSink>(BreakerOrders(context, mask_, access_)));
   }
 
   const std::shared_ptr<HttpServer>& server() const { return server_; }
 
+  void open_api(Engine& engine, bool routes_run) { api_.serve(admin::Api::make(engine, routes_run)); }
+
+  // Tells commands and the user where the server listens.
+  void announce(Engine& engine, bool routes_run) {
+    const admin::LocalEngine self = describe(engine);
+    if (resolved_property(engine.context().properties(), admin::kPrintLink) == "true")
+      std::fprintf(stderr, "console: %s\n", self.link().c_str());  // the log would mask the token
+    if (!routes_run) return;
+    Result<std::shared_ptr<void>> file = admin::write_runtime_file(self);
+    if (file)
+      runtime_file_ = std::move(*file);
+    else
+      engine.log().warn("management",
+                        "commands will not find this process: " + file.error().message());
+  }
+
+  async<> stop() {
+    runtime_file_.reset();
+    co_await api_.stop();
+    co_await server_->stop();
+  }
+
  private:
+  admin::LocalEngine describe(Engine& engine) const {
+    std::error_code ec;
+    const std::string& certificate = server_->settings().tls.certificate;
+    return {::getpid(),
+            admin::name_of(engine),
+            server_->url(),
+            access_.token(),
+            std::filesystem::current_path(ec),
+            certificate.empty() ? "" : std::filesystem::absolute(certificate, ec),
+            std::chrono::floor<milliseconds>(process_.started.time_since_epoch()).count(),
+            access_.token_is_given()};
+  }
+
   void add(const std::string& path, http::Method method, std::unique_ptr<http::RequestSink> sink) {
     sinks_.push_back(std::move(sink));
     for (const std::string prefix : {"", "/observe"}) {
@@ -138,25 +181,43 @@ class Management {
   ProcessFigures process_;
   std::vector<std::unique_ptr<http::RequestSink>> sinks_;
   std::shared_ptr<HttpServer> server_;
+  admin::Access access_;
+  admin::ApiServer api_;
+  std::shared_ptr<void> runtime_file_;
 };
 
 async<> start(std::shared_ptr<HttpServer> server, Result<void>& out) {
   out = co_await server->start();
 }
-async<> stop(std::shared_ptr<HttpServer> server) { co_await server->stop(); }
+
+// As a start hook it runs when the databases are open.
+async<Result<void>> open_api(Management& management, Engine& engine) {
+  management.open_api(engine, true);
+  co_return Result<void>();
+}
 
 }  // namespace
 
-Result<void> serve_management(Engine& engine, http::ServerSettings settings) {
-  Management& made = engine.context().shared<Management>(
+Result<void> serve_management(Engine& engine, http::ServerSettings settings, bool routes_run) {
+  BuildContext& context = engine.context();
+  Management& made = context.shared<Management>(
       [&] { return std::make_shared<Management>(engine, std::move(settings)); });
-  const std::shared_ptr<HttpServer> server = made.server();
-  engine.context().on_stop("management", [server] { return stop(server); });
+  context.on_stop("management", [&made] { return made.stop(); });
   Result<void> started;
-  engine.run_now(start(server, started));
+  engine.run_now(start(made.server(), started));
+  if (!started) return started;
   // Log the port at once: it is needed to observe the startup.
-  if (started) engine.log().info("management", server->listening());
+  engine.log().info("management", made.server()->listening());
+  made.announce(engine, routes_run);
+  if (routes_run)
+    context.on_start("admin API", [&made, &engine] { return open_api(made, engine); });
+  else
+    made.open_api(engine, false);
   return started;
+}
+
+async<> stop_management(Engine& engine) {
+  return engine.context().shared<Management>(nullptr).stop();
 }
 
 }  // namespace drom

@@ -1,7 +1,8 @@
-// The file by which commands find a running process and its token: PID.json in the user's runtime
+// The file by which commands find a running process and its token. It lies in the user's runtime
 // directory, readable by that user alone. Any thread.
 #pragma once
 
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -17,11 +18,15 @@ struct LocalEngine {
   std::string folder;       // its working directory
   std::string certificate;  // the file of its TLS certificate, if any
   int64_t started_ms = 0;
+  bool token_is_given = false;  // by the user, who knows it: it is never printed
+
+  // Opens the console.
+  std::string link() const { return url + (token_is_given ? "/" : "/#token=" + token); }
 };
 
-// Returns the path.
-Result<std::string> write_runtime_file(const LocalEngine& engine);
-// Those of this user whose process still runs, by pid. Removes the files of the others.
+// The file exists for as long as the result does. Its lock shows that the process lives.
+Result<std::shared_ptr<void>> write_runtime_file(const LocalEngine& engine);
+// The other processes of this user, by pid. Removes the files of those that have ended.
 std::vector<LocalEngine> local_engines();
 
 }  // namespace drom::admin

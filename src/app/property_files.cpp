@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "admin/breaker_orders.hpp"
+#include "admin/access.hpp"
 #include "admin/management.hpp"
 #include "config/option_value.hpp"
 #include "resilience/policies.hpp"
@@ -17,7 +17,7 @@ constexpr const char* kProfile = "camel.main.profile";
 // Property names are free, except those of the engine, which must be known ones.
 void refuse_typos(const PropertyTable& table, Diagnostics& diagnostics) {
   std::vector<std::string> known = http::server_property_names();
-  known.insert(known.end(), {kManagementToken, Policies::kStandardProperty});
+  known.insert(known.end(), {admin::kToken, admin::kReadToken, admin::kAllowedHosts, admin::kPrintLink, Policies::kStandardProperty});
   for (const std::string& name : table.names())
     if ((name.starts_with("drom.http.") || name.starts_with("drom.management.") ||
          name.starts_with("drom.resilience.")) &&

@@ -2,6 +2,8 @@
 
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <fstream>
 
 namespace drom {
@@ -12,6 +14,17 @@ uint64_t resident_memory_bytes() {
   uint64_t pages = 0;
   if (!(in >> all_pages >> pages)) return 0;
   return pages * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
+}
+
+std::string host_name() {
+  std::array<char, 256> name{};
+  return gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
+}
+
+std::string process_name() {
+  std::string out = (std::to_string(getpid()) + "@" + host_name()).substr(0, 80);
+  std::ranges::replace_if(out, [](char c) { return c <= ' ' || c > '~'; }, '?');
+  return out;
 }
 
 }  // namespace drom

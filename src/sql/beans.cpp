@@ -116,7 +116,8 @@ SqliteOptions common_options(const std::string& name, std::string file, const Co
   options.file = std::move(file);
   options.acquire_timeout = config.duration("acquireTimeout");
   options.statements_max = static_cast<size_t>(config.integer("statements"));
-  options.init = config.text("init");
+  if (context.will_start()) options.init = config.text("init");
+  options.creates = context.will_start();
   if (const auto& passed = VirtualTime::of(context.io()).passed_ms)
     options.clock = std::make_shared<SqliteClock>(passed);
   return options;
@@ -306,14 +307,14 @@ void add_server_options(ConfigSpec& spec, const ServerBean& bean) {
                  "\n        password: \"" + bean.password_example + "\"\n";
 }
 
-void read_server_options(const std::string& name, const Config& config, ServerOptions& options) {
+void read_server_options(const std::string& name, const Config& config, const BuildContext& context, ServerOptions& options) {
   options.name = name;
   options.pool_size = static_cast<size_t>(config.integer("poolSize"));
   options.acquire_timeout = config.duration("acquireTimeout");
   options.connect_timeout = config.duration("connectTimeout");
   options.statement_timeout = config.duration("statementTimeout");
   options.statements_max = static_cast<size_t>(config.integer("statements"));
-  options.init = config.text("init");
+  if (context.will_start()) options.init = config.text("init");
 }
 
 void bind_database(const std::string& name, std::shared_ptr<Database> database,

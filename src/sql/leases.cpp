@@ -1,6 +1,8 @@
 #include "sql/leases.hpp"
 
+#include "rt/process_stats.hpp"
 #include "sql/column.hpp"
+#include "sql/dialect/catalog.hpp"
 #include "sql/driver.hpp"
 
 namespace drom::sql {
@@ -103,7 +105,7 @@ Leases::Statements::Statements(const Syntax& syntax) {
   count_owners = "SELECT count(*) FROM drom_lease WHERE bucket = -1 AND ";
   if (syntax.mysql()) {
     heartbeat += text(
-        " VALUES ({member}, -1, $2, 0, {expires}) ON DUPLICATE KEY UPDATE expires_at = {expires}");
+        " VALUES ({member}, -1, $4, 0, {expires}) ON DUPLICATE KEY UPDATE expires_at = {expires}");
     count_owners += text("left(resource, char_length($1) + 1) = concat($1, '@') AND NOT {expired}");
     seed = fill(kMysqlSeed, {{"all", all_buckets()}, {"count", std::to_string(kLeaseBuckets)}});
     claim = text(kMysqlClaim);
@@ -111,7 +113,7 @@ Leases::Statements::Statements(const Syntax& syntax) {
     return;
   }
   heartbeat += text(R"(
-VALUES ({member}, -1, $2{text}, 0, {expires})
+VALUES ({member}, -1, $4{text}, 0, {expires})
 ON CONFLICT (resource, bucket) DO UPDATE SET expires_at = excluded.expires_at)");
   count_owners +=
       text("substr(resource, 1, length($1{text}) + 1) = $1{text} || '@' AND NOT {expired}");
@@ -135,7 +137,7 @@ async<Result<LeaseAnswer>> Leases::update(LeaseRequest request, milliseconds dur
     const std::vector<int64_t> buckets(request.release.begin(), request.release.end());
     commands.push_back({sql_.release, {resource_, owner_, id_list(syntax_.dialect, buckets)}});
   }
-  commands.push_back({sql_.heartbeat, {resource_, owner_, ms}});
+  commands.push_back({sql_.heartbeat, {resource_, owner_, ms, process_name()}});
   commands.push_back({sql_.forget_owners, {}});
   size_t first_held = commands.size();
   commands.push_back({sql_.renew, {resource_, owner_, ms}});
@@ -187,6 +189,26 @@ async<Result<std::vector<Rows>>> Leases::run(std::vector<Command> commands) {
     Result<Rows> rows = co_await run_lease(database_, std::move(command));
     if (!rows) co_return std::move(rows.error());
     out.push_back(std::move(*rows));
+  }
+  co_return out;
+}
+
+async<Result<std::vector<LeaseHolder>>> lease_holders(Database& database) {
+  const Result<bool> exists = co_await table_exists(database, "drom_lease");
+  if (!exists) co_return exists.error();
+  std::vector<LeaseHolder> out;
+  if (!*exists) co_return out;
+  const std::string text =
+      "SELECT resource, bucket, owner FROM drom_lease WHERE bucket IN (-1, 0) AND NOT " +
+      Syntax::of(database.dialect()).is_past("expires_at");
+  const Result<Rows> found = co_await database.execute(text, List());
+  if (!found) co_return found.error();
+  for (const List& row : found->rows) {
+    const std::string resource = row[0].to_text(), owner = row[2].to_text();
+    if (row[1].to_int() == -1)
+      out.push_back({resource.substr(0, resource.rfind('@')), owner});
+    else if (const size_t space = owner.find(' '); space != std::string::npos)
+      out.push_back({resource, owner.substr(space + 1)});
   }
   co_return out;
 }

@@ -1,6 +1,6 @@
 // The table drom_lease: which process holds which hash buckets of a resource, with a fencing token.
 // Executes the requests of the BucketLease state machine. A row with bucket -1 is the heartbeat of
-// a live owner. The database's clock decides expiry. One call at a time; event loop thread.
+// a live owner, and names its process. The database's clock decides expiry. One call at a time; event loop thread.
 #pragma once
 
 #include <optional>
@@ -52,6 +52,13 @@ class Leases {
   Statements sql_;
   std::string resource_, owner_;
 };
+
+struct LeaseHolder {
+  std::string resource;
+  std::string process;  // PID@HOST; the owner's id for a release up to 0.2.0
+};
+// The live owners. One that keeps no heartbeat is listed if it calls itself "ID PID@HOST".
+async<Result<std::vector<LeaseHolder>>> lease_holders(Database& database);
 
 // Creates drom_lease if it does not exist.
 std::string lease_ddl(const Syntax& syntax);

@@ -61,21 +61,25 @@ async<> DatabaseSession::watched(async<> work) {
   }
 }
 
-std::unique_ptr<DatabaseSession> DatabaseSession::open(const std::string& url, bool create,
-                                                       int& exit_code) {
+int build_with_database(App& app, const std::string& url, bool create) {
   const sql::Dialect dialect = dialect_of(url);
   const bool file = dialect == sql::Dialect::sqlite;
   if (file && !create && !std::filesystem::exists(url)) {
     std::fprintf(stderr, "error: no such database file: %s\n", url.c_str());
-    exit_code = kNoInput;
-    return nullptr;
+    return kNoInput;
   }
+  app.routes().bean("db", "drom." + std::string(sql::to_string(dialect)),
+                    {{file ? "file" : "url", url}});
+  if (app.build()) return kOk;
+  print_problems(app.engine().diagnostics());
+  return kUsage;
+}
+
+std::unique_ptr<DatabaseSession> DatabaseSession::open(const std::string& url, bool create,
+                                                       int& exit_code) {
   auto session = std::make_unique<DatabaseSession>();
-  session->app_.routes().bean("db", "drom." + std::string(sql::to_string(dialect)),
-                              {{file ? "file" : "url", url}});
-  if (!session->app_.build()) {
-    print_problems(session->app_.engine().diagnostics());
-    exit_code = kUsage;
+  if (const int wrong = build_with_database(session->app_, url, create); wrong != kOk) {
+    exit_code = wrong;
     return nullptr;
   }
   const Result<void> started = session->app_.engine().start_now();

@@ -8,6 +8,8 @@ namespace drom::cli {
 
 int complain(const Error& error);
 sql::Dialect dialect_of(const std::string& url);
+// Builds `app` with the data source "db". Returns kOk, or an exit code after it has printed the error.
+int build_with_database(App& app, const std::string& url, bool create);
 
 // An engine without routes: it owns the connection and the clock, as it does for routes.
 class DatabaseSession {

@@ -66,6 +66,7 @@ int run_program(int argc, char** argv) {
   add_validate(app, exit_code);
   add_test(app, exit_code);
   add_eval(app, exit_code);
+  add_console(app, exit_code);
   add_doc(app, exit_code);
   add_breaker(app, exit_code);
   add_schema(app, exit_code);

@@ -14,6 +14,7 @@ struct RunOptions {
   int64_t shutdown_timeout_s = 30;
   size_t threads = 1;
   bool dev = false;
+  bool console = false;
   std::string fail_once;
   std::string management_host;
   int management_port = -1;  // none
@@ -61,6 +62,8 @@ FileOptions file_options(const RunOptions& options) {
   const std::string prefix = "drom.management.";
   if (!options.management_host.empty())
     out.defines.push_back(prefix + "host=" + options.management_host);
+  if (options.console)
+    out.defines.insert(out.defines.end(), {prefix + "enabled=true", prefix + "printLink=true"});
   if (options.management_port >= 0) {
     out.defines.push_back(prefix + "port=" + std::to_string(options.management_port));
     out.defines.push_back(prefix + "enabled=true");
@@ -116,8 +119,10 @@ void add_run(CLI::App& app, int& exit_code) {
                    "Seconds to finish what is in flight after SIGTERM")
       ->check(CLI::Range(0, 86400))
       ->capture_default_str();
+  verb->add_flag("--console", options->console,
+                 "Switches the management port on (9876 unless set), and prints a link to the web console");
   verb->add_option("--management-port", options->management_port,
-                   "Serves /health/live, /health/ready, /health/startup and /metrics on this port; "
+                   "Serves health, metrics, the admin API and the web console on this port; "
                    "0 is any free one")
       ->check(CLI::Range(0, 65535))
       ->type_name("PORT");
@@ -131,6 +136,7 @@ void add_run(CLI::App& app, int& exit_code) {
   verb->footer(
       "Examples:\n"
       "  drom run routes.yaml\n"
+      "  drom run routes.yaml --console\n"
       "  drom run routes.yaml --management-port 9876\n"
       "  drom run routes.yaml --threads auto\n"
       "  drom run examples/quickstart/orders.yaml -D port=8080 -D data=/var/lib/orders\n"

@@ -63,7 +63,7 @@ constexpr Advice kAdvice[] = {
     {"server.auth*, server.basic*, server.jwt*",
      "give the routes the option login, as the login guide shows; then remove this setting"},
     {"management.auth*, management.basic*, management.jwt*, management.useGlobalSsl*",
-     "the management server has neither; keep it on a private address, and remove this setting"},
+     "set drom.management.token, and for TLS drom.management.certificateFile and .keyFile; health and metrics need no login, so keep the server on a private address; then remove this setting"},
     {"server.maxBodySize", "give the endpoint its option maxBodySize"},
     {"server.path", "write the prefix in the paths, or as contextPath of restConfiguration"},
     {"main.routesInclude*, main.routesExclude*, main.routesCollector*, main.javaRoutes*",

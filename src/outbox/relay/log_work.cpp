@@ -4,6 +4,7 @@
 #include "outbox/relay/log_source.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/log_status.hpp"
+#include "rt/process_stats.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -38,7 +39,7 @@ class LogWork {
   explicit LogWork(RelayState<Machine>& state) : r_(state), feed_(r_, r_.options) {}
 
   async<Result<void>> open() {
-    owner_ = r_.rng.uuid();
+    owner_ = r_.rng.uuid() + " " + process_name();
     source_ = r_.options.mode == Mode::cdc
                   ? make_cdc_source(r_.database, r_.clock, r_.log, log_options(), r_.options.cdc)
                   : make_log_tables(r_.database, r_.clock, r_.log, log_options());

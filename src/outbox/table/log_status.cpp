@@ -62,7 +62,7 @@ async<Result<std::optional<LogStatus>>> log_status(sql::Database& database, std:
   commands.push_back({statements.last_mark, {}});
   commands.push_back({statements.sizes, {}});
   commands.push_back(
-      {"SELECT owner FROM drom_lease WHERE resource = $1::text AND bucket = 0 AND "
+      {"SELECT split_part(owner, ' ', 1) FROM drom_lease WHERE resource = $1::text AND bucket = 0 AND "
        "owner <> '' AND expires_at > now()",
        {log_resource(table)}});
   Result<std::vector<sql::Rows>> found = co_await database.execute_all(std::move(commands));

@@ -49,7 +49,7 @@ Result<void> read_url(const std::string& url, MysqlOptions& options) {
 
 Result<void> make_mysql_bean(const std::string& name, const Config& config, BuildContext& context) {
   MysqlOptions options;
-  read_server_options(name, config, options);
+  read_server_options(name, config, context, options);
   if (Result<void> read = read_url(config.text("url"), options); !read) return read;
   if (config.has("host")) {
     const std::string& host = config.text("host");
@@ -79,7 +79,7 @@ BeanInfo mysql_bean() { return {"drom.mysql", mysql_spec, make_mysql_bean, {"dro
 Result<std::shared_ptr<Database>> make_mysql_from(const std::string& name, const std::string& url,
                                                   const Config& config, BuildContext& context) {
   MysqlOptions options;
-  read_server_options(name, config, options);
+  read_server_options(name, config, context, options);
   if (Result<void> read = read_url(url, options); !read) return read.error();
   for (const char* user : {"user", "username"})
     if (config.has(user)) options.user = config.text(user);

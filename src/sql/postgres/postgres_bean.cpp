@@ -50,7 +50,7 @@ Result<std::shared_ptr<Database>> make_postgres_from(
     BuildContext& context) {
   if (Result<void> loaded = load_libraries("postgres"); !loaded) return loaded.error();
   PostgresOptions options;
-  read_server_options(name, config, options);
+  read_server_options(name, config, context, options);
   options.url = url;
   options.keywords = std::move(keywords);
   options.instance = context.rng().uuid();

@@ -135,13 +135,13 @@ SqliteConnection::~SqliteConnection() = default;
 
 Result<std::unique_ptr<SqliteConnection>> SqliteConnection::open(const SqliteOptions& options,
                                                                  Role role) {
-  if (!options.in_memory()) {
+  if (!options.in_memory() && options.creates) {
     if (Result<void> made = make_folder(options.file); !made) return made.error();
   }
   std::unique_ptr<SqliteConnection> self(new SqliteConnection(options.statements_max));
   sqlite3* db = nullptr;
   const int flags =
-      SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
+      SQLITE_OPEN_READWRITE | (options.creates ? SQLITE_OPEN_CREATE : 0) | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
   self->clock_ = options.clock;
   const char* vfs = options.clock ? options.clock->vfs_name() : nullptr;
   if (role == Role::writer) {

@@ -27,6 +27,8 @@ constexpr milliseconds kFlushPause(2);
 constexpr milliseconds kComplaintPeriod(10'000);  // between overload log lines
 
 // std::function holds these, so they are free functions with parameters by value.
+bool is_any_address(const std::string& host) { return host == "0.0.0.0" || host == "::"; }
+
 async<Result<void>> start_server(std::shared_ptr<HttpServer> server, Listening& listening) {
   Result<void> started = co_await server->start();
   if (started) listening.servers.push_back(server->listening());
@@ -112,15 +114,15 @@ async<Result<void>> HttpServer::start() {
   co_return Result<void>();
 }
 
-std::string HttpServer::listening() const {
-  const bool any = settings_.host == "0.0.0.0" || settings_.host == "::";
-  std::string host = any ? "127.0.0.1" : settings_.host;
+std::string HttpServer::url() const {
+  std::string host = is_any_address(settings_.host) ? "127.0.0.1" : settings_.host;
   if (host.find(':') != std::string::npos) host = "[" + host + "]";
-  std::string text = settings_.name + " listening on ";
-  text += tls_ ? "https://" : "http://";
-  text += host + ":" + std::to_string(port_);
-  if (any) text += " (all interfaces)";
-  return text;
+  return (tls_ ? "https://" : "http://") + host + ":" + std::to_string(port_);
+}
+
+std::string HttpServer::listening() const {
+  return settings_.name + " listening on " + url() +
+         (is_any_address(settings_.host) ? " (all interfaces)" : "");
 }
 
 async<> HttpServer::accept_loop(std::shared_ptr<HttpServer> self) {

@@ -60,13 +60,18 @@ class AskedProperties final : public PropertySource {
   mutable std::vector<std::string> names;
 };
 
+Result<void> read_certificate(const PropertySource& properties, const std::string& prefix,
+                              ServerTlsFiles& out) {
+  out.certificate = setting(properties, prefix + ".certificateFile").value_or("");
+  out.key = setting(properties, prefix + ".keyFile").value_or("");
+  if (out.certificate.empty() == out.key.empty()) return {};
+  return Error(ErrorKind::config,
+               "TLS needs both " + prefix + ".certificateFile and " + prefix + ".keyFile");
+}
+
 Result<void> read_tls(const PropertySource& properties, ServerTlsFiles& out) {
-  out.certificate = setting(properties, "drom.http.certificateFile").value_or("");
-  out.key = setting(properties, "drom.http.keyFile").value_or("");
+  if (Result<void> read = read_certificate(properties, "drom.http", out); !read) return read;
   out.client_ca = setting(properties, "drom.http.clientCaFile").value_or("");
-  if (out.certificate.empty() != out.key.empty())
-    return Error(ErrorKind::config,
-                 "TLS needs both drom.http.certificateFile and drom.http.keyFile");
   const bool given = !out.client_ca.empty();
   const std::string auth =
       setting(properties, "drom.http.clientAuth").value_or(given ? "need" : "none");
@@ -131,14 +136,15 @@ Result<ServerSettings> read_server_settings(const PropertySource& properties) {
   return out;
 }
 
-// drom.management.enabled, .host, .port, or by Camel's prefix. A port alone is enough. Unlike
-// Camel's, the server binds to loopback by default, because it has no authentication.
+// drom.management.certificateFile, .keyFile; .enabled, .host, .port, also by Camel's prefix. A port
+// alone is enough. Unlike Camel's, the server binds to loopback by default, because health and
+// metrics need no login.
 Result<std::optional<ServerSettings>> read_management_settings(const PropertySource& properties) {
   ServerSettings out;
   out.name = "management";
   out.properties = "drom.management";
   out.host = "127.0.0.1";
-  out.connections_max = 32;
+  out.connections_max = 64;
   std::optional<bool> enabled;
   uint64_t port = 9876;
   bool port_given = false;
@@ -150,6 +156,8 @@ Result<std::optional<ServerSettings>> read_management_settings(const PropertySou
     port_given = port_given || properties.property(prefix + ".port");
     if (auto host = setting(properties, prefix + ".host")) out.host = *host;
   }
+  if (Result<void> read = read_certificate(properties, out.properties, out.tls); !read)
+    return std::move(read.error());
   if (!enabled.value_or(port_given)) return std::optional<ServerSettings>();
   out.port = static_cast<uint16_t>(port);
   return std::optional<ServerSettings>(std::move(out));

@@ -1,0 +1,87 @@
+#include "admin/route_pages.hpp"
+
+#include <set>
+
+#include "observe/all_shards.hpp"
+#include "spi/route_control.hpp"
+#include "spi/route_graph.hpp"
+
+namespace drom::admin {
+namespace {
+
+List called_routes(const RouteGraph& graph, const std::string& id) {
+  const auto route = graph.routes().find(id);
+  if (route == graph.routes().end()) return {};
+  std::set<std::string> called;
+  for (size_t i = route->second.calls.begin; i < route->second.calls.end; ++i)
+    if (const std::string& source = graph.calls()[i].source; !source.empty())
+      for (const RouteGraph::Route* const other : graph.consumers(source)) called.insert(other->id);
+  return {called.begin(), called.end()};
+}
+
+List steps_of(const std::deque<StepPlace>& places, const std::string& route,
+              std::map<size_t, StepFigures> figures, const Presenter& show) {
+  List out;
+  for (const StepPlace& place : places) {
+    if (place.level != SpanLevel::step || place.route != route) continue;
+    const bool nested = place.parent && place.parent->level == SpanLevel::step;
+    const StepFigures& step = figures[place.index];
+    out.push_back(json({{"place", std::to_string(place.index)},
+                        {"id", place.id},
+                        {"name", place.name},
+                        {"label", show.text(place.label)},
+                        {"parent", nested ? std::to_string(place.parent->index) : ""},
+                        {"branch", show.text(place.branch)},
+                        {"location", place.where.file ? valid_text(place.where.text()) : ""},
+                        {"count", step.count},
+                        {"errors", step.errors},
+                        {"seconds", step.seconds}}));
+  }
+  return out;
+}
+
+Value route_json(Engine& engine, const StepPlace& place, RouteStatus status,
+                 const RouteCounters& counters, const Presenter& show) {
+  static constexpr std::array kStates{"starting", "started",   "stopping",
+                                      "stopped",  "suspended", "failed"};
+  return json({{"id", place.route},
+               {"place", std::to_string(place.index)},
+               {"state", kStates.at(static_cast<size_t>(status))},
+               {"from", show.text(place.endpoint)},
+               {"trouble", show.text(counters.trouble)},
+               {"count", json_count(counters.completed + counters.failed)},
+               {"errors", json_count(counters.failed)},
+               {"seconds", counters.took.seconds()},
+               {"redelivered", json_count(counters.redelivered)},
+               {"calls", called_routes(RouteGraph::of(engine.context()), place.route)}});
+}
+
+}  // namespace
+
+Result<void> find_route(Engine& engine, const std::string& id) {
+  const Result<RouteStatus> status = RouteControl::of(engine.context()).status(id);
+  if (status) return {};
+  return problem(404, "not_found", status.error().what, status.error().hint);
+}
+
+async<Result<Value>> read_routes(Engine& engine, Watches& watches, const Presenter& show,
+                                 std::string only) {
+  if (!only.empty())
+    if (const Result<void> found = find_route(engine, only); !found) co_return found.error();
+  const std::shared_ptr<const AllShards> all = co_await read_all_shards(engine.context());
+  const std::deque<StepPlace>& places = ObserverBoard::of(engine.context()).places();
+  List routes;
+  for (const StepPlace& place : places) {
+    if (place.level != SpanLevel::route || (!only.empty() && place.route != only)) continue;
+    const auto counters = all->counters.routes().find(place.route);
+    if (counters == all->counters.routes().end()) continue;
+    const Result<RouteStatus> status = RouteControl::of(engine.context()).status(place.route);
+    if (!status) continue;
+    routes.push_back(route_json(engine, place, *status, counters->second, show));
+    if (!only.empty())
+      routes.back().object().set("steps", steps_of(places, only, watches.figures(only), show));
+  }
+  co_return json({{"now", json_time(engine.clock().wall())}, {"routes", routes}});
+}
+
+}  // namespace drom::admin

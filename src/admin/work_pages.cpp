@@ -1,0 +1,201 @@
+#include "admin/work_pages.hpp"
+
+#include <algorithm>
+
+#include "admin/timeline.hpp"
+#include "history/history.hpp"
+
+namespace drom::admin {
+namespace {
+
+constexpr size_t kCauseSample = 1000;
+constexpr int kPagesPerRequest = 10;
+
+std::string short_id(const work::Info& info) { return info.kind + ":" + info.name; }
+
+Value store_json(const NamedStore& store, const work::Counts& counts, std::string trouble) {
+  const work::Info& info = store.work->info();
+  List actions;
+  for (const work::Action& action : info.actions) {
+    List phases;
+    for (const work::Phase phase : action.phases) phases.emplace_back(to_string(phase));
+    actions.push_back(
+        json({{"name", action.name}, {"phases", phases}, {"destroys", action.destroys}}));
+  }
+  Object by_phase;
+  for (size_t i = 0; i < work::kPhases; ++i)
+    by_phase.set(to_string(static_cast<work::Phase>(i)), counts.of.at(i));
+  return json({{"id", store.id},
+               {"kind", info.kind},
+               {"name", valid_text(info.name)},
+               {"source", info.source},
+               {"actions", actions},
+               {"targets", List(info.targets.begin(), info.targets.end())},
+               {"counts", by_phase},
+               {"oldest", json_time(counts.oldest)},
+               {"trouble", std::move(trouble)}});
+}
+
+}  // namespace
+
+Filter Filter::of(const Arguments& given) {
+  return {{.text = given.text("text"),
+           .key = given.text("key"),
+           .type = given.text("type"),
+           .phase = work::parse_phase(given.text("phase")),
+           .from = given.time("from"),
+           .to = given.time("to")},
+          given.text("cause")};
+}
+
+std::vector<sql::Database*> databases_of(Engine& engine) {
+  std::vector<sql::Database*> out;
+  for (const std::string& name : engine.registry().names<sql::Database>())
+    if (auto* const database = engine.registry().find<sql::Database>(name);
+        std::ranges::find(out, database) == out.end())
+      out.push_back(database);
+  return out;
+}
+
+async<WorkPages::Stores> WorkPages::find() const {
+  work::WorkBoard::Found found = co_await work::WorkBoard::of(engine_.context()).find();
+  std::map<std::string, int> uses;
+  for (const auto& store : found.stores) ++uses[short_id(store->info())];
+  Stores out;
+  out.problems = std::move(found.problems);
+  for (const auto& store : found.stores) {
+    const std::string id = short_id(store->info());
+    out.all.push_back({valid_text(uses[id] > 1 ? id + "@" + store->info().source : id), store});
+  }
+  co_return out;
+}
+
+async<Result<NamedStore>> WorkPages::store(std::string id) const {
+  const Stores stores = co_await find();
+  std::vector<std::string> ids;
+  for (const NamedStore& store : stores.all) {
+    if (store.id == id) co_return store;
+    ids.push_back(store.id);
+  }
+  if (!stores.problems.empty())
+    co_return problem(503, "store_failed",
+                      "cannot find the store '" + id + "': " + stores.problems.front());
+  co_return problem(404, "not_found", "there is no store '" + id + "'", did_you_mean(id, ids));
+}
+
+async<Result<Value>> WorkPages::stores(Arguments) const {
+  const Stores stores = co_await find();
+  List list;
+  for (const NamedStore& store : stores.all) {
+    const Result<work::Counts> counts = co_await store.work->count();
+    const std::string trouble =
+        counts ? counts->trouble : "it cannot be read: " + counts.error().message();
+    list.push_back(store_json(store, counts ? *counts : work::Counts(), show_.text(trouble)));
+  }
+  co_return json({{"now", json_time(engine_.clock().wall())},
+                  {"countMax", work::kCountMax},
+                  {"stores", list},
+                  {"problems", show_.texts(stores.problems)}});
+}
+
+async<Result<work::Page>> WorkPages::page(work::StoredWork& store, Filter filter) const {
+  Result<work::Page> page = co_await store.list(filter.query);
+  if (page && !filter.cause.empty())
+    std::erase_if(page->items,
+                  [&](const work::Item& item) { return show_.cause(item) != filter.cause; });
+  co_return page;
+}
+
+async<Result<Value>> WorkPages::items(Arguments given) const {
+  const Result<size_t> limit = given.limit("limit", 100, work::kPageMax);
+  if (!limit) co_return limit.error();
+  const Result<NamedStore> found = co_await store(given.text("store"));
+  if (!found) co_return found.error();
+  Filter filter = Filter::of(given);
+  filter.query.after = given.text("after");
+  filter.query.limit = *limit;
+  List items;
+  for (int i = 0; i < kPagesPerRequest && items.empty(); ++i) {
+    const Result<work::Page> read = co_await page(*found->work, filter);
+    if (!read) co_return read.error();
+    for (const work::Item& item : read->items) items.push_back(show_.item(found->id, item));
+    filter.query.after = read->next;
+    if (read->next.empty()) break;
+  }
+  co_return json({{"items", items}, {"next", filter.query.after}});
+}
+
+async<Result<Value>> WorkPages::item(Arguments given) const {
+  const Result<NamedStore> found = co_await store(given.text("store"));
+  if (!found) co_return found.error();
+  const Result<work::Detail> detail = co_await found->work->show(given.text("id"));
+  if (!detail) co_return detail.error();
+  co_return show_.detail(found->id, *detail, true);
+}
+
+async<Result<void>> WorkPages::add_causes(const NamedStore& store, work::Phase phase,
+                                          List& groups) const {
+  std::map<std::string, std::pair<int64_t, work::Item>> by_cause;
+  work::Query query;
+  query.phase = phase;
+  query.limit = work::kPageMax;
+  size_t seen = 0;
+  for (int i = 0; i < kPagesPerRequest && seen < kCauseSample; ++i) {
+    const Result<work::Page> read = co_await store.work->list(query);
+    if (!read) co_return read.error();
+    for (const work::Item& item : read->items)
+      ++by_cause.try_emplace(show_.cause(item), 0, item).first->second.first;
+    seen += read->items.size();
+    query.after = read->next;
+    if (read->next.empty()) break;
+  }
+  for (const auto& [cause, group] : by_cause)
+    groups.push_back(json({{"store", store.id},
+                           {"phase", to_string(phase)},
+                           {"cause", cause},
+                           {"count", group.first},
+                           {"capped", !query.after.empty()},
+                           {"example", show_.item(store.id, group.second)}}));
+  co_return Result<void>();
+}
+
+async<Result<Value>> WorkPages::dead_letters(Arguments) const {
+  static constexpr std::array kGivenUp{work::Phase::dead, work::Phase::parked};
+  Stores stores = co_await find();
+  List groups;
+  for (const NamedStore& store : stores.all) {
+    for (const work::Phase phase : kGivenUp) {
+      const Result<void> read = co_await add_causes(store, phase, groups);
+      if (read) continue;
+      stores.problems.push_back(store.id + ": " + read.error().message());
+      break;
+    }
+  }
+  std::ranges::stable_sort(groups, std::greater(), [](const Value& group) {
+    return *group.as_object()->find("count")->as_int();
+  });
+  co_return json({{"groups", groups}, {"problems", show_.texts(stores.problems)}});
+}
+
+async<Result<Value>> WorkPages::timeline(Arguments given) const {
+  Stores stores = co_await find();
+  work::WorkBoard::Stores all;
+  std::ranges::transform(stores.all, std::back_inserter(all), &NamedStore::work);
+  const history::Search search{given.text("q"), given.time("from"), given.time("to"),
+                               given.flag("failures")};
+  const Timeline line = co_await read_timeline(all, databases_of(engine_), search,
+                                               history::is_on(engine_), engine_.clock().wall());
+  List stored, moments;
+  for (const auto& [store, detail] : line.stored)
+    stored.push_back(
+        show_.detail(std::ranges::find(stores.all, store, &NamedStore::work)->id, detail, false));
+  for (const history::Moment& moment : line.moments) moments.push_back(show_.moment(moment));
+  stores.problems.insert(stores.problems.end(), line.notes.begin(), line.notes.end());
+  co_return json({{"summary", show_.text(line.summary)},
+                  {"stored", stored},
+                  {"moments", moments},
+                  {"capped", line.capped},
+                  {"notes", show_.texts(stores.problems)}});
+}
+
+}  // namespace drom::admin

@@ -1,0 +1,26 @@
+// An engine whose routes do not run, for commands that read and mend stored work while no process
+// does. Opening it creates and changes nothing.
+#pragma once
+
+#include "app/cli/common.hpp"
+
+namespace drom::cli {
+
+class OfflineEngine {
+ public:
+  // With a `url`: all that this database holds. Else what the route files store. Null: the error
+  // has been printed.
+  static std::unique_ptr<OfflineEngine> open(const std::string& url, const FileOptions& files,
+                                             int& exit_code);
+  explicit OfflineEngine(std::unique_ptr<App> app) : app_(std::move(app)) {}
+  OfflineEngine(const OfflineEngine&) = delete;
+  OfflineEngine& operator=(const OfflineEngine&) = delete;
+  ~OfflineEngine();
+
+  Engine& engine() { return app_->engine(); }
+
+ private:
+  std::unique_ptr<App> app_;
+};
+
+}  // namespace drom::cli
