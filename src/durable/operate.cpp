@@ -1,10 +1,9 @@
 #include "durable/operate.hpp"
 
-#include "config/secrets.hpp"
 #include "durable/batch_sql.hpp"
 #include "durable/stored_message.hpp"
 #include "machines/group_ledger.hpp"
-#include "model/header_nature.hpp"
+#include "spi/shown_message.hpp"
 
 namespace drom::durable {
 namespace {
@@ -46,10 +45,8 @@ Value shown(std::string_view stored) {
   const Result<Exchange> exchange = restore_message(stored);
   if (!exchange) return exchange.error().what;
   Object headers, out;
-  for (const auto& [name, value] : exchange->message.headers) {
-    const bool secret = nature_of(name) == HeaderNature::credential || is_secret_name(name);
-    headers.append(name, secret ? Value("xxxxx") : value);
-  }
+  for (const auto& [name, value] : exchange->message.headers)
+    headers.append(name, work::is_secret_header(name) ? Value("xxxxx") : value);
   out.append("body", exchange->message.body);
   out.append("headers", std::move(headers));
   return out;

@@ -5,6 +5,5 @@ namespace drom::history {
 void prepare(Engine&) {}
 bool is_on(Engine&) { return false; }
 async<Result<Found>> find(sql::Database&, Search) { co_return Found{}; }
-Moment moment_of(const StepPlace&, const Exchange&, const Span&, bool) { return {}; }
 
 }  // namespace drom::history

@@ -6,6 +6,8 @@
 
 namespace drom::work {
 
+bool is_secret_header(std::string_view name);
+
 // Values under secret names become `***`: in headers, and in bodies of JSON, XML or form fields.
 StoredMessage masked(StoredMessage message);
 // `edited` is a changed form of masked(stored). An error of kind data if a `***` has no place in `stored`.
