@@ -26,8 +26,8 @@ bool announces_code(std::string_view word) {
 bool is_name(std::string_view word, char before) {
   const size_t digits = word.size() - 1 - word.find_last_not_of("0123456789");
   if (word.size() == 5 && word[0] == 'E' && digits == 4) return true;
-  return before == '/' && digits <= 2 && word.find_first_of("0123456789-") == word.size() - digits &&
-         digits < word.size();
+  return before == '/' && digits <= 2 &&
+         word.find_first_of("0123456789-") == word.size() - digits && digits < word.size();
 }
 
 // The length of a quotation of data at the start of `text`; 0 for none, and for a quoted name.
@@ -36,8 +36,8 @@ size_t quoted_data(std::string_view text) {
   const size_t end = text.find(text[0], 1);
   if (end == text.npos) return 0;
   const std::string_view inside = text.substr(1, end - 1);
-  const bool is_data = inside.find_first_of("0123456789@") != inside.npos &&
-                       inside.find("://") == inside.npos;
+  const bool is_data =
+      inside.find_first_of("0123456789@") != inside.npos && inside.find("://") == inside.npos;
   return is_data ? end + 1 : 0;
 }
 

@@ -35,8 +35,8 @@ Result<work::Action> checked_action(const Arguments& given, const NamedStore& st
     return bad_order("edit, and only edit, takes one id and a replacement");
   const std::string target = given.text("target");
   if (name != "replay" && !target.empty()) return bad_order("only replay takes a target");
-  const bool known = info.targets.empty() ? target.empty()
-                                          : std::ranges::count(info.targets, target) > 0;
+  const bool known =
+      info.targets.empty() ? target.empty() : std::ranges::count(info.targets, target) > 0;
   if (name == "replay" && !known && !target.empty())
     return bad_order(store.id + " has no subscriber '" + target + "'",
                      did_you_mean(target, info.targets));

@@ -118,7 +118,9 @@ class Management {
 
   const std::shared_ptr<HttpServer>& server() const { return server_; }
 
-  void open_api(Engine& engine, bool routes_run) { api_.serve(admin::Api::make(engine, routes_run)); }
+  void open_api(Engine& engine, bool routes_run) {
+    api_.serve(admin::Api::make(engine, routes_run));
+  }
 
   // Tells commands and the user where the server listens.
   void announce(Engine& engine, bool routes_run) {

@@ -16,9 +16,9 @@ namespace drom::admin {
 namespace {
 
 bool is_private_folder(const std::string& path) {
-  struct stat info {};
-  return ::lstat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode) &&
-         info.st_uid == ::geteuid() && (info.st_mode & 077U) == 0;
+  struct stat info{};
+  return ::lstat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode) && info.st_uid == ::geteuid() &&
+         (info.st_mode & 077U) == 0;
 }
 
 // A service has no XDG_RUNTIME_DIR, and the user's shell must find it all the same.
@@ -38,7 +38,7 @@ Error cannot_write(const std::string& path, const std::string& why) {
 std::string last_error() { return std::generic_category().message(errno); }
 
 struct flock whole_file() {
-  struct flock lock {};
+  struct flock lock{};
   lock.l_type = F_WRLCK;
   return lock;
 }
@@ -72,7 +72,8 @@ std::optional<LocalEngine> read_runtime_file(const std::string& path) {
 void sweep(const std::string& folder, const std::function<void(const std::string&)>& living) {
   const std::string own = std::to_string(::getpid()) + "-";  // closing it would release its lock
   std::error_code ec;
-  for (std::filesystem::directory_iterator at(folder, ec), end; !ec && at != end; at.increment(ec)) {
+  for (std::filesystem::directory_iterator at(folder, ec), end; !ec && at != end;
+       at.increment(ec)) {
     const std::filesystem::path& path = at->path();
     if (path.extension() != ".json" || path.filename().string().starts_with(own)) continue;
     is_locked(path) ? living(path) : static_cast<void>(::unlink(path.c_str()));

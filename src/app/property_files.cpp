@@ -17,7 +17,8 @@ constexpr const char* kProfile = "camel.main.profile";
 // Property names are free, except those of the engine, which must be known ones.
 void refuse_typos(const PropertyTable& table, Diagnostics& diagnostics) {
   std::vector<std::string> known = http::server_property_names();
-  known.insert(known.end(), {admin::kToken, admin::kReadToken, admin::kAllowedHosts, admin::kPrintLink, Policies::kStandardProperty});
+  known.insert(known.end(), {admin::kToken, admin::kReadToken, admin::kAllowedHosts,
+                             admin::kPrintLink, Policies::kStandardProperty});
   for (const std::string& name : table.names())
     if ((name.starts_with("drom.http.") || name.starts_with("drom.management.") ||
          name.starts_with("drom.resilience.")) &&

@@ -307,7 +307,8 @@ void add_server_options(ConfigSpec& spec, const ServerBean& bean) {
                  "\n        password: \"" + bean.password_example + "\"\n";
 }
 
-void read_server_options(const std::string& name, const Config& config, const BuildContext& context, ServerOptions& options) {
+void read_server_options(const std::string& name, const Config& config, const BuildContext& context,
+                         ServerOptions& options) {
   options.name = name;
   options.pool_size = static_cast<size_t>(config.integer("poolSize"));
   options.acquire_timeout = config.duration("acquireTimeout");

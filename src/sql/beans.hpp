@@ -19,7 +19,8 @@ struct ServerBean {
 };
 // Gives `spec`, which has its name, all options and its example.
 void add_server_options(ConfigSpec& spec, const ServerBean& bean);
-void read_server_options(const std::string& name, const Config& config, const BuildContext& context, ServerOptions& options);
+void read_server_options(const std::string& name, const Config& config, const BuildContext& context,
+                         ServerOptions& options);
 // Binds `database` under `name`. It is opened and closed with the engine.
 void bind_database(const std::string& name, std::shared_ptr<Database> database,
                    const Config& config, BuildContext& context);

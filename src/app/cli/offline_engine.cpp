@@ -47,7 +47,8 @@ std::unique_ptr<OfflineEngine> OfflineEngine::open(const std::string& url, const
                                                    int& exit_code) {
   EngineOptions options;
   options.will_start = false;
-  options.log = make_log(files.log_level == "warn" ? LogLevel::warn : LogLevel::error, LogFormat::text);
+  options.log =
+      make_log(files.log_level == "warn" ? LogLevel::warn : LogLevel::error, LogFormat::text);
   std::unique_ptr<App> app = url.empty() ? load_files(files, options, exit_code)
                                          : app_of_database(url, files, options, exit_code);
   if (!app) return nullptr;

@@ -119,8 +119,9 @@ void add_run(CLI::App& app, int& exit_code) {
                    "Seconds to finish what is in flight after SIGTERM")
       ->check(CLI::Range(0, 86400))
       ->capture_default_str();
-  verb->add_flag("--console", options->console,
-                 "Switches the management port on (9876 unless set), and prints a link to the web console");
+  verb->add_flag(
+      "--console", options->console,
+      "Switches the management port on (9876 unless set), and prints a link to the web console");
   verb->add_option("--management-port", options->management_port,
                    "Serves health, metrics, the admin API and the web console on this port; "
                    "0 is any free one")

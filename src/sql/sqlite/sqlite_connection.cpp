@@ -140,8 +140,8 @@ Result<std::unique_ptr<SqliteConnection>> SqliteConnection::open(const SqliteOpt
   }
   std::unique_ptr<SqliteConnection> self(new SqliteConnection(options.statements_max));
   sqlite3* db = nullptr;
-  const int flags =
-      SQLITE_OPEN_READWRITE | (options.creates ? SQLITE_OPEN_CREATE : 0) | SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
+  const int flags = SQLITE_OPEN_READWRITE | (options.creates ? SQLITE_OPEN_CREATE : 0) |
+                    SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
   self->clock_ = options.clock;
   const char* vfs = options.clock ? options.clock->vfs_name() : nullptr;
   if (role == Role::writer) {

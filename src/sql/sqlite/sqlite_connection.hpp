@@ -31,7 +31,7 @@ struct SqliteOptions {
   size_t statements_max = 256;               // prepared statements kept per connection
   std::string init;                          // a script run at open; may be empty
   std::shared_ptr<const SqliteClock> clock;  // null: the real time
-  bool creates = true;  // a file that is missing
+  bool creates = true;                       // a file that is missing
 
   bool in_memory() const;
 };

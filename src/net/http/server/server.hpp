@@ -116,7 +116,7 @@ class HttpServer : public std::enable_shared_from_this<HttpServer> {
   async<> flush(const Route* route = nullptr);
 
   uint16_t port() const { return port_; }  // 0 until started
-  std::string url() const;  // for a client on this machine
+  std::string url() const;                 // for a client on this machine
   // "http listening on http://127.0.0.1:8080 (all interfaces)"
   std::string listening() const;
   bool tls() const { return tls_ != nullptr; }
