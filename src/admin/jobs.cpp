@@ -28,6 +28,10 @@ Result<work::Action> checked_action(const Arguments& given, const NamedStore& st
   }
   if (given.has("ids") == given.has("filter"))
     return bad_order("expected either ids or a filter", "the filter {} selects all");
+  const Arguments filter = given.part("filter");
+  for (const auto& [field, value] : filter.fields())
+    if (value == Value(""))
+      return bad_order("filter." + field + " is empty", "leave it out to select all");
   const size_t ids = given.has("ids") ? given.fields().find("ids")->as_list()->size() : 0;
   if (ids > Jobs::kItemsMax)
     return bad_order("a job takes at most " + std::to_string(Jobs::kItemsMax) + " ids");

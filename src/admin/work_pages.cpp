@@ -171,9 +171,8 @@ async<Result<Value>> WorkPages::dead_letters(Arguments) const {
       break;
     }
   }
-  std::ranges::sort(groups, std::greater(), [](const Value& group) {
-    return *group.as_object()->find("count")->as_int();
-  });
+  std::ranges::sort(groups, std::greater(),
+                    [](const Value& group) { return *group.as_object()->find("count")->as_int(); });
   co_return json({{"groups", groups}, {"problems", show_.texts(stores.problems)}});
 }
 

@@ -1,5 +1,6 @@
 # tests/fuzz/NAME_fuzz.cpp defines LLVMFuzzerTestOneInput; tests/fuzz/corpus/NAME_fuzz/ holds its seeds.
 # The preset fuzz links libFuzzer and searches; other builds link replay.cpp and run the seeds and mutants as a test.
+set(admin_request_fuzz_mutants 5000)
 set(cron_fuzz_mutants 210000)
 set(csv_fuzz_mutants 34000)
 set(formats_fuzz_mutants 1200000)
