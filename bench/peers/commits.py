@@ -80,14 +80,15 @@ def started(start: Callable[..., Program], port: int, *files: Path) -> Program:
     return program
 
 
-def order_rate(store: Store) -> float:
-    """From the first request to the last shipment."""
+def order_rate(store: Store, run: Callable[..., Program] = drom, check: Callable[[], None] = lambda: None) -> float:
+    """From the first request to the last shipment. `check` is called before the program ends."""
     db, port = store(), free_port()
-    with started(drom, port, db.bean, filled("orders.yaml")) as program:
+    with started(run, port, db.bean, filled("orders.yaml")) as program:
         start = time.perf_counter()
         load(port, "/orders", 64, TURN, ORDER)
         program.wait_until(lambda: db.number("SELECT (SELECT count(*) FROM orders) - (SELECT count(*) FROM shipments)") <= 0, 0.05)
         seconds = time.perf_counter() - start
+        check()
     shipped = db.number("SELECT count(*) FROM shipments")
     require_equal("one shipment for an order", shipped, db.number("SELECT count(DISTINCT order_id) FROM shipments"))
     return shipped / seconds

@@ -10,10 +10,11 @@ from pathlib import Path
 import brokers
 import commits
 import in_memory
+import watching
 import web
 from results import HEADER, Race, chart
 
-RACES = {**in_memory.RACES, **web.RACES, **commits.RACES, **brokers.RACES}
+RACES = {**in_memory.RACES, **web.RACES, **commits.RACES, **brokers.RACES, **watching.RACES}
 
 
 def main() -> int:

@@ -102,8 +102,8 @@ def output_of(*command: str | Path) -> str:
     return subprocess.check_output(command, text=True).strip()
 
 
-def drom(*arguments: str | Path) -> Program:
-    return Program(os.environ["DROM_PROGRAM"], "run", *arguments)
+def drom(*arguments: str | Path, variables: tuple[str, ...] = ()) -> Program:
+    return Program(*(("env", *variables) if variables else ()), os.environ["DROM_PROGRAM"], "run", *arguments)
 
 
 def release(*arguments: str | Path) -> Program:
