@@ -30,6 +30,7 @@ install(TARGETS drom_exe RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(FILES packaging/completion.bash RENAME drom
   DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
+install(FILES console/dist/licences.txt RENAME console DESTINATION ${CMAKE_INSTALL_DOCDIR}/licences)
 foreach(folder examples docs)
   if(EXISTS ${PROJECT_SOURCE_DIR}/${folder})
     install(DIRECTORY ${PROJECT_SOURCE_DIR}/${folder} DESTINATION ${CMAKE_INSTALL_DOCDIR})

@@ -102,7 +102,7 @@ file(GLOB_RECURSE folders CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PRO
 list(FILTER folders EXCLUDE REGEX "^src/(connectors|formats|languages)/")
 list(TRANSFORM folders REPLACE "/[^/]+$" "")
 list(REMOVE_DUPLICATES folders)
-foreach(folder tests/system ${folders})
+foreach(folder tests/system console/test ${folders})
   drom_system_tests(${PROJECT_SOURCE_DIR}/${folder})
 endforeach()
 

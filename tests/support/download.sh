@@ -6,7 +6,7 @@ cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.." || exit
 exec >/dev/null 2>&1 </dev/null
 grep -IohsP '"\K([a-z]+\.[\w.]+:[a-z][\w.-]+:\d[\d.]* ?)+(?=")' src/*/*/test/* | sort -ru |
   xargs -rL 1 tests/support/maven_jars.sh &
-for file in src/*/test/requirements.txt src/*/*/test/requirements.txt; do
+for file in console/test/requirements.txt src/*/test/requirements.txt src/*/*/test/requirements.txt; do
   tests/support/python_env.sh "$file"
 done
 wait
