@@ -7,6 +7,14 @@
       steps:
         - setBody: { constant: "resource:classpath:page.html" }
 
+- route:
+    id: about
+    from:
+      uri: platform-http:/about?httpMethodRestrict=GET
+      steps:
+        - setBody:                      # the link leads to the console of orders, and its token only reads
+            json: { events: "{{shop.events:rabbitmq}}", console: "{{shop.console:}}" }
+
 - routeTemplate:
     id: proxy
     parameters: [{ name: path }, { name: service }, { name: methods, defaultValue: GET }]

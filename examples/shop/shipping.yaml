@@ -28,6 +28,7 @@
 
 - route:
     id: latest-shipments
+    history: false
     from:
       uri: platform-http:/shipments?httpMethodRestrict=GET
       steps:

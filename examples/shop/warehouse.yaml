@@ -29,6 +29,11 @@
           - to: "sql:INSERT INTO reservations VALUES (:#id, 0, 'released') ON CONFLICT DO NOTHING"
           - to: "sql:UPDATE stock SET available = available + (SELECT quantity FROM reservations WHERE id = :#id) WHERE item = :#item"
           - to: "sql:UPDATE reservations SET quantity = 0, state = 'released' WHERE id = :#id"
-    get:
-      - path: /stock
-        to: "sql:SELECT * FROM stock ORDER BY price"
+
+- route:
+    id: stock
+    history: false
+    from:
+      uri: platform-http:/stock?httpMethodRestrict=GET
+      steps:
+        - to: "sql:SELECT * FROM stock ORDER BY price"

@@ -48,8 +48,8 @@ export const BreakersCard = ({ live }: { live: Live<Breakers> }) => (
             ))}
           </Table>
         ) : (
-          <Empty title="No call has a breaker" setting="resilience=standard">
-            Give one to an endpoint with this option:
+          <Empty title="No call has a breaker" setting="?resilience=NAME">
+            A bean of the type drom.resilience gives one to each endpoint that names it:
           </Empty>
         )
       }

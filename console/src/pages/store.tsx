@@ -11,7 +11,7 @@ import { PHASES } from "./stores";
 
 export function StoreItems({ store, countMax, params }: { store: Store; countMax: number; params: Params }) {
   const phase = PHASES.find((one) => one === params.phase);
-  const filter: Filter = { phase, text: params.text, type: params.type, ...rangeOf(params) };
+  const filter: Filter = { phase, text: params.text || undefined, type: params.type || undefined, ...rangeOf(params) };
   const tabs = PHASES.filter((one) => store.counts[one] || one === phase || one === "done");
   return (
     <>

@@ -10,6 +10,8 @@ import { Empty, Loaded } from "./notices";
 import { Table, When } from "./parts";
 
 const PAGE = 50;
+/** The process reads a page and then drops the items of other causes. */
+const PAGE_OF_CAUSES = 200;
 
 function Row(props: { store: Store; item: Item; ticked: boolean; withError: boolean; onTick: () => void }) {
   const { store, item } = props;
@@ -67,7 +69,7 @@ function Nothing({ filter, more }: { filter: Filter; more: boolean }) {
 
 /** The caller gives it a new `key` for each filter, which clears the ticks. */
 export function ItemList({ store, filter, after }: { store: Store; filter: Filter; after?: string }) {
-  const live = useLive("items", { store: store.id, ...filter, after, limit: PAGE });
+  const live = useLive("items", { store: store.id, ...filter, after, limit: filter.cause ? PAGE_OF_CAUSES : PAGE });
   const [ticks, setTicks] = useState<string[]>([]);
   const toggle = (id: string) => setTicks((old) => (old.includes(id) ? old.filter((one) => one !== id) : [...old, id]));
   return (

@@ -46,7 +46,7 @@ export function SagaSteps({ detail }: { detail: Detail }) {
     <ol class="steps" aria-label="Steps">
       {(shown.length < latest.length || detail.eventsBefore > 0) && <li class="plain">…</li>}
       {shown.map(({ step, what, failed }) => (
-        <li key={step} class={failed ? "bad" : /undo|compensat/.test(what) ? "plain" : "good"}>
+        <li key={step} class={failed ? "bad" : what === "begun" ? "info" : what === "compensated" ? "plain" : "good"}>
           <b>{step}</b>
           <small>{what}</small>
         </li>

@@ -36,7 +36,7 @@ def parse() -> argparse.Namespace:
     verb.add_argument("rest", nargs="...", help="restarts a service with these options, such as -D failurePercent=30")
     verbs.add_parser("stop", help="kill one part, or end all and delete the data").add_argument("part", nargs="?", help=parts)
     verbs.add_parser("freeze", help="suspend one part, so that its connections hang").add_argument("part", help=parts)
-    verbs.add_parser("status", help="list the parts")
+    verbs.add_parser("status", help="list the parts, with the links to their consoles")
     verb = verbs.add_parser("load", help="place orders and print their times")
     verb.add_argument("--orders", type=number, default=40)
     verb.add_argument("--clients", type=number, default=1)
@@ -54,8 +54,10 @@ def parse() -> argparse.Namespace:
 
 def print_status(shop: Shop) -> None:
     for name in shop.parts:
-        print(f"{name:<11}{shop.process(name).state():<9}127.0.0.1:{shop.ports[name]}")
+        console = f"  console: {shop.console(name)}" if name in SERVICES else ""
+        print(f"{name:<11}{shop.process(name).state():<9}127.0.0.1:{shop.ports[name]:<5}{console}")
     print(f"\nThe Shop ({shop.events}) is at {shop.url}; its logs are in {shop.folder}")
+    print(f"Follow and repair orders at {shop.console('orders')}")
 
 
 def open_shop(options: argparse.Namespace) -> None:

@@ -19,6 +19,9 @@ from processes import Failure, Process, wait_until
 FILES = Path(__file__).resolve().parent.parent
 SERVICES = ["warehouse", "payments", "shipping", "orders", "gateway"]
 SERVERS = {"rabbitmq": ["epmd", "broker", "postgres"], "kafka": ["broker", "postgres"], "embedded": []}
+# In C++ no route can leave the history by itself, so payments names all but the one that the page polls.
+HISTORY = {"warehouse": ["enabled=true"], "payments": ["routes=charge,refund,trouble"], "shipping": ["enabled=true"],
+           "orders": ["enabled=true", "dataSource=orders", "keyHeaders=Idempotency-Key"], "gateway": []}
 
 
 def is_free(port: int) -> bool:
@@ -45,6 +48,8 @@ class Shop:
         self.ports: dict[str, int] = settings["ports"]
         self.programs: str = settings["programs"]
         self.password: str = settings["password"]
+        self.token: str = settings["token"]
+        self.read_token: str = settings["read_token"]
         self.embedded = self.events == "embedded"
         self.parts = SERVERS[self.events] + [name for name in SERVICES if not (self.embedded and name == "shipping")]
         self.url = f"http://127.0.0.1:{self.ports['gateway']}"
@@ -64,7 +69,7 @@ class Shop:
         settings = folder / "shop.json"
         settings.touch(0o600)
         settings.write_text(json.dumps({"events": events, "ports": ports, "programs": str(programs.resolve()),
-                                        "password": secrets.token_hex()}))
+                                        **{name: secrets.token_hex(16) for name in ("password", "token", "read_token")}}))
         folder.chmod(0o711)  # PostgreSQL can run as another user
         return Shop(folder)
 
@@ -73,11 +78,17 @@ class Shop:
             raise Failure(f"this Shop has no process '{name}'; it has {', '.join(self.parts)}")
         return Process(self.folder, name)
 
+    def console(self, name: str) -> str:
+        """The link that logs in to the console of a service."""
+        return f"http://127.0.0.1:{self.ports[name + '-admin']}/#token={self.token}"
+
     def environment(self, name: str) -> dict[str, str]:
         database = f"sqlite:{self.databases}" if self.embedded else self.databases
         addresses = {f"SHOP_{one.upper()}": f"127.0.0.1:{self.ports[one]}" for one in [*SERVICES, "broker"]}
+        timeline = f"http://127.0.0.1:{self.ports['orders-admin']}/#/timeline?token={self.read_token}&q="
         return addresses | {"SHOP_PORT": str(self.ports[name]), "SHOP_EVENTS": self.events, "SHOP_DATABASE": f"jdbc:{database}",
-                            "PGUSER": "shop", "PGPASSWORD": self.password, "DROM_MANAGEMENT_TOKEN": self.password}
+                            "SHOP_CONSOLE": timeline, "PGUSER": "shop", "PGPASSWORD": self.password,
+                            "DROM_MANAGEMENT_TOKEN": self.token, "DROM_MANAGEMENT_READTOKEN": self.read_token}
 
     def files(self, name: str) -> list[str]:
         return [f"{FILES}/{one}.yaml" for one in ([name, "shipping"] if self.embedded and name == "orders" else [name])]
@@ -85,7 +96,8 @@ class Shop:
     def command(self, name: str) -> list[str]:
         if name in SERVICES:
             program = [f"{self.programs}/shop-payments"] if name == "payments" else [f"{self.programs}/drom", "run", *self.files(name)]
-            return [*program, "-D", f"drom.management.port={self.ports[name + '-admin']}"]
+            settings = [f"management.port={self.ports[name + '-admin']}", *(f"history.{one}" for one in HISTORY[name])]
+            return [*program, *(word for setting in settings for word in ("-D", f"drom.{setting}"))]
         if name == "epmd":
             return servers.epmd(self.ports)
         folder = self.folder / name

@@ -1,0 +1,36 @@
+"""Makes docs/images/console.png from a running Shop. Argument: the program `drom`, with shop-payments beside it."""
+import os
+import signal
+import sys
+
+from console_test import ROOT, run
+
+IMAGE = ROOT / "docs/images/console.png"
+
+
+def shoot():
+    from browser import PROGRAM, expect, new_context
+    from load import Load
+    from shop import Shop
+
+    shop = Shop.create("embedded", PROGRAM.parent)
+    shop.detached = False
+    try:
+        shop.open()
+        Load(shop).place("before", 10)
+        shop.request("gateway", "/orders", {"customer": "Ada " * 12, "item": "tea", "quantity": 1}, "order-41")
+        shop.process("payments").send(signal.SIGSTOP)
+        shop.request("gateway", "/orders", {"customer": "Ada", "item": "saddle", "quantity": 1}, "order-42")
+        page = new_context(viewport={"width": 1200, "height": 780}).new_page()
+        page.goto(shop.console("orders"))
+        page.get_by_role("searchbox").fill("order-42")
+        page.keyboard.press("Enter")
+        expect(page.get_by_role("region", name="History")).to_contain_text("/refunds")
+        page.get_by_role("main").focus()
+        page.screenshot(path=IMAGE)
+    finally:
+        shop.close()
+
+
+if __name__ == "__main__":
+    sys.exit(shoot() if "DROM_PROGRAM" in os.environ else run(sys.argv[1], __file__))
