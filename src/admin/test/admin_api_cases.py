@@ -168,6 +168,7 @@ class Access(Case):
             self.assertEqual(self.refusal("info", Host=host), "wrong_host")
         for origin in (f"http://127.0.0.1:{self.port}", "https://ops.example"):
             self.assertIsNone(self.refusal("info", Origin=origin), origin)
+        self.assertIsNone(self.refusal("info", Host="ops.example:443", Origin="https://ops.example"))
         for origin in ("null", "http://127.0.0.1:1", "https://ops.example.other.example"):
             self.assertEqual(self.refusal("info", Origin=origin), "wrong_origin")
         self.assertEqual(self.request("GET", "/health/live", headers={"Host": "other.example"})[0], 200)
