@@ -1,9 +1,11 @@
 #include "engine/context.hpp"
 
 #include "engine/around/arounds.hpp"
+#include "engine/engine_properties.hpp"
 #include "resilience/guarded_endpoint.hpp"
 #include "spi/call_sites.hpp"
 #include "spi/placement.hpp"
+#include "spi/places.hpp"
 #include "spi/run_services.hpp"
 
 namespace drom {
@@ -14,6 +16,8 @@ EngineContext::EngineContext(Services services, std::vector<std::string> stub_sc
       planner_(*this, s_.counters, s_.stop),
       arounds_(std::make_unique<Arounds>(*this)) {
   Placement::of(*this);  // first, so that it is destroyed last
+  if (const auto* const known = dynamic_cast<const EngineProperties*>(&s_.properties))
+    Places::of(*this).mask = std::bind_front(&EngineProperties::masked_label, known);
   RunServices::of(*this) = {
       .stopping = [this] { return s_.stop.stopping(); },
       .make_endpoint = std::bind_front(&EndpointTable::dynamic_endpoint, &endpoints_)};
@@ -45,11 +49,13 @@ Producer* EngineContext::producer(const std::string& uri, const std::vector<Opti
   joins(found->data_source(), where);
   std::optional<CallSites::Uncertain> can_be_refused;
   if (note_guarded_send(*found, where, *this)) can_be_refused.emplace(*this);
-  Producer* const wrapped = arounds_->wrap(*found, uri, parameters);
+  Endpoint& target = *endpoint(uri, parameters, where);
+  // An endpoint that is computed, or only tried, exists on some shards only.
+  Producer& observed = place().diagnostics ? *found : endpoints_.observed(*found, target, where);
+  Producer* const wrapped = arounds_->wrap(observed, uri, parameters);
   CallSites& sites = CallSites::of(*this);
   const size_t call = sites.next();
-  RouteGraph::add_call(*this,
-                       {.source = endpoint(uri, parameters, where)->source(), .producer = wrapped});
+  RouteGraph::add_call(*this, {.source = target.source(), .producer = wrapped});
   if (!route_id().empty()) sites.add_block(*wrapped, call);
   return wrapped;
 }

@@ -12,7 +12,9 @@
 #include "engine/stand_ins.hpp"
 #include "engine/uri.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/observed_producer.hpp"
 #include "spi/placement.hpp"
+#include "spi/places.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -196,6 +198,27 @@ Producer* EndpointTable::producer(const std::string& uri, const std::vector<Opti
   return producers_.emplace(key, std::move(entry)).first->second.producer.get();
 }
 
+bool EndpointTable::leaves_process(const Endpoint& endpoint) const {
+  const ComponentInfo* const component = context_.registry().component_of(endpoint.uri());
+  return component && !component->stays_in_process() && !stubbed(component->scheme);
+}
+
+Producer& EndpointTable::observed(Producer& producer, Endpoint& endpoint, const Location& where) {
+  return *observed_.emplace_back(std::make_unique<ObservedProducer>(
+      producer, nullptr, Places::of(context_).add_send(endpoint, where),
+      ObservedProducer::Options{.carries = leaves_process(endpoint)}));
+}
+
+void EndpointTable::observe(DynamicTarget& target, Endpoint& endpoint) {
+  const Places& places = Places::of(context_);
+  if (!places.computing) return;
+  Producer& producer = target.producer ? *target.producer : *target.known;
+  SendTarget named{places.mask(endpoint.uri()), interface_of<SpanDescriber>(endpoint)};
+  target.producer = std::make_unique<ObservedProducer>(
+      producer, std::move(target.producer), *places.computing,
+      ObservedProducer::Options{leaves_process(endpoint), std::move(named)});
+}
+
 async<Result<void>> EndpointTable::open_producer(ProducerEntry& entry) {
   if (entry.open) co_return Result<void>();
   Result<void> opened = co_await entry.producer->open();
@@ -251,7 +274,10 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
     const auto known = endpoints_.find(cache_key(uri, {}));
     if (known != endpoints_.end()) endpoint = known->second.endpoint.get();
   }
-  if (out.known) return out;
+  if (out.known) {
+    observe(out, *endpoint);
+    return out;
+  }
   if (!endpoint) {
     Result<std::unique_ptr<Endpoint>> own = dynamic_endpoint(uri, author);
     if (!own) return std::move(own.error());
@@ -262,6 +288,7 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
   Result<std::unique_ptr<Producer>> made = endpoint->make_producer();
   if (!made) return std::move(made.error());
   out.producer = std::move(*made);
+  observe(out, *endpoint);
   return out;
 }
 

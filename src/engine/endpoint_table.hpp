@@ -29,6 +29,8 @@ class EndpointTable {
                      const Location& where);
   Producer* producer(const std::string& uri, const std::vector<OptionText>& parameters,
                      const Location& where);
+  // `producer` with a place of its own in the step that is being built.
+  Producer& observed(Producer& producer, Endpoint& endpoint, const Location& where);
   Result<DynamicTarget> dynamic_target(const std::string& uri, UriAuthor author);
   Result<std::unique_ptr<Endpoint>> dynamic_endpoint(const std::string& uri, UriAuthor author);
 
@@ -43,6 +45,7 @@ class EndpointTable {
   std::map<std::string, ProducerEntry>& producers() { return producers_; }
   async<Result<void>> open_producer(ProducerEntry& entry);
   void clear() {
+    observed_.clear();
     producers_.clear();
     endpoints_.clear();
   }
@@ -53,6 +56,8 @@ class EndpointTable {
     Location where;
   };
 
+  bool leaves_process(const Endpoint& endpoint) const;
+  void observe(DynamicTarget& target, Endpoint& endpoint);
   void warn_of_stub(const std::string& scheme, const Location& where);
   std::unique_ptr<Endpoint> make_endpoint(const std::string& uri,
                                           const std::vector<OptionText>& parameters,
@@ -63,6 +68,7 @@ class EndpointTable {
   std::vector<std::string> stub_schemes_;
   std::map<std::string, EndpointEntry> endpoints_;
   std::map<std::string, ProducerEntry> producers_;
+  std::vector<std::unique_ptr<Producer>> observed_;
 };
 
 }  // namespace drom

@@ -20,6 +20,7 @@
 #include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/placement.hpp"
+#include "spi/places.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/scripts_loaded.hpp"
 #include "spi/specs/block_handler_spec.hpp"
@@ -53,6 +54,14 @@ void keep_originals(const std::vector<BuiltRoute>& routes, std::set<std::string>
     if (leads.at(&graph.routes().at(route.runner->id())) != 0) route.runner->keep_original();
 }
 
+void describe_source(Endpoint& source, StepPlace& place, RouteRunner& runner,
+                     const Registry& registry) {
+  place.label = place.endpoint = source.uri();
+  place.describer = interface_of<SpanDescriber>(source);
+  if (const ComponentInfo* const component = registry.component_of(place.endpoint))
+    runner.set_attempt_header(registry.find<AttemptHeader>(component->scheme));
+}
+
 void place_source(const BuiltRoute& route, BuildContext& context) {
   Placement& placement = Placement::of(context);
   if (!placement.recording()) return;
@@ -81,6 +90,7 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
       routes.push_back(build_route(route, ContextSpec()));
   }
   RouteGraph::of(context_).finish();
+  Places::of(context_).finish();
   keep_originals(routes, original_users_, context_);
   InboxChecks::of(context_).report(context_);
   warn_of_scattered_lists(spec.routes, context_);
@@ -113,6 +123,10 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
   out.runner = std::make_unique<RouteRunner>(id, context_, counters);
   const EngineContext::Visit visit(context_, {.route_id = out.runner->id()});
 
+  const Places::Inside inside(
+      context_, {.level = SpanLevel::route, .route = id, .name = "from", .where = spec.where});
+  out.runner->set_probe(inside.probe());
+
   const Config options = node_config(route_spec(), spec.options, spec.where, context_);
   out.auto_startup = options.flag("autoStartup");
   const Config from = clause_config(from_spec(), spec.from, context_);
@@ -125,6 +139,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
   if (source) {
     out.uri = source->uri();
     out.inline_consumer = source->make_inline_consumer();
+    describe_source(*source, inside.probe().place, *out.runner, context_.registry());
   }
   RouteGraph& graph = RouteGraph::of(context_);
   RouteGraph::Route& node =
@@ -240,6 +255,7 @@ RoutePolicy::DeadLetter Planner::build_dead_letter(const StepSpec& spec, const C
   const Location where = config.where("deadLetterUri");
   RoutePolicy::DeadLetter letter;
   letter.uri = mask_secrets(uri);
+  const Places::Branch branch(context_, "deadLetterChannel");
   letter.producer = context_.producer(uri, spec.parameters, where);
   if (letter.producer)
     letter.sent_to = camel_uri(context_.endpoint(uri, spec.parameters, where)->uri());
@@ -259,6 +275,7 @@ Step Planner::build_with_handler(const StepInfo& info, const StepSpec& spec, con
   ErrorPolicy* const outer = std::exchange(route.errors, policy.get());
   Step block = info.make(spec, config, context_);
   route.errors = outer;
+  block.probe = Places::of(context_).innermost();  // each attempt has its span
   if (config.has("deadLetterUri")) {
     const Deliveries::At beside(context_, {.first = false, .last = false});
     RoutePolicy::DeadLetter letter = build_dead_letter(spec, config);
@@ -298,11 +315,13 @@ void Planner::build_clause(const StepSpec& spec, RoutePolicy& policy) {
   clause.use_original_message = config.flag("useOriginalMessage");
   clause.use_original_body = config.flag("useOriginalBody");
   clause.redelivery = redelivery_policy(config, policy.redelivery, problems);
+  const Places::Branch branch(context_, branch_of(spec));
   if (!spec.steps.empty()) clause.steps = build_pipeline(spec.steps);
   policy.clauses.push_back(std::move(clause));
 }
 
 std::unique_ptr<Pipeline> Planner::build_pipeline(const std::vector<StepSpec>& specs) {
+  const Places::Branch branch(context_, Places::of(context_).branch_with(specs));
   CallSites& sites = CallSites::of(context_);
   const size_t first_send = sites.next();
   const Deliveries& deliveries = Deliveries::of(context_);
@@ -342,16 +361,19 @@ Step Planner::build_or_stand_in(const StepSpec& spec) {
   Placement& placement = Placement::of(context_);
   const Location outer = std::exchange(step_place_, spec.where);
   placement.set_place(step_place_);
-  Step step = build_step(spec);
+  const Places::Inside inside(context_, {.name = spec.name, .where = spec.where}, &spec);
+  Step step = build_step(spec, inside.probe());
   placement.set_place(step_place_ = outer);
   if (!trial.excuse(StandIn::failure)) return step;
   step = make_process_step(trial.failure());
   step.id = spec.find("id") ? spec.find("id")->text : spec.name;
   step.where = spec.where;
+  step.probe = &inside.probe();
+  step.probe->place.id = step.id;
   return step;
 }
 
-Step Planner::build_step(const StepSpec& spec) {
+Step Planner::build_step(const StepSpec& spec, Probe& probe) {
   Diagnostics& problems = context_.diagnostics();
   const StepInfo* info = context_.registry().step(spec.name);
   if (!info) {
@@ -368,7 +390,11 @@ Step Planner::build_step(const StepSpec& spec) {
   if (info->traits.opens_unit) route.downstream.opens_unit = true;
   if (info->traits.streams && info->traits.streams(spec)) route.downstream.splits_stream = true;
   const size_t before = problems.items().size();
-  const Config config = clause_config(info->spec(), spec, context_);
+  const ConfigSpec declared = info->spec();
+  const Config config = clause_config(declared, spec, context_);
+  probe.place.id = id;
+  probe.place.label = label_of(spec, declared.scalar);
+  probe.owns_unit = info->traits.opens_unit;
   bool wrong = std::any_of(spec.options.begin(), spec.options.end(),
                            [](const OptionText& o) { return o.reported; });
   for (size_t i = before; i < problems.items().size(); ++i)
@@ -377,13 +403,15 @@ Step Planner::build_step(const StepSpec& spec) {
     build_children_for_errors(spec);
     return Step();
   }
-  Step step = info->traits.opens_unit && find_block_handler(spec)
-                  ? build_with_handler(*info, spec, config, id)
-                  : unbatched_if_sharing(spec, info->make(spec, config, context_));
+  const bool has_handler = info->traits.opens_unit && find_block_handler(spec);
+  Step step = has_handler ? build_with_handler(*info, spec, config, id)
+                          : unbatched_if_sharing(spec, info->make(spec, config, context_));
   if (problems.items().size() == before) context_.endpoints().check_dynamic_scheme(spec);
   step.id = std::move(id);
   step.where = spec.where;
-  return context_.arounds().wrap(std::move(step), spec);
+  step = context_.arounds().wrap(std::move(step), spec);
+  if (!has_handler) step.probe = &probe;
+  return step;
 }
 
 // Builds the children of an invalid step, so that all errors are reported at once.

@@ -46,7 +46,7 @@ class Planner {
   void build_clauses(const std::vector<StepSpec>& specs, RoutePolicy& policy);
   void build_clause(const StepSpec& spec, RoutePolicy& policy);
   Step build_or_stand_in(const StepSpec& spec);
-  Step build_step(const StepSpec& spec);
+  Step build_step(const StepSpec& spec, Probe& probe);
   void build_children_for_errors(const StepSpec& spec);
   std::string name_step(const StepSpec& spec);
 

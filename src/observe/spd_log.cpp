@@ -10,6 +10,7 @@
 #include <spdlog/spdlog.h>
 
 #include "drom/base/json.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom {
 namespace {
@@ -38,8 +39,10 @@ class SpdLog final : public Log {
   bool enabled(LogLevel level) const override { return logger_.should_log(to_spd(level)); }
   void write(LogLevel level, std::string_view category, std::string_view message) override {
     if (!enabled(level)) return;
+    const SpanContext* const span = TracedLog::current();
     if (format_ == LogFormat::text) {
-      logger_.log(to_spd(level), "[{}] {}", escape_controls(category), escape_controls(message));
+      logger_.log(to_spd(level), "[{}] {}{}", escape_controls(category), escape_controls(message),
+                  span ? " trace_id=" + to_hex(span->trace) : std::string());
       return;
     }
     Object line;
@@ -50,6 +53,10 @@ class SpdLog final : public Log {
     line.append("level", std::string_view(name.data(), name.size()));
     line.append("category", category);
     line.append("message", message);
+    if (span) {
+      line.append("trace_id", to_hex(span->trace));
+      line.append("span_id", fmt::format("{:016x}", span->id));
+    }
     logger_.log(to_spd(level), "{}", to_json(Value(std::move(line))));
   }
 

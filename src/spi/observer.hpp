@@ -5,6 +5,7 @@
 #include <array>
 #include <chrono>
 #include <deque>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
@@ -55,6 +56,10 @@ struct StepPlace {
   const StepPlace* parent = nullptr;  // the enclosing step; the route for one at its top
   std::string branch{};               // of the parent, if it has several: "when ${x}", "otherwise"
   const SpanDescriber* describer = nullptr;
+  std::vector<std::string> calls{};  // step and send: the routes that consume its written targets
+  // A step whose exchange begins there: a complete group, a call of a saga. An observer of the
+  // route gets its spans too.
+  bool apart = false;
 };
 
 enum class SpanEnd : uint8_t {
@@ -67,7 +72,7 @@ enum class SpanEnd : uint8_t {
 
 struct Span {
   SpanContext context;
-  uint64_t parent = 0;  // the nearest enclosing span that an observer wants, or the remote one
+  uint64_t parent = 0;  // the nearest enclosing span that this observer gets, or the remote one
   bool remote_parent = false;
   std::span<const SpanContext> links{};  // the members of a group
   std::chrono::time_point<std::chrono::system_clock, std::chrono::nanoseconds> began{};
@@ -94,20 +99,49 @@ class Observer {
 class ObserverBoard {
  public:
   static ObserverBoard& of(Lifetime& engine);
+  ObserverBoard();
+  ~ObserverBoard();
+  ObserverBoard(const ObserverBoard&) = delete;
+  ObserverBoard& operator=(const ObserverBoard&) = delete;
 
-  // At any time. The observer outlives its membership.
+  // At any time, also inside of ended(). The observer outlives its membership, and gets the spans
+  // that begin and end in it.
   void add(Observer& observer);
   void remove(Observer& observer);
-  // In the order of the route files: a parent before its children.
+  bool traces() const { return traces_; }  // an observer needs ids
+  // In the order of the route files: a parent before its children, error handlers before the
+  // route's steps. The sends of beans come first, and have neither a route nor a parent.
   const std::deque<StepPlace>& places() const { return places_; }
 
   // Decides for a trace whose root is here (`parent` is null), or that arrives with a message.
   std::function<bool(const TraceId& trace, const SpanContext* parent)> sampler =
       [](const TraceId&, const SpanContext* parent) { return !parent || parent->sampled; };
 
+  // For places.hpp. Observers are asked about a place when it is complete.
+  Probe& add_place(StepPlace place);
+  void offer_places();
+
  private:
-  std::vector<Observer*> observers_;
+  friend class Probe;
+  friend class OpenSpans;
+  struct Member {
+    Observer* observer = nullptr;
+    uint64_t since = 0;  // the epoch that it has begun
+    size_t slot = 0;     // in Trace::nearest
+    bool traces = false;
+  };
+
+  static void offer(Probe& probe, const Member& member);
+  nanoseconds wall_ahead(WallTime wall, SteadyTime steady);
+
+  std::vector<Member> members_;
   std::deque<StepPlace> places_;
+  std::vector<std::unique_ptr<Probe>> probes_;
+  size_t offered_ = 0;
+  uint64_t epoch_ = 0;
+  bool traces_ = false;
+  std::optional<Rng> ids_;  // not that of the routes, whose seeded results must not change
+  nanoseconds wall_ahead_{0};
 };
 
 std::string to_hex(const TraceId& trace);

@@ -15,6 +15,7 @@
 #include "spi/handling.hpp"
 #include "spi/left_to_caller.hpp"
 #include "spi/postponed.hpp"
+#include "spi/probe.hpp"
 #include "spi/recall.hpp"
 
 namespace drom {
@@ -97,6 +98,16 @@ bool run_in_turn(PlainTurn turn, Processor& step, Batch& batch, Scope& scope) {
   return turn.postponed;
 }
 
+[[gnu::noinline]] bool run_in_turn_observed(const PlainTurn& turn, Step& step, Batch& batch,
+                                            Scope& scope) {
+  OpenSpans spans(step.probe, batch, scope.clock);
+  const bool postponed = run_in_turn(turn, *step.plain, batch, scope);
+  if (postponed) spans.pause_postponed();
+  place_errors(batch, step, scope.route);
+  spans.end();
+  return postponed;
+}
+
 // Scripts are postponed if `waits`, and else block.
 void run_plain_steps(std::span<Step> steps, bool waits, Batch& batch, Scope& scope) {
   const bool resumes = waits && plain_turn.resumes;
@@ -108,7 +119,8 @@ void run_plain_steps(std::span<Step> steps, bool waits, Batch& batch, Scope& sco
     scope.step = step.id;
     const PlainTurn turn{waits ? step.plain.get() : nullptr, resumes,
                          waits && plain_turn.postponed};
-    if (run_in_turn(turn, *step.plain, running, scope)) {
+    if (is_observed(step.probe) ? run_in_turn_observed(turn, step, running, scope)
+                                : run_in_turn(turn, *step.plain, running, scope)) {
       plain_turn.postponed = true;
       for (Exchange& exchange : running) note_stage(exchange, i);
     }
@@ -162,6 +174,19 @@ async<> resume_step(Step& step, bool overlaps, Batch& batch, Scope& scope) {
   if (overlaps) place.emplace(step, scope.clock);
   co_await resume_plain_step(*step.plain, step.id, batch, scope);
   if (place) co_await place->wait();
+}
+
+async<> run_in_spans(Step& step, bool overlaps, Batch& batch, Scope& scope, int attempt) {
+  const SpanOptions options{.attempt = attempt};
+  OpenSpans spans(step.probe, batch, scope.clock, options);
+  if (!step.plain) {
+    co_await step.waiting->run(batch, scope);
+  } else if (start_plain_step(*step.plain, batch, scope) ||
+             (overlaps && PlaceInLine::has_line(step))) {
+    co_await resume_step(step, overlaps, batch, scope);
+  }
+  place_errors(batch, step, scope.route);
+  spans.end();
 }
 
 class FunctionProcessor final : public Processor {
@@ -236,6 +261,14 @@ bool start_plain_step(Processor& step, Batch& batch, Scope& scope) {
 }
 
 async<> resume_plain_step(Processor& step, std::string_view id, Batch& batch, Scope& scope) {
+  struct EndSpans {  // of nested steps that a recall or a cancellation has cut short
+    Batch& batch;
+    Clock& clock;
+    ~EndSpans() {
+      for (Exchange& exchange : batch) OpenSpans::end_paused(exchange, clock);
+    }
+  };
+  const EndSpans end_spans{batch, scope.clock};
   std::vector<Exchange*> postponed;
   for (Exchange& exchange : batch) postponed.push_back(&exchange);
   Batch one(1);
@@ -334,8 +367,11 @@ async<> run_steps(std::span<Step> steps, Batch& batch, Scope& scope, bool overla
     const Batch before = copies_for(policy, running);
     if (!steps[at].plain) {
       for (const Exchange& exchange : running) forget_replaced_body(exchange);
-      co_await steps[at].waiting->run(running, scope);
-    } else if (const bool single = overlaps || !before.empty();
+      co_await run_observed(steps[at], running, scope);
+    } else if (is_observed(steps[at].probe)) {
+      co_await run_in_spans(steps[at], overlaps, running, scope, 1);
+      waited = true;
+    } else if (const bool single = overlaps || !before.empty() || anyone_observes();
                start_plain_steps(single ? steps.first(at + 1) : steps, at, running, scope, state) ||
                (overlaps && PlaceInLine::has_line(steps[at]))) {
       co_await resume_step(steps[at], overlaps, running, scope);
@@ -379,13 +415,24 @@ Step make_process_step(ProcessFunction function) {
   return Step(make_processor(std::move(function)));
 }
 
+async<> run_observed(Step& step, Batch& batch, Scope& scope) {
+  if (is_observed(step.probe)) return run_in_spans(step, false, batch, scope, 1);
+  return step.waiting->run(batch, scope);
+}
+
 async<> run_one(Step& step, Exchange& exchange, Scope& scope) {
+  return run_attempt(step, exchange, scope, 1);
+}
+
+async<> run_attempt(Step& step, Exchange& exchange, Scope& scope, int attempt) {
   Batch batch;
   batch.push_back(std::move(exchange));
   scope.step = step.id;
   if (has_streams(batch) && !step.takes_streams()) co_await read_in(batch);
   if (!batch.front().running()) {
     // Its stream cannot be read.
+  } else if (is_observed(step.probe)) {
+    co_await run_in_spans(step, false, batch, scope, attempt);
   } else if (step.plain) {
     if (start_plain_step(*step.plain, batch, scope))
       co_await resume_plain_step(*step.plain, step.id, batch, scope);

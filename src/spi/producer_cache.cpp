@@ -2,6 +2,7 @@
 
 #include "rt/run_all.hpp"
 #include "rt/wait_list.hpp"
+#include "spi/places.hpp"
 #include "spi/route_graph.hpp"
 
 namespace drom {
@@ -16,7 +17,7 @@ struct ProducerCache::Entry {
 };
 
 ProducerCache::ProducerCache(BuildContext& context, UriAuthor author, size_t size)
-    : context_(context), author_(author), size_(size) {
+    : context_(context), probe_(Places::of(context).computed_send()), author_(author), size_(size) {
   RouteGraph::add_call(context, {RouteGraph::Call::Kind::computed});
 }
 
@@ -25,7 +26,10 @@ async<Result<ProducerLease>> ProducerCache::get(const std::string& uri) {
   if (found != by_uri_.end()) {
     entries_.splice(entries_.begin(), entries_, found->second);
   } else {
+    Places& places = Places::of(context_);
+    places.computing = probe_;
     Result<DynamicTarget> target = context_.dynamic_target(uri, author_);
+    places.computing = nullptr;
     if (!target) co_return std::move(target.error());
     auto made = std::make_shared<Entry>();
     made->uri = uri;

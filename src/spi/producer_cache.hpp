@@ -34,6 +34,7 @@ class ProducerCache {
   async<> shrink();
 
   BuildContext& context_;
+  Probe* probe_;  // of the sends; null outside of routes
   UriAuthor author_;
   size_t size_;
   Entries entries_;

@@ -1,8 +1,17 @@
 #include "spi/send_targets.hpp"
 
 #include "spi/capabilities.hpp"
+#include "spi/observed_producer.hpp"
 
 namespace drom {
+namespace {
+
+const Producer& behind_place(const Producer& producer) {
+  const auto* const observed = dynamic_cast<const ObservedProducer*>(&producer);
+  return observed ? observed->wrapped() : producer;
+}
+
+}  // namespace
 
 SendTargets& SendTargets::of(BuildContext& context) {
   return context.shared<SendTargets>([] { return std::make_shared<SendTargets>(); });
@@ -14,7 +23,7 @@ void SendTargets::add(const std::string& name, Producer& producer, const Locatio
   if (auto* const intercepted = dynamic_cast<InterceptedProducer*>(&producer))
     return add(name, intercepted->wrapped(), where, diagnostics);
   const auto [at, is_new] = producers_.emplace(name, &producer);
-  if (is_new || at->second == &producer || kept_.empty()) return;
+  if (is_new || &behind_place(*at->second) == &behind_place(producer) || kept_.empty()) return;
   diagnostics.error("E0508", where,
                     "sends to '" + name +
                         "' are kept in an outbox, and another step sends there "

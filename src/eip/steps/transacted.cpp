@@ -18,6 +18,7 @@
 #include "model/error_place.hpp"
 #include "rt/route_units.hpp"
 #include "spi/held_permits.hpp"
+#include "spi/places.hpp"
 #include "spi/recall.hpp"
 #include "spi/specs/block_handler_spec.hpp"
 #include "spi/step_support.hpp"
@@ -70,14 +71,15 @@ class Transacted final : public AsyncProcessor {
     bool streams;
   };
   Transacted(Options options, std::unique_ptr<AsyncProcessor> children, sql::BlockPlan plan,
-             RouteUnits& units)
+             RouteUnits& units, Probe* probe)
       : propagation_(options.propagation),
         isolation_(options.isolation),
         batch_max_(options.batch_max),
         streams_(options.streams),
         children_(std::move(children)),
         plan_(std::move(plan)),
-        units_(units) {}
+        units_(units),
+        probe_(probe) {}
 
   bool takes_streams() const override { return streams_; }
   bool takes_batches() const override { return batch_max_ > 1; }
@@ -107,9 +109,17 @@ class Transacted final : public AsyncProcessor {
     if (undone.empty()) {
       const bool done = co_await commit_together(batch, scope);
       if (done) co_return;
+      report_rollback(batch, scope);
     }
     batch = std::move(again);
     co_await run_each(batch, undone, scope);
+  }
+
+  // The span of the step goes on with the next attempt, so the shared one gets a span of its own.
+  void report_rollback(Batch& batch, const Scope& scope) const {
+    OpenSpans spans(probe_, batch, scope.clock);
+    for (Exchange& exchange : batch) note_rollback(probe_, exchange);
+    spans.end();
   }
 
   async<bool> commit_together(Batch& batch, Scope& scope) {
@@ -129,9 +139,7 @@ class Transacted final : public AsyncProcessor {
     }
     Result<void> committed = co_await unit.commit();
     if (committed) co_return true;
-    const ErrorKind kind = committed.error().kind;
-    const bool unknown = kind == ErrorKind::timeout || kind == ErrorKind::not_connected;
-    if (!unit.committed() && !unknown) co_return false;
+    if (!can_be_committed(unit, committed.error())) co_return false;
     // The rows are or can be committed, so leave the retry to the source and the inbox.
     for (Exchange& exchange : batch) exchange.fail(committed.error());
     co_return true;
@@ -195,6 +203,7 @@ class Transacted final : public AsyncProcessor {
     Recall::obey(exchange);  // a caller that has given up must not get a late commit
     if (exchange.failed() || unit.rollback_only()) {
       co_await unit.rollback();
+      note_rollback(probe_, exchange);
       if (plan.withdrawn) co_return withdraw(exchange, *plan.withdrawn);
       const bool asked = exchange.properties.find(kRollbackAsked) != nullptr;
       if (!exchange.failed() && !asked) exchange.fail(unexpected_rollback());
@@ -203,8 +212,15 @@ class Transacted final : public AsyncProcessor {
     Result<void> committed = co_await unit.commit();
     if (plan.finish) plan.finish(exchange);
     if (committed) co_return;
+    if (!can_be_committed(unit, committed.error())) note_rollback(probe_, exchange);
     exchange.fail(std::move(committed.error()));
     if (plan.last_failed) place_error(exchange, scope.route, plan.last_step, ErrorAuthor::engine);
+  }
+
+  // A commit that got no answer can have happened.
+  static bool can_be_committed(const UnitOfWork& unit, const Error& error) {
+    return unit.committed() || error.kind == ErrorKind::timeout ||
+           error.kind == ErrorKind::not_connected;
   }
 
   // What the block has concluded from rows that never became durable does not count.
@@ -227,6 +243,7 @@ class Transacted final : public AsyncProcessor {
   std::unique_ptr<AsyncProcessor> children_;
   sql::BlockPlan plan_;
   RouteUnits& units_;
+  Probe* probe_;
 };
 
 struct PropagationName {
@@ -359,7 +376,8 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
                                       .streams = has_streaming_split(spec, context.registry())};
     return Step(std::make_unique<Transacted>(
         options, with_deadline(std::move(children), config.duration("timeout")),
-        sql::BlockPlan(spec.steps, first_call, context), RouteUnits::of(context.io())));
+        sql::BlockPlan(spec.steps, first_call, context), RouteUnits::of(context.io()),
+        Places::of(context).innermost()));
   }
   context.diagnostics().error("E0502", config.where("ref"),
                               "no transaction policy '" + std::string(ref) + "'",

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "eip/step_nodes.hpp"
+#include "spi/places.hpp"
 #include "spi/specs/around_specs.hpp"
 #include "spi/step_support.hpp"
 
@@ -73,6 +74,7 @@ Hook& Arounds::make_hook(const std::string& mark, const std::vector<StepSpec>& s
 void Arounds::build(const Written& written) {
   const StepSpec& spec = *written.spec;
   const Config config = clause_config(*around_spec(spec.name), spec, context_);
+  const Places::Branch branch(context_, branch_of(spec));
   Hook& hook = make_hook(written.mark, spec.steps);
   hook.when = config.expression("onWhen");
   if (spec.name == "intercept") {

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "model/error_place.hpp"
+#include "spi/probe.hpp"
 
 namespace drom {
 namespace {
@@ -29,11 +30,11 @@ class BlockHandler final : public AsyncProcessor {
         scope.log.warn(scope.route, "the redeliveryPolicy and deadLetterUri of " + block_.id +
                                         " do not act inside the transaction of its caller, which "
                                         "gets the errors");
-      co_return co_await block_.waiting->run(batch, scope);
+      co_return co_await run_observed(block_, batch, scope);
     }
     Batch before;
     for (const Exchange& exchange : batch) before.push_back(exchange.copy());
-    co_await block_.waiting->run(batch, scope);
+    co_await run_observed(block_, batch, scope);
     for (size_t i = 0; i < batch.size(); ++i)
       if (batch[i].failed() && !batch[i].error_exhausted)
         co_await recover(batch[i], before[i], scope);

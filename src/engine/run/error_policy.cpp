@@ -12,6 +12,7 @@
 #include "spi/deliveries.hpp"
 #include "spi/exception_match.hpp"
 #include "spi/handling.hpp"
+#include "spi/probe.hpp"
 #include "spi/recall.hpp"
 #include "spi/required_call.hpp"
 #include "spi/route_graph.hpp"
@@ -242,9 +243,10 @@ async<RoutePolicy::Tried> RoutePolicy::redeliver(Exchange& exchange, const Excha
     milliseconds wait = redelivery_delay(policy, attempts, scope.rng);
     if (exchange.error->retry_after) wait = std::max(wait, *exchange.error->retry_after);
     if (scope.log.enabled(policy.retry_level) && policy.retry_level != LogLevel::off)
-      scope.log.write(policy.retry_level, scope.route,
-                      "redelivery " + std::to_string(attempts) + " of step " + step.id + " in " +
-                          to_string(wait) + ": " + exchange.error->message());
+      log_about(exchange, scope.log)
+          ->write(policy.retry_level, scope.route,
+                  "redelivery " + std::to_string(attempts) + " of step " + step.id + " in " +
+                      to_string(wait) + ": " + exchange.error->message());
     const bool slept = co_await stop_.sleep(scope.clock, wait, policy.while_stopping);
     if (!slept) {
       exchange.fail(Error(ErrorKind::cancelled,
@@ -261,7 +263,8 @@ async<RoutePolicy::Tried> RoutePolicy::redeliver(Exchange& exchange, const Excha
     exchange.message.headers.set("CamelRedelivered", true);
     exchange.message.headers.set("CamelRedeliveryCounter", attempts);
     exchange.message.headers.set("CamelRedeliveryMaxCounter", policy.maximum_redeliveries);
-    co_await run_one(step, exchange, scope);
+    const auto attempt = static_cast<int>(std::min<int64_t>(attempts + 1, INT_MAX));
+    co_await run_attempt(step, exchange, scope, attempt);
     if (!exchange.failed()) {
       forget_redelivery(exchange);
       co_return Tried();
@@ -277,9 +280,9 @@ async<> RoutePolicy::give_up(Exchange& exchange, const Clause* clause, int64_t a
   const Value before = outer ? *outer : Value();
   List routes = outer && outer->as_list() ? *outer->as_list() : List();
   if (std::ranges::find(routes, Value(scope.route)) != routes.end()) {
-    scope.log.error(scope.route,
-                    "failed at " + exchange.error->where + attempts_text(attempts) +
-                        ", called by its own error handler: " + exchange.error->message());
+    log_about(exchange, scope.log)
+        ->error(scope.route, "failed at " + exchange.error->where + attempts_text(attempts) +
+                                 ", called by its own error handler: " + exchange.error->message());
     exchange.error_exhausted = true;
     co_return;
   }
@@ -302,10 +305,11 @@ async<> RoutePolicy::exhausted(Exchange& exchange, const Clause* clause, int64_t
   const bool quiet = handled || continued || buried || exchange.kept || answered;
   const LogLevel level = quiet ? LogLevel::debug : policy.exhausted_level;
   if (level != LogLevel::off && scope.log.enabled(level))
-    scope.log.write(level, scope.route,
-                    "gave up at " + exchange.error->where + attempts_text(attempts) + " [" +
-                        std::string(to_string(exchange.error->kind)) +
-                        "]: " + exchange.error->message() + exchange_text(exchange, scope));
+    log_about(exchange, scope.log)
+        ->write(level, scope.route,
+                "gave up at " + exchange.error->where + attempts_text(attempts) + " [" +
+                    std::string(to_string(exchange.error->kind)) +
+                    "]: " + exchange.error->message() + exchange_text(exchange, scope));
   if (!clause && !buried) {
     exchange.error_exhausted = true;
     co_return;
@@ -355,11 +359,12 @@ async<> RoutePolicy::exhausted(Exchange& exchange, const Clause* clause, int64_t
     // The message is safe, so this is a warning at most.
     const LogLevel said = std::min(policy.exhausted_level, LogLevel::warn);
     if (policy.exhausted_level != LogLevel::off && scope.log.enabled(said))
-      scope.log.write(said, scope.route,
-                      "sent a dead letter to " + dead_letter->sent_to + ": failed at " +
-                          original.where + attempts_text(attempts) + " [" +
-                          std::string(to_string(original.kind)) + "]: " + letter.reason() +
-                          exchange_text(exchange, scope));
+      log_about(exchange, scope.log)
+          ->write(said, scope.route,
+                  "sent a dead letter to " + dead_letter->sent_to + ": failed at " +
+                      original.where + attempts_text(attempts) + " [" +
+                      std::string(to_string(original.kind)) + "]: " + letter.reason() +
+                      exchange_text(exchange, scope));
     exchange.stop_handled();
     co_return;
   }
@@ -369,7 +374,7 @@ async<> RoutePolicy::exhausted(Exchange& exchange, const Clause* clause, int64_t
   kept.what +=
       "; and the dead letter endpoint " + dead_letter->uri + " failed: " + exchange.error->what;
   if (!has_caller(exchange)) blame_dead_letter_endpoint(kept, *exchange.error);
-  scope.log.error(scope.route, kept.what);
+  log_about(exchange, scope.log)->error(scope.route, kept.what);
   exchange.fail(std::move(kept));
   exchange.error_exhausted = true;
 }
@@ -393,7 +398,8 @@ async<> RoutePolicy::send_dead_letter(Exchange& exchange, const DeadLetterNote& 
   exchange.flow = Flow::running;
   co_await run_one(*dead_letter->producer, exchange, scope);
   if (!exchange.failed())
-    scope.log.warn(scope.route, "a dead letter went without its deadLetter headers: " + refusal);
+    log_about(exchange, scope.log)
+        ->warn(scope.route, "a dead letter went without its deadLetter headers: " + refusal);
 }
 
 }  // namespace drom

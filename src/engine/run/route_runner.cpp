@@ -11,6 +11,8 @@
 namespace drom {
 namespace {
 
+constexpr SpanOptions kFromSource{.stays = true};
+
 async<> handle_unreadable(ErrorPolicy& policy, Exchange& exchange, Scope& scope) {
   Step none;  // without a copy from before, no step is repeated
   co_await policy.handle(exchange, nullptr, none, scope);
@@ -55,12 +57,17 @@ void RouteRunner::begin(Batch& batch) {
       exchange.original = std::make_shared<const Message>(exchange.message);
 }
 
+void RouteRunner::count_attempts(OpenSpans& spans, const Batch& batch) const {
+  for (size_t i = 0; attempt_header_ && i < spans.all().size(); ++i)
+    spans.all()[i].attempt = attempt_header_->attempt_of(batch[i]);
+}
+
 void RouteRunner::report(const Exchange& exchange) const {
   if (!exchange.failed() || exchange.error_exhausted) return;
   const std::string where = exchange.error->where.empty() ? "its source" : exchange.error->where;
-  context_.log().warn(id_, "failed at " + where + " [" +
-                               std::string(to_string(exchange.error->kind)) +
-                               "]: " + exchange.error->message());
+  log_about(exchange, context_.log())
+      ->warn(id_, "failed at " + where + " [" + std::string(to_string(exchange.error->kind)) +
+                      "]: " + exchange.error->message());
 }
 
 async<> RouteRunner::run_batch(Batch& batch) {
@@ -68,12 +75,15 @@ async<> RouteRunner::run_batch(Batch& batch) {
   Scope inner = scope();
   if (keeps_original_ && has_streams(batch)) co_await read_in(batch);
   begin(batch);
+  OpenSpans spans(probe_, batch, inner.clock, kFromSource);
+  count_attempts(spans, batch);
   for (Exchange& exchange : batch)
     if (exchange.failed() && policy_ && attached<Unreadable>(exchange))
       co_await handle_unreadable(*policy_, exchange, inner);
   co_await pipeline_->run(batch, inner);
   if (!completions_.empty()) co_await leave(batch, inner);
   co_await Completions::run(batch);
+  spans.end();
   counters_.took.add(now() - began, batch.size());
   for (const Exchange& exchange : batch) report(exchange);
 }
@@ -85,11 +95,14 @@ async<> RouteRunner::run_to_send(Batch& batch, std::vector<FailedSend>& failed) 
   // An exchange that arrives failed is no failed send: a redelivery would send it without its body.
   if (std::ranges::any_of(batch, &Exchange::failed)) co_return co_await run_batch(batch);
   begin(batch);
+  OpenSpans spans(probe_, batch, inner.clock, kFromSource);
+  count_attempts(spans, batch);
   Batch before;
   co_await pipeline_->run_to_send(batch, before, inner);
   const auto is_left = [](const Exchange& one) { return one.failed() && !one.error_exhausted; };
   if (!policy_ || std::ranges::none_of(batch, is_left)) {
     co_await Completions::run(batch);
+    spans.end();
     counters_.took.add(now() - began, batch.size());
     for (const Exchange& exchange : batch) report(exchange);
     co_return;
@@ -103,19 +116,24 @@ async<> RouteRunner::run_to_send(Batch& batch, std::vector<FailedSend>& failed) 
     }
     FailedSend& one = failed.emplace_back();
     one.began = began;
+    one.span = spans.take(i);
     one.exchange = std::move(batch[i]);
     if (!before.empty()) one.before = std::move(before[i]);
   }
   batch = std::move(ended);
+  spans.compact();
   co_await Completions::run(batch);
+  spans.end();
   counters_.took.add(now() - began, batch.size());
 }
 
 async<> RouteRunner::recover(FailedSend& failed) {
   Scope inner = scope();
+  OpenSpans spans(std::move(failed.span), failed.exchange, inner.clock, kFromSource);
   const Exchange* const before = failed.before ? &*failed.before : nullptr;
   co_await policy_->handle(failed.exchange, before, pipeline_->steps().back(), inner);
   co_await Completions::run(failed.exchange);
+  spans.end();
   counters_.took.add(now() - failed.began, 1);
   report(failed.exchange);
 }
@@ -135,8 +153,10 @@ async<> RouteRunner::run(Exchange& exchange) {
     if (has_streams(batch)) co_await read_in(batch);
     batch.front().original = std::make_shared<const Message>(batch.front().message);
   }
+  OpenSpans spans(probe_, batch, inner.clock);
   co_await pipeline_->run(batch, inner);
   if (!completions_.empty()) co_await leave(batch, inner);
+  spans.end();
   exchange = std::move(batch.front());
   // Ends the calling route too, as happens outside a transaction.
   if (exchange.unit && exchange.failed() && policy_ && policy_->deals_with(exchange, inner))

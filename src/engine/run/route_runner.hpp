@@ -11,6 +11,8 @@
 #include "drom/spi/endpoint.hpp"
 #include "engine/run/call_origins.hpp"
 #include "engine/run/error_policy.hpp"
+#include "spi/attempt_header.hpp"
+#include "spi/probe.hpp"
 
 namespace drom {
 
@@ -41,6 +43,7 @@ class RouteRunner final : public RouteEntry {
     SteadyTime began{};
     Exchange exchange;
     std::optional<Exchange> before;  // its copy for a redelivery
+    OpenSpan span;
   };
   // Runs the batch to its end. Exchanges that fail at the last step and have an error handler are
   // moved to `failed`, for recover().
@@ -56,11 +59,14 @@ class RouteRunner final : public RouteEntry {
   // An error handler of this or of a called route wants the message as the first route got it.
   void keep_original() { keeps_original_ = true; }
   void set_origins(std::unique_ptr<CallOrigins> origins) { origins_ = std::move(origins); }
+  void set_probe(Probe& probe) { probe_ = &probe; }
+  void set_attempt_header(const AttemptHeader* header) { attempt_header_ = header; }
 
  private:
   Scope scope();
   SteadyTime now() const { return context_.clock().steady(); }
   void begin(Batch& batch);
+  void count_attempts(OpenSpans& spans, const Batch& batch) const;
   async<> leave(Batch& batch, Scope& scope);
   void report(const Exchange& exchange) const;
 
@@ -71,6 +77,8 @@ class RouteRunner final : public RouteEntry {
   std::unique_ptr<RoutePolicy> policy_;
   std::vector<OnCompletion*> completions_;
   std::unique_ptr<CallOrigins> origins_;  // null: the route sends no ids
+  Probe* probe_ = nullptr;
+  const AttemptHeader* attempt_header_ = nullptr;  // null: the source does not count
   bool waits_for_scripts_ = false;
   bool keeps_original_ = false;
 };
