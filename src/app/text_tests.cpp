@@ -155,11 +155,13 @@ class TestRun {
       : file_(file), test_(test), problems_(problems), log_(std::make_shared<KeptLog>()) {}
 
   // False: the routes or the test are wrong, see the diagnostics.
-  bool run(RouteTestResult& result, const std::string& fail_once) {
+  bool run(RouteTestResult& result, const std::string& fail_once,
+           const std::function<void(Engine&)>& prepare) {
     result_ = &result;
     result.name = test_.find("name")->text;
     const YamlNode* const point = test_.find("failOnce");
     if (!start(point ? point->text : fail_once)) return false;
+    if (prepare) prepare(app_->engine());
     const std::vector<std::string> written_mocks = mocks(app_->registry()).names();
     for (const YamlEntry& entry : entries(test_.find("mocks"))) set_up_mock(entry);
     const Result<void> started = app_->engine().start_now();
@@ -381,7 +383,8 @@ class TestRun {
 }  // namespace
 
 RouteTestReport run_route_tests(const std::string& file, const std::string& filter,
-                                const std::string& fail_once) {
+                                const std::string& fail_once,
+                                const std::function<void(Engine&)>& prepare) {
   RouteTestReport report;
   Diagnostics problems;
   TestFile tests(file, problems);
@@ -390,7 +393,7 @@ RouteTestReport run_route_tests(const std::string& file, const std::string& filt
       if (test.find("name")->text.find(filter) == std::string::npos) continue;
       RouteTestResult& result = report.results.emplace_back();
       TestRun run(tests, test, problems);
-      run.run(result, fail_once);
+      run.run(result, fail_once, prepare);
     }
   }
   report.errors = problems.render();

@@ -3,10 +3,13 @@
 // request or when all tasks wait.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
 namespace drom {
+
+class Engine;
 
 struct RouteTestResult {
   std::string name;
@@ -21,7 +24,9 @@ struct RouteTestReport {
 };
 
 // `filter`: only tests whose name contains it. `fail_once`: the default of their `failOnce`.
+// `prepare` is called with the engine of each test before its start.
 RouteTestReport run_route_tests(const std::string& file, const std::string& filter,
-                                const std::string& fail_once = {});
+                                const std::string& fail_once = {},
+                                const std::function<void(Engine&)>& prepare = {});
 
 }  // namespace drom

@@ -3,6 +3,7 @@
 #include "base/value_wire.hpp"
 #include "spi/claim_shelf.hpp"
 #include "spi/storable.hpp"
+#include "spi/trace_context.hpp"
 
 // The format byte, then values in a row: body, order key, properties, variables, whether the headers
 // describe this body, and name, origin and value of each header.
@@ -10,9 +11,10 @@ namespace drom::durable {
 namespace {
 
 constexpr char kFormat = 1;
-// Properties in the stored form only. To a release that does not know them they are two more
+// Properties in the stored form only. To a release that does not know them they are more
 // properties, which it passes on.
 constexpr std::string_view kCaught = "drom.caught";
+constexpr std::string_view kTrace = "drom.trace";
 constexpr std::string_view kClaims = "drom.claims";  // a list of messages in this format
 
 Value unless_empty(const Properties& values) { return values.empty() ? Value() : Value(values); }
@@ -102,6 +104,9 @@ Result<std::string> store_message(const Exchange& exchange) {
   Properties properties = exchange.properties;
   properties.erase(kCaught);
   properties.erase(kClaims);
+  properties.erase(kTrace);
+  if (std::string trace = stored_trace(exchange); !trace.empty())
+    properties.set(kTrace, std::move(trace));
   if (exchange.caught) properties.set(kCaught, store_error(*exchange.caught));
   std::string out;
   if (!write_claims(shelf_of(exchange), properties) ||
@@ -125,6 +130,10 @@ Result<Exchange> restore_message(std::string_view bytes) {
   if (const Value* const caught = out.properties.find(kCaught)) {
     out.caught = restore_error(*caught);
     out.properties.erase(kCaught);
+  }
+  if (const Value* const trace = out.properties.find(kTrace)) {
+    set_trace(out, restored_trace(trace->raw()));
+    out.properties.erase(kTrace);
   }
   return out;
 }

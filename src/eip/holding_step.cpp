@@ -8,6 +8,7 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "rt/completions.hpp"
 #include "spi/caller.hpp"
+#include "spi/places.hpp"
 
 namespace drom {
 namespace {
@@ -68,6 +69,8 @@ HoldingStep::HoldingStep(HolderFacts facts, size_t workers_max, const StepSpec& 
   };
   const std::string id(spec.text("id").empty() ? spec.name : spec.text("id"));
   board_.add(this, {.labels = {{"route", facts_.route}, {"step", id}}, .read = reader});
+  const Places::Inside inside(context, {.name = "group", .apart = true});
+  probe_ = &inside.probe();
   children_ = context.pipeline(spec.steps, BuildContext::Unit::none);
 }
 
@@ -184,6 +187,8 @@ async<> HoldingStep::work() {
     room_.ring_all();
     batch.clear();
     Exchange& exchange = batch.emplace_back(std::move(parcel.exchange));
+    const std::vector<SpanContext> links = GroupLinks::take_from(exchange);
+    OpenSpans spans(probe_, batch, scope.clock, {.links = links, .stays = true});
     leave_caller(exchange);
     attach(exchange,
            std::shared_ptr<HoldingStep>(std::shared_ptr<void>(), this));  // see must_wait()
@@ -193,6 +198,7 @@ async<> HoldingStep::work() {
     running_.push_back(parcel.claim.hold);
     co_await children_->run(batch, scope);
     if (batch.front().completions) co_await Completions::run(batch);
+    spans.end();
     std::erase(running_, parcel.claim.hold);
     ended(parcel, batch.front());
   }
@@ -211,10 +217,11 @@ void HoldingStep::ended(const Parcel& parcel, const Exchange& result) {
   const char* const loss = held ? " and is lost, except for the messages that a source keeps: "
                                 : " and is lost, as no source keeps it: ";
   const bool returns = parcel.claim.hold->returnable();
-  shard_.log.write(returns ? LogLevel::warn : LogLevel::error, facts_.route,
-                   "a group of " + std::to_string(parcel.messages) + " failed at " +
-                       result.error->where + (returns ? " and returns to its source: " : loss) +
-                       result.error->message());
+  log_about(result, shard_.log)
+      ->write(returns ? LogLevel::warn : LogLevel::error, facts_.route,
+              "a group of " + std::to_string(parcel.messages) + " failed at " +
+                  result.error->where + (returns ? " and returns to its source: " : loss) +
+                  result.error->message());
   parcel.claim.end(std::make_shared<const Error>(*result.error));
   if (held) holders_.return_stale();
 }

@@ -108,6 +108,7 @@ class HoldingStep : public AsyncProcessor, public Holder {
   size_t workers_max_;
   std::unique_ptr<Alarm> alarm_;
   std::unique_ptr<Pipeline> children_;
+  Probe* probe_ = nullptr;  // of the parcels
   std::deque<Parcel> queue_;
   std::vector<std::shared_ptr<AckHold>> running_;
   std::shared_ptr<AckHold> checked_;  // by must_return()

@@ -6,6 +6,7 @@
 #include "spi/call_record.hpp"
 #include "spi/placement.hpp"
 #include "spi/required_call.hpp"
+#include "spi/trace_context.hpp"
 #include "spi/trail.hpp"
 
 namespace drom {
@@ -238,8 +239,9 @@ async<bool> Policy::wait_for_retry(Exchange& exchange, const Attempt& attempt, S
   if (!wait || *wait < break_left) co_return false;
   if (exchange.message.stream && !exchange.message.stream->rewind()) co_return false;
   if (log_.enabled(LogLevel::debug))
-    log_.write(LogLevel::debug, scope.route,
-               title() + " retries in " + to_string(*wait) + ": " + error.what);
+    log_about(exchange, log_)
+        ->write(LogLevel::debug, scope.route,
+                title() + " retries in " + to_string(*wait) + ": " + error.what);
   co_await clock_.sleep(*wait);
   co_return !Recall::reason_for(exchange);
 }

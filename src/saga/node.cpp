@@ -86,8 +86,9 @@ Hold::~Hold() {
   node->look_at(node->shard.clock.steady() + kInterruptedPause);
 }
 
-Result<Value> store_options(const Object& options) {
+Result<Value> store_options(const Object& options, TracePtr trace) {
   Exchange carrier;
+  set_trace(carrier, std::move(trace));
   for (const auto& [name, value] : options) carrier.message.headers.set(name, value);
   Result<std::string> bytes = durable::store_message(carrier);
   if (!bytes) return bytes.error();

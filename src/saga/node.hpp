@@ -12,6 +12,7 @@
 #include "saga/targets.hpp"
 #include "spi/background_work.hpp"
 #include "spi/run_services.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom::saga {
 
@@ -105,6 +106,6 @@ class Place {
 };
 
 // The options of a saga or block as a stored message.
-Result<Value> store_options(const Object& options);
+Result<Value> store_options(const Object& options, TracePtr trace = nullptr);
 
 }  // namespace drom::saga

@@ -6,6 +6,7 @@
 #include "saga/unnamed.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/final_unit.hpp"
+#include "spi/places.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
 
@@ -158,7 +159,12 @@ class Reader {
     if (forward_ && rule.timeout && !rule.goes_on)
       refuse(config.where("timeout"), "a saga cannot be compensated after a forwardOnly step",
              "set `onTimeout: continue`");
-    add({config.text("name")}, rule, config);
+    const std::string& name = config.text("name");
+    // It has no spans: nothing runs while a saga waits.
+    const Places::Inside shown(
+        context_,
+        {.id = name + "/wait", .name = "sagaWait", .label = name, .where = config.where()});
+    add({name}, rule, config);
   }
 
   void add(StepText step, const Rule& rule, const Config& config) {
@@ -191,7 +197,13 @@ class Reader {
     bool& captures = FinalUnit::of(context_).captures;
     const bool outer = std::exchange(captures, !rule.local || node_.store.database().sends());
     const size_t first_call = RouteGraph::of(context_).next_call();
+    const std::string role = place.substr(place.rfind('/') + 1);
+    const Places::Branch branch(context_, role == "action" ? "" : role);
+    const Places::Inside inside(
+        context_, {.id = place, .name = "sagaStep", .label = place, .where = where, .apart = true});
+    inside.probe().owns_unit = rule.local;
     plan_.calls.push_back(build());
+    node_.targets.add_probe(plan_.calls.back().get(), inside.probe());
     node_.targets.add_plan(plan_.calls.back().get(), {steps, first_call, context_});
     captures = outer;
     context_.end_unit();

@@ -9,6 +9,7 @@
 #include "spi/call_id.hpp"
 #include "spi/final_unit.hpp"
 #include "spi/held_permits.hpp"
+#include "spi/probe.hpp"
 #include "spi/required_call.hpp"
 #include "spi/saga_service.hpp"
 
@@ -287,7 +288,14 @@ async<Result<bool>> Run::call(Due due) {
   }
   const Shard& shard = node_.shard;
   Scope scope{shard.clock, shard.log, shard.rng, shard.env, name, step_name, nullptr};
+  Probe* const probe = node_.targets.probe_of(target);
+  const TracePtr of_saga = trace_of(exchange);
+  const int64_t failures = std::min<int64_t>(record.state.entries[due.step].attempts, INT_MAX - 1);
+  OpenSpans spans(probe, exchange, shard.clock, {.attempt = static_cast<int>(failures) + 1});
+  trace_ = trace_of(exchange);
   co_await run_one(target, exchange, scope);
+  // The stored result names the saga's own span, so that the calls are siblings.
+  set_trace(exchange, of_saga ? of_saga : trace_);
   release_permits(exchange);
   fail_if_cut_short(exchange);
   Result<bool> saved = false;
@@ -295,12 +303,16 @@ async<Result<bool>> Run::call(Due due) {
   co_await unit.rollback();
   exchange.unit = nullptr;
   if (plan.withdrawn) exchange.fail(*plan.withdrawn);
+  const bool undone = plan.withdrawn || (saved && !unit.committed());
+  if (definition->rules[due.step].local && undone) note_rollback(probe, exchange);
   if (exchange.failed()) {
+    spans.end();
     if (exchange.error->kind != ErrorKind::cancelled || !node_.engine.stopping())
       saved = co_await commit(after_failure(due, *exchange.error, *calls), nullptr);
   } else if (!saved || !*saved) {
     exchange.fail(Error(ErrorKind::cancelled, "the result of the saga step was not stored"));
   }
+  spans.end();
   turn = nullptr;
   co_await Completions::run(exchange);
   if (due.call == Call::action) result = std::move(exchange);
@@ -356,8 +368,9 @@ Record Run::after_failure(Due due, const Error& error, const CallRecord& calls) 
   if (due.call == Call::compensation && !rule.local && calls.sent > 0 &&
       !node_.targets.is_route(record.definition->steps[due.step].target(due.call)) &&
       std::ranges::count(node_.options.undone_codes, std::to_string(error.status)) > 0) {
-    node_.shard.log.info(record.address.name,
-                         "saga " + record.key(due) + " has nothing to undo: " + error.what);
+    log_about(trace_, node_.shard.log)
+        ->info(record.address.name,
+               "saga " + record.key(due) + " has nothing to undo: " + error.what);
     node_.site_of(record).succeeded(node_.shard.clock.steady());
     next.machine(policy_).succeeded();
     return next;
@@ -374,10 +387,11 @@ Record Run::after_failure(Due due, const Error& error, const CallRecord& calls) 
   const bool reports_outage = again && !failure.counts && now >= node_.next_outage_report;
   if (reports_outage) node_.next_outage_report = now + kOutageReportPeriod;
   if (failure.counts || !again || reports_outage)
-    node_.shard.log.warn(record.address.name,
-                         "saga " + record.key(due) + " has failed" +
-                             (again ? " and is repeated in " + to_string(*next.state.pause) : "") +
-                             ": " + error.message());
+    log_about(trace_, node_.shard.log)
+        ->warn(record.address.name,
+               "saga " + record.key(due) + " has failed" +
+                   (again ? " and is repeated in " + to_string(*next.state.pause) : "") + ": " +
+                   error.message());
   return next;
 }
 
@@ -401,9 +415,10 @@ async<Result<bool>> Run::commit(Record next, UnitOfWork* unit) {
     if (!unit->committed())
       saved = Store::is_conflict(done.error()) ? Result<bool>(false) : done.error();
     else if (!done)
-      node_.shard.log.error(next.address.name, "saga " + next.id +
-                                                   ": work after the commit of a step is lost: " +
-                                                   done.error().message());
+      log_about(trace_, node_.shard.log)
+          ->error(next.address.name,
+                  "saga " + next.id +
+                      ": work after the commit of a step is lost: " + done.error().message());
   }
   if (saved && !*saved) {
     ++node_.counts.conflicts;
@@ -411,6 +426,7 @@ async<Result<bool>> Run::commit(Record next, UnitOfWork* unit) {
   }
   if (!saved || !*saved) co_return saved;
   record = std::move(next);
+  const TracedLog traced(trace_, node_.shard.log);
   node_.committed(record);
   co_return true;
 }

@@ -6,6 +6,7 @@
 #include "rt/wait_list.hpp"
 #include "saga/node.hpp"
 #include "spi/call_record.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom::saga {
 
@@ -50,6 +51,7 @@ class Run {
   Node& node_;
   const Policy& policy_;
   std::optional<Hold> hold_;
+  TracePtr trace_;  // of the latest call, for the log
   WaitList ended_;
   bool outdated_ = false;  // perhaps by its own commit, whose answer was lost
   uint16_t depth_ = 0;     // a saga that starts itself ends at the limit of nested calls

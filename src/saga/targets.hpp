@@ -17,6 +17,12 @@ class Targets {
   void add_plan(const AsyncProcessor* target, sql::BlockPlan plan) {
     plans_.emplace(target, std::move(plan));
   }
+  void add_probe(const AsyncProcessor* target, Probe& probe) { probes_.emplace(target, &probe); }
+  // Null for a route that only older definitions call.
+  Probe* probe_of(const AsyncProcessor& target) const {
+    const auto found = probes_.find(&target);
+    return found == probes_.end() ? nullptr : found->second;
+  }
   // True if a call of the target waits for nothing but its SQL.
   bool only_sql(const AsyncProcessor& target, const Exchange& exchange) {
     const auto found = plans_.find(&target);
@@ -39,6 +45,7 @@ class Targets {
   BuildContext& context_;
   std::map<std::string, AsyncProcessor*> known_;
   std::map<const AsyncProcessor*, sql::BlockPlan> plans_;
+  std::map<const AsyncProcessor*, Probe*> probes_;
   std::vector<DynamicTarget> adopted_;  // routes that only older definitions call
 };
 

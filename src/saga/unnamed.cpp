@@ -3,6 +3,7 @@
 #include "saga/call_target.hpp"
 #include "spi/call_id.hpp"
 #include "spi/call_record.hpp"
+#include "spi/places.hpp"
 
 namespace drom::saga {
 namespace {
@@ -170,6 +171,7 @@ bool in_unnamed_saga(BuildContext& context) { return UnnamedDepth::of(context).s
 Step make_unnamed_step(const StepSpec& spec, const Config& config, BuildContext& context) {
   check_unnamed_step(spec, config, context.diagnostics());
   const auto call = [&](std::string_view role) {
+    const Places::Branch branch(context, std::string(role == "action" ? "" : role));
     return config.has(role) ? build_call(spec, config, role, context) : nullptr;
   };
   UnnamedStep::Calls calls;

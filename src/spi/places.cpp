@@ -104,6 +104,7 @@ Probe& Places::add(StepPlace place) {
     place.parent = &frame.probe->place;
     place.route = place.parent->route;
     place.branch = frame.branch;
+    if (place.apart && place.id.empty()) place.id = place.parent->id;
     if (!place.where.file) place.where = place.parent->where;
   }
   Probe& probe = board_.add_place(std::move(place));
@@ -130,7 +131,7 @@ Probe& Places::add_send(std::string endpoint, const Location& where) {
   const bool in_step = step && step->level == SpanLevel::step;
   return add({.level = SpanLevel::send,
               .id = in_step ? step->id : std::string(),
-              .name = in_step ? step->name : std::string("to"),
+              .name = in_step ? step->name : std::string("send"),
               .label = endpoint,
               .endpoint = std::move(endpoint),
               .where = where});

@@ -157,6 +157,33 @@ TracePtr restored_trace(std::string_view stored) {
   return parent ? remote_trace(*parent, stored.substr(kTraceparentSize)) : nullptr;
 }
 
+bool carries_trace(const Exchange& exchange) {
+  const TracePtr trace = trace_of(exchange);
+  return trace && trace->place &&
+         exchange.message.headers.text(kTraceparent) == to_traceparent(carried_context(*trace));
+}
+
+void GroupLinks::add(const Exchange& member) {
+  if (!member.attachments || members.size() >= kMax) return;
+  if (const TracePtr trace = trace_of(member)) members.push_back(carried_context(*trace));
+}
+
+void GroupLinks::put_on(Exchange& merged) {
+  if (members.empty()) return;
+  if (!trace_of(merged)) set_trace(merged, remote_trace(members.front(), {}));
+  attach(merged, std::make_shared<GroupLinks>(std::move(*this)));
+}
+
+std::vector<SpanContext> GroupLinks::take_from(Exchange& merged) {
+  const std::shared_ptr<GroupLinks> links = attached<GroupLinks>(merged);
+  if (!links) return {};
+  detach<GroupLinks>(merged);
+  std::vector<SpanContext> out = std::move(links->members);
+  // The parts of one split name the same span.
+  out.erase(std::ranges::unique(out, {}, &SpanContext::id).begin(), out.end());
+  return out;
+}
+
 void CarriedTrace::Change::make(Headers& headers, std::string_view name, std::string text) {
   for (const Headers::Entry& entry : headers)
     if (iequals(entry.first, name)) before.push_back(entry);
@@ -196,8 +223,8 @@ void CarriedTrace::restore(Exchange& exchange) {
 
 const SpanContext* TracedLog::current() { return logged_span; }
 
-void TracedLog::enter(const Exchange& exchange) {
-  trace_ = trace_of(exchange);
+void TracedLog::enter(TracePtr trace) {
+  trace_ = std::move(trace);
   if (trace_) outer_ = std::exchange(logged_span, &trace_->context);
 }
 

@@ -41,6 +41,20 @@ TracePtr trace_in(const Headers& headers);  // null: none, or a bad one
 std::string stored_trace(const Exchange& exchange);
 TracePtr restored_trace(std::string_view stored);
 
+// True while the headers hold the context that a CarriedTrace has put there.
+bool carries_trace(const Exchange& exchange);
+
+// The spans of the members of a group. An attachment of the merged exchange.
+struct GroupLinks {
+  static constexpr size_t kMax = 1000;
+  std::vector<SpanContext> members;
+
+  void add(const Exchange& member);
+  // Also gives the exchange the trace of the first member, if the merge has lost it.
+  void put_on(Exchange& merged);
+  static std::vector<SpanContext> take_from(Exchange& merged);
+};
+
 // Puts the trace of an exchange into its headers for the time of a send. A context of another trace
 // that a step has set stays.
 class CarriedTrace {
@@ -65,8 +79,9 @@ class CarriedTrace {
 class TracedLog {
  public:
   TracedLog(const Exchange& exchange, Log& log) : log_(log) {
-    if (exchange.attachments) enter(exchange);
+    if (exchange.attachments) enter(trace_of(exchange));
   }
+  TracedLog(TracePtr trace, Log& log) : log_(log) { enter(std::move(trace)); }
   ~TracedLog() {
     if (trace_) leave();
   }
@@ -74,11 +89,12 @@ class TracedLog {
   TracedLog& operator=(const TracedLog&) = delete;
 
   Log* operator->() const { return &log_; }
+  Log& operator*() const { return log_; }
   // For implementations of Log. Null if the line that this thread writes is in no trace.
   static const SpanContext* current();
 
  private:
-  void enter(const Exchange& exchange);
+  void enter(TracePtr trace);
   void leave();
 
   Log& log_;
@@ -86,5 +102,6 @@ class TracedLog {
   const SpanContext* outer_ = nullptr;
 };
 inline TracedLog log_about(const Exchange& exchange, Log& log) { return {exchange, log}; }
+inline TracedLog log_about(TracePtr trace, Log& log) { return {std::move(trace), log}; }
 
 }  // namespace drom

@@ -1,4 +1,5 @@
 #include "connectors/amqp/options.hpp"
+#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/steering.hpp"
 #include "spi/step_support.hpp"
@@ -87,6 +88,7 @@ std::unique_ptr<Endpoint> make_endpoint(EndpointOptions options, BuildContext& c
 }  // namespace jms
 
 void register_amqp_connector(Registry& registry) {
+  registry.bind("amqp", std::make_shared<AttemptHeader>(AttemptHeader{"JMSXDeliveryCount", 1}));
   registry.add(jms::ibmmq_component());
   registry.add(BeanInfo{"drom.amqp",
                         jms::factory_spec,

@@ -1,6 +1,7 @@
 // The component azure-servicebus: its options and its endpoint.
 #include "connectors/azure_servicebus/options.hpp"
 #include "net/stream/tls.hpp"
+#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/list_items.hpp"
@@ -271,6 +272,8 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
 }  // namespace servicebus
 
 void register_azure_servicebus_connector(Registry& registry) {
+  registry.bind("azure-servicebus",
+                std::make_shared<AttemptHeader>(AttemptHeader{"amqp.servicebus.deliveryCount"}));
   ComponentInfo info{servicebus::kScheme, servicebus::endpoint_spec, servicebus::make_endpoint};
   info.message_id_headers = {"amqp.servicebus.messageId", "amqp.servicebus.sequenceNumber"};
   note_sends_list_items(registry, info);

@@ -10,6 +10,7 @@
 #include "net/http/wire/multipart.hpp"
 #include "spi/call_sites.hpp"
 #include "spi/deliveries.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom::http {
 namespace {
@@ -159,6 +160,7 @@ Result<Outgoing> begin_request(const ProducerOptions& options, const Exchange& e
   Outgoing out;
   out.client = &options.client;
   out.path = options.url.path;
+  out.traced = options.skip_request_headers && carries_trace(exchange);
   const Value& body = exchange.message.body;
   out.method = options.method.empty() ? written_method(exchange.message.headers) : options.method;
   const bool chosen = !out.method.empty();
@@ -272,7 +274,8 @@ WireRequest write_request(const ProducerOptions& options, const Outgoing& out,
   passage.credentials = out.credentials;
   for (const Headers::Entry& entry : message.headers) {
     const std::string& name = entry.first;
-    if (options.skip_request_headers) break;
+    const bool traces = out.traced && (iequals(name, kTraceparent) || iequals(name, kTracestate));
+    if (options.skip_request_headers && !traces) continue;
     if (is_local_header(entry) || is_transport_header(name) || iequals(name, "Accept-Encoding") ||
         !goes_into_request(entry, passage))
       continue;

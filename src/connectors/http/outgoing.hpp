@@ -26,6 +26,7 @@ struct Outgoing {
   std::shared_ptr<BodyStream> source;  // in place of `body`
   BodySink* sink = nullptr;            // for the response; not owned
   bool takes_body = false;
+  bool traced = false;  // the trace headers are the engine's, and not the message's
   LostBody lost_body = LostBody::no;
   std::string content_type;          // of `body`, when the message has none
   bool own_type = false;             // content_type overrides the message's (multipart)

@@ -6,6 +6,7 @@
 #include "drom/spi/registry.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/placement.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom {
 namespace {
@@ -33,7 +34,7 @@ class LogProducer final : public Producer {
     if (!log_.enabled(options_.level)) co_return;
     for (const Exchange& exchange : batch)
       for (const std::string& line : format_exchange(exchange, options_.format, scope.eval()))
-        log_.write(options_.level, options_.name, line);
+        log_about(exchange, log_)->write(options_.level, options_.name, line);
   }
   async<> close() override {
     if (throughput_) write(throughput_->rest(clock_.steady()));

@@ -6,6 +6,8 @@
 #include "spi/call_id.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/kept_form.hpp"
+#include "spi/observed_producer.hpp"
+#include "spi/places.hpp"
 #include "spi/send_targets.hpp"
 #include "spi/step_support.hpp"
 #include "sql/send_keeper.hpp"
@@ -93,7 +95,7 @@ constexpr std::string_view kTypeHeader = "eventType";
 
 class SendCaptured final : public AsyncProcessor {
  public:
-  explicit SendCaptured(SendTargets& targets) : targets_(targets) {}
+  SendCaptured(SendTargets& targets, Probe* probe) : targets_(targets), probe_(probe) {}
 
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) co_await send_one(exchange, scope);
@@ -118,10 +120,20 @@ class SendCaptured final : public AsyncProcessor {
     begin_calls(exchange, scope.env);
     watch_headers(exchange);
     mark_delivery(exchange, scope);
-    co_await run_one(*producer, exchange, scope);
+    co_await run_one(here(*producer), exchange, scope);
+  }
+
+  // The spans belong to this step, and not to the first one that names the target.
+  Producer& here(Producer& target) {
+    std::unique_ptr<Producer>& known = placed_[&target];
+    const auto* const observed = known ? nullptr : interface_of<ObservedProducer>(target);
+    if (observed && probe_) known = observed->at(*probe_);
+    return known ? *known : target;
   }
 
   SendTargets& targets_;
+  Probe* probe_;
+  std::map<const Producer*, std::unique_ptr<Producer>> placed_;
 };
 
 ConfigSpec send_captured_spec() {
@@ -143,7 +155,8 @@ ConfigSpec send_captured_spec() {
 }
 
 Step make_send_captured(const StepSpec&, const Config&, BuildContext& context) {
-  return Step(std::make_unique<SendCaptured>(SendTargets::of(context)));
+  return Step(std::make_unique<SendCaptured>(SendTargets::of(context),
+                                             Places::of(context).computed_send()));
 }
 
 }  // namespace

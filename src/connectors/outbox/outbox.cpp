@@ -8,6 +8,7 @@
 #include "outbox/relay/relay.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/subscribers.hpp"
+#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/placement.hpp"
 #include "spi/step_support.hpp"
@@ -247,6 +248,7 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
 }  // namespace
 
 void register_outbox_connector(Registry& registry) {
+  registry.bind("outbox", std::make_shared<AttemptHeader>(AttemptHeader{"outbox.attempts"}));
   registry.add(ComponentInfo{"outbox", outbox::endpoint_spec, make_outbox, {}});
   register_kept_sends(registry);
   registry.allow_copies(PartKind::component, "outbox");

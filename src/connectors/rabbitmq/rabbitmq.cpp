@@ -2,6 +2,7 @@
 
 #include "connectors/rabbitmq/ends.hpp"
 #include "drom/spi/build_context.hpp"
+#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/placement.hpp"
 #include "spi/with_call_ids.hpp"
@@ -64,6 +65,8 @@ Result<std::unique_ptr<Endpoint>> make_rabbitmq(const Config& config, BuildConte
 }  // namespace
 
 void register_rabbitmq_connector(Registry& registry) {
+  registry.bind("rabbitmq",
+                std::make_shared<AttemptHeader>(AttemptHeader{"rabbitmq.deliveryCount"}));
   registry.add(rabbitmq::broker_bean());
   ComponentInfo info;
   info.scheme = "rabbitmq";

@@ -2,6 +2,7 @@
 
 #include "connectors/redis/endpoint.hpp"
 #include "connectors/redis/message.hpp"
+#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/with_call_ids.hpp"
@@ -202,6 +203,7 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
 namespace drom {
 
 void register_redis_connector(Registry& registry) {
+  registry.bind("redis", std::make_shared<AttemptHeader>(AttemptHeader{"redis.deliveryCount", 1}));
   ComponentInfo info{"redis", redis::endpoint_spec, redis::make_endpoint, {"spring-redis"}};
   info.message_id_headers = {"redis.id"};
   registry.add(std::move(info));

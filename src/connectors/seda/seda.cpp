@@ -4,6 +4,7 @@
 #include "connectors/seda/seda_endpoint.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
+#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
 
@@ -216,6 +217,8 @@ Result<std::unique_ptr<Endpoint>> make_vm(const Config& config, BuildContext& co
 }  // namespace
 
 void register_seda_connector(Registry& registry) {
+  registry.bind("seda", std::make_shared<AttemptHeader>(
+                            AttemptHeader{.name = "CamelRedeliveryCounter", .only_if_kept = true}));
   ComponentInfo info;
   info.scheme = "seda";
   info.spec = seda_spec;

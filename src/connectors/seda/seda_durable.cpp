@@ -11,6 +11,7 @@
 #include "observe/samples.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace_context.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::seda {
@@ -237,6 +238,7 @@ class DurableConsumer final : public Consumer {
       const auto node = running_.extract(exchange.delivery);
       if (!node) continue;
       if (outcome == Outcome::failed && exchange.error) {
+        const TracedLog traced(exchange, shard_.log);
         fail(dispatcher_.failed(node.mapped(), *exchange.error));
       } else if (outcome == Outcome::done) {
         dispatcher_.ended(dispatcher_.succeeded(node.mapped()));

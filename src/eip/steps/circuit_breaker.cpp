@@ -18,6 +18,7 @@
 #include "spi/recall.hpp"
 #include "spi/required_call.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace_context.hpp"
 #include "spi/trail.hpp"
 
 namespace drom {
@@ -91,9 +92,9 @@ class CircuitBreaker final : public AsyncProcessor {
         co_await run_one(*parts_.fallback, exchange, inner);
       } else if (!keeps_error && passes_on(exchange, verdict)) {
         if (verdict == Verdict::unrecorded)
-          scope.log.warn(scope.route, title() +
-                                          " drops an error that recordException does not name: " +
-                                          exchange.error->what);
+          log_about(exchange, scope.log)
+              ->warn(scope.route, title() + " drops an error that recordException does not name: " +
+                                      exchange.error->what);
         exchange.error = nullptr;
         exchange.error_exhausted = false;
         exchange.flow = Flow::running;

@@ -7,6 +7,7 @@
 #include "machines/balancer.hpp"
 #include "rt/completions.hpp"
 #include "spi/exception_match.hpp"
+#include "spi/places.hpp"
 #include "spi/recall.hpp"
 
 namespace drom {
@@ -135,8 +136,9 @@ class Failover final : public AsyncProcessor {
         co_return;
       }
       if (!copy.error_exhausted)
-        scope.log.warn(scope.route,
-                       "failing over from " + copy.error->where + ": " + copy.error->message());
+        log_about(copy, scope.log)
+            ->warn(scope.route,
+                   "failing over from " + copy.error->where + ": " + copy.error->message());
       co_await Completions::run(copy);
     }
   }
@@ -265,8 +267,11 @@ Step make_to_one(std::string_view kind, Targets targets, const Config& config,
 
 Step make_load_balance(const StepSpec& spec, const Config&, BuildContext& context) {
   Targets targets;
-  for (const StepSpec& child : spec.steps)
-    if (!is_disabled(child, context)) targets.push_back(context.build_pipeline({child}));
+  for (const StepSpec& child : spec.steps) {
+    if (is_disabled(child, context)) continue;
+    const Places::Branch shown(context, "target " + std::to_string(targets.size() + 1));
+    targets.push_back(context.build_pipeline({child}));
+  }
   const std::vector<ConfigSpec> kinds = load_balance_spec().clauses;
   const auto found = spec.clauses.size() == 1
                          ? std::ranges::find(kinds, spec.clauses[0].name, &ConfigSpec::name)

@@ -3,6 +3,7 @@
 #include "drom/config/language.hpp"
 #include "spi/postponed.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom {
 namespace {
@@ -36,9 +37,10 @@ class LogLine final : public Processor {
       if (!message) {
         exchange.fail(std::move(message.error()));
       } else if (options_.computed_name) {
-        write(scope, computed, *message);
+        write(*log_about(exchange, scope.log), computed, *message);
       } else {
-        write(scope, options_.name.empty() ? scope.route : options_.name, *message);
+        write(*log_about(exchange, scope.log), options_.name.empty() ? scope.route : options_.name,
+              *message);
       }
     }
   }
@@ -47,10 +49,10 @@ class LogLine final : public Processor {
   }
 
  private:
-  void write(Scope& scope, std::string_view name, const Value& message) const {
+  void write(Log& log, std::string_view name, const Value& message) const {
     const std::string* const text = message.as_text();
-    if (text && options_.marker.empty()) return scope.log.write(options_.level, name, *text);
-    scope.log.write(options_.level, name, options_.marker + message.to_text());
+    if (text && options_.marker.empty()) return log.write(options_.level, name, *text);
+    log.write(options_.level, name, options_.marker + message.to_text());
   }
 
   Options options_;

@@ -3,6 +3,7 @@
 // Error rules and transactions: fan_out.hpp.
 #include "eip/fan_out.hpp"
 #include "spi/call_sites.hpp"
+#include "spi/places.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -74,6 +75,7 @@ Step make_multicast(const StepSpec& spec, const Config& config, BuildContext& co
     if (by_name && is_disabled(child, context)) continue;
     const std::vector<StepSpec> branch = {child};
     const CallSites::Uncertain fails_alone(context);
+    const Places::Branch shown(context, "branch " + std::to_string(branches.steps.size() + 1));
     branches.steps.push_back(context.build_pipeline(branch));
     branches.names.emplace_back(child.text("id"));
     complete = complete && branches.steps.back();

@@ -12,6 +12,7 @@
 #include "saga/service.hpp"
 #include "saga/unnamed.hpp"
 #include "spi/left_to_caller.hpp"
+#include "spi/places.hpp"
 #include "spi/recall.hpp"
 #include "spi/saga_service.hpp"
 #include "spi/step_support.hpp"
@@ -98,7 +99,9 @@ class SagaBlock final : public AsyncProcessor {
     if (owns && (!result || (!p_.manual && went_wrong(exchange)))) {
       // The exchange keeps the error that caused the compensation.
       const Result<void> undone = co_await saga->end(SagaOutcome::compensate, exchange);
-      if (!undone) scope.log.warn(scope.route, "saga " + saga->id() + ": " + undone.error().what);
+      if (!undone)
+        log_about(exchange, scope.log)
+            ->warn(scope.route, "saga " + saga->id() + ": " + undone.error().what);
     } else if (owns && !p_.manual) {
       result = co_await saga->end(SagaOutcome::complete, exchange);
     } else if (owns) {
@@ -278,6 +281,7 @@ Result<SagaService*> memory_service_of(const Config& config, BuildContext& conte
 AsyncProcessor* target_of(const StepSpec& spec, const Config& config, std::string_view role,
                           Parts& parts, BuildContext& context) {
   if (!config.has(role)) return nullptr;
+  const Places::Branch branch(context, std::string(role));
   context.begin_unit(BuildContext::Unit::none);
   AsyncProcessor* const target =
       saga::is_computed(config, role, context.registry())

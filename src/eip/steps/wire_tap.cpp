@@ -9,6 +9,7 @@
 #include "spi/background_work.hpp"
 #include "spi/call_sites.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace_context.hpp"
 #include "spi/trail.hpp"
 
 namespace drom {
@@ -121,8 +122,9 @@ class WireTap final : public AsyncProcessor {
     // An error handler has logged what it gave up on, except what the shutdown cancelled.
     if (!exchange.failed()) co_return;
     if (exchange.error_exhausted && exchange.error->kind != ErrorKind::cancelled) co_return;
-    tap.scope.log.warn(tap.scope.route, "a tapped copy failed at " + exchange.error->where + ": " +
-                                            exchange.error->message());
+    log_about(exchange, tap.scope.log)
+        ->warn(tap.scope.route, "a tapped copy failed at " + exchange.error->where + ": " +
+                                    exchange.error->message());
   }
 
   Pipeline pipeline_;

@@ -1,6 +1,7 @@
 #include "engine/around/hook.hpp"
 
 #include "spi/recall.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom {
 
@@ -31,7 +32,8 @@ async<> Hook::run_regardless(Exchange& exchange, Scope& scope) {
   co_await Recall::run_despite(*this, exchange, scope);
   if (flow == Flow::running || (exchange.failed() && !error)) co_return;
   if (exchange.failed() && !exchange.error_exhausted)
-    scope.log.warn(route, "also failed at " + exchange.error->where + ": " + exchange.error->what);
+    log_about(exchange, scope.log)
+        ->warn(route, "also failed at " + exchange.error->where + ": " + exchange.error->what);
   exchange.error = std::move(error);
   exchange.flow = flow;
   exchange.handled = handled;

@@ -2,6 +2,7 @@
 
 #include "rt/completions.hpp"
 #include "spi/held_permits.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom {
 namespace {
@@ -65,8 +66,9 @@ async<> OnCompletion::run_copy(Exchange copy, Scope scope) {
   copy.properties.set(hook_.mark, true);  // two onCompletion must not trigger each other for ever
   co_await Completions::run(copy);
   if (copy.failed() && !copy.error_exhausted)
-    scope.log.warn(scope.route,
-                   "onCompletion failed at " + copy.error->where + ": " + copy.error->message());
+    log_about(copy, scope.log)
+        ->warn(scope.route,
+               "onCompletion failed at " + copy.error->where + ": " + copy.error->message());
 }
 
 async<> OnCompletion::run_in_background(Exchange copy, Scope scope) {

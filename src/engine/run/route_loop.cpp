@@ -32,7 +32,8 @@ void fail_interrupted(std::vector<Receipt>& receipts, std::string_view route, Lo
       continue;
     receipt.outcome = Outcome::failed;
     if (exchange.pattern == ExchangePattern::in_only)
-      log.error(route, "a message in memory is lost: " + exchange.error->what);
+      log_about(exchange, log)
+          ->error(route, "a message in memory is lost: " + exchange.error->what);
   }
 }
 

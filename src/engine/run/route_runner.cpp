@@ -74,9 +74,9 @@ async<> RouteRunner::run_batch(Batch& batch) {
   const SteadyTime began = now();
   Scope inner = scope();
   if (keeps_original_ && has_streams(batch)) co_await read_in(batch);
-  begin(batch);
   OpenSpans spans(probe_, batch, inner.clock, kFromSource);
   count_attempts(spans, batch);
+  begin(batch);
   for (Exchange& exchange : batch)
     if (exchange.failed() && policy_ && attached<Unreadable>(exchange))
       co_await handle_unreadable(*policy_, exchange, inner);
@@ -94,9 +94,9 @@ async<> RouteRunner::run_to_send(Batch& batch, std::vector<FailedSend>& failed) 
   if (keeps_original_ && has_streams(batch)) co_await read_in(batch);
   // An exchange that arrives failed is no failed send: a redelivery would send it without its body.
   if (std::ranges::any_of(batch, &Exchange::failed)) co_return co_await run_batch(batch);
-  begin(batch);
   OpenSpans spans(probe_, batch, inner.clock, kFromSource);
   count_attempts(spans, batch);
+  begin(batch);
   Batch before;
   co_await pipeline_->run_to_send(batch, before, inner);
   const auto is_left = [](const Exchange& one) { return one.failed() && !one.error_exhausted; };

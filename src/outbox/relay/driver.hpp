@@ -129,6 +129,8 @@ class RelayDriver final : public Consumer, public HoldAware {
     ours.rows.reserve(receipts.size());
     for (Receipt& receipt : receipts) {
       const uint64_t delivery = receipt.exchange.delivery;
+      if (receipt.outcome == Outcome::failed)
+        r_.monitor.news.note_trace(static_cast<int64_t>(delivery & ~kTag), receipt.exchange);
       if (held_ && !(delivery & kFromLog)) {
         held.push_back(std::move(receipt));
         continue;

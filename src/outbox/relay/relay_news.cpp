@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "spi/trace_context.hpp"
+
 namespace drom::outbox {
 namespace {
 
@@ -51,7 +53,17 @@ bool RelayNews::is_new(const std::string& text) {
   return true;
 }
 
+void RelayNews::note_trace(int64_t row, const Exchange& exchange) {
+  constexpr size_t kTracesMax = 4096;  // a failure need not be stored
+  TracePtr trace = trace_of(exchange);
+  if (!trace) return;
+  if (traces_.size() >= kTracesMax) traces_.erase(traces_.begin());
+  traces_[row] = std::move(trace);
+}
+
 void RelayNews::failed(const FailedMark& row) {
+  const auto noted = traces_.extract(row.id);
+  const TracedLog traced(noted ? noted.mapped() : nullptr, log_);
   const bool waits = row.to == FailedMark::To::retry;
   const bool tried = row.attempts > 0;  // else it has expired, perhaps with a thousand others
   if ((waits || !tried) && !is_new(row.error)) return;

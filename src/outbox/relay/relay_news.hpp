@@ -4,12 +4,18 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <string>
 #include <utility>
 
+#include "drom/model/exchange.hpp"
 #include "drom/rt/clock.hpp"
 #include "drom/rt/log.hpp"
 #include "outbox/machine/outbox_relay.hpp"
+
+namespace drom {
+struct Trace;  // spi/trace_context.hpp
+}
 
 namespace drom::outbox {
 
@@ -21,6 +27,8 @@ class RelayNews {
   RelayNews(Log& log, Clock& clock, std::string uri)
       : log_(log), clock_(clock), uri_(std::move(uri)) {}
 
+  // The row has failed in this exchange. Its line follows when the failure is stored.
+  void note_trace(int64_t row, const Exchange& exchange);
   void failed(const FailedMark& row);
   // Record the settled rows, and whether the relay pauses because of them.
   void settled(const relay::SettledAll& rows);
@@ -38,9 +46,10 @@ class RelayNews {
   Clock& clock_;
   std::string uri_;
   std::deque<std::pair<std::string, SteadyTime>> told_;  // reasons, the oldest first
-  std::string failure_;                                  // the last one, until rows are sent again
-  bool sent_ = false;                                    // the last settled batch had a sent row
-  bool stalled_ = false;                                 // nothing is sent
+  std::map<int64_t, std::shared_ptr<const Trace>> traces_;
+  std::string failure_;   // the last one, until rows are sent again
+  bool sent_ = false;     // the last settled batch had a sent row
+  bool stalled_ = false;  // nothing is sent
   bool stall_told_ = false;
 };
 

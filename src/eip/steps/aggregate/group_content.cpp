@@ -14,6 +14,8 @@ constexpr size_t kBackupPart = 32;
 
 Result<void> GroupContent::add(const MergeRule& rule, const Exchange& part, size_t size) {
   id_.add(part);
+  links_before_ = links_.members.size();
+  links_.add(part);
   if (rule.collector) {
     if (!merged_) {
       merged_ = part.detached();
@@ -46,6 +48,7 @@ Result<void> GroupContent::add(const MergeRule& rule, const Exchange& part, size
 }
 
 void GroupContent::undo(const MergeRule& rule) {
+  links_.members.resize(links_before_);
   if (rule.collector) {
     Value& all = *merged_->properties.find(kCollected);
     return all.is_list() ? all.list().resize(length_before_) : all.text().resize(length_before_);
@@ -72,6 +75,7 @@ Exchange GroupContent::take(const MergeRule& rule) {
     rule.collector->put(std::move(all), *merged_);
   }
   id_.name(*merged_);
+  links_.put_on(*merged_);
   return std::move(*merged_);
 }
 

@@ -4,6 +4,7 @@
 
 #include "eip/aggregation.hpp"
 #include "spi/call_id.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom {
 
@@ -29,6 +30,8 @@ class GroupContent {
   std::unique_ptr<Backup> backup_;
   std::vector<Headers> headers_;  // these two are for GroupedMessages
   std::vector<CallPlacePtr> places_;
+  GroupLinks links_;
+  size_t links_before_ = 0;
   size_t length_before_ = 0;  // of the collected list or text
 };
 

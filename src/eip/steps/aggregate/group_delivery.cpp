@@ -6,6 +6,7 @@
 #include "rt/completions.hpp"
 #include "spi/dead_letter.hpp"
 #include "spi/deliveries.hpp"
+#include "spi/places.hpp"
 
 namespace drom::aggregate {
 namespace {
@@ -44,7 +45,10 @@ Courier::Courier(const Options& options, const durable::AggregationRepository& r
                              .final_round = true},
                             scope)) {
   context.begin_unit(BuildContext::Unit::none);
+  const Places::Inside inside(context, {.name = "group", .apart = true});
+  probe_ = &inside.probe();
   children_ = context.build_pipeline(spec.steps);
+  const Places::Branch branch(context, "deadLetterChannel");
   if (!recovery_.dead_letter_uri.empty())
     dead_letters_ = context.producer(recovery_.dead_letter_uri, {}, recovery_.where);
   context.end_unit();
@@ -113,13 +117,14 @@ async<> Courier::work() {
     std::set<std::string_view> undone;
     for (const Delivery& group : groups) {
       Settlement end{.id = group.id};
+      TracePtr trace;
       if (!stopped() && !undone.contains(group.key) && dispatcher_.may_start(group.id)) {
-        end = co_await deliver(group);
+        end = co_await deliver(group, trace);
         if (closed_) co_return;  // a cancelled wait can look like success
         ++holders_.groups_ended;
       }
       if (end.fate == Fate::retry || end.fate == Fate::dead)
-        durable::log_failure(scope_.log, scope_.route, "group", end);
+        durable::log_failure(*log_about(trace, scope_.log), scope_.route, "group", end);
       if (end.fate != Fate::confirmed) undone.insert(group.key);
       dispatcher_.ended(std::move(end));
       expect();
@@ -154,7 +159,7 @@ Result<Exchange> Courier::exchange_of(const Delivery& group) {
   return out;
 }
 
-async<Settlement> Courier::deliver(const Delivery& group) {
+async<Settlement> Courier::deliver(const Delivery& group, TracePtr& trace) {
   Settlement end{.id = group.id, .fate = Fate::confirmed, .failures = group.failures};
   if (durable::kills_the_process(group)) {
     end = durable::set_aside(group);
@@ -171,21 +176,28 @@ async<Settlement> Courier::deliver(const Delivery& group) {
   if (!exchange) co_return durable::unreadable(group, exchange.error());
   Scope scope = scope_;
   scope.errors = route_.errors;
+  const std::vector<SpanContext> links = GroupLinks::take_from(*exchange);
+  const auto attempt = static_cast<int>(std::clamp<int64_t>(group.takes, 1, INT_MAX));
+  OpenSpans spans(probe_, *exchange, scope.clock, {.attempt = attempt, .links = links});
+  trace = trace_of(*exchange);
   co_await run_one(*children_, *exchange, scope);
   if (exchange->completions) co_await Completions::run(*exchange);
+  spans.end();
   ++(exchange->failed() ? failed : completed);
   if (!exchange->failed()) co_return dispatcher_.succeeded(group);
   end = dispatcher_.failed(group, *exchange->error);
   if (end.fate != Fate::dead || !dead_letters_) co_return end;
-  scope_.log.error(scope_.route, "group " + group.id + " goes to deadLetterUri: " + end.error);
-  co_return co_await give_up(group, std::move(end), std::move(exchange->error));
+  log_about(trace, scope_.log)
+      ->error(scope_.route, "group " + group.id + " goes to deadLetterUri: " + end.error);
+  co_return co_await give_up(group, std::move(end), std::move(exchange->error), trace);
 }
 
 // The group stays stored until the dead letter endpoint has it.
 async<Settlement> Courier::give_up(const Delivery& group, Settlement last,
-                                   std::unique_ptr<Error> cause) {
+                                   std::unique_ptr<Error> cause, TracePtr trace) {
   Result<Exchange> exchange = exchange_of(group);
   if (!exchange) co_return durable::unreadable(group, exchange.error());
+  if (trace) set_trace(*exchange, std::move(trace));
   const Error why = cause ? *cause : Error(ErrorKind::rejected, "its redeliveries are used up");
   DeadLetterNote(why, scope_.route, route_.source, group.id).write(exchange->message.headers);
   exchange->caught = std::move(cause);

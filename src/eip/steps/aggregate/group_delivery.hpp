@@ -5,6 +5,7 @@
 #include "durable/dispatcher.hpp"
 #include "eip/steps/aggregate/group_intake.hpp"
 #include "rt/periodic_task.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom::aggregate {
 
@@ -37,9 +38,9 @@ class Courier {
   async<Result<milliseconds>> take();
   async<bool> wait(milliseconds limit);
   async<> work();
-  async<durable::Settlement> deliver(const durable::Delivery& group);
+  async<durable::Settlement> deliver(const durable::Delivery& group, TracePtr& trace);
   async<durable::Settlement> give_up(const durable::Delivery& group, durable::Settlement last,
-                                     std::unique_ptr<Error> cause);
+                                     std::unique_ptr<Error> cause, TracePtr trace = nullptr);
   Result<Exchange> exchange_of(const durable::Delivery& group);
 
   const Options& o_;
@@ -52,6 +53,7 @@ class Courier {
   std::function<void()> woken_;
   std::unique_ptr<Pipeline> children_;
   Producer* dead_letters_ = nullptr;
+  Probe* probe_ = nullptr;  // of the groups
   std::deque<Run> runs_;
   durable::Dispatcher dispatcher_;
   PeriodicTask task_;

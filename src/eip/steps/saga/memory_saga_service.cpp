@@ -14,6 +14,7 @@
 #include "spi/held_permits.hpp"
 #include "spi/required_call.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom {
 namespace {
@@ -61,7 +62,7 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
       co_return saga_error("the saga has " + std::to_string(entries_.size()) + " steps",
                            "raise maxSteps of the saga service");
     if (!progress_.enlist()) co_return too_late("begin");
-    entries_.push_back({&step, std::move(options), by.serial, by.depth});
+    entries_.push_back({&step, std::move(options), by.serial, by.depth, trace_of(by)});
     if (step.timeout) set_deadline(std::min(deadline_, all_.shard.clock.steady() + *step.timeout));
     co_return Result<void>();
   }
@@ -103,6 +104,7 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
     Object options;
     uint64_t serial;
     uint16_t depth;  // a compensation that begins the same saga again ends at the limit of calls
+    TracePtr trace;
     std::shared_ptr<SagaInput> input = nullptr;
     std::optional<Result<void>> answer = std::nullopt;  // of call_each_once(), until it is judged
   };
@@ -152,7 +154,7 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
         all_.sites[target_of(*entry.step)].succeeded(all_.shard.clock.steady());
         progress_.answered(SagaProgress::Answer::done);
       } else {
-        co_await pause_or_give_up(*entry.step, called.error());
+        co_await pause_or_give_up(entry, called.error());
       }
       if (progress_.due() != due) attempts_ = 0;
     }
@@ -173,8 +175,9 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
       entry.answer = co_await call(entry);
       if (entry.answer->ok()) continue;
       failed = true;
-      all_.shard.log.warn(
-          route_, subject_of(*entry.step) + " has failed: " + entry.answer->error().message());
+      log_about(entry.trace, all_.shard.log)
+          ->warn(route_,
+                 subject_of(*entry.step) + " has failed: " + entry.answer->error().message());
     }
     if (failed) finish_.ring_all();
   }
@@ -195,6 +198,7 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
     if (!target || (entry.input && entry.input->without_effect)) co_return Result<void>();
     const Shard& shard = all_.shard;
     Exchange exchange = entry.input ? entry.input->exchange.copy() : Exchange();
+    set_trace(exchange, entry.trace);
     exchange.serial = entry.serial;
     exchange.depth = entry.depth;
     exchange.created = shard.clock.wall();
@@ -218,7 +222,8 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
     co_return Result<void>();
   }
 
-  async<> pause_or_give_up(const SagaStep& step, const Error& error) {
+  async<> pause_or_give_up(const Entry& entry, const Error& error) {
+    const SagaStep& step = *entry.step;
     using enum SagaProgress::Answer;
     const std::string subject = subject_of(step);
     const milliseconds delay = std::max(all_.retry_delay, milliseconds(1));
@@ -230,15 +235,17 @@ class MemorySaga final : public Saga, public std::enable_shared_from_this<Memory
     if (failure.counts) ++attempts_;
     const bool spared = failure.spared && attempts_ >= all_.attempts_max;
     if (!progress_.answered(failure.counts && !spared ? failed : refused)) {
-      all_.shard.log.error(route_, subject + " is given up: " + error.message());
+      log_about(entry.trace, all_.shard.log)
+          ->error(route_, subject + " is given up: " + error.message());
       co_return;
     }
     ++all_.retries;
     const bool reports_outage = !failure.counts && now >= all_.next_outage_report;
     if (reports_outage) all_.next_outage_report = now + kOutageReportPeriod;
     if (failure.counts || reports_outage)
-      all_.shard.log.warn(route_, subject + " is repeated in " + to_string(*failure.delay) + ": " +
-                                      error.message());
+      log_about(entry.trace, all_.shard.log)
+          ->warn(route_,
+                 subject + " is repeated in " + to_string(*failure.delay) + ": " + error.message());
     co_await all_.shard.clock.sleep(*failure.delay);
   }
 
