@@ -172,6 +172,10 @@ constexpr ErrorCode kCodes[] = {
      "Whoever can change the answer on its way can sign tokens that the login accepts."},
     {"E0601", "short key for tokens",
      "Whoever has one token can try keys at any speed, so an HMAC key needs 32 random bytes."},
+    {"E0620", "wrong setting of the history",
+     "A `drom.history.*` property has a value that it cannot have."},
+    {"E0621", "the history has no data source",
+     "The history is on, and there is no data source, or several and `drom.history.dataSource` names none of them."},
 };
 
 }  // namespace

@@ -19,6 +19,7 @@
 #include "expr/host.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/deliveries.hpp"
+#include "spi/history_choices.hpp"
 #include "spi/placement.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/scripts_loaded.hpp"
@@ -115,6 +116,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
 
   const Config options = node_config(route_spec(), spec.options, spec.where, context_);
   out.auto_startup = options.flag("autoStartup");
+  if (options.has("history")) HistoryChoices::of(context_).routes[id] = options.flag("history");
   const Config from = clause_config(from_spec(), spec.from, context_);
   out.uri = from.text("uri");
   if (const auto* const env = dynamic_cast<const EngineEnv*>(&context_.env()))

@@ -20,15 +20,18 @@ struct Search {
   std::optional<WallTime> to{};
   bool failures = false;  // only those
   size_t limit = 1000;
+  std::vector<std::string> also{};  // further texts of the same message
 };
 
 struct Found {
   bool has_table = false;
   std::vector<Moment> moments{};  // the latest, oldest first
   bool capped = false;
+  int64_t repeats = 0;  // at least so many moments are left out because they repeat others
 };
 
-// All moments of the traces in which `text` appears.
+// All moments of the traces in which `text` appears, and of the groups that these went into. Past
+// the limit it leaves out those of other keys and events, then repetitions, then the oldest.
 async<Result<Found>> find(sql::Database& database, Search search);
 
 }  // namespace drom::history

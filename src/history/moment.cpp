@@ -40,12 +40,11 @@ work::StoredMessage shown_copy(const Message& message) {
   return out;
 }
 
-std::string shown_error(const Error& error) {
-  return std::string(cut(mask_secrets(cut(error.what, kErrorMax + kMargin)), kErrorMax));
+std::string shown_error(std::string_view text) {
+  return std::string(cut(mask_secrets(cut(text, kErrorMax + kMargin)), kErrorMax));
 }
 
-std::string_view key_of(const Exchange& exchange) {
-  if (!exchange.key.empty()) return exchange.key;
+std::string_view group_key_of(const Exchange& exchange) {
   const Value* const group = exchange.properties.find("CamelAggregatedCorrelationKey");
   return group ? group->raw() : std::string_view();
 }
@@ -79,8 +78,8 @@ Moment moment_of(const StepPlace& place, const Exchange& exchange, const Span& s
   out.what = what_of(place, span);
   out.outcome = span.outcome;
   out.attempt = span.attempt;
-  if (span.error) out.error = shown_error(*span.error);
-  out.key = key_of(exchange);
+  if (span.error) out.error = shown_error(span.error->what);
+  out.key = exchange.key.empty() ? group_key_of(exchange) : exchange.key;
   out.event_id = event_id_of(exchange);
   if (span.context.trace != TraceId{}) out.trace_id = to_hex(span.context.trace);
   out.span_id = span_text(span.context.id);

@@ -18,6 +18,16 @@ struct Moment {
   std::optional<work::StoredMessage> message;
 };
 
+inline bool is_failure(const Moment& moment) {
+  return moment.outcome != SpanEnd::ok && moment.outcome != SpanEnd::stopped;
+}
+
+// By their beginning. A route and its first step can begin in the same microsecond.
+inline auto order_of(const Moment& moment) {
+  return std::tuple(moment.at, -moment.took, moment.level, std::string_view(moment.span_id),
+                    moment.attempt);
+}
+
 // Leaves `service` empty. A body is cut at 64 kB. Message and error are masked, but for the secrets
 // that only EngineProperties knows.
 Moment moment_of(const StepPlace& place, const Exchange& exchange, const Span& span,
@@ -25,8 +35,8 @@ Moment moment_of(const StepPlace& place, const Exchange& exchange, const Span& s
 
 // The parts of moment_of().
 work::StoredMessage shown_copy(const Message& message);
-std::string shown_error(const Error& error);
-std::string_view key_of(const Exchange& exchange);
+std::string shown_error(std::string_view text);
+std::string_view group_key_of(const Exchange& exchange);
 std::string_view event_id_of(const Exchange& exchange);
 std::string_view what_of(const StepPlace& place, const Span& span);
 std::string span_text(uint64_t id);  // 16 hex digits; empty for 0

@@ -24,6 +24,7 @@ struct Caller {
     route,   // a step; its transaction can stay open for any time
     engine,  // a store's short work, which an open transaction may be waiting for
     lease,
+    aside,  // one task that no other caller must wait for; on a server it has its own place
   };
   Kind kind = Kind::engine;
   // The transactions that stay open until this call ends; null for one of another data source.

@@ -136,6 +136,9 @@ void Pool::Permit::release() {
 async<Pool::Permit> Pool::enter(const Caller& caller, Use use, Cancellation* cancellation,
                                 Clock& clock, milliseconds timeout) {
   const std::shared_ptr<State> state = state_;
+  // No waiter depends on the spare places of kTransaction.
+  if (caller.kind == Caller::Kind::aside && state->spares == Spares::allowed)
+    co_return state->take(use, kTransaction);
   if (state->shared < state->size) co_return state->take(use, std::nullopt);
   const size_t number = queue_of(caller, use);
   if (number >= state->queues.size()) state->queues.resize(number + 1);

@@ -120,6 +120,10 @@ ConfigSpec route_spec() {
              "Routes with a lower number start earlier and stop later."),
       option("streamCache", OptionType::boolean,
              "Accepted for Camel's sake; bodies can be read again.", "true"),
+      option(
+          "history", OptionType::boolean,
+          "Whether the history records this route. It overrides the settings drom.history.enabled "
+          "and drom.history.routes."),
       option("trace", OptionType::boolean, "Accepted for Camel's sake.", "false"),
       option("messageHistory", OptionType::boolean, "Accepted for Camel's sake.", "false"),
       option("logMask", OptionType::boolean,
