@@ -12,7 +12,7 @@ using Kinds = uint16_t;
 constexpr Kinds bit(ErrorKind kind) {
   return static_cast<Kinds>(1U << static_cast<unsigned>(kind));
 }
-constexpr Kinds kNone = 0;
+constexpr Kinds kNoKind = 0;
 constexpr Kinds kData = bit(ErrorKind::data);
 constexpr Kinds kTransient = bit(ErrorKind::transient);
 constexpr Kinds kTimeout = bit(ErrorKind::timeout);
@@ -30,7 +30,7 @@ enum class TypeRule : uint8_t { any, sql, sql_constraint, sql_duplicate, sql_gra
 struct JavaClass {
   std::string_view name;                   // simple name
   std::string_view parent;                 // simple name; Exception has none
-  Kinds kinds = kNone;                     // the error kinds that this class catches
+  Kinds kinds = kNoKind;                   // the error kinds that this class catches
   ErrorKind thrown = ErrorKind::rejected;  // kind when a route throws it
   TypeRule rule = TypeRule::any;
 };
@@ -41,7 +41,7 @@ constexpr std::array kClasses = {
     JavaClass{"Exception", "Throwable", kAll, ErrorKind::rejected},
     JavaClass{"RuntimeException", "Exception", kData | kRejected | kDenied | kBug | kConfig},
     JavaClass{"IOException", "Exception", kRetryable, ErrorKind::transient},
-    JavaClass{"FileNotFoundException", "IOException", kNone, ErrorKind::rejected},
+    JavaClass{"FileNotFoundException", "IOException", kNoKind, ErrorKind::rejected},
     JavaClass{"SocketException", "IOException", kNotConnected, ErrorKind::not_connected},
     JavaClass{"ConnectException", "SocketException", kNotConnected, ErrorKind::not_connected},
     JavaClass{"NoRouteToHostException", "SocketException", kNotConnected, ErrorKind::not_connected},
@@ -75,35 +75,35 @@ constexpr std::array kClasses = {
     JavaClass{"CannotGetJdbcConnectionException", "DataAccessException", kNotConnected,
               ErrorKind::not_connected},
     JavaClass{"IllegalArgumentException", "RuntimeException", kData, ErrorKind::data},
-    JavaClass{"NumberFormatException", "IllegalArgumentException", kNone, ErrorKind::data},
+    JavaClass{"NumberFormatException", "IllegalArgumentException", kNoKind, ErrorKind::data},
     JavaClass{"IllegalStateException", "RuntimeException", kBug},
-    JavaClass{"RejectedExecutionException", "RuntimeException", kNone},
-    JavaClass{"ThrottlerRejectedExecutionException", "RejectedExecutionException", kNone},
-    JavaClass{"CallNotPermittedException", "RuntimeException", kNone},
-    JavaClass{"BulkheadFullException", "RuntimeException", kNone},
-    JavaClass{"NullPointerException", "RuntimeException", kNone},
-    JavaClass{"IndexOutOfBoundsException", "RuntimeException", kNone},
-    JavaClass{"ArrayIndexOutOfBoundsException", "IndexOutOfBoundsException", kNone},
-    JavaClass{"UnsupportedOperationException", "RuntimeException", kNone},
+    JavaClass{"RejectedExecutionException", "RuntimeException", kNoKind},
+    JavaClass{"ThrottlerRejectedExecutionException", "RejectedExecutionException", kNoKind},
+    JavaClass{"CallNotPermittedException", "RuntimeException", kNoKind},
+    JavaClass{"BulkheadFullException", "RuntimeException", kNoKind},
+    JavaClass{"NullPointerException", "RuntimeException", kNoKind},
+    JavaClass{"IndexOutOfBoundsException", "RuntimeException", kNoKind},
+    JavaClass{"ArrayIndexOutOfBoundsException", "IndexOutOfBoundsException", kNoKind},
+    JavaClass{"UnsupportedOperationException", "RuntimeException", kNoKind},
     JavaClass{"JsonProcessingException", "IOException", kData, ErrorKind::data},
     JavaClass{"JsonParseException", "JsonProcessingException", kData, ErrorKind::data},
-    JavaClass{"CamelException", "Exception", kNone},
-    JavaClass{"CamelExchangeException", "CamelException", kNone},
+    JavaClass{"CamelException", "Exception", kNoKind},
+    JavaClass{"CamelExchangeException", "CamelException", kNoKind},
     JavaClass{"ValidationException", "CamelExchangeException", kData, ErrorKind::data},
-    JavaClass{"SchemaValidationException", "ValidationException", kNone, ErrorKind::data},
-    JavaClass{"NoXmlBodyValidationException", "ValidationException", kNone, ErrorKind::data},
-    JavaClass{"NoXmlHeaderValidationException", "ValidationException", kNone, ErrorKind::data},
-    JavaClass{"JsonValidationException", "ValidationException", kNone, ErrorKind::data},
-    JavaClass{"NoJsonBodyValidationException", "ValidationException", kNone, ErrorKind::data},
-    JavaClass{"NoJsonHeaderValidationException", "ValidationException", kNone, ErrorKind::data},
-    JavaClass{"PredicateValidationException", "ValidationException", kNone, ErrorKind::data},
+    JavaClass{"SchemaValidationException", "ValidationException", kNoKind, ErrorKind::data},
+    JavaClass{"NoXmlBodyValidationException", "ValidationException", kNoKind, ErrorKind::data},
+    JavaClass{"NoXmlHeaderValidationException", "ValidationException", kNoKind, ErrorKind::data},
+    JavaClass{"JsonValidationException", "ValidationException", kNoKind, ErrorKind::data},
+    JavaClass{"NoJsonBodyValidationException", "ValidationException", kNoKind, ErrorKind::data},
+    JavaClass{"NoJsonHeaderValidationException", "ValidationException", kNoKind, ErrorKind::data},
+    JavaClass{"PredicateValidationException", "ValidationException", kNoKind, ErrorKind::data},
     JavaClass{"InvalidPayloadException", "CamelExchangeException", kData, ErrorKind::data},
     JavaClass{"ExchangeTimedOutException", "CamelExchangeException", kTimeout, ErrorKind::timeout},
-    JavaClass{"ClosedCorrelationKeyException", "CamelExchangeException", kNone},
-    JavaClass{"MessageRejectedException", "CamelExchangeException", kNone},
-    JavaClass{"RollbackExchangeException", "CamelExchangeException", kNone},
-    JavaClass{"RuntimeCamelException", "RuntimeException", kNone},
-    JavaClass{"CamelExecutionException", "RuntimeCamelException", kNone},
+    JavaClass{"ClosedCorrelationKeyException", "CamelExchangeException", kNoKind},
+    JavaClass{"MessageRejectedException", "CamelExchangeException", kNoKind},
+    JavaClass{"RollbackExchangeException", "CamelExchangeException", kNoKind},
+    JavaClass{"RuntimeCamelException", "RuntimeException", kNoKind},
+    JavaClass{"CamelExecutionException", "RuntimeCamelException", kNoKind},
     JavaClass{"TypeConversionException", "RuntimeCamelException", kData, ErrorKind::data},
     JavaClass{"ExpressionEvaluationException", "RuntimeCamelException", kData, ErrorKind::data},
     JavaClass{"HttpOperationFailedException", "CamelException", kTransient | kRejected | kDenied,

@@ -55,6 +55,17 @@ TEST_F(PoolTest, KeepsRoutesWithinItsSizeButNotLeases) {
   EXPECT_FALSE(statement);
 }
 
+TEST_F(PoolTest, WorkAsideTakesNoPlaceFromOthers) {
+  Pool::Permit& aside = ask(Kind::aside, Use::statement);
+  EXPECT_TRUE(aside);
+  EXPECT_TRUE(ask(Kind::route, Use::transaction));
+  EXPECT_TRUE(ask(Kind::route, Use::transaction));
+  const Pool::Permit& third = ask(Kind::route, Use::transaction);
+  release(aside);
+  EXPECT_FALSE(third);
+  EXPECT_TRUE(ask(Kind::aside, Use::statement));
+}
+
 TEST_F(PoolTest, HasAPlaceForEveryDepthOfNesting) {
   ask(Kind::route, Use::transaction);
   ask(Kind::route, Use::transaction);
