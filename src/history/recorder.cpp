@@ -15,11 +15,11 @@ constexpr uint32_t kRepeatsKept = 16;
 constexpr uint32_t kRepeatPauseSeconds = 600;
 constexpr size_t kLinksMax = 1000;
 
-// A step that went well at once says nothing, unless it is a transaction or belongs to a saga.
+// A step that went well at once says nothing, unless it is a transaction, a group or part of a saga.
 bool tells_the_story(const StepPlace& place, const Span& span) {
   if (place.level != SpanLevel::step || span.outcome != SpanEnd::ok || span.attempt > 1)
     return true;
-  return place.name == "transacted" || place.name.starts_with("saga") || !span.links.empty();
+  return place.name == "transacted" || place.name.starts_with("saga") || place.apart;
 }
 
 std::string_view bytes_of(const TraceId& trace) {
