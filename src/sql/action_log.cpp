@@ -168,6 +168,26 @@ std::vector<Command> record_order(Dialect dialect, const work::Info& store,
   return {insert_actions(dialect, store, order, original, std::move(items))};
 }
 
+async<Result<std::vector<bool>>> were_discarded(Transaction& transaction, Dialect dialect,
+                                                work::Info store,
+                                                std::vector<std::string> event_ids) {
+  const Syntax& syntax = Syntax::of(dialect);
+  List names;
+  for (const std::string& id : event_ids) names.emplace_back(indexed_name(id));
+  std::string text = syntax.fill(
+      "SELECT DISTINCT event_id FROM drom_actions WHERE kind = $1{text} AND store = $2{text} AND action = "
+      "'discard' AND event_id IN " +
+      syntax.in_texts("$3"));
+  List params{store.kind, indexed_name(store.name), to_json(Value(names))};
+  const Result<Rows> rows = co_await transaction.execute(std::move(text), std::move(params));
+  if (!rows) co_return rows.error();
+  std::vector<bool> out;
+  for (const Value& name : names)
+    out.push_back(std::ranges::any_of(rows->rows,
+                                      [&](const List& row) { return row[0].raw() == name.raw(); }));
+  co_return out;
+}
+
 async<Result<void>> add_recorded_orders(Database& database, const work::Info& store,
                                         work::Detail& detail) {
   std::string table = "drom_actions";

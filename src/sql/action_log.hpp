@@ -18,6 +18,11 @@ std::vector<Command> record_order(Dialect dialect, const work::Info& store,
                                   const std::optional<work::StoredMessage>& original,
                                   const std::vector<std::string>& event_ids = {});
 
+// For each event id, whether a discard of it is recorded. The table must exist.
+async<Result<std::vector<bool>>> were_discarded(Transaction& transaction, Dialect dialect,
+                                                work::Info store,
+                                                std::vector<std::string> event_ids);
+
 // The refusal of an edit where prepare_action_log() is false.
 Error no_action_log(const Database& database);
 std::string action_log_ddl(Dialect dialect);

@@ -257,7 +257,7 @@ class GoldenSql : public ::testing::TestWithParam<Dialect> {
       db.record(text);
     db.record(log_ddl(table));
     db.record(message_statement(table));
-    db.record(copy_log_statement(log_table(table), "queue_log"));
+    db.record(copy_rows_statement(sql::kPostgres, log_table(table), "queue_log"));
     db.end_case("log mode");
   }
 

@@ -33,7 +33,7 @@ class Verbs {
     return verb;
   }
   void selection(CLI::App* verb) {
-    verb->add_option("ids", options_->ids, "Row ids")->type_name("ID");
+    verb->add_option("ids", options_->ids, "Row ids, or event ids as in the log")->type_name("ID");
     verb->add_option("--key", options_->key, "Rows of this key");
     verb->add_option("--type", options_->type, "Rows of this type");
     state(verb);
@@ -51,6 +51,9 @@ class Verbs {
                      "How long the inboxes of receivers remember an event (0: for ever); older "
                      "rows are warned of. By default as the inboxes in this database do, else 30d")
         ->type_name("DURATION");
+  }
+  void reason(CLI::App* verb) {
+    verb->add_option("--reason", options_->reason, "Kept in drom_actions, with your user name");
   }
   void json(CLI::App* verb, const char* doc) { verb->add_flag("--json", options_->json, doc); }
   void yes(CLI::App* verb) {
@@ -127,6 +130,7 @@ void add_changing(Verbs& verbs) {
   verbs.selection(retry_verb);
   retry_verb->add_flag("--dead", options->dead, "The same as --state dead");
   verbs.inbox(retry_verb);
+  verbs.reason(retry_verb);
   verbs.json(retry_verb, "For machines");
 
   CLI::App* discard_verb =
@@ -136,12 +140,14 @@ void add_changing(Verbs& verbs) {
                 "  drom outbox discard --state dead --type test --name orders --url shop.db --yes");
   verbs.selection(discard_verb);
   verbs.yes(discard_verb);
+  verbs.reason(discard_verb);
   verbs.json(discard_verb, "For machines");
 
   CLI::App* park_verb = verbs.add("park", "Holds rows back, and their keys with them", park,
                                   "Examples:\n"
                                   "  drom outbox park --key 42 --name orders --url shop.db");
   verbs.selection(park_verb);
+  verbs.reason(park_verb);
   verbs.json(park_verb, "For machines");
 
   CLI::App* unpark_verb =
@@ -151,6 +157,7 @@ void add_changing(Verbs& verbs) {
                 "  drom outbox unpark --state parked --name orders --url shop.db");
   verbs.selection(unpark_verb);
   verbs.inbox(unpark_verb);
+  verbs.reason(unpark_verb);
   verbs.json(unpark_verb, "For machines");
 
   CLI::App* purge_verb = verbs.add(
@@ -161,6 +168,7 @@ void add_changing(Verbs& verbs) {
   purge_verb->add_option("--state", options->state, "sent (default) or dead")
       ->type_name("sent|dead");
   verbs.older(purge_verb, "Sent (or, if dead, written) longer ago than this");
+  verbs.reason(purge_verb);
   verbs.yes(purge_verb);
 
   CLI::App* unsubscribe_verb = verbs.add(

@@ -16,6 +16,7 @@
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/log_status.hpp"
 #include "outbox/table/subscribers.hpp"
+#include "rt/environment.hpp"
 
 namespace drom::cli {
 namespace {
@@ -23,18 +24,6 @@ namespace {
 int wrong_call(const Error& error) {
   complain(error);
   return kUsage;
-}
-
-Result<std::vector<int64_t>> parse_ids(const std::vector<std::string>& texts) {
-  std::vector<int64_t> out;
-  for (const std::string& text : texts) {
-    const std::optional<int64_t> id = Value(text).to_int();
-    if (!id)
-      return Error(ErrorKind::data, "'" + text + "' is no row id",
-                   "ids are whole numbers; `drom outbox list` shows them");
-    out.push_back(*id);
-  }
-  return out;
 }
 
 Result<std::optional<milliseconds>> parse_age(const char* option, const std::string& text) {
@@ -52,13 +41,11 @@ Result<std::optional<milliseconds>> parse_older(const std::string& text, const C
   return std::optional(std::chrono::floor<milliseconds>(clock.wall() - *moment));
 }
 
+// Without the ids, which add_ids() looks up.
 Result<outbox::Selection> selection_of(const OutboxOptions& options, const Clock& clock) {
   outbox::Selection out;
-  Result<std::vector<int64_t>> ids = parse_ids(options.ids);
-  if (!ids) return std::move(ids.error());
   Result<std::optional<milliseconds>> age = parse_older(options.older_than, clock);
   if (!age) return std::move(age.error());
-  out.ids = std::move(*ids);
   out.key = options.key;
   out.type = options.type;
   out.state = options.dead ? "dead" : options.state;
@@ -132,6 +119,39 @@ void point_to_subscribers(DatabaseSession& session, const outbox::TableShape& sh
   }
 }
 
+// A number is a row id. Any other text is an event id, and stands for the rows that have it.
+// Returns the exit code; an error has been printed.
+int add_ids(DatabaseSession& session, const OutboxTarget& target, const OutboxOptions& options,
+            outbox::Selection& selection) {
+  constexpr int64_t kRowsOfEventMax = 1000;
+  for (const std::string& text : options.ids) {
+    if (const std::optional<int64_t> id = Value(text).to_int()) {
+      selection.ids.push_back(*id);
+      continue;
+    }
+    outbox::Selection event;
+    event.event_id = text;
+    Result<std::vector<Object>> rows = std::vector<Object>();
+    if (!text.empty())
+      rows = session.run(outbox::list(session.database(), target.shape, event, kRowsOfEventMax));
+    if (!rows) return complain(rows.error());
+    for (const Object& row : *rows) selection.ids.push_back(row.find("id")->to_int().value_or(0));
+    if (!rows->empty()) continue;
+    complain(Error(
+        ErrorKind::data,
+        "'" + escape_controls(text) + "' is no row id, and no event id in " + target.shape.table,
+        "ids are whole numbers; `drom outbox list` shows them"));
+    if (!text.empty()) point_to_subscribers(session, target.shape, event, {""}, "has such a row");
+    return kUsage;
+  }
+  return kOk;
+}
+
+outbox::Signature signature_of(const OutboxOptions& options) {
+  const std::string user = environment_variable("USER").value_or("");
+  return {user.empty() ? "an unknown user" : user, options.reason};
+}
+
 // Fails for a name that is no subscriber's. The usual advice for a missing table, to create it,
 // would start to collect events for a misspelt name.
 Result<void> require_subscriber(DatabaseSession& session, const OutboxTarget& target,
@@ -161,14 +181,15 @@ int change(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& 
   const Result<std::optional<milliseconds>> retention =
       parse_age("--inbox-retention", options.inbox_retention);
   if (!retention) return wrong_call(retention.error());
-  const Result<outbox::Selection> selection = selection_of(options, session.clock());
+  Result<outbox::Selection> selection = selection_of(options, session.clock());
   if (!selection) return wrong_call(selection.error());
-  if (selection->empty())
+  if (selection->empty() && options.ids.empty())
     return wrong_call(Error(ErrorKind::config, "say which rows",
                             "give ids, --key, --type, --state or --older-than"));
   if (!resolve(session, target)) return kFailed;
-  const auto result = session.run(
-      outbox::change(session.database(), session.clock(), target.shape, action, *selection));
+  if (const int code = add_ids(session, target, options, *selection); code != kOk) return code;
+  const auto result = session.run(outbox::change(session.database(), session.clock(), target.shape,
+                                                 action, *selection, signature_of(options)));
   if (!result) return wrong_call(result.error());
   if (options.json) {
     Object out;
@@ -278,9 +299,10 @@ int status(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& 
 
 int list(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   session.fail_when_locked();
-  const Result<outbox::Selection> selection = selection_of(options, session.clock());
+  Result<outbox::Selection> selection = selection_of(options, session.clock());
   if (!selection) return wrong_call(selection.error());
   if (!resolve(session, target)) return kFailed;
+  if (const int code = add_ids(session, target, options, *selection); code != kOk) return code;
   auto result =
       session.run(outbox::list(session.database(), target.shape, *selection, options.limit));
   if (!result) return complain(result.error());
@@ -289,6 +311,12 @@ int list(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& op
   else
     print_rows(*result, session.now());
   point_to_subscribers(session, target.shape, *selection, {""}, "lists more rows");
+  if (selection->key.empty() || !selection->state.empty() || !selection->ids.empty()) return kOk;
+  selection->state = "sent";
+  const auto sent = session.run(outbox::list(session.database(), target.shape, *selection, 1));
+  std::fflush(stdout);
+  if (sent && !sent->empty())
+    std::fputs("hint: this key also has sent rows; --state sent lists them\n", stderr);
   return kOk;
 }
 
@@ -337,8 +365,9 @@ int purge(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& o
   const std::string state = selection->state.empty() ? "sent" : selection->state;
   if (state == "dead" && must_confirm(options, "events that were never sent")) return kUsage;
   if (!resolve(session, target)) return kFailed;
-  const auto result = session.run(outbox::purge(session.database(), session.clock(), target.shape,
-                                                state, selection->older_than));
+  const auto result =
+      session.run(outbox::purge(session.database(), session.clock(), target.shape, state,
+                                selection->older_than, signature_of(options)));
   if (!result) return wrong_call(result.error());
   std::printf("%lld %s %s deleted\n", static_cast<long long>(*result), state.c_str(),
               rows_word(*result));

@@ -23,6 +23,7 @@ struct OutboxOptions {
   std::string key;
   std::string type;
   std::string older_than;
+  std::string reason;
   std::string inbox_retention;
   std::string max_age = "5m";
   std::string max_transaction = "5m";

@@ -3,6 +3,8 @@
 #include "connectors/outbox/kept_headers.hpp"
 #include "drom/spi/endpoint.hpp"
 #include "drom/spi/route_spec.hpp"
+#include "outbox/operate/stores.hpp"
+#include "outbox/table/sql.hpp"
 #include "spi/call_id.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/kept_form.hpp"
@@ -71,6 +73,8 @@ void keep_sends(const std::string& data_source, const std::string& outbox, const
       parameter("type", std::string("${exchangeProperty.") + kTargetProperty + "}", where));
   Producer* const producer = context.producer(uri, target, where);
   if (!producer) return;
+  if (const Result<std::string> table = outbox::default_table(outbox))
+    outbox::mark_deferred_sends(context, database, *table);
   const Scope scope{context.clock(), context.log(), context.rng(), context.env(), "", ""};
   database.keep_sends(std::make_unique<OutboxSends>(*producer, SendTargets::of(context), scope));
 

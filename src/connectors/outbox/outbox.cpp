@@ -3,6 +3,7 @@
 #include "connectors/outbox/kept_sends.hpp"
 #include "connectors/outbox/options.hpp"
 #include "drom/spi/registry.hpp"
+#include "outbox/operate/stores.hpp"
 #include "outbox/relay/distributor.hpp"
 #include "outbox/relay/fail_once.hpp"
 #include "outbox/relay/relay.hpp"
@@ -22,6 +23,11 @@ using outbox::Mode;
 using outbox::OutboxOptions;
 using outbox::OutboxServices;
 using outbox::RelayModes;
+
+outbox::KnownOutbox known_outbox(const OutboxOptions& options) {
+  return {options.uri.substr(options.uri.find(':') + 1), outbox::shape_of(options),
+          options.foreign ? options.foreign->event.trace : std::nullopt};
+}
 
 class OutboxEndpoint final : public Endpoint, public StoredSource, public NamedSource {
  public:
@@ -55,6 +61,9 @@ class OutboxEndpoint final : public Endpoint, public StoredSource, public NamedS
                        " for itself, and another one subscribes to them under a name",
                    "give each route that reads them a name, like subscriber=billing");
     place_relay();
+    outbox::add_reader(context_, services_.database, known_outbox(options_),
+                       {std::string(context_.route_id()), options_.subscriber,
+                        options_.policy.ordering, options_.sent, options_.retention});
     auto relay = named ? outbox::make_subscriber(services_, options_, reader->second)
                        : outbox::make_consumer(services_, options_);
     return outbox::failing_once(std::move(relay), uri(), context_);
@@ -234,6 +243,7 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
                      (*database)->name() + "' is " +
                      std::string(sql::to_string((*database)->dialect())),
                  "use mode=claim, which works on every database");
+  outbox::add_store(context, **database, context.clock(), known_outbox(*options));
   RelayModes& modes = context.shared<RelayModes>([] { return std::make_shared<RelayModes>(); });
   Distributors& distributors =
       context.shared<Distributors>([] { return std::make_shared<Distributors>(); });

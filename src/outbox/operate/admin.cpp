@@ -10,6 +10,7 @@
 #include "outbox/table/subscribers.hpp"
 #include "outbox/table/view.hpp"
 #include "sql/column.hpp"
+#include "sql/relay_lock.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -20,21 +21,6 @@ constexpr const char* kListColumns =
     "v.id, v.event_id, v.key, v.type, v.state, v.attempts, v.created_at, v.available_at, "
     "v.next_attempt_at, v.sent_at, v.last_error";
 constexpr int kQueryShown = 200;
-
-// The first row of its key that row `v` waits for: one in backoff, or parked.
-std::string blocker_sql(const Syntax& syntax, const TableShape& shape) {
-  const std::string waits = "NOT " + syntax.is_past("w.next_attempt_at");
-  if (shape.foreign())
-    return "(SELECT min(w.row_id) FROM drom_trouble AS w WHERE w.resource = '" + shape.table +
-           "' AND w." + syntax.quoted("key") + " = v." + syntax.quoted("key") + " AND w." +
-           syntax.quoted("key") + " <> '' AND w.status <> 'dead' AND w.row_id " +
-           (shape.by_name() ? "<>" : "<") + " v.id AND " + waits + ")";
-  const bool mysql = syntax.mysql();  // by its index
-  return "(SELECT min(w.id) FROM " + shape.sql_table + " AS w WHERE w." +
-         (mysql ? "waiting_key" : "key") + " = v." + syntax.quoted("key") + " AND w." +
-         syntax.quoted("key") + " <> '' AND w.next_attempt_at IS NOT NULL AND w.id < v.id AND " +
-         waits + ")";
-}
 
 std::vector<Object> objects(const sql::Rows& rows) {
   std::vector<Object> out;
@@ -157,6 +143,23 @@ async<Result<Backlog>> backlog(sql::Database& database, TableShape shape) {
   co_return backlog_of(*results);
 }
 
+// The relay of an SQLite file has a long lease, and its lock file tells whether it lives.
+async<Result<bool>> has_relay(sql::Database& database, std::string table) {
+  const Syntax& syntax = Syntax::of(database.dialect());
+  std::string text = "SELECT 1 FROM drom_lease WHERE resource = " + syntax.cast("$1", "text") +
+                     " AND owner <> '' AND NOT " + syntax.is_past("expires_at") + " LIMIT 1";
+  List params{table};
+  const Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(params));
+  if (!rows) co_return rows.error();
+  if (rows->rows.empty() || !syntax.sqlite()) co_return !rows->rows.empty();
+  const Result<std::string> file = co_await sql::sqlite_file(database);
+  if (!file) co_return file.error();
+  if (file->empty()) co_return true;
+  const Result<bool> free = sql::RelayLock(sql::relay_lock_path(*file, table)).try_acquire();
+  if (!free) co_return free.error();
+  co_return !*free;
+}
+
 async<Result<GivenUp>> given_up(sql::Database& database, TableShape shape) {
   const Syntax& syntax = Syntax::of(database.dialect());
   std::string count = "(SELECT count(*) FROM " + shape.sql_table + " AS x WHERE ";
@@ -184,8 +187,9 @@ async<Result<std::vector<Object>>> list(sql::Database& database, TableShape shap
   if (selection.state.empty() && selection.ids.empty() && selection.event_id.empty())
     where.add("v.state <> 'sent'");
   std::string text = std::string("SELECT ") + kListColumns + ", CASE WHEN v.state = 'due' THEN " +
-                     blocker_sql(syntax, shape) + " END AS waits_for" + from_view(syntax, shape) +
-                     where.text + " ORDER BY " + view_columns(shape).place + " LIMIT " +
+                     blocker_sql(syntax, shape, "NOT " + syntax.is_past("w.next_attempt_at")) +
+                     " END AS waits_for" + from_view(syntax, shape) + where.text + " ORDER BY " +
+                     view_columns(shape).place + " LIMIT " +
                      syntax.cast(where.bind(limit), "bigint");
   Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(where.params));
   if (!rows) co_return std::move(rows.error());

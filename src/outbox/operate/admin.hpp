@@ -11,6 +11,7 @@
 #include "drom/sql/database.hpp"
 #include "outbox/table/log_status.hpp"
 #include "outbox/table/shape.hpp"
+#include "spi/stored_work.hpp"
 
 namespace drom::outbox {
 
@@ -78,6 +79,8 @@ const std::vector<std::string>& states();
 // Counts all rows, which is slow on a large table.
 async<Result<Status>> status(sql::Database& database, TableShape shape);
 async<Result<Backlog>> backlog(sql::Database& database, TableShape shape);
+// Whether a live relay holds a lease of the resource.
+async<Result<bool>> has_relay(sql::Database& database, std::string table);
 struct GivenUp {
   int64_t dead = 0;
   int64_t parked = 0;
@@ -100,6 +103,18 @@ enum class Action : uint8_t {
 std::string_view name_of(Action action);
 // The states of the rows that an action applies to.
 std::vector<std::string> states_for(Action action);
+// Its statements for the rows $1 (row_ids.hpp). The first one counts them.
+std::vector<std::string> statements_for(const Syntax& syntax, const TableShape& shape,
+                                        Action action);
+
+// With an actor, each changed row is recorded in drom_actions, if this login can write there.
+struct Signature {
+  std::string actor;
+  std::string reason;
+};
+// The store and the item under which drom_actions has a row of `shape`.
+work::Info recorded_store(const TableShape& shape);
+std::string item_id(const TableShape& shape, int64_t id, const std::string& event_id);
 
 struct Changed {
   int64_t rows = 0;
@@ -110,10 +125,12 @@ struct Changed {
 // Works in chunks, one transaction each, with a pause between them. A selection without ids matches
 // the rows whose state allows the action.
 async<Result<Changed>> change(sql::Database& database, Clock& clock, TableShape shape,
-                              Action action, Selection selection);
-// Deletes sent rows (`older_than` counts from the sending) or dead ones (from the writing).
+                              Action action, Selection selection, Signature by = {});
+// Deletes sent rows (`older_than` counts from the sending) or dead ones (from the writing). Only
+// dead ones are recorded.
 async<Result<int64_t>> purge(sql::Database& database, Clock& clock, TableShape shape,
-                             std::string state, std::optional<milliseconds> older_than);
+                             std::string state, std::optional<milliseconds> older_than,
+                             Signature by = {});
 
 // Creates our tables, or the companions of a foreign table. `init_ddl` returns the SQL.
 std::string init_ddl(sql::Dialect dialect, const TableShape& shape);

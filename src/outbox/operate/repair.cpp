@@ -6,6 +6,7 @@
 #include "outbox/table/row_ids.hpp"
 #include "outbox/table/sql.hpp"
 #include "outbox/table/view.hpp"
+#include "sql/action_log.hpp"
 #include "sql/column.hpp"
 
 namespace drom::outbox {
@@ -98,7 +99,8 @@ std::string listed(const std::vector<std::string>& words) {
   return out;
 }
 
-// The id, state, age and entry (row_ids.hpp) of the next rows after the entry `last`, or null.
+// The id, state, age, entry (row_ids.hpp) and event id of the next rows after the entry `last`, or
+// null.
 async<Result<sql::Rows>> next_rows(sql::Database& database, const TableShape& shape,
                                    std::string view, Where where, Value last) {
   const Syntax& syntax = Syntax::of(database.dialect());
@@ -108,18 +110,34 @@ async<Result<sql::Rows>> next_rows(sql::Database& database, const TableShape& sh
               lookup_of(shape, syntax.cast(where.bind(std::move(last)),
                                            shape.by_name() ? "text" : "bigint")));
   std::string text = "SELECT v.id, v.state, " + syntax.age_ms("v.created_at") + ", " +
-                     columns.entry + " FROM " + view + " AS v" + where.text + " AND " +
+                     columns.entry + ", v.event_id FROM " + view + " AS v" + where.text + " AND " +
                      columns.lookup + " IS NOT NULL ORDER BY " + columns.lookup + " LIMIT " +
                      std::to_string(kChunk);
   return database.execute(std::move(text), std::move(where.params));
 }
 
-async<Result<int64_t>> apply(sql::Database& database, std::vector<std::string> statements,
-                             List entries) {
-  const int64_t rows_max = std::ssize(entries);
+// `chunk` has the columns of next_rows().
+async<Result<int64_t>> apply(sql::Database& database, TableShape shape,
+                             std::vector<std::string> statements, std::vector<List> chunk,
+                             work::Order order) {
+  const int64_t rows_max = std::ssize(chunk);
+  Result<bool> records = false;
+  if (!order.actor.empty()) records = co_await sql::prepare_action_log(database);
+  if (!records) co_return std::move(records.error());
+  List entries;
+  std::vector<std::string> events;
+  for (const List& row : chunk) {
+    entries.push_back(row[3]);
+    if (!*records) continue;
+    events.push_back(row[4].to_text());
+    order.ids.push_back(item_id(shape, sql::integer(row[0]), events.back()));
+  }
   const std::string rows = row_list(database.dialect(), std::move(entries));
   std::vector<sql::Command> commands;
   for (std::string& text : statements) commands.push_back({std::move(text), {rows}});
+  std::ranges::move(sql::record_order(database.dialect(), recorded_store(shape), order, order.ids,
+                                      std::nullopt, events),
+                    std::back_inserter(commands));
   Result<std::vector<sql::Rows>> done = co_await database.execute_all(std::move(commands));
   if (!done) co_return std::move(done.error());
   // MySQL counts an overwritten row twice.
@@ -158,8 +176,19 @@ std::vector<std::string> states_for(Action action) {
   return rule_of(sql::kSqlite, own_shape("any"), action).states;
 }
 
+std::vector<std::string> statements_for(const Syntax& syntax, const TableShape& shape,
+                                        Action action) {
+  return rule_of(syntax, shape, action).statements;
+}
+
+work::Info recorded_store(const TableShape& shape) { return {"outbox", shape.table, "", {}}; }
+
+std::string item_id(const TableShape& shape, int64_t id, const std::string& event_id) {
+  return shape.by_name() ? event_id : std::to_string(id);
+}
+
 async<Result<Changed>> change(sql::Database& database, Clock& clock, TableShape shape,
-                              Action action, Selection selection) {
+                              Action action, Selection selection, Signature by) {
   const Rule rule = rule_of(Syntax::of(database.dialect()), shape, action);
   if (!selection.state.empty() && !has(rule.states, selection.state))
     co_return Error(ErrorKind::rejected, std::string(name_of(action)) + " takes rows that are " +
@@ -175,22 +204,24 @@ async<Result<Changed>> change(sql::Database& database, Clock& clock, TableShape 
   // A sent row matters only to say why its id is refused.
   const std::string view = shape.foreign() && selection.ids.empty() ? unsent_view_sql(syntax, shape)
                                                                     : view_sql(syntax, shape);
+  const work::Order order{std::string(name_of(action)), {}, by.actor, by.reason};
   Changed out;
   std::map<int64_t, std::string> found;
   Value last;
   while (true) {
     Result<sql::Rows> chunk = co_await next_rows(database, shape, view, where, last);
     if (!chunk) co_return std::move(chunk.error());
-    List entries;
+    std::vector<List> taken;
     for (const List& row : chunk->rows) {
       if (!selection.ids.empty()) found.emplace(sql::integer(row[0]), row[1].to_text());
       last = row[3];
       if (!has(rule.states, row[1].to_text())) continue;
-      entries.push_back(last);
+      taken.push_back(row);
       if (const auto written = age(row[2])) out.ages.push_back(*written);
     }
-    if (!entries.empty()) {
-      Result<int64_t> done = co_await apply(database, rule.statements, std::move(entries));
+    if (!taken.empty()) {
+      Result<int64_t> done =
+          co_await apply(database, shape, rule.statements, std::move(taken), order);
       if (!done) co_return std::move(done.error());
       out.rows += *done;
     }
@@ -203,7 +234,8 @@ async<Result<Changed>> change(sql::Database& database, Clock& clock, TableShape 
 }
 
 async<Result<int64_t>> purge(sql::Database& database, Clock& clock, TableShape shape,
-                             std::string state, std::optional<milliseconds> older_than) {
+                             std::string state, std::optional<milliseconds> older_than,
+                             Signature by) {
   const Syntax& syntax = Syntax::of(database.dialect());
   const bool sent = state == "sent";
   if (!sent && state != "dead")
@@ -224,16 +256,15 @@ async<Result<int64_t>> purge(sql::Database& database, Clock& clock, TableShape s
   where.add("v.state = " + syntax.cast(where.bind(state), "text"));
   if (older_than) add_older(syntax, where, sent ? "v.sent_at" : "v.created_at", *older_than);
   const std::string view = view_sql(syntax, shape);
+  const work::Order order{"discard", {}, sent ? "" : by.actor, by.reason};
   int64_t total = 0;
   Value last;
   while (true) {
     Result<sql::Rows> chunk = co_await next_rows(database, shape, view, where, last);
     if (!chunk) co_return std::move(chunk.error());
     if (chunk->rows.empty()) co_return total;
-    List entries;
-    for (const List& row : chunk->rows) entries.push_back(row[3]);
-    last = entries.back();
-    Result<int64_t> done = co_await apply(database, statements, std::move(entries));
+    last = chunk->rows.back()[3];
+    Result<int64_t> done = co_await apply(database, shape, statements, chunk->rows, order);
     if (!done) co_return std::move(done.error());
     total += *done;
     if (std::ssize(chunk->rows) < kChunk) co_return total;

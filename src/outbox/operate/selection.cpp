@@ -1,7 +1,9 @@
 #include "outbox/operate/selection.hpp"
 
 #include <algorithm>
+#include <cctype>
 
+#include "outbox/table/message.hpp"
 #include "outbox/table/view.hpp"
 #include "sql/column.hpp"
 
@@ -26,9 +28,46 @@ void add_selection(const Syntax& syntax, Where& where, const Selection& selectio
     where.add("v.type = " + syntax.cast(where.bind(selection.type), "text"));
   if (!selection.state.empty())
     where.add("v.state = " + syntax.cast(where.bind(selection.state), "text"));
-  if (!selection.event_id.empty())
-    where.add("v.event_id = " + syntax.cast(where.bind(selection.event_id), "text"));
+  if (!selection.event_id.empty()) where.add(is_event(syntax, where, selection.event_id));
   if (selection.older_than) add_older(syntax, where, "v.created_at", *selection.older_than);
+}
+
+std::string blocker_sql(const Syntax& syntax, const TableShape& shape, const std::string& waits) {
+  if (shape.foreign())
+    return "(SELECT min(w.row_id) FROM drom_trouble AS w WHERE w.resource = '" + shape.table +
+           "' AND w." + syntax.quoted("key") + " = v." + syntax.quoted("key") + " AND w." +
+           syntax.quoted("key") + " <> '' AND w.status <> 'dead' AND w.row_id " +
+           (shape.by_name() ? "<>" : "<") + " v.id AND " + waits + ")";
+  const bool mysql = syntax.mysql();  // by its index
+  return "(SELECT min(w.id) FROM " + shape.sql_table + " AS w WHERE w." +
+         (mysql ? "waiting_key" : "key") + " = v." + syntax.quoted("key") + " AND w." +
+         syntax.quoted("key") + " <> '' AND w.next_attempt_at IS NOT NULL AND w.id < v.id AND " +
+         waits + ")";
+}
+
+bool is_guid(std::string_view text) {
+  const auto digits =
+      std::ranges::count_if(text, [](unsigned char c) { return std::isxdigit(c) != 0; });
+  if (text.size() != 36) return text.size() == 32 && digits == 32;
+  return digits == 32 && text[8] == '-' && text[13] == '-' && text[18] == '-' && text[23] == '-';
+}
+
+std::vector<std::string> spellings(const std::string& event_id) {
+  if (!is_guid(event_id)) return {event_id};
+  std::string bare, upper;
+  for (const unsigned char c : event_id)
+    if (c != '-') bare += static_cast<char>(std::tolower(c));
+  std::string dashed = bare;
+  for (const size_t at : {8, 13, 18, 23}) dashed.insert(at, 1, '-');
+  for (const unsigned char c : dashed) upper += static_cast<char>(std::toupper(c));
+  return {bare, dashed, upper, event_id};
+}
+
+std::string is_event(const Syntax& syntax, Where& where, const std::string& event_id) {
+  std::string list;
+  for (const std::string& text : spellings(event_id))
+    list += (list.empty() ? "" : ", ") + syntax.cast(where.bind(store_key(text)), "text");
+  return "v.event_id IN (" + list + ")";
 }
 
 std::optional<milliseconds> age(const Value& value) {

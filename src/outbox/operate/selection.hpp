@@ -23,6 +23,14 @@ std::string from_view(const Syntax& syntax, const TableShape& shape);
 void add_older(const Syntax& syntax, Where& where, std::string_view column,
                milliseconds older_than);
 void add_selection(const Syntax& syntax, Where& where, const Selection& selection);
+// The first row `w` of its key that has failed or is parked, comes before row `v`, and `waits`.
+std::string blocker_sql(const Syntax& syntax, const TableShape& shape, const std::string& waits);
+
+bool is_guid(std::string_view text);
+// The forms in which tables hold an event id. Those of a GUID begin with its digits in lower case.
+std::vector<std::string> spellings(const std::string& event_id);
+std::string is_event(const Syntax& syntax, Where& where, const std::string& event_id);
+
 // Reads a column of Syntax::age_ms.
 std::optional<milliseconds> age(const Value& value);
 

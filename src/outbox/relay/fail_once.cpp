@@ -6,7 +6,7 @@
 namespace drom::outbox {
 namespace {
 
-std::string event_id(const Exchange& exchange) {
+std::string event_of_row(const Exchange& exchange) {
   const Value* const id = exchange.message.headers.find("outbox.eventId");
   return id ? id->to_text() : "";
 }
@@ -52,10 +52,10 @@ class FailingOnce final : public ForwardingConsumer {
   void polled(const Exchange& exchange) {
     if (state_ == State::armed) {
       state_ = State::sending;
-      event_ = event_id(exchange);
+      event_ = event_of_row(exchange);
       delivery_ = exchange.delivery;
       ++progress_.begun;
-    } else if (state_ == State::failed && event_id(exchange) == event_) {
+    } else if (state_ == State::failed && event_of_row(exchange) == event_) {
       state_ = State::repeating;
       delivery_ = exchange.delivery;
     }

@@ -4,27 +4,9 @@
 
 #include "outbox/operate/admin.hpp"
 #include "outbox/table/subscribers.hpp"
-#include "sql/relay_lock.hpp"
 
 namespace drom::outbox {
 namespace {
-
-// The relay of an SQLite file has a long lease, and its lock file tells whether it lives.
-async<Result<bool>> has_relay(sql::Database& database, std::string table) {
-  const Syntax& syntax = Syntax::of(database.dialect());
-  std::string text = "SELECT 1 FROM drom_lease WHERE resource = " + syntax.cast("$1", "text") +
-                     " AND owner <> '' AND NOT " + syntax.is_past("expires_at") + " LIMIT 1";
-  List params{table};
-  const Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(params));
-  if (!rows) co_return rows.error();
-  if (rows->rows.empty() || !syntax.sqlite()) co_return !rows->rows.empty();
-  const Result<std::string> file = co_await sql::sqlite_file(database);
-  if (!file) co_return file.error();
-  if (file->empty()) co_return true;
-  const Result<bool> free = sql::RelayLock(sql::relay_lock_path(*file, table)).try_acquire();
-  if (!free) co_return free.error();
-  co_return !*free;
-}
 
 async<int64_t> unsent_events(sql::Database& database, std::string table) {
   const Result<Backlog> found = co_await backlog(database, own_shape(table));

@@ -32,8 +32,9 @@ async<Result<void>> SubscriberFeed::copy_logged(std::vector<int64_t> ids) {
   std::vector<sql::Command> commands;
   commands.reserve(queues.size());
   for (const std::string& queue : queues)
-    commands.push_back({copy_log_statement(log_table(options_.table), log_table(queue)),
-                        {id_list(sql::Dialect::postgres, ids)}});
+    commands.push_back(
+        {copy_rows_statement(sql::kPostgres, log_table(options_.table), log_table(queue)),
+         {id_list(sql::Dialect::postgres, ids)}});
   Result<std::vector<sql::Rows>> done = co_await s_.database.execute_all(std::move(commands));
   if (!done) {
     Error error = std::move(done.error());

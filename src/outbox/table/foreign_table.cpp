@@ -153,12 +153,7 @@ Result<Exchange> restore_mapped(const EventShape& event, RelayRow row, List extr
 // The column holds a traceparent alone, or among Java properties (Debezium) or members of a JSON
 // object. W3C asks for the name in lower case, and receivers behind a broker compare it exactly.
 void add_trace(std::string_view text, Headers& headers) {
-  constexpr std::string_view kForm = "00-00000000000000000000000000000000-0000000000000000-00";
-  const auto fits = [](char c, char form) {
-    return form == '-' ? c == '-' : is_digit(c) || (c >= 'a' && c <= 'f');
-  };
-  std::string trace(std::ranges::search(text, kForm, fits).begin(), text.end());
-  trace.resize(std::min(trace.size(), kForm.size()));
+  std::string trace = find_traceparent(text);
   if (trace.empty()) trace = headers.text("traceparent");
   if (trace.empty()) return;
   headers.erase("traceparent");
@@ -166,6 +161,16 @@ void add_trace(std::string_view text, Headers& headers) {
 }
 
 }  // namespace
+
+std::string find_traceparent(std::string_view text) {
+  constexpr std::string_view kForm = "00-00000000000000000000000000000000-0000000000000000-00";
+  const auto fits = [](char c, char form) {
+    return form == '-' ? c == '-' : is_digit(c) || (c >= 'a' && c <= 'f');
+  };
+  std::string trace(std::ranges::search(text, kForm, fits).begin(), text.end());
+  trace.resize(std::min(trace.size(), kForm.size()));
+  return trace;
+}
 
 Result<Exchange> restore_foreign(const TableShape& shape, const EventShape& event, RelayRow row) {
   constexpr size_t kOwn = kColExtras;

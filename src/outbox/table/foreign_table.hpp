@@ -52,6 +52,9 @@ Result<std::optional<ForeignTable>> foreign_table(const Config& config, std::str
 // Debezium's replacement text (Java: $1, ${name}), checked.
 Result<std::string> java_replacement(std::string_view text);
 
+// The first W3C traceparent in a text, or "".
+std::string find_traceparent(std::string_view text);
+
 // The exchange of a row that was read with this (resolved) shape. Metadata besides that of our own
 // table: outbox.topic, outbox.partition, outbox.schemaVersion.
 Result<Exchange> restore_foreign(const TableShape& shape, const EventShape& event, RelayRow row);

@@ -243,6 +243,24 @@ LogStatements make_log_statements(const std::string& table) {
   return out;
 }
 
+LogAsTable log_as_table(const std::string& table) {
+  const auto last = [&](const std::string& column) {
+    return "(SELECT " + column + " FROM " + log_table(table) +
+           "_mark ORDER BY serial DESC LIMIT 1)";
+  };
+  const std::string s1 = "coalesce(" + last("s1::pg_snapshot") + ", '" + kNothing + "')";
+  return {fill(R"((SELECT l.*, 0 AS bucket, 0 AS attempts, NULL::timestamptz AS next_attempt_at,
+  NULL::text AS last_error, NULL::timestamptz AS sent_at,
+  CASE WHEN pg_visible_in_snapshot(l.xid, {s1})
+    OR (l.id <= {last_id} AND pg_visible_in_snapshot(l.xid, {s2})) THEN 'sent' ELSE 'due' END AS status
+FROM {log} AS l))",
+               {{"s1", s1},
+                {"s2", last("s2::pg_snapshot")},
+                {"last_id", last("last_id")},
+                {"log", log_table(table)}}),
+          "t.xid >= pg_snapshot_xmin(" + s1 + ") AND t.status = 'due'"};
+}
+
 std::string message_prefix(std::string_view table) { return "drom." + std::string(table); }
 
 std::string message_statement(std::string_view table) {

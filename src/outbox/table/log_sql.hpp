@@ -82,6 +82,14 @@ struct LogStatements {
   std::string truncate[kLogSlots];
 };
 
+// The log as a table with the columns of the claim table: rows behind the checkpoint are sent, the
+// others due. `due` selects these in the table `t`, by an index.
+struct LogAsTable {
+  std::string table;
+  std::string due;
+};
+LogAsTable log_as_table(const std::string& table);
+
 // Writes an event to the write-ahead log alone: the parameters of Statements::insert.
 std::string message_statement(std::string_view table);
 // The prefix of such messages; their text is a JSON object of the columns.

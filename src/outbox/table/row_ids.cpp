@@ -124,6 +124,12 @@ std::string update_listed(const Syntax& syntax, const std::string& table, const 
          condition;
 }
 
+std::string lock_listed(const Syntax& syntax, const std::string& table, const Listed& listed) {
+  if (syntax.mysql()) return "SELECT 1 FROM " + mysql_listed(table, listed) + " FOR UPDATE";
+  return "SELECT 1 FROM " + table + " WHERE " + is_listed(syntax, listed) + " ORDER BY " +
+         listed.column + " FOR UPDATE";
+}
+
 // InnoDB indexes at most 3072 bytes of a column.
 std::string mysql_entry_type(bool by_name) {
   return by_name ? "varchar(6144) CHARACTER SET utf8mb4" : "bigint";

@@ -45,6 +45,8 @@ std::string delete_listed(const Syntax& syntax, const std::string& table, const 
                           const std::string& condition);
 std::string update_listed(const Syntax& syntax, const std::string& table, const Listed& listed,
                           const std::string& changes, const std::string& condition);
+// Locks the listed rows until the end of the transaction. Not for SQLite.
+std::string lock_listed(const Syntax& syntax, const std::string& table, const Listed& listed);
 // The type of an entry in a JSON_TABLE of MySQL.
 std::string mysql_entry_type(bool by_name);
 

@@ -133,6 +133,19 @@ std::string sent_changes(const Syntax& syntax, const TableShape& shape, std::str
   return out;
 }
 
+std::string unsent_changes(const Syntax& syntax, const TableShape& shape) {
+  if (!shape.foreign()) return "status = 'due', attempts = 0, last_error = NULL, sent_at = NULL";
+  if (shape.status && shape.due_values.empty()) return "";
+  std::string out;
+  if (shape.sent)
+    out = column_sql(syntax, shape.sent, "") +
+          (shape.sent.kind == ColumnKind::boolean ? " = false" : " = NULL");
+  if (shape.status)
+    out += (out.empty() ? "" : ", ") + column_sql(syntax, shape.status, "") + " = " +
+           literal(shape.status, shape.due_values.front());
+  return out;
+}
+
 std::pair<std::string, std::string> archive_insert(const Syntax& syntax, const TableShape& shape,
                                                    std::string_view alias) {
   std::string names, values;

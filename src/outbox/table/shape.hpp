@@ -93,6 +93,8 @@ std::string bucket_sql(const Syntax& syntax, const TableShape& shape, std::strin
 std::string past_sql(const Syntax& syntax, const Column& column, std::string_view alias);
 // The SET assignments that mark a row as sent; foreign tables only.
 std::string sent_changes(const Syntax& syntax, const TableShape& shape, std::string_view alias);
+// Those that make a sent row due again; empty if sent rows have no mark, or no due value is known.
+std::string unsent_changes(const Syntax& syntax, const TableShape& shape);
 // "INSERT INTO TABLE_archive (columns)" and the values of a row that has been sent now.
 std::pair<std::string, std::string> archive_insert(const Syntax& syntax, const TableShape& shape,
                                                    std::string_view alias);

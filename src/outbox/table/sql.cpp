@@ -223,11 +223,7 @@ VALUES (coalesce($1{text}, {uuid}), $2{text}, $3{text}, $4{text}, $5{bytea}, $6{
        {"uuid", syntax.uuid()},
        {"available", syntax.after_ms("$7")},
        {"expires", syntax.after_ms("$8")}});
-  // Without fresh statistics PostgreSQL would collect and sort the whole backlog for every read.
-  if (syntax.postgres())
-    out.before_read =
-        "SELECT set_config('enable_sort', 'off', true), set_config('enable_bitmapscan', 'off', "
-        "true), set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)";
+  if (syntax.postgres()) out.before_read = kFollowIndexes;
   out.read_all = read_statement(syntax, table, Reading::all, ordering);
   out.read_some = read_statement(syntax, table, Reading::some, ordering);
   out.read_untried = read_statement(syntax, table, Reading::untried, ordering);

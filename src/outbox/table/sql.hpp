@@ -25,6 +25,12 @@ std::string outbox_ddl(sql::Dialect dialect, std::string_view table);
 // The channel of wake-up hints between writers and relays of one table.
 std::string wake_channel(std::string_view table);
 
+// Without fresh statistics PostgreSQL would collect and sort the whole backlog for every read. This
+// statement prevents it until the end of the transaction.
+inline constexpr const char* kFollowIndexes =
+    "SELECT set_config('enable_sort', 'off', true), set_config('enable_bitmapscan', 'off', "
+    "true), set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)";
+
 struct Statements {
   // $1 event id or null, $2 key, $3 type, $4 payload text, $5 payload bytes, $6 headers JSON,
   // $7 delay in ms or null, $8 time to live in ms or null.

@@ -149,8 +149,9 @@ std::string copy_statement(const Syntax& syntax, const TableShape& from, const s
          " AND t.status = 'due' AND " + is_leased(syntax, "t.bucket") + " ORDER BY t.id";
 }
 
-std::string copy_log_statement(const std::string& from, const std::string& to) {
-  return insert(sql::kPostgres, to) + from + " AS t WHERE " + sql::kPostgres.in_ids("t.id", "$1") +
+std::string copy_rows_statement(const Syntax& syntax, const std::string& from,
+                                const std::string& to) {
+  return insert(syntax, to) + from + " AS t WHERE " + syntax.in_ids("t.id", "$1") +
          " ORDER BY t.id";
 }
 

@@ -34,8 +34,9 @@ async<Result<std::vector<std::string>>> lease_resources(sql::Database& database,
 // Copies the unsent rows $1 of the outbox to `to`, in their order; $2, $3 and $4 are those of
 // Statements::mark_sent.
 std::string copy_statement(const Syntax& syntax, const TableShape& from, const std::string& to);
-// Copies the rows $1 of a table of log mode, which have no state.
-std::string copy_log_statement(const std::string& from, const std::string& to);
+// Copies the rows $1 in any state, or those of a table of log mode, which have none.
+std::string copy_rows_statement(const Syntax& syntax, const std::string& from,
+                                const std::string& to);
 
 // Removes a subscriber by dropping its table, including unsent events.
 async<Result<void>> drop_queue(sql::Database& database, std::string queue);

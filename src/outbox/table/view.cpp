@@ -10,14 +10,16 @@ std::string future(const Syntax& syntax, const std::string& column) {
   return "(" + column + " IS NOT NULL AND NOT " + syntax.is_past(column) + ")";
 }
 
-std::string own_view(const Syntax& syntax, const TableShape& shape, const std::string& where) {
+std::string own_view(const Syntax& syntax, const TableShape& shape, const std::string& where,
+                     const std::string& more) {
   return syntax.fill(R"((SELECT t.id, t.event_id, t.key, t.type,
   CASE WHEN t.status = 'due' AND ({backoff} OR {later}) THEN 'waiting' ELSE t.status END AS state,
   t.attempts, t.created_at, t.available_at, t.next_attempt_at, t.sent_at, t.last_error, t.bucket,
-  t.headers, t.payload, t.payload_bytes FROM {table} AS t{where}))",
+  t.headers, t.payload, t.payload_bytes{more} FROM {table} AS t{where}))",
                      {{"backoff", future(syntax, "t.next_attempt_at")},
                       {"later", future(syntax, "t.available_at")},
                       {"table", shape.sql_table},
+                      {"more", more},
                       {"where", where}});
 }
 
@@ -55,7 +57,8 @@ std::string foreign_state(const Syntax& syntax, const TableShape& shape) {
   return out + " THEN 'waiting' ELSE 'due' END";
 }
 
-std::string foreign_view(const Syntax& syntax, const TableShape& shape, const std::string& where) {
+std::string foreign_view(const Syntax& syntax, const TableShape& shape, const std::string& where,
+                         const std::string& more) {
   const bool bytes = shape.payload.kind == ColumnKind::bytes;
   std::string names;
   if (shape.by_name())
@@ -85,19 +88,20 @@ FROM {table} AS t LEFT JOIN drom_trouble AS x ON x.resource = '{resource}' AND x
        {"table", shape.sql_table},
        {"resource", shape.table},
        {"where", where},
-       {"names", names},
+       {"names", names + more},
        {"id", id_sql(syntax, shape, "t")}});
 }
 
 }  // namespace
 
-std::string view_sql(const Syntax& syntax, const TableShape& shape) {
-  return shape.foreign() ? foreign_view(syntax, shape, "") : own_view(syntax, shape, "");
+std::string view_sql(const Syntax& syntax, const TableShape& shape, const std::string& condition,
+                     const std::string& more) {
+  const std::string where = condition.empty() ? "" : " WHERE " + condition;
+  return (shape.foreign() ? foreign_view : own_view)(syntax, shape, where, more);
 }
 
 std::string unsent_view_sql(const Syntax& syntax, const TableShape& shape) {
-  const std::string where = " WHERE " + unsent_sql(syntax, shape, "t");
-  return shape.foreign() ? foreign_view(syntax, shape, where) : own_view(syntax, shape, where);
+  return view_sql(syntax, shape, unsent_sql(syntax, shape, "t"));
 }
 
 ViewColumns view_columns(const TableShape& shape) {

@@ -11,7 +11,9 @@ namespace drom::outbox {
 // "(SELECT ...)": id, event_id, key, type, state, attempts, created_at, available_at,
 // next_attempt_at, sent_at, last_error, bucket, headers, payload, payload_bytes. The state is due,
 // waiting (due later), sent, dead, parked, or what the column says when we do not know it.
-std::string view_sql(const Syntax& syntax, const TableShape& shape);
+// `condition` and the `more` columns, each after a comma, are SQL over the table `t`.
+std::string view_sql(const Syntax& syntax, const TableShape& shape,
+                     const std::string& condition = "", const std::string& more = "");
 // Only the rows in the index of due rows. Those of a foreign table include dead and parked ones.
 std::string unsent_view_sql(const Syntax& syntax, const TableShape& shape);
 

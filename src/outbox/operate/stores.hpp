@@ -1,0 +1,48 @@
+// Puts outboxes and their subscribers on the WorkBoard. The finders create and change nothing, and
+// remember their answer for a few seconds. Load time, then event loop thread.
+//
+// Where the stores differ from the plain rules of spi/stored_work.hpp:
+// - A search (`text` or `key` without a phase) has no index. It goes back from the newest row of
+//   each state, so its first page has recent and stuck events. Each page is still oldest first.
+// - Of more than twice kCountMax unsent or sent rows, the oldest and the newest are counted.
+// - A table without a counter names its items by their event ids. On a server it lists sent rows
+//   in the order of these ids.
+// - In log and CDC mode a store has the held rows, then those that wait in the log (`log-ID`).
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "drom/rt/clock.hpp"
+#include "drom/spi/build_context.hpp"
+#include "outbox/table/shape.hpp"
+
+namespace drom::outbox {
+
+// What an endpoint knows of its table.
+struct KnownOutbox {
+  std::string name;
+  TableShape shape;                      // not resolved
+  std::optional<size_t> trace_column{};  // an index in TableShape::extras
+};
+
+// What the route that reads an outbox or a subscriber's table adds to that.
+struct KnownReader {
+  std::string route;
+  std::string subscriber{};
+  Ordering ordering = Ordering::key;
+  SentPolicy sent = SentPolicy::mark;
+  milliseconds retention{0};  // 0: sent rows stay
+};
+
+// The outbox of an endpoint, with its subscribers.
+void add_store(Lifetime& engine, sql::Database& database, Clock& clock, KnownOutbox outbox);
+void add_reader(Lifetime& engine, sql::Database& database, KnownOutbox outbox, KnownReader reader);
+// The rows of this outbox are deferred sends, whose types are their targets.
+void mark_deferred_sends(Lifetime& engine, sql::Database& database, const std::string& table);
+
+// All outboxes and subscribers in our format that the database holds. A table in another format
+// is reported as a problem if it has failed rows, since only its route knows its columns.
+void add_stores_of(Lifetime& engine, sql::Database& database, Clock& clock);
+
+}  // namespace drom::outbox

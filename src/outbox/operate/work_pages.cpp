@@ -1,0 +1,388 @@
+// Counts and pages of an outbox, at a cost that does not grow with the table. A page follows an
+// index in growing windows until it is full or has read kWalkMax rows. Where no index has the rows
+// of a phase in order, it sorts them if they are few.
+#include <algorithm>
+
+#include "drom/base/json.hpp"
+#include "outbox/operate/outbox_work.hpp"
+#include "outbox/table/log_sql.hpp"
+#include "outbox/table/message.hpp"
+#include "sql/column.hpp"
+
+namespace drom::outbox {
+namespace {
+
+using work::Phase;
+
+constexpr int64_t kWalkMax = 50'000;
+constexpr int64_t kWindowGrowth = 32;
+
+bool covers(const WorkLane& lane, Phase phase) {
+  return std::ranges::count(lane.phases, phase) > 0;
+}
+
+void add_phases(const std::string& phase_sql, const WorkLane& lane, Where& where) {
+  std::string names;
+  for (const Phase phase : lane.phases)
+    names += (names.empty() ? "'" : ", '") + std::string(to_string(phase)) + "'";
+  where.add(phase_sql + " IN (" + names + ")");
+}
+
+std::string time_bound(const Syntax& syntax, const char* sign, WallTime time, Where& where) {
+  constexpr WallTime kLast{std::chrono::seconds(253'402'300'799)};  // the end of the year 9999
+  std::string text = to_iso8601(std::clamp(time, WallTime(), kLast));
+  if (syntax.sqlite())
+    return std::string("drom_time(v.created_at)") + sign + "drom_time(" + where.bind(text) + ")";
+  if (syntax.postgres())
+    return std::string("v.created_at") + sign + where.bind(text) + "::text::timestamptz";
+  text.pop_back();
+  return std::string("v.created_at") + sign + "CAST(" + where.bind(text) + " AS datetime(6))";
+}
+
+// Sorts the rows of a table without a counter by their time of creation, and is unique.
+std::string place_sql(const Syntax& syntax) {
+  const std::string time = "coalesce(" + syntax.as_text("v.place") + ", '')";
+  if (syntax.mysql()) return "concat(" + time + ", ' ', v.entry)";
+  return "(" + time + " || ' ' || v.entry)" + (syntax.postgres() ? " COLLATE \"C\"" : "");
+}
+
+// A cursor lists the position of each walk: true at its end, and a place inside a list.
+std::string cursor_of(const std::vector<Stretch>& walks) {
+  if (std::ranges::all_of(walks, &Stretch::ended)) return "";
+  List out;
+  for (const Stretch& one : walks)
+    out.push_back(one.ended ? Value(true) : one.by_place ? Value(List{one.after}) : one.after);
+  return to_json(Value(std::move(out)));
+}
+
+Error wrong_cursor() {
+  return Error(ErrorKind::data, "`after` is no position in this list",
+               "pass the `next` of the page before, with the same filter");
+}
+
+Result<void> read_cursor(const std::string& cursor, bool by_name, std::vector<Stretch>& walks) {
+  if (cursor.empty()) return {};
+  const Result<Value> parsed = parse_json(cursor);
+  const List* const positions = parsed ? parsed->as_list() : nullptr;
+  if (!positions || positions->size() != walks.size()) return wrong_cursor();
+  for (size_t i = 0; i < walks.size(); ++i) {
+    const Value& at = (*positions)[i];
+    Stretch& one = walks[i];
+    one.ended = at.is_bool();
+    one.by_place = by_name && at.is_list() && at.as_list()->size() == 1;
+    one.after = one.by_place ? at.as_list()->front() : at;
+    if (!at.is_null() && !one.ended && !(by_name ? one.after.is_text() : at.is_int()))
+      return wrong_cursor();
+  }
+  return {};
+}
+
+Value position_of(const WorkRow& row, const Stretch& stretch) {
+  return stretch.by_place ? *row.columns.find("place") : row.entry;
+}
+
+void keep_first(size_t rows, Stretch& stretch) {
+  if (stretch.rows.size() <= rows) return;
+  stretch.rows.resize(rows);
+  stretch.after = position_of(stretch.rows.back(), stretch);
+  stretch.ended = false;
+}
+
+}  // namespace
+
+// Without a phase, the lanes do not overlap.
+std::vector<WorkLane> OutboxWork::lanes_for(std::optional<Phase> phase, bool searches) const {
+  using enum Phase;
+  const std::string unsent = unsent_sql(syntax_, shape_, "t");
+  const std::string waits = "t.next_attempt_at IS NOT NULL AND t.status ";
+  const auto status = [](const char* name) { return "t.status = '" + std::string(name) + "'"; };
+  std::vector<WorkLane> out;
+  if (shape_.by_name()) {
+    out = {{{scheduled, due, retrying, parked, dead}, "", unsent}};
+  } else if (shape_.foreign()) {
+    const bool failed = phase == retrying || phase == parked || phase == dead;
+    out = {{{scheduled, due, retrying, parked, dead}, failed ? "" : unsent, "", failed}};
+  } else if (syntax_.mysql()) {
+    out = {{{scheduled, due, retrying}, unsent},
+           {{parked}, status("parked")},
+           {{dead}, status("dead")}};
+  } else {
+    // SQLite's index of dead rows ends with the id, and PostgreSQL's does not.
+    out = {
+        {{scheduled, due, retrying}, unsent, phase == retrying ? waits + "<> 'parked'" : ""},
+        {{parked}, "", waits + "= 'parked'"},
+        syntax_.sqlite() ? WorkLane{{dead}, status("dead")} : WorkLane{{dead}, "", status("dead")}};
+  }
+  if (table_.logged)
+    out.push_back({{scheduled, due}, "", log_as_table(shape_.table).due, false, true});
+  if ((searches || phase == done) && (!shape_.foreign() || shape_.marks()))
+    out.push_back({{done}, syntax_.mysql() && !shape_.foreign() ? status("sent") : ""});
+  if (!phase) return out;
+  std::erase_if(out, [&](const WorkLane& lane) { return !covers(lane, *phase); });
+  for (WorkLane& lane : out) lane.phases = {*phase};
+  return out;
+}
+
+void OutboxWork::add_filter(const work::Query& query, Where& where) const {
+  const auto equals = [&](const char* column, const std::string& text) {
+    return std::string(column) + " = " + syntax_.cast(where.bind(store_key(text)), "text");
+  };
+  if (!query.text.empty()) {
+    std::string any = equals("v.key", query.text);
+    any += " OR " + is_event(syntax_, where, query.text);
+    if (const std::optional<int64_t> id = Value(query.text).to_int();
+        id && std::to_string(*id) == query.text)
+      any += " OR v.id + 0 = " + syntax_.cast(where.bind(*id), "bigint");
+    where.add("(" + any + ")");
+  }
+  if (!query.key.empty()) where.add(equals("v.key", query.key));
+  if (!query.type.empty()) where.add(equals("v.type", query.type));
+  if (query.from) where.add(time_bound(syntax_, " >= ", *query.from, where));
+  if (query.to) where.add(time_bound(syntax_, " < ", *query.to, where));
+}
+
+std::string OutboxWork::beyond(const std::string& column, const char* sign, const Value& entry,
+                               Where& where) const {
+  if (entry.is_null()) return column + " IS NOT NULL";
+  return column + sign +
+         lookup_of(shape_, syntax_.cast(where.bind(entry), shape_.by_name() ? "text" : "bigint"));
+}
+
+// The entry that many rows further in the walk; null if it ends before.
+async<Result<Value>> OutboxWork::edge_of(WorkLane lane, Value after, bool backwards, int64_t rows) {
+  std::string table = lane.in_log ? log_table(shape_.table) : shape_.sql_table;
+  std::string column = lookup_sql(syntax_, shape_, "t"), entry = entry_sql(syntax_, shape_, "t");
+  Where where;
+  if (lane.trouble) {
+    table = "drom_trouble";
+    column = entry = "t.row_id";
+    where.add("t.resource = '" + shape_.table + "'");
+  }
+  if (!lane.walk.empty()) where.add(lane.walk);
+  where.add(beyond(column, backwards ? " < " : " > ", after, where));
+  const std::string skipped = syntax_.cast(where.bind(rows - 1), "bigint");
+  sql::Command command{"SELECT " + entry + " FROM " + table + " AS t" + where.text + " ORDER BY " +
+                           column + (backwards ? " DESC" : "") + " LIMIT 1 OFFSET " + skipped,
+                       std::move(where.params)};
+  Result<sql::Rows> found = co_await read(std::move(command));
+  if (!found) co_return std::move(found.error());
+  co_return found->rows.empty() ? Value() : found->rows[0][0];
+}
+
+async<Result<bool>> OutboxWork::has_few(WorkLane lane) {
+  sql::Command command{
+      "SELECT 1 FROM " + (lane.in_log ? log_as_table(shape_.table).table : shape_.sql_table) +
+          " AS t WHERE " + lane.few + " LIMIT 1 OFFSET " + std::to_string(kWalkMax),
+      {}};
+  const Result<sql::Rows> found = co_await read(std::move(command));
+  if (!found) co_return found.error();
+  co_return found->rows.empty();
+}
+
+// The next rows of the walk up to `edge`, or without one those of `few`.
+sql::Command OutboxWork::page_command(const WorkLane& lane, const work::Query& query,
+                                      const Stretch& stretch,
+                                      const std::optional<Value>& edge) const {
+  const char* const past = stretch.backwards ? " < " : " > ";
+  Where where;
+  // An expression keeps the planner from following the index of the ids.
+  std::string order = columns_.lookup + (edge && !lane.trouble ? "" : " + 0");
+  std::string condition = edge ? lane.walk : lane.few;
+  if (stretch.by_place) {
+    order = place_sql(syntax_);
+    if (!stretch.after.is_null())
+      where.add(order + past + syntax_.cast(where.bind(store_key(stretch.after)), "text"));
+  } else {
+    const std::string column = lane.trouble ? "y.row_id" : order;
+    std::string range = beyond(column, past, stretch.after, where);
+    if (edge) range += " AND " + beyond(column, stretch.backwards ? " >= " : " <= ", *edge, where);
+    if (lane.trouble)
+      condition = id_sql(syntax_, shape_, "t") + (syntax_.postgres() ? " = ANY(ARRAY" : " IN ") +
+                  "(SELECT y.row_id FROM drom_trouble AS y WHERE y.resource = '" + shape_.table +
+                  "' AND " + range + (syntax_.postgres() ? "))" : ")");
+    else
+      where.add(range);
+  }
+  add_filter(query, where);
+  add_phases(phase_sql(), lane, where);
+  const std::string limit =
+      syntax_.cast(where.bind(static_cast<int64_t>(query.limit - stretch.rows.size())), "bigint");
+  return {select_list(lane.in_log, false) + (stretch.by_place ? ", " + order + " AS place" : "") +
+              from(lane.in_log, condition) + where.text + " ORDER BY " + order +
+              (stretch.backwards ? " DESC" : "") + " LIMIT " + limit,
+          std::move(where.params)};
+}
+
+async<Result<Stretch>> OutboxWork::walk(WorkLane lane, work::Query query, Stretch stretch) {
+  // Names have no order of age, so it is decided at the start whether the rows are sorted.
+  const bool unordered = shape_.by_name() && !shape_.by_rowid;
+  bool asks = !lane.few.empty() && (!unordered || stretch.after.is_null());
+  bool sorts = stretch.by_place;
+  for (int64_t walked = 0, window = static_cast<int64_t>(query.limit); walked < kWalkMax;
+       walked += window, window = std::min(window * kWindowGrowth, kWalkMax - walked)) {
+    if (asks && (unordered || walked > 0)) {
+      const Result<bool> few = co_await has_few(lane);
+      if (!few) co_return few.error();
+      asks = false;
+      sorts = *few;
+      stretch.by_place = sorts && unordered;
+    }
+    std::optional<Value> edge;
+    if (!sorts) {
+      Result<Value> found = co_await edge_of(lane, stretch.after, stretch.backwards, window);
+      if (!found) co_return std::move(found.error());
+      edge = std::move(*found);
+    }
+    const Result<sql::Rows> rows = co_await read(page_command(lane, query, stretch, edge));
+    if (!rows) co_return rows.error();
+    std::ranges::move(to_rows(*rows, lane.in_log), std::back_inserter(stretch.rows));
+    if (stretch.rows.size() == query.limit) {
+      stretch.after = position_of(stretch.rows.back(), stretch);
+      break;
+    }
+    stretch.ended = !edge || edge->is_null();
+    if (stretch.ended) break;
+    stretch.after = std::move(*edge);
+  }
+  co_return stretch;
+}
+
+// Merges the lanes by id, as far as all of them have come.
+async<Result<Stretch>> OutboxWork::walk_all(std::vector<WorkLane> lanes, work::Query query,
+                                            Stretch start) {
+  if (lanes.size() == 1) co_return co_await walk(lanes.front(), std::move(query), std::move(start));
+  Stretch out;
+  out.ended = true;
+  for (const WorkLane& lane : lanes) {
+    Result<Stretch> one = co_await walk(lane, query, start);
+    if (!one) co_return one;
+    std::ranges::move(one->rows, std::back_inserter(out.rows));
+    if (one->ended) continue;
+    if (out.ended || sql::integer(one->after) < sql::integer(out.after)) out.after = one->after;
+    out.ended = false;
+  }
+  if (!out.ended)
+    std::erase_if(out.rows,
+                  [&](const WorkRow& row) { return row.number > sql::integer(out.after); });
+  std::ranges::sort(out.rows, {}, &WorkRow::number);
+  // A row can change its lane between two reads.
+  const auto twice = std::ranges::unique(out.rows, {}, &WorkRow::number);
+  out.rows.erase(twice.begin(), twice.end());
+  co_return out;
+}
+
+async<Result<work::Page>> OutboxWork::list(work::Query query) {
+  const size_t limit = std::clamp<size_t>(query.limit, 1, work::kPageMax);
+  const bool searches = !query.phase && (!query.text.empty() || !query.key.empty());
+  std::vector<std::vector<WorkLane>> groups;  // each has one position
+  for (WorkLane& lane : lanes_for(query.phase, searches)) {
+    if (groups.empty() || searches || lane.in_log) groups.emplace_back();
+    groups.back().push_back(std::move(lane));
+  }
+  std::vector<Stretch> walks(groups.size(), {.backwards = searches});
+  if (Result<void> known = read_cursor(query.after, shape_.by_name(), walks); !known)
+    co_return std::move(known.error());
+
+  // A search finds an id at once, however old its row is.
+  WorkRows rows;
+  std::vector<std::string> shown;
+  if (searches && !query.text.empty()) {
+    work::Query rest = query;
+    rest.text.clear();
+    Result<WorkRows> named = co_await find(query.text, std::move(rest), false);
+    if (!named) co_return std::move(named.error());
+    for (const WorkRow& row : *named) shown.push_back(row.item.id);
+    if (query.after.empty()) rows = std::move(*named);
+  }
+  for (size_t i = 0; i < walks.size() && rows.size() < limit; ++i) {
+    if (walks[i].ended) continue;
+    query.limit = limit - rows.size() + 1;  // one more tells whether the list goes on
+    Result<Stretch> found = co_await walk_all(groups[i], query, walks[i]);
+    if (!found && !query.after.empty() && found.error().type.starts_with("22"))
+      co_return wrong_cursor();
+    if (!found) co_return std::move(found.error());
+    keep_first(limit - rows.size(), *found);
+    for (WorkRow& row : std::exchange(found->rows, {})) {
+      if (searches && std::ranges::count(shown, row.item.id) > 0) continue;
+      shown.push_back(row.item.id);
+      rows.push_back(std::move(row));
+    }
+    walks[i] = std::move(*found);
+    if (!searches && !walks[i].ended) break;
+  }
+  if (searches && shape_.by_name())
+    std::ranges::sort(rows, {},
+                      [](const WorkRow& row) { return std::pair(row.item.created, row.item.id); });
+  else if (searches)
+    std::ranges::sort(rows, {},
+                      [](const WorkRow& row) { return std::pair(row.in_log, row.number); });
+
+  const Result<void> explained = co_await explain_waits(rows);
+  if (!explained) co_return explained.error();
+  work::Page out{{}, cursor_of(walks)};
+  for (WorkRow& row : rows) out.items.push_back(std::move(row.item));
+  co_return out;
+}
+
+// Counts the first rows of the lane, and unless that is all or enough, its last ones.
+async<Result<work::Counts>> OutboxWork::count_lane(WorkLane lane) {
+  work::Counts out;
+  const bool walks = lane.few.empty() && !lane.trouble;
+  Result<Value> edge = Value();
+  if (walks) edge = co_await edge_of(lane, Value(), false, work::kCountMax);
+  if (!edge) co_return std::move(edge.error());
+  std::string condition = walks ? lane.walk : lane.few;
+  if (lane.trouble)
+    condition = "x.status IN ('due', 'parked', 'dead') AND " + unsent_sql(syntax_, shape_, "t") +
+                " IS TRUE";
+  const std::string age = covers(lane, Phase::due) ? syntax_.age_ms("v.created_at") : "0";
+  for (const bool last : {false, true}) {
+    Where where;
+    if (walks) where.add(beyond(columns_.lookup, last ? " > " : " <= ", *edge, where));
+    const int64_t rows = work::kCountMax * (walks || lane.phases.size() == 1 ? 1 : 2);
+    sql::Command command{"SELECT d.phase, count(*), max(d.age) FROM (SELECT " + phase_sql() +
+                             " AS phase, " + age + " AS age" + from(lane.in_log, condition) +
+                             where.text +
+                             (walks ? " ORDER BY " + columns_.lookup + (last ? " DESC" : "") : "") +
+                             " LIMIT " + std::to_string(rows) + ") AS d GROUP BY d.phase",
+                         std::move(where.params)};
+    const Result<sql::Rows> found = co_await read(std::move(command));
+    if (!found) co_return found.error();
+    for (const List& row : found->rows) {
+      const Phase phase = work::parse_phase(row[0].to_text()).value_or(Phase::due);
+      if (!covers(lane, phase)) continue;
+      out.of.at(static_cast<size_t>(phase)) += sql::integer(row[1]);
+      const std::optional<milliseconds> since = outbox::age(row[2]);
+      if (!since || !covers(lane, Phase::due) || (phase != Phase::due && phase != Phase::retrying))
+        continue;
+      out.oldest = std::min(out.oldest.value_or(WallTime::max()), clock_.wall() - *since);
+    }
+    if (edge->is_null() || (lane.phases.size() == 1 && std::ranges::max(out.of) >= work::kCountMax))
+      break;
+  }
+  co_return out;
+}
+
+async<Result<work::Counts>> OutboxWork::count() {
+  std::vector<WorkLane> lanes = lanes_for(std::nullopt, true);
+  if (shape_.foreign() && !shape_.by_name())
+    lanes.push_back({{Phase::retrying, Phase::parked, Phase::dead}, "", "", true});
+  work::Counts out;
+  for (const WorkLane& lane : lanes) {
+    const Result<work::Counts> one = co_await count_lane(lane);
+    if (!one) co_return one;
+    for (size_t i = 0; i < work::kPhases; ++i) {
+      int64_t& all = out.of.at(i);
+      all = std::min(work::kCountMax,
+                     lane.trouble ? std::max(all, one->of.at(i)) : all + one->of.at(i));
+    }
+    if (one->oldest) out.oldest = std::min(out.oldest.value_or(WallTime::max()), *one->oldest);
+    const auto has = [&](Phase phase) { return one->of.at(static_cast<size_t>(phase)) > 0; };
+    if (lane.trouble || (!has(Phase::due) && !has(Phase::retrying))) continue;
+    const Result<bool> runs = co_await relay_runs(lane.in_log);
+    if (runs && !*runs) out.trouble = "no relay holds a lease";
+  }
+  co_return out;
+}
+
+}  // namespace drom::outbox
