@@ -1,29 +1,16 @@
 #include "durable/stranded.hpp"
 
 #include "durable/sql_queue.hpp"
+#include "durable/work_support.hpp"
 
 namespace drom::durable {
 namespace {
 
-constexpr size_t kNamesMax = 1000;
 constexpr milliseconds kAfterLease{200};
 
 constexpr const char* kRows =
     "SELECT (SELECT count(*) FROM drom_timer WHERE name = $1) + "
     "(SELECT count(*) FROM drom_group WHERE name = $1 AND size > 0)";
-
-// One index lookup for each name, where DISTINCT would read every row.
-async<> add_names(sql::Database& database, std::string table, std::set<std::string>& names) {
-  std::string after;
-  while (names.size() < kNamesMax) {
-    List params{after};
-    const Result<sql::Rows> next = co_await database.execute(
-        "SELECT name FROM " + table + " WHERE name > $1 ORDER BY name LIMIT 1", std::move(params));
-    if (!next || next->rows.empty()) co_return;
-    after = next->rows[0][0].raw();
-    names.insert(after);
-  }
-}
 
 async<> report(sql::Database& database, const std::string& name, Log& log) {
   List params{name};
@@ -44,8 +31,10 @@ async<> report(sql::Database& database, const std::string& name, Log& log) {
 // Errors end the report silently: the readers report a database that fails.
 async<> report_stranded(sql::Database& database, std::set<std::string> own, Log& log, Alarm& stop) {
   std::set<std::string> names;
-  co_await add_names(database, "drom_timer", names);
-  co_await add_names(database, "drom_group", names);
+  for (const char* const table : {"drom_timer", "drom_group"}) {
+    Result<std::set<std::string>> found = co_await names_in(database, table);
+    if (found) names.merge(*found);
+  }
   for (const std::string& name : own) names.erase(name);
   for (const bool last : {false, true}) {
     milliseconds longest{0};

@@ -42,6 +42,8 @@ Record stand_in(const Object& head) {
   return out;
 }
 
+bool abandons(const std::string& verb) { return verb == "abandon" || verb == "discard"; }
+
 Error not_allowed(const std::string& verb, const Record& record) {
   const char* hint =
       verb == "retry" ? "only a parked saga can be retried" : "its outcome is decided";
@@ -108,33 +110,53 @@ async<Result<Value>> show(Store& store, std::string which) {
   co_return Value(std::move(*out));
 }
 
-async<Result<Status>> repair(Store& store, std::string which, std::string verb, std::string note) {
-  const Result<Object> head = co_await head_of(store, which);
+async<Result<Record>> lock_for_repair(Store& store, UnitOfWork& unit, std::string id,
+                                      std::string verb) {
+  Result<Record> record = co_await store.lock(id, unit);
+  if (record || record.error().kind != ErrorKind::config || !abandons(verb)) co_return record;
+  const sql::Command select =
+      store.command("SELECT id, version, ended_at FROM drom_saga WHERE id = $1{text}", {id});
+  const Result<sql::Rows> head = co_await store.query(select, &unit);
   if (!head) co_return head.error();
-  UnitOfWork unit;
-  Result<Record> record = co_await store.lock(head->find("id")->to_text(), unit);
-  if (!record && record.error().kind == ErrorKind::config && verb == "abandon")
-    record = stand_in(*head);
-  if (!record) co_return record.error();
+  co_return stand_in(head->object(0));
+}
+
+Result<void> decide_repair(Record& record, const std::string& verb, const std::string& note) {
   const Policy policy;
-  Machine machine = record->machine(policy);
-  const bool allowed = (verb == "retry" && machine.retry()) ||
+  Machine machine = record.machine(policy);
+  const bool allowed = ((verb == "retry" || verb == "edit") && machine.retry()) ||
                        (verb == "compensate" && machine.cancel()) ||
-                       (verb == "abandon" && machine.abandon());
-  if (!allowed) co_return not_allowed(verb, *record);
-  if (verb == "compensate") record->error = "compensated " + note;
-  record->runner.clear();
-  const Result<bool> saved = co_await store.save(*record, &unit);
+                       (abandons(verb) && machine.abandon());
+  if (!allowed) return not_allowed(verb, record);
+  if (verb == "compensate") record.error = "compensated " + note;
+  record.runner.clear();
+  return {};
+}
+
+async<Result<void>> save_repair(Store& store, UnitOfWork& unit, Record& record, std::string verb,
+                                std::string note) {
+  const Result<bool> saved = co_await store.save(record, &unit);
   if (!saved) co_return saved.error();
   if (!*saved) co_return Error(ErrorKind::transient, "the saga has changed meanwhile", "try again");
   const sql::Command remember = store.command(
       "INSERT INTO drom_saga_step (saga_id, seq, step, state, error, changed_at) "
       "VALUES ($1{text}, $2{bigint}, $3{text}, 'operator', $4{text}, {now})",
-      {record->id, -record->version, verb, sql::storable_error(note)});
+      {record.id, -record.version, verb, sql::storable_error(note)});
   const Result<sql::Rows> noted = co_await store.query(remember, &unit);
   if (!noted) co_return noted.error();
-  const Result<void> committed = co_await unit.commit();
-  if (!committed) co_return committed.error();
+  co_return Result<void>();
+}
+
+async<Result<Status>> repair(Store& store, std::string which, std::string verb, std::string note) {
+  const Result<Object> head = co_await head_of(store, which);
+  if (!head) co_return head.error();
+  UnitOfWork unit;
+  Result<Record> record = co_await lock_for_repair(store, unit, head->find("id")->to_text(), verb);
+  if (!record) co_return record.error();
+  Result<void> done = decide_repair(*record, verb, note);
+  if (done) done = co_await save_repair(store, unit, *record, verb, note);
+  if (done) done = co_await unit.commit();
+  if (!done) co_return done.error();
   co_return record->state.status;
 }
 

@@ -17,4 +17,13 @@ async<Result<Value>> show(Store& store, std::string which);
 // `verb` is retry, compensate or abandon. It goes into the history with `note`.
 async<Result<Status>> repair(Store& store, std::string which, std::string verb, std::string note);
 
+// The three parts of repair(), for several sagas in one unit. They also take the verbs edit, which
+// retries, and discard, which abandons.
+async<Result<Record>> lock_for_repair(Store& store, UnitOfWork& unit, std::string id,
+                                      std::string verb);
+// Fails with `rejected` if the status does not allow the verb.
+Result<void> decide_repair(Record& record, const std::string& verb, const std::string& note);
+async<Result<void>> save_repair(Store& store, UnitOfWork& unit, Record& record, std::string verb,
+                                std::string note);
+
 }  // namespace drom::saga

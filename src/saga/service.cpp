@@ -2,6 +2,7 @@
 
 #include "saga/blocks.hpp"
 #include "saga/recovery.hpp"
+#include "saga/stores.hpp"
 #include "spi/step_support.hpp"
 #include "spi/template_bean.hpp"
 #include "sql/data_source.hpp"
@@ -103,6 +104,11 @@ Result<void> make_service(const std::string& name, const Config& config, BuildCo
   const auto recovery = std::make_shared<Recovery>(*node);
   context.registry().bind<Node>(name, node);
   context.registry().bind<SagaService>(name, block_service(node));
+  add_store(context, **database, context.clock(), stored,
+            [known = std::weak_ptr(node)](const std::string& key) {
+              const std::shared_ptr<Node> alive = known.lock();
+              return alive ? alive->targets.shown(key) : key;
+            });
   context.on_start(name, [name, recovery, &context] {
     // A hook that is added here runs after the producers have opened.
     context.on_start(name, [recovery] { return recovery->start(); });

@@ -1,5 +1,6 @@
 #include "saga/targets.hpp"
 
+#include "config/secrets.hpp"
 #include "spi/call_id.hpp"
 #include "spi/call_sites.hpp"
 #include "spi/run_services.hpp"
@@ -15,9 +16,15 @@ bool Targets::is_route(const std::string& uri) const {
 std::string Targets::add(const std::string& place, const std::string& uri, AsyncProcessor* target) {
   if (!target) return {};
   known_[place] = target;
+  if (!uri.empty()) shown_[place] = mask_secrets(uri.substr(0, uri.find('?')));
   if (!is_route(uri)) return place;
   known_[uri] = target;
   return uri;
+}
+
+std::string Targets::shown(const std::string& key) const {
+  const auto found = shown_.find(key);
+  return found == shown_.end() ? key : found->second;
 }
 
 std::vector<const AsyncProcessor*> Targets::actions(const Definition& definition,

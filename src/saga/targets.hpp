@@ -31,6 +31,8 @@ class Targets {
   // Adds the ids that the actions inherit to the first message of a saga.
   void pass_ids(Exchange& first, const Scope& scope, const Definition& definition) const;
   bool has(const std::string& key) const { return known_.contains(key); }
+  // The URI of a key for an operator, without options and secrets; else the key.
+  std::string shown(const std::string& key) const;
   bool is_route(const std::string& uri) const;
 
  private:
@@ -38,6 +40,7 @@ class Targets {
 
   BuildContext& context_;
   std::map<std::string, AsyncProcessor*> known_;
+  std::map<std::string, std::string> shown_;
   std::map<const AsyncProcessor*, sql::BlockPlan> plans_;
   std::vector<DynamicTarget> adopted_;  // routes that only older definitions call
 };

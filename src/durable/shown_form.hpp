@@ -1,0 +1,19 @@
+// A stored message (stored_message.hpp) as an operator sees and edits it. Text and bytes stay as they
+// are; a list or an object is shown as JSON. Pure; any thread.
+#pragma once
+
+#include "spi/stored_work.hpp"
+
+namespace drom::durable {
+
+// Fails with `data` for damaged bytes.
+Result<work::StoredMessage> shown_form(std::string_view stored);
+
+// The stored message with the body and headers of `edited`. Each value that the operator has not
+// changed keeps its kind. Fails with `data` if a list or an object is replaced by malformed JSON.
+Result<std::string> edited_form(std::string_view stored, const work::StoredMessage& edited);
+
+// The trace id in the header `traceparent`; empty without one.
+std::string trace_of(const work::StoredMessage& message);
+
+}  // namespace drom::durable

@@ -1,0 +1,162 @@
+#include "durable/work_support.hpp"
+
+#include <algorithm>
+#include <charconv>
+
+#include "base/text.hpp"
+#include "base/utf8.hpp"
+#include "sql/action_log.hpp"
+
+namespace drom::durable {
+namespace {
+
+constexpr size_t kTableNamesMax = 1000;
+
+const work::Action* find_action(const work::Info& store, const std::string& name) {
+  const auto found = std::ranges::find(store.actions, name, &work::Action::name);
+  return found == store.actions.end() ? nullptr : &*found;
+}
+
+}  // namespace
+
+Result<void> check_order(const work::Info& store, const work::Order& order) {
+  if (!find_action(store, order.action)) {
+    std::string known;
+    for (const work::Action& action : store.actions)
+      known += (known.empty() ? "" : ", ") + action.name;
+    return Error(ErrorKind::data,
+                 store.kind + " '" + store.name + "' has no action '" + order.action + "'",
+                 "use one of " + known);
+  }
+  if (order.ids.size() > work::kPageMax)
+    return Error(ErrorKind::data, "the order has " + std::to_string(order.ids.size()) + " ids",
+                 "give at most " + std::to_string(work::kPageMax));
+  if (order.action == "edit" && (order.ids.size() != 1 || !order.replacement))
+    return Error(ErrorKind::data, "an edit needs one id and the new message");
+  return {};
+}
+
+async<Result<bool>> can_record(sql::Database& database, const work::Order& order) {
+  Result<bool> ready = co_await sql::prepare_action_log(database);
+  if (!ready || *ready || order.action != "edit") co_return ready;
+  co_return Error(ErrorKind::denied, "the original cannot be kept: the table drom_actions is missing",
+                  "edit once with a login that can create tables");
+}
+
+std::string refusal_of(const work::Info& store, const std::string& action, const work::Item& item) {
+  const work::Action* const known = find_action(store, action);
+  if (known && std::ranges::count(known->phases, item.phase) > 0) return {};
+  return "cannot " + action + " " + item.id + ", which is " + item.state;
+}
+
+Error no_such_item(const work::Info& store, const std::string& id) {
+  return {ErrorKind::rejected, store.kind + " '" + store.name + "' has no item " + id};
+}
+
+bool selects(const work::Query& query, const work::Item& item) {
+  const WallTime created = item.created.value_or(WallTime());
+  return (query.key.empty() || query.key == item.key) &&
+         (query.type.empty() || query.type == item.type) &&
+         (!query.phase || *query.phase == item.phase) && (!query.from || created >= *query.from) &&
+         (!query.to || created < *query.to);
+}
+
+size_t page_size(const work::Query& query) {
+  return std::clamp<size_t>(query.limit, 1, work::kPageMax);
+}
+
+bool is_storable_text(std::string_view text) {
+  return find_invalid_utf8(text) == std::string::npos && text.find('\0') == std::string::npos;
+}
+
+std::string to_hex(std::string_view bytes) {
+  constexpr std::string_view kDigits = "0123456789abcdef";
+  std::string out;
+  for (const char c : bytes) {
+    const auto byte = static_cast<unsigned char>(c);
+    out += {kDigits[byte / 16U], kDigits[byte % 16U]};
+  }
+  return out;
+}
+
+std::optional<std::string> from_hex(std::string_view hex) {
+  if (hex.size() % 2 != 0) return std::nullopt;
+  std::string out;
+  for (size_t i = 0; i < hex.size(); i += 2) {
+    const int high = hex_digit(hex[i]);
+    const int low = hex_digit(hex[i + 1]);
+    if (high < 0 || low < 0) return std::nullopt;
+    out += static_cast<char>((high * 16) + low);
+  }
+  return out;
+}
+
+Result<Cursor> Cursor::read(std::string_view text, std::string_view orders) {
+  Cursor out;
+  if (text.empty()) return out;
+  out.order = text[0];
+  const char* const end = text.data() + text.size();
+  const auto [rest, error] = std::from_chars(text.data() + 1, end, out.number);
+  std::optional<std::string> key;
+  if (error == std::errc() && rest != end && *rest == '.') key = from_hex({rest + 1, end});
+  if (!key || orders.find(out.order) == std::string_view::npos)
+    return Error(ErrorKind::data, "the cursor is none of this list",
+                 "pass the `next` of the page before, with the same filters");
+  out.key = std::move(*key);
+  return out;
+}
+
+std::string Cursor::text() const { return order + std::to_string(number) + "." + to_hex(key); }
+
+std::string Select::bind(Value value) {
+  const char* type = value.is_int() ? "bigint" : "text";
+  if (value.is_bytes()) type = "bytea";
+  params_.push_back(std::move(value));
+  return syntax_.cast("$" + std::to_string(params_.size()), type);
+}
+
+std::string Select::and_within(const work::Query& query, const std::string& column) {
+  std::string out;
+  if (query.from) out += " AND " + column + " >= " + bind(column_of(*query.from));
+  if (query.to) out += " AND " + column + " < " + bind(column_of(*query.to));
+  return out;
+}
+
+std::string Select::by_index(const std::string& table, const std::string& suffix) const {
+  if (suffix.empty() || !syntax_.mysql()) return by_key(syntax_, table);
+  return table + " FORCE INDEX (" + table + "_" + suffix + ")";
+}
+
+async<Result<std::vector<List>>> Select::rows(std::string text) {
+  Trip trip(syntax_.dialect);
+  trip.add(statement(syntax_, std::move(text)), std::move(params_));
+  co_return co_await trip.read(database_);
+}
+
+async<Result<std::set<std::string>>> names_in(sql::Database& database, std::string table) {
+  std::set<std::string> out;
+  const std::string text = "SELECT name FROM " + table + " WHERE name > $1 ORDER BY name LIMIT 1";
+  std::string after;
+  while (out.size() < kTableNamesMax) {
+    List params{after};
+    const Result<sql::Rows> next = co_await database.execute(text, std::move(params));
+    if (!next) co_return next.error();
+    if (next->rows.empty()) break;
+    after = next->rows[0][0].raw();
+    out.insert(after);
+  }
+  co_return out;
+}
+
+async<Result<std::set<std::string>>> leased_names(sql::Database& database, std::string prefix) {
+  List params{prefix + "%"};
+  const Result<sql::Rows> found = co_await database.execute(
+      "SELECT DISTINCT resource FROM drom_lease WHERE bucket >= 0 AND resource LIKE $1",
+      std::move(params));
+  if (!found) co_return found.error();
+  std::set<std::string> out;
+  for (const List& row : found->rows) out.emplace(row[0].raw().substr(prefix.size()));
+  co_return out;
+}
+
+}  // namespace drom::durable
