@@ -10,9 +10,6 @@ namespace drom::durable {
 namespace {
 
 constexpr const char* kHeadState = "(CASE WHEN size > 0 THEN 'open' ELSE 'closed' END)";
-constexpr const char* kRowState =
-    "(CASE WHEN due_at IS NULL THEN 'dead' WHEN owner IS NOT NULL THEN 'running' WHEN blocks IS NOT "
-    "NULL THEN 'retrying' WHEN due_at > {now} THEN 'waiting' ELSE 'due' END)";
 constexpr const char* kAll = R"((
 SELECT name, id, correlation, {head_state} AS state, size, {now} - nullif(opened_at, 0) AS age_ms,
   NULL AS due_in_ms, 0 AS failures, NULL AS last_error FROM drom_group WHERE {heads}
@@ -91,6 +88,10 @@ async<Result<int64_t>> discard(sql::Database& database, const Selection& selecti
 
 }  // namespace
 
+std::string ask_completion() {
+  return "UPDATE drom_group SET idle_at = " + std::to_string(kCompletionAsked) + ", wake_at = 1";
+}
+
 async<Result<sql::Rows>> summarize(sql::Database& database, Selection selection) {
   return database.run(command(
       database, selection,
@@ -130,8 +131,7 @@ async<Result<int64_t>> repair(sql::Database& database, Selection selection, Repa
   }
   const std::string text =
       action == Repair::complete
-          ? "UPDATE drom_group SET idle_at = " + std::to_string(kCompletionAsked) +
-                ", wake_at = 1 WHERE {heads} AND size > 0"
+          ? ask_completion() + " WHERE {heads} AND size > 0"
           : "UPDATE drom_timer SET due_at = {now}, failures = 0 WHERE {rows} AND owner IS NULL AND (due_at IS NULL OR due_at > {now})";
   const Result<sql::Rows> done = co_await database.run(command(database, selection, text));
   if (!done) co_return done.error();

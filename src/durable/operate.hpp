@@ -6,6 +6,13 @@
 
 namespace drom::durable {
 
+// SQL for the state of a row of drom_timer.
+inline constexpr const char* kRowState =
+    "(CASE WHEN due_at IS NULL THEN 'dead' WHEN owner IS NOT NULL THEN 'running' WHEN blocks IS NOT "
+    "NULL THEN 'retrying' WHEN due_at > {now} THEN 'waiting' ELSE 'due' END)";
+// An UPDATE without its WHERE, after which a running process completes the groups.
+std::string ask_completion();
+
 // Empty fields select everything.
 struct Selection {
   bool timers = false;  // the messages of durable queues instead of groups

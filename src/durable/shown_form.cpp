@@ -95,6 +95,13 @@ Result<std::string> edited_form(std::string_view stored, const work::StoredMessa
   return store_message(*exchange);
 }
 
+void add_message(std::string_view stored, work::Detail& detail) {
+  Result<work::StoredMessage> message = shown_form(stored);
+  if (!message) return detail.more.set("unreadable", message.error().what);
+  if (detail.messages.empty()) detail.item.trace_id = trace_of(*message);
+  detail.messages.push_back(std::move(*message));
+}
+
 std::string trace_of(const work::StoredMessage& message) {
   constexpr size_t kBegin = 3;  // after the version
   constexpr size_t kDigits = 32;

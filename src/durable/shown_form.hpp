@@ -13,6 +13,9 @@ Result<work::StoredMessage> shown_form(std::string_view stored);
 // changed keeps its kind. Fails with `data` if a list or an object is replaced by malformed JSON.
 Result<std::string> edited_form(std::string_view stored, const work::StoredMessage& edited);
 
+// Adds the message to the detail, or says there why it cannot be read. The first gives the trace id.
+void add_message(std::string_view stored, work::Detail& detail);
+
 // The trace id in the header `traceparent`; empty without one.
 std::string trace_of(const work::StoredMessage& message);
 

@@ -1,6 +1,7 @@
 #include "durable/sql_groups.hpp"
 
 #include "durable/sql_queue.hpp"
+#include "durable/stores.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/template_bean.hpp"
 
@@ -283,6 +284,7 @@ Result<void> make_repository(const std::string& bean, const Config& config, Buil
   const Result<QueueOptions> options = read_queue_options(name, config, context.registry());
   if (!options) return options.error();
   warn_of_numbered_name(bean, "repositoryName", config, context);
+  add_store(context, *options->database, name);
   context.registry().bind(bean, std::make_shared<AggregationRepository>(AggregationRepository{
                                     name, options->database->name(), read_recovery(config),
                                     std::make_shared<SqlGroups>(*options, context)}));

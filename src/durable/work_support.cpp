@@ -39,8 +39,7 @@ Result<void> check_order(const work::Info& store, const work::Order& order) {
 async<Result<bool>> can_record(sql::Database& database, const work::Order& order) {
   Result<bool> ready = co_await sql::prepare_action_log(database);
   if (!ready || *ready || order.action != "edit") co_return ready;
-  co_return Error(ErrorKind::denied, "the original cannot be kept: the table drom_actions is missing",
-                  "edit once with a login that can create tables");
+  co_return sql::no_action_log(database);
 }
 
 std::string refusal_of(const work::Info& store, const std::string& action, const work::Item& item) {

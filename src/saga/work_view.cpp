@@ -19,7 +19,8 @@ using durable::moment_of;
 using work::Phase;
 
 // A block can join several times under one name, and the calls go from the last step to the first.
-constexpr const char* kSagas = R"(SELECT s.id, s.name, s.correlation, s.definition, s.status, s.step,
+constexpr const char* kSagas =
+    R"(SELECT s.id, s.name, s.correlation, s.definition, s.status, s.step,
   s.runner, s.wake_at, s.deadline_at, s.created_at, s.ended_at, s.last_error, s.signals, s.steps,
   {phase}, {now}, CASE WHEN s.runner IS NULL THEN 0 WHEN {alive} THEN 1 ELSE 0 END,
   t.seq, t.state, t.attempts, t.error, t.targets
@@ -87,8 +88,8 @@ work::Wait wait_of(const SagaRow& row, Phase phase, bool block) {
   const std::string attempt = "attempt " + std::to_string(row.attempts + 1);
   const bool in_block = block && row.status == "running";
   if (phase == Phase::running && !row.alive) {
-    out.text =
-        "another process: the one that ran " + (in_block ? "its block" : row.call_text()) + " is gone";
+    out.text = "another process: the one that ran " + (in_block ? "its block" : row.call_text()) +
+               " is gone";
   } else if (in_block) {
     out.text = "the end of its block";
   } else if (phase == Phase::running) {
@@ -267,14 +268,7 @@ async<Result<work::Detail>> WorkView::detail(Saga saga) {
   if (!added) co_return added.error();
   const Result<Value> stored = co_await input(saga, nullptr);
   if (!stored) co_return stored.error();
-  if (stored->raw().empty()) co_return out;
-  Result<work::StoredMessage> message = durable::shown_form(stored->raw());
-  if (message) {
-    out.item.trace_id = durable::trace_of(*message);
-    out.messages.push_back(std::move(*message));
-  } else {
-    out.more.set("message", message.error().what);
-  }
+  if (!stored->raw().empty()) durable::add_message(stored->raw(), out);
   co_return out;
 }
 

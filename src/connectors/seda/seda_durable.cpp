@@ -6,6 +6,7 @@
 #include "durable/dispatcher.hpp"
 #include "durable/sql_queue.hpp"
 #include "durable/stored_message.hpp"
+#include "durable/stores.hpp"
 #include "machines/group_ledger.hpp"
 #include "model/attachment.hpp"
 #include "observe/samples.hpp"
@@ -374,6 +375,7 @@ Result<std::unique_ptr<Endpoint>> make_durable(const std::string& name, const Co
     return Error(ErrorKind::config, "the endpoints of '" + uri + "' disagree on where the queue is",
                  "set durable=true and the same dataSource on all of them");
   if (!queue->database) return std::unique_ptr<Endpoint>();
+  if (is_new) durable::add_store(context, *queue->database, uri);
   Settings settings{.queue = *queue,
                     .recovery = {.interval = config.duration("recoveryInterval"),
                                  .redeliveries_max = config.integer("maximumRedeliveries")},

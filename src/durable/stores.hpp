@@ -1,0 +1,19 @@
+// Puts the groups, durable queues and dead letters of a database on the WorkBoard. Nothing is created
+// or changed by finding them, and a database without their tables has none. Event loop thread only.
+#pragma once
+
+#include "drom/spi/build_context.hpp"
+#include "drom/sql/database.hpp"
+
+namespace drom::durable {
+
+using HasRoute = std::function<bool(const std::string& id)>;
+
+// `name` is that of the rows. `database` outlives the board. With `has_route`, a dead letter says if
+// its route is gone.
+void add_store(Lifetime& engine, sql::Database& database, const std::string& name,
+               HasRoute has_route = nullptr);
+// All that the database holds. Times come from the database, not from `clock`.
+void add_stores_of(Lifetime& engine, sql::Database& database, Clock& clock);
+
+}  // namespace drom::durable
