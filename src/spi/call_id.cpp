@@ -4,6 +4,7 @@
 
 #include "generated/header_names.hpp"
 #include "model/attachment.hpp"
+#include "spi/arrival.hpp"
 #include "spi/call_sites.hpp"
 
 namespace drom {
@@ -367,6 +368,18 @@ std::optional<Exchange> with_part_id(const Exchange& member) {
   out.message.headers.set(kStoredId,
                           call_digest(place->origin->id.value(), std::to_string(place->path)));
   return out;
+}
+
+void store_call_place(Exchange& exchange) {
+  const CallPlacePtr place = call_place(exchange);
+  if (!place) return;
+  const Origin& origin = *place->origin;
+  for (const auto& [name, carried] :
+       {std::pair(kStoredId, &origin.id), std::pair(kStoredEvent, &origin.event),
+        std::pair(kStoredKey, &origin.key)})
+    if (!carried->value().empty())
+      exchange.message.headers.set(
+          name, call_digest(origin.saga_key + carried->value(), std::to_string(place->path)));
 }
 
 void GroupId::add(const Exchange& member) {

@@ -10,6 +10,7 @@
 #include "model/attachment.hpp"
 #include "net/http/wire/negotiation.hpp"
 #include "observe/samples.hpp"
+#include "spi/arrival.hpp"
 #include "spi/call_id.hpp"
 
 namespace drom::http {
@@ -152,6 +153,10 @@ class OncePerKey final : public AsyncProcessor {
 
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
+      if (attached<LetterRetry>(exchange)) {
+        co_await run_again(exchange, scope);
+        continue;
+      }
       const Result<std::shared_ptr<KeyClaim>> claim = claim_of(exchange, scope);
       if (!claim) {
         refuse(exchange, 400, claim.error().what);
@@ -159,12 +164,29 @@ class OncePerKey final : public AsyncProcessor {
         co_await run_keyed(*claim, exchange, scope);
       } else {
         exchange.properties.set(kDerivedKey, scope.rng.uuid());
+        Arrival::renew(exchange);
         co_await run_one(*steps_, exchange, scope);
       }
     }
   }
 
  private:
+  // The key of a dead letter has its answer already, which would replace the steps.
+  async<> run_again(Exchange& exchange, Scope& scope) {
+    const Value* const derived = exchange.properties.find(kDerivedKey);
+    const std::string key(exchange.message.headers.text(kKeyHeader));
+    if (derived && !key.empty()) use_key(exchange, key, Value(*derived));
+    co_await run_one(*steps_, exchange, scope);
+  }
+
+  static void use_key(Exchange& exchange, const std::string& key, const Value& derived) {
+    exchange.properties.set(kDerivedKey, derived);
+    exchange.message.headers.set(kKeyHeader, derived, HeaderOrigin::request);
+    exchange.message.headers.set_before(kKeyHeader, Value(key), HeaderOrigin::parameter);
+    begin_keyed_calls(exchange, derived.to_text());
+    Arrival::renew(exchange);
+  }
+
   // Null for a request that runs without a key.
   Result<std::shared_ptr<KeyClaim>> claim_of(const Exchange& exchange, Scope& scope) const {
     const KeyOptions& options = operation_.keys.options();
@@ -211,16 +233,13 @@ class OncePerKey final : public AsyncProcessor {
   }
 
   std::shared_ptr<KeyedRequest> begin(const KeyClaim& claim, Exchange& exchange) const {
-    Headers& headers = exchange.message.headers;
+    const Headers& headers = exchange.message.headers;
     auto request = std::make_shared<KeyedRequest>(KeyedRequest{claim, operation_.answer});
     request->rules.produces = negotiate(headers.text("Accept"), operation_.produces).value_or("");
     attach(exchange, request);
     // A service behind this one sees a single caller, for which the keys of ours could collide.
     const Value derived(digest_of({Value(claim.scope), Value(claim.key)}).substr(0, 32));
-    exchange.properties.set(kDerivedKey, derived);
-    headers.set(kKeyHeader, derived, HeaderOrigin::request);
-    headers.set_before(kKeyHeader, Value(claim.key), HeaderOrigin::parameter);
-    begin_keyed_calls(exchange, derived.to_text());
+    use_key(exchange, claim.key, derived);
     return request;
   }
 

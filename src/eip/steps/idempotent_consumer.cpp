@@ -18,6 +18,7 @@
 #include "rt/completions.hpp"
 #include "rt/failpoint.hpp"
 #include "rt/hold.hpp"
+#include "spi/arrival.hpp"
 #include "spi/call_sites.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/step_support.hpp"
@@ -68,6 +69,8 @@ class IdempotentConsumer final : public AsyncProcessor {
   }
 
  private:
+  using Watch = std::shared_ptr<const LetterWatch>;
+
   // The unit of work is atomic, so no key needs to be confirmed or released.
   async<> run_together(Batch& batch, Scope& scope) {
     std::vector<std::string> keys;
@@ -122,6 +125,8 @@ class IdempotentConsumer final : public AsyncProcessor {
       co_await run_one(*children_, exchange, scope);
       co_return;
     }
+    // In a transaction, a dead letter rolls the key back.
+    const Watch watch = exchange.unit ? nullptr : LetterWatch::begin(exchange);
     if (failpoint("inbox.inserted_no_effect")) {
       exchange.fail(failpoint_error("inbox.inserted_no_effect"));
     } else {
@@ -139,9 +144,9 @@ class IdempotentConsumer final : public AsyncProcessor {
     // In a transaction the commit decides whether the key stays. After a failed step the key is
     // released at once, before any redelivery or error handler.
     const bool ends_here = options_.completion_eager || exchange.unit || has_failed(exchange);
-    if (ends_here) co_return co_await settle(*key, exchange, scope.log, scope.route);
-    Completions::add(exchange, [this, key = *key, &log = scope.log, route = scope.route](
-                                   Exchange& ended) { return settle(key, ended, log, route); });
+    if (ends_here) co_return co_await settle(*key, watch, exchange, scope.log, scope.route);
+    Completions::add(exchange, [this, key = *key, watch, &log = scope.log, route = scope.route](
+                                   Exchange& ended) { return settle(key, watch, ended, log, route); });
   }
 
   // Null if no source delivers the data of the exchange again when its group fails.
@@ -170,7 +175,11 @@ class IdempotentConsumer final : public AsyncProcessor {
 
   static bool has_failed(const Exchange& exchange) { return exchange.failed() || exchange.handled; }
 
-  async<> settle(std::string key, Exchange& exchange, Log& log, std::string_view route) {
+  async<> settle(std::string key, Watch watch, Exchange& exchange, Log& log, std::string_view route) {
+    if (watch && watch->dead) {
+      if (options_.eager) co_await remove(key, exchange, log, route);
+      co_return;
+    }
     // A transaction commits its effects also after a route outside of it has handled an error.
     const bool commits = exchange.unit && repository_.transactional() && !exchange.failed();
     if (has_failed(exchange) && !commits) {

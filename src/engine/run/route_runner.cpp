@@ -5,6 +5,7 @@
 #include "drom/rt/body_stream.hpp"
 #include "engine/around/on_completion.hpp"
 #include "rt/completions.hpp"
+#include "spi/arrival.hpp"
 #include "spi/call_id.hpp"
 #include "spi/unreadable.hpp"
 
@@ -40,6 +41,8 @@ Scope RouteRunner::scope() {
 }
 
 void RouteRunner::begin(Batch& batch) {
+  if (keeps_arrivals_)
+    for (Exchange& exchange : batch) Arrival::note(exchange, id_);
   if (origins_)
     for (Exchange& exchange : batch) {
       // Several routes can get one message from a queue in memory.
@@ -123,6 +126,9 @@ async<> RouteRunner::recover(FailedSend& failed) {
 async<> RouteRunner::run(Exchange& exchange) {
   const SteadyTime began = now();
   ++counters_.received;
+  // A program has sent it. A route or a saga that calls would have more to do after a retry.
+  if (keeps_arrivals_ && !exchange.from_route && !exchange.unit && !call_place(exchange))
+    Arrival::note(exchange, id_);
   if (!exchange.from_route) exchange.from_route = &id_;
   if (origins_) origins_->begin(exchange, context_.env());
   Scope inner = scope();

@@ -52,6 +52,8 @@ class RouteRunner final : public RouteEntry {
   // Called once by the builder. `policy` is null for noErrorHandler.
   void set_body(std::unique_ptr<Pipeline> pipeline, std::unique_ptr<RoutePolicy> policy);
   void set_completions(std::vector<OnCompletion*> all) { completions_ = std::move(all); }
+  // An Arrival has the whole body, as the original message does.
+  void keep_arrivals() { keeps_arrivals_ = keeps_original_ = true; }
   bool wants_original() const;
   // An error handler of this or of a called route wants the message as the first route got it.
   void keep_original() { keeps_original_ = true; }
@@ -73,6 +75,7 @@ class RouteRunner final : public RouteEntry {
   std::unique_ptr<CallOrigins> origins_;  // null: the route sends no ids
   bool waits_for_scripts_ = false;
   bool keeps_original_ = false;
+  bool keeps_arrivals_ = false;
 };
 
 }  // namespace drom

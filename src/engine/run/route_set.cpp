@@ -195,6 +195,13 @@ async<Result<void>> RouteSet::wait(std::string_view id, const Exchange& caller) 
   co_return Result<void>();
 }
 
+async<> RouteSet::run_again(std::string_view id, Batch& batch) {
+  RouteCounters& counters = runner(id)->counters();
+  counters.received += batch.size();
+  co_await runner(id)->run_batch(batch);
+  for (const Exchange& one : batch) ++(one.failed() ? counters.failed : counters.completed);
+}
+
 // False: the deadline has passed.
 async<bool> RouteSet::wait_for_change(SteadyTime deadline) {
   const auto left = std::chrono::ceil<milliseconds>(deadline - s_.clock.steady());
