@@ -4,7 +4,10 @@
 
 #include "admin/work_pages.hpp"
 #include "app/cli/database_session.hpp"
+#include "durable/stores.hpp"
 #include "observe/spd_log.hpp"
+#include "outbox/operate/stores.hpp"
+#include "saga/stores.hpp"
 
 namespace drom::cli {
 namespace {
@@ -37,7 +40,9 @@ std::unique_ptr<App> app_of_database(const std::string& url, const FileOptions& 
   auto app = std::make_unique<App>(std::move(options));
   exit_code = build_with_database(*app, url, false);
   if (exit_code != kOk) return nullptr;
-  //STORES
+  Engine& engine = app->engine();
+  for (const auto add : {outbox::add_stores_of, saga::add_stores_of, durable::add_stores_of})
+    add(engine.context(), *admin::databases_of(engine).front(), engine.clock());
   return app;
 }
 
