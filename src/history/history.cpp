@@ -1,10 +1,12 @@
 #include "history/history.hpp"
 
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+
 #include "engine/engine_properties.hpp"
 #include "history/recorder.hpp"
 #include "history/writer.hpp"
 #include "observe/all_shards.hpp"
-#include "spi/placement.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::history {
@@ -76,8 +78,8 @@ void prepare(Engine& engine) {
   SampleBoard::of(home).add_for_all(
       writer.get(),
       {.read = [&own = *writer](Samples& out, const Labels&, int) { own.read(out); }});
-  const auto wake = [seat = Placement::of(home).seat(), weak = std::weak_ptr(writer)] {
-    seat.post([weak] {
+  const auto wake = [&io = home.io(), weak = std::weak_ptr(writer)] {
+    boost::asio::post(io, [weak] {
       if (const std::shared_ptr<Writer> own = weak.lock()) own->wake();
     });
   };

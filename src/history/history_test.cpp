@@ -32,7 +32,8 @@ constexpr const char* kShop = R"yaml(
     from:
       uri: outbox:orders
       steps:
-        - idempotentConsumer: {constant: same, idempotentRepository: inbox, steps: [{to: "mock:out"}]}
+        - idempotentConsumer:
+            {constant: same, idempotentRepository: inbox, eager: true, steps: [{to: "mock:out"}]}
 )yaml";
 
 class HistoryOfRoutes : public ::testing::Test {
