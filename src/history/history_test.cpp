@@ -96,7 +96,7 @@ TEST_F(HistoryOfRoutes, TheKeyOfAnEventFindsTheRequestThatMadeIt) {
   const std::string accepted = "accept direct\naccept transacted\naccept sql\naccept outbox\n";
   EXPECT_EQ(story("41", "ship"), accepted + "ship outbox\nship mock\n");
   order("42");
-  EXPECT_EQ(story("42", "ship"), accepted + "ship outbox\nship idempotentConsumer stopped\n");
+  EXPECT_EQ(story("42", "ship"), accepted + "ship outbox\nship duplicate\n");
 }
 
 TEST_F(HistoryOfRoutes, ARollbackStays) {

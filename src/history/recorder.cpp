@@ -22,6 +22,10 @@ bool tells_the_story(const StepPlace& place, const Span& span) {
   return place.name == "transacted" || place.name.starts_with("saga") || place.apart;
 }
 
+bool meets_duplicate(const StepPlace& place, const Exchange& exchange) {
+  return place.name == "idempotentConsumer" && exchange.properties.find("CamelDuplicateMessage");
+}
+
 std::string_view bytes_of(const TraceId& trace) {
   if (trace == TraceId{}) return {};
   return {reinterpret_cast<const char*>(trace.data()), trace.size()};
@@ -75,7 +79,8 @@ bool Recorder::is_repetition(const StepPlace& place) {
 }
 
 void Recorder::ended(const StepPlace& place, const Exchange& exchange, const Span& span) {
-  if (!tells_the_story(place, span)) return;
+  const bool duplicate = meets_duplicate(place, exchange);
+  if (!duplicate && !tells_the_story(place, span)) return;
   entry_.at = std::chrono::duration_cast<microseconds>(span.began.time_since_epoch()).count();
   entry_.took = std::chrono::duration_cast<microseconds>(span.took).count();
   entry_.span = span.context.id;
@@ -85,7 +90,7 @@ void Recorder::ended(const StepPlace& place, const Exchange& exchange, const Spa
   entry_.attempt = span.attempt;
   entry_.route = place.route;
   entry_.step = place.id;
-  entry_.what = what_of(place, span).substr(0, kKeyMax);
+  entry_.what = duplicate ? "duplicate" : what_of(place, span).substr(0, kKeyMax);
   entry_.trace = bytes_of(span.context.trace);
   entry_.event_id = event_id_of(exchange).substr(0, kKeyMax);
   add_keys(exchange, span);
