@@ -24,7 +24,8 @@ async<> ObservedProducer::run_in_spans(Batch& batch, Scope& scope) {
   }
   co_await inner_->run(batch, scope);
   for (size_t i = 0; i < carried.size(); ++i) carried[i].restore(batch[i]);
-  spans.end();
+  const auto state = co_await boost::asio::this_coro::cancellation_state;
+  spans.end(state);
 }
 
 }  // namespace drom

@@ -186,7 +186,8 @@ async<> run_in_spans(Step& step, bool overlaps, Batch& batch, Scope& scope, int 
     co_await resume_step(step, overlaps, batch, scope);
   }
   place_errors(batch, step, scope.route);
-  spans.end();
+  const auto state = co_await asio::this_coro::cancellation_state;
+  spans.end(state);
 }
 
 class FunctionProcessor final : public Processor {
@@ -425,6 +426,7 @@ async<> run_one(Step& step, Exchange& exchange, Scope& scope) {
 }
 
 async<> run_attempt(Step& step, Exchange& exchange, Scope& scope, int attempt) {
+  const TracePtr outer = attempt > 1 ? note_attempt(exchange, attempt) : nullptr;
   Batch batch;
   batch.push_back(std::move(exchange));
   scope.step = step.id;
@@ -441,6 +443,7 @@ async<> run_attempt(Step& step, Exchange& exchange, Scope& scope, int attempt) {
   }
   place_errors(batch, step, scope.route);
   exchange = std::move(batch.front());
+  if (outer) set_trace(exchange, outer);
 }
 
 async<> run_one(AsyncProcessor& processor, Exchange& exchange, Scope& scope) {

@@ -111,14 +111,13 @@ void OpenSpans::give_ids(OpenSpan& span, Exchange& exchange) const {
         board.sampler(own->context.trace, span.parent ? &span.parent->context : nullptr);
   if (place.apart || (!own->place && span.outer))
     own->in_header = context_in(exchange.message.headers).value_or(SpanContext()).trace;
-  if (place.level == SpanLevel::send && own->place && own->place == place.parent)
-    span.attempt = own->attempt;
+  if (place.level == SpanLevel::send) span.attempt = own->attempt;
+  if (place.level != SpanLevel::step || place.apart) own->attempt = 1;
   const uint64_t id = own->context.id = span_id(*board.ids_);
   if (place.level != SpanLevel::step || place.apart || own->carried == 0) own->carried = id;
   for (const ObserverBoard::Member& member : probe.members_)
     if (member.observer && member.traces) own->nearest[member.slot] = id;
   own->place = &place;
-  own->attempt = span.attempt;
   span.own = own;
   enter_span(span, exchange);
 }

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <atomic>
+#include <boost/asio/cancellation_state.hpp>
+#include <boost/asio/this_coro.hpp>
 
 #include "spi/trace_context.hpp"
 
@@ -96,6 +98,10 @@ class OpenSpans {
   void pause_postponed();
   void end() {
     if (!spans_.empty()) finish(false);
+  }
+  // After a wait, which can look like a success when it was cancelled.
+  void end(const boost::asio::cancellation_state& state) {
+    if (!spans_.empty()) finish(state.cancelled() != boost::asio::cancellation_type::none);
   }
   // Ends the paused spans of an exchange whose steps will not run again.
   static void end_paused(Exchange& exchange, Clock& clock);

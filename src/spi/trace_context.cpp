@@ -146,6 +146,15 @@ TracePtr trace_in(const Headers& headers) {
   return parent ? remote_trace(*parent, state_in(headers)) : nullptr;
 }
 
+TracePtr note_attempt(Exchange& exchange, int attempt) {
+  TracePtr outer = trace_of(exchange);
+  if (!outer) return outer;
+  const auto again = std::make_shared<Trace>(*outer);
+  again->attempt = attempt;
+  set_trace(exchange, again);
+  return outer;
+}
+
 std::string stored_trace(const Exchange& exchange) {
   const TracePtr trace = trace_of(exchange);
   if (!trace) return {};

@@ -28,7 +28,7 @@ struct Trace {
   TraceId in_header{};                     // another trace that the message named on arrival
   std::shared_ptr<const std::string> state{};
   const StepPlace* place = nullptr;  // null: no span of this process yet
-  int attempt = 1;
+  int attempt = 1;  // of the innermost step that is repeated in this route, for its sends
 };
 using TracePtr = std::shared_ptr<const Trace>;
 
@@ -36,6 +36,9 @@ TracePtr trace_of(const Exchange& exchange);
 void set_trace(Exchange& exchange, TracePtr trace);  // null removes it
 TracePtr remote_trace(const SpanContext& parent, std::string_view state);
 TracePtr trace_in(const Headers& headers);  // null: none, or a bad one
+
+// The sends from here on belong to this attempt. Returns the trace as it was.
+TracePtr note_attempt(Exchange& exchange, int attempt);
 
 // The trace as one text for a store, and back. Empty and null stand for none.
 std::string stored_trace(const Exchange& exchange);

@@ -10,6 +10,8 @@
 #include "drom/app.hpp"
 #include "drom/rt/manual_clock.hpp"
 #include "dsl/yaml_reader.hpp"
+#include "observe/all_shards.hpp"
+#include "support/span_recorder.hpp"
 
 namespace drom::combination {
 namespace {
@@ -112,8 +114,14 @@ class Run {
     Violations out = check(plan_, world_, stored());
     const Exchange write = engine_->send_now("sql:DELETE FROM effects WHERE 0", Exchange());
     if (write.failed()) out.emplace("returned", write.error->message());
+    if (!observed()) return out;
+    engine_->stop_now();
+    if (std::string wrong = spans_.problems(); !wrong.empty())
+      out.emplace("spans", std::move(wrong));
     return out;
   }
+
+  bool observed() const { return plan_.seed % 4 == 0; }
 
   milliseconds now() const {
     if (!engine_) return ended_at_;
@@ -146,6 +154,9 @@ class Run {
       world_.note(route.text());
       spread_ = spread_ || route.threads > 1;
     }
+    if (observed())
+      for (BuildContext* const shard : shard_contexts(engine_->context()))
+        ObserverBoard::of(*shard).add(spans_);
     const Result<void> started = engine_->start_now();
     if (!started) world_.note(started.error().message());
     return started.ok();
@@ -203,6 +214,7 @@ class Run {
       fs::temp_directory_path() / ("drom-combination-" + std::to_string(getpid()));
   World world_;
   std::shared_ptr<Process> process_;
+  testing::SpanRecorder spans_;
   std::unique_ptr<Engine> engine_;
   SteadyTime origin_;
   milliseconds ended_at_{0};

@@ -156,7 +156,8 @@ async<> RouteRunner::run(Exchange& exchange) {
   OpenSpans spans(probe_, batch, inner.clock);
   co_await pipeline_->run(batch, inner);
   if (!completions_.empty()) co_await leave(batch, inner);
-  spans.end();
+  const auto state = co_await boost::asio::this_coro::cancellation_state;
+  spans.end(state);
   exchange = std::move(batch.front());
   // Ends the calling route too, as happens outside a transaction.
   if (exchange.unit && exchange.failed() && policy_ && policy_->deals_with(exchange, inner))
