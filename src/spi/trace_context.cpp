@@ -9,6 +9,7 @@ namespace {
 
 constexpr size_t kTraceparentSize = 55, kTraceIdAt = 3, kSpanIdAt = 36, kTraceFlagsAt = 53;
 constexpr size_t kStateMembersMax = 32, kStatePartMax = 256;
+constexpr size_t kStateBytesMax = 512, kLongStateMember = 128;
 constexpr std::string_view kLowerHex = "0123456789abcdef";
 
 // lint: allow(global) Log::write() has no other way to its exchange
@@ -107,16 +108,25 @@ std::string to_traceparent(const SpanContext& context) {
 }
 
 std::string checked_tracestate(std::string_view text) {
-  std::string out;
-  size_t members = 0;
+  std::vector<std::string_view> members;
+  size_t bytes = 0;  // with a comma behind each member
   while (!text.empty()) {
     const std::string_view field = text.substr(0, text.find(','));
     text.remove_prefix(std::min(text.size(), field.size() + 1));
     const std::string_view member = without_blanks(field);
     if (member.empty()) continue;
-    if (++members > kStateMembersMax || !is_state_member(member)) return {};
-    out.append(out.empty() ? "" : ",").append(member);
+    if (members.size() == kStateMembersMax || !is_state_member(member)) return {};
+    members.push_back(member);
+    bytes += member.size() + 1;
   }
+  // As W3C advises: first the long members go, then the last ones.
+  for (const size_t longer_than : {kLongStateMember, size_t{0}}) {
+    for (size_t i = members.size(); i-- > 0 && bytes > kStateBytesMax + 1;)
+      if (members[i].size() > longer_than) bytes -= std::exchange(members[i], {}).size() + 1;
+  }
+  std::string out;
+  for (const std::string_view member : members)
+    if (!member.empty()) out.append(out.empty() ? "" : ",").append(member);
   return out;
 }
 

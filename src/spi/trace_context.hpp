@@ -12,7 +12,7 @@ inline constexpr std::string_view kTraceparent = "traceparent", kTracestate = "t
 // nullopt for a text that breaks a rule of W3C Trace Context.
 std::optional<SpanContext> parse_traceparent(std::string_view text);
 std::string to_traceparent(const SpanContext& context);
-// The list without empty members; empty if it breaks a rule.
+// The list without empty members, shortened to 512 bytes; empty if it breaks a rule.
 std::string checked_tracestate(std::string_view text);
 // The context in the headers. A request parameter of that name is none.
 std::optional<SpanContext> context_in(const Headers& headers);

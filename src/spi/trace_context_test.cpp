@@ -55,6 +55,14 @@ TEST(TraceContext, DropsAStateWithABadMember) {
   for (const std::string& text : texts) EXPECT_EQ(checked_tracestate(text), "") << text;
 }
 
+TEST(TraceContext, ShortensALongStateByWholeMembers) {
+  const std::string big = "big=" + std::string(200, 'x'), small = "=" + std::string(100, 'y');
+  const std::string four = "a" + small + ",b" + small + ",c" + small + ",d" + small;
+  EXPECT_EQ(checked_tracestate(big + ",a=1"), big + ",a=1");
+  EXPECT_EQ(checked_tracestate(big + "," + four), four);
+  EXPECT_EQ(checked_tracestate(four + ",e" + small + ",f=1"), four);
+}
+
 TEST(TraceContext, ARequestParameterIsNoContext) {
   Headers headers;
   headers.set("traceparent", kSampled, HeaderOrigin::parameter);
