@@ -172,6 +172,12 @@ constexpr ErrorCode kCodes[] = {
      "Whoever can change the answer on its way can sign tokens that the login accepts."},
     {"E0601", "short key for tokens",
      "Whoever has one token can try keys at any speed, so an HMAC key needs 32 random bytes."},
+    {"E0615", "wrong OpenTelemetry setting",
+     "A warning at the start. The routes run, and the variable is ignored or nothing is exported."},
+    {"E0616", "the collector does not take spans or metrics",
+     "A warning at run time. No message waits for the collector."},
+    {"E0617", "spans were dropped",
+     "A warning at run time, at most once a minute. drom_otel_spans_dropped_total counts them."},
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 #include "connectors/amqp/options.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/span_names.hpp"
 #include "spi/steering.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"
@@ -8,7 +9,7 @@ namespace drom {
 namespace jms {
 namespace {
 
-class AmqpEndpoint final : public Endpoint, public NamedSource {
+class AmqpEndpoint final : public Endpoint, public NamedSource, public EndpointSpans {
  public:
   AmqpEndpoint(EndpointOptions options, BuildContext& context)
       : options_(std::move(options)), context_(context) {}
@@ -19,6 +20,14 @@ class AmqpEndpoint final : public Endpoint, public NamedSource {
     if (subscription.name.empty()) return uri();
     const std::string client = subscription.global ? "" : options_.broker.connect.container + "|";
     return uri() + "?subscription=" + client + subscription.name;
+  }
+  SpanFacts fixed_facts(SpanLevel level) const override {
+    return messaging::facts(level, {.system = "jms",
+                                    .name = options_.destination.name,
+                                    .subscription = options_.source.subscription.name});
+  }
+  void note(SpanLevel level, const Exchange& exchange, SpanNotes& notes) const override {
+    if (level == SpanLevel::route) notes.header(messaging::kMessageId, exchange, "JMSMessageID");
   }
 
   Result<std::unique_ptr<Consumer>> make_consumer() override {

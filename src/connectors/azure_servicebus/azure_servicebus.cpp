@@ -4,6 +4,7 @@
 #include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/list_items.hpp"
+#include "spi/span_names.hpp"
 #include "spi/steering.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -211,7 +212,7 @@ Result<Options> read_options(const Config& config, const BuildContext& context) 
   return out;
 }
 
-class ServiceBusEndpoint final : public Endpoint, public NamedSource {
+class ServiceBusEndpoint final : public Endpoint, public NamedSource, public EndpointSpans {
  public:
   ServiceBusEndpoint(Options options, BuildContext& context)
       : options_(std::move(options)), context_(context) {}
@@ -219,6 +220,19 @@ class ServiceBusEndpoint final : public Endpoint, public NamedSource {
   std::string uri() const override { return options_.uri; }
   std::string source() const override { return std::string(kScheme) + ":" + source_path(); }
   std::string stable_name() const override { return source(); }
+  SpanFacts fixed_facts(SpanLevel level) const override {
+    if (level == SpanLevel::send && options_.operation == Operation::cancel) return {};
+    SpanFacts out =
+        messaging::facts(level, {.system = "servicebus",
+                                 .name = options_.path,
+                                 .subscription = options_.config.text("subscriptionName")});
+    add_server(out, options_.connect.target.host, options_.connect.target.port);
+    return out;
+  }
+  void note(SpanLevel level, const Exchange& exchange, SpanNotes& notes) const override {
+    if (level == SpanLevel::route)
+      notes.header(messaging::kMessageId, exchange, "amqp.servicebus.messageId");
+  }
 
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     if (is_topic() && options_.config.text("subscriptionName").empty())

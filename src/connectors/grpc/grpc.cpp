@@ -1,12 +1,18 @@
 // `grpc`: serves and calls gRPC services with dynamic messages. Load time.
+#include "config/option_value.hpp"
 #include "connectors/grpc/ends.hpp"
+#include "connectors/grpc/status.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/span_names.hpp"
 
 namespace drom::grpc {
 namespace {
 
-class GrpcEndpoint final : public Endpoint, public OnDemand, public NamedSource {
+class GrpcEndpoint final : public Endpoint,
+                           public OnDemand,
+                           public NamedSource,
+                           public EndpointSpans {
  public:
   GrpcEndpoint(BuildContext& context, Config config, Options options)
       : context_(context), config_(std::move(config)), options_(std::move(options)) {}
@@ -17,6 +23,24 @@ class GrpcEndpoint final : public Endpoint, public OnDemand, public NamedSource 
            (config_.has("method") ? "/" + config_.text("method") : "");
   }
   bool has_subscriber() const override { return false; }
+  SpanFacts fixed_facts(SpanLevel level) const override {
+    const bool serves = level == SpanLevel::route;
+    SpanFacts out{"grpc", serves ? SpanKind::server : SpanKind::client};
+    out.attributes.set("rpc.system.name", "grpc");
+    if (!serves) add_server(out, options_.transport.host, options_.transport.port);
+    return out;
+  }
+  void note(SpanLevel level, const Exchange& exchange, SpanNotes& notes) const override {
+    const bool serves = level == SpanLevel::route;
+    const std::string_view name =
+        serves ? exchange.message.headers.text("CamelGrpcMethodName") : config_.text("method");
+    const std::vector<protobuf::Method>& methods = options_.service.methods();
+    for (const protobuf::Method& method : methods)
+      if (methods.size() == 1 || same_option(method.name, name))
+        notes.span_name = method.path.substr(1);
+    notes.text("rpc.method", notes.span_name.empty() ? "_OTHER" : notes.span_name);
+    note_status(exchange, serves, notes);
+  }
 
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     Options options = options_;

@@ -123,6 +123,23 @@ Status status_in(const Headers& headers) {
   return {GRPC_STATUS_INTERNAL, "the header CamelGrpcStatusCode names no status"};
 }
 
+// A status that blames the caller is no failure of the server's span.
+void note_status(const Exchange& exchange, bool serves, SpanNotes& notes) {
+  grpc_status_code code = GRPC_STATUS_OK;
+  if (serves) {
+    code = (exchange.failed() ? status_of_failure(exchange, true)
+                              : status_in(exchange.message.headers))
+               .code;
+    notes.failed = code == GRPC_STATUS_UNKNOWN || code == GRPC_STATUS_DEADLINE_EXCEEDED ||
+                   (code >= GRPC_STATUS_UNIMPLEMENTED && code <= GRPC_STATUS_DATA_LOSS);
+  } else if (exchange.failed()) {
+    if (exchange.error->status == 0 || exchange.error->status >= std::size(kCodes)) return;
+    code = static_cast<grpc_status_code>(exchange.error->status);
+  }
+  notes.text("rpc.status_code", name_of(code));
+  if (code != GRPC_STATUS_OK) notes.error_type = name_of(code);
+}
+
 void Tally::read(Samples& out) const {
   for (const auto* methods : {&client, &server}) {
     const std::string side = methods == &client ? "client" : "server";

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "observe/samples.hpp"
+#include "spi/span_names.hpp"
 
 namespace drom::grpc {
 
@@ -33,6 +34,9 @@ std::optional<milliseconds> pushback_in(
 Status status_of_failure(const Exchange& failed, bool mute);
 // The status that the route has chosen; OK if none.
 Status status_in(const Headers& headers);
+
+// For the span of a call that this process serves or has made.
+void note_status(const Exchange& exchange, bool serves, SpanNotes& notes);
 
 struct Tally {
   struct Calls {

@@ -8,6 +8,7 @@
 #include "drom/spi/build_context.hpp"
 #include "model/header_nature.hpp"
 #include "model/typed_body.hpp"
+#include "net/http/client/sent_request.hpp"
 #include "net/http/client/status_error.hpp"
 #include "net/http/wire/decoded_stream.hpp"
 #include "net/http/wire/header_rules.hpp"
@@ -31,7 +32,8 @@ struct Course {
   SteadyTime begin{};
   int attempts = 0;
   int redirects = 0;
-  bool renewed = false;  // the token, after a 401
+  bool renewed = false;                 // the token, after a 401
+  std::shared_ptr<SentRequest> span{};  // null: none is exported
 };
 
 // The server has not acted on the request and will not.
@@ -65,6 +67,7 @@ class HttpProducer final : public Producer,
                            .service = options.client.target.place(),
                            .message_ids = false}),
         shard_(context.shard()),
+        spans_(SpanExport::of(context)),
         client_(std::move(client)),
         tokens_(std::move(tokens)),
         lane_(std::move(lane)),
@@ -134,6 +137,7 @@ class HttpProducer final : public Producer,
     CallRecord own;
     Course course{callers ? *callers : own, options_.total_timeout, attempt};
     if (attempt) course.limit = std::min(course.limit, attempt->timeout);
+    course.span = SentRequest::begin(exchange, spans_);
     const size_t sent_before = course.record.sent;
     Result<void> done = co_await handle(exchange, course, scope);
     if (done) co_return;
@@ -146,6 +150,7 @@ class HttpProducer final : public Producer,
   async<Result<void>> handle(Exchange& exchange, Course& course, Scope& scope) {
     Result<Outgoing> out = begin_request(options_, exchange, scope);
     if (!out) co_return std::move(out.error());
+    if (course.span) course.span->aim(out->method, out->client->target, out->path);
     name_call(exchange, scope, *this, *out);
     if (Attempt* const attempt = course.of_policy) {
       if (attempt->key.empty()) attempt->key = out->idempotency_key;
@@ -159,6 +164,10 @@ class HttpProducer final : public Producer,
       if (!opened) co_return opened;
     }
     Result<Response> response = co_await send(*out, exchange.message, course, scope);
+    if (course.span && response) course.span->status = response->status;
+    if (course.span)
+      course.span->resends =
+          course.attempts - 1 + (course.of_policy ? course.of_policy->number - 1 : 0);
     report_lost_body(out->lost_body, scope);
     keep_from_callers(exchange.message.headers);
     if (!response) {
@@ -372,6 +381,7 @@ class HttpProducer final : public Producer,
   }
 
   Shard shard_;
+  const SpanExport& spans_;
   std::shared_ptr<HttpClient> client_;
   std::shared_ptr<TokenSource> tokens_;  // null: no OAuth
   std::shared_ptr<Lane> lane_;           // null: no body is a file
@@ -382,11 +392,15 @@ class HttpProducer final : public Producer,
   bool told_of_credential_ = false;
 };
 
-class HttpEndpoint final : public Endpoint {
+class HttpEndpoint final : public Endpoint, public EndpointSpans {
  public:
   HttpEndpoint(BuildContext& context, ProducerOptions options)
       : context_(context), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
+  SpanFacts fixed_facts(SpanLevel) const override { return client_facts(options_.client.target); }
+  void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
+    SentRequest::note(exchange, notes);
+  }
   Result<std::unique_ptr<Producer>> make_producer() override {
     HttpClient& client = HttpClient::of(context_);
     Result<void> prepared = client.prepare(options_.client);

@@ -2,12 +2,14 @@
 
 #include "connectors/kafka/kafka_endpoint.hpp"
 #include "connectors/kafka/kafka_login.hpp"
+#include "connectors/kafka/kafka_message.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/list_items.hpp"
 #include "spi/placement.hpp"
+#include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -51,7 +53,7 @@ void place_transactions(const Config& config, const ConnectionFactory* factory,
   Placement::of(context).pin("Kafka transactions");
 }
 
-class KafkaEndpoint final : public Endpoint, public NamedSource {
+class KafkaEndpoint final : public Endpoint, public NamedSource, public EndpointSpans {
  public:
   KafkaEndpoint(const Config& config, const ConnectionFactory* factory, std::string uri,
                 BuildContext& context, Shared shared)
@@ -65,6 +67,22 @@ class KafkaEndpoint final : public Endpoint, public NamedSource {
   std::string stable_name() const override {
     const Result<Options> options = read_options(config_, factory_, Role::source);
     return uri_ + "?groupId=" + (options ? options->group : "");
+  }
+  SpanFacts fixed_facts(SpanLevel level) const override {
+    const Result<Options> options =
+        read_options(config_, factory_, level == SpanLevel::route ? Role::source : Role::none);
+    return messaging::facts(level, {.system = "kafka",
+                                    .name = many_topics_ ? "" : config_.text("topic"),
+                                    .group = options ? options->group : ""});
+  }
+  void note(SpanLevel level, const Exchange& exchange, SpanNotes& notes) const override {
+    if (level != SpanLevel::route) return;
+    if (many_topics_) notes.header(messaging::kDestination, exchange, kTopic);
+    if (const Value* const partition = exchange.message.headers.find(kPartition))
+      notes.text(messaging::kPartition, partition->to_text());
+    notes.header(messaging::kKafkaOffset, exchange, kOffset);
+    notes.header(messaging::kKafkaKey, exchange, kKey);
+    notes.header(messaging::kBatchCount, exchange, kBatchSize);
   }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     Result<Options> options = read_options(config_, factory_, Role::source);
@@ -127,6 +145,8 @@ class KafkaEndpoint final : public Endpoint, public NamedSource {
   std::string uri_;
   BuildContext& context_;
   Shared shared_;
+  bool many_topics_ =
+      config_.flag("topicIsPattern") || config_.text("topic").find(',') != std::string::npos;
 };
 
 // The table of a context holds the object itself; endpoints share its ownership.

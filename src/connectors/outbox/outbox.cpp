@@ -10,6 +10,7 @@
 #include "outbox/table/subscribers.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/placement.hpp"
+#include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"
 #include "sql/data_source.hpp"
@@ -23,7 +24,10 @@ using outbox::OutboxOptions;
 using outbox::OutboxServices;
 using outbox::RelayModes;
 
-class OutboxEndpoint final : public Endpoint, public StoredSource, public NamedSource {
+class OutboxEndpoint final : public Endpoint,
+                             public StoredSource,
+                             public NamedSource,
+                             public EndpointSpans {
  public:
   OutboxEndpoint(BuildContext& context, OutboxServices services, OutboxOptions options)
       : context_(context), services_(services), options_(std::move(options)) {}
@@ -37,6 +41,17 @@ class OutboxEndpoint final : public Endpoint, public StoredSource, public NamedS
            " of " + services_.database.name();
   }
   std::string stable_name() const override { return uri(); }
+  SpanFacts fixed_facts(SpanLevel level) const override {
+    return messaging::facts(level, {.system = "drom.outbox",
+                                    .name = options_.uri.substr(options_.uri.find(':') + 1),
+                                    .subscription = options_.subscriber,
+                                    .stores = true});
+  }
+  void note(SpanLevel level, const Exchange& exchange, SpanNotes& notes) const override {
+    if (level != SpanLevel::route) return;
+    notes.header(messaging::kMessageId, exchange, "outbox.eventId");
+    notes.header("drom.event_type", exchange, "outbox.type");
+  }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     // If a table has both a claim relay and a log or CDC relay, the latter's mode wins.
     Mode& mode = (*services_.modes)[{&services_.database, options_.table}];

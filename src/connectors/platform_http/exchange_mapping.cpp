@@ -296,6 +296,15 @@ void write_failure(Answer& out, const Exchange& failed, std::string_view id,
   write_error(out, error, failure_of(error, !failed.message.answer), id, rules.mute_exception);
 }
 
+int answer_status(const Exchange& ended) {
+  const Message& message = ended.message;
+  if (ended.failed()) return failure_of(*ended.error, !message.answer).status;
+  if (const std::optional<int> code = response_code(message.headers)) return *code;
+  if (message.stream) return dynamic_cast<file::FileSource*>(message.stream.get()) ? 0 : 200;
+  const Value& body = message.body;
+  return body.is_null() || ((body.is_text() || body.is_bytes()) && body.raw().empty()) ? 204 : 200;
+}
+
 void write_refusal(Answer& out, const Error& error) {
   write_error(out, error, failure_of(error, true), "", false);
 }

@@ -45,6 +45,8 @@ void write_answer(Answer& out, Message message, const AnswerRules& rules, Log& l
 // The response of a failed route. `id` is the exchange id, for finding the failure in the log.
 void write_failure(Answer& out, const Exchange& failed, std::string_view id,
                    const AnswerRules& rules);
+// The status that one of these two will write. 0: a file is served, and the request decides it.
+int answer_status(const Exchange& ended);
 // The response to a request that cannot be converted to a message.
 void write_refusal(Answer& out, const Error& error);
 // The response to a released request; the client should retry.

@@ -5,6 +5,7 @@
 #include "connectors/platform_http/exchange_mapping.hpp"
 #include "connectors/platform_http/keyed_route.hpp"
 #include "connectors/platform_http/login.hpp"
+#include "connectors/platform_http/request_spans.hpp"
 #include "drom/spi/build_context.hpp"
 #include "net/http/server/server.hpp"
 #include "net/http/wire/negotiation.hpp"
@@ -23,6 +24,7 @@ struct ConsumerOptions {
   AnswerRules answer;
   KeyStore* keys = nullptr;
   std::vector<Login*> logins;
+  const SpanExport* spans = nullptr;
   std::function<ShardShare()> share;  // of `queue_max`; known after the build
 };
 
@@ -103,6 +105,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
     std::shared_ptr<Responder> responder;  // null after the timeout response
     std::string_view produces;             // the negotiated media type
     std::unique_ptr<Deadline> limit;
+    std::shared_ptr<ServedRequest> span;  // null: none is exported
   };
 
   void accept(std::shared_ptr<Responder> responder, Request& request,
@@ -132,6 +135,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
     free_.pop_back();
     pending_[place].responder = std::move(responder);
     pending_[place].produces = produces;
+    pending_[place].span = ServedRequest::begin(exchange, request, server_->tls(), *options_.spans);
     if (options_.request_timeout > milliseconds(0)) {
       pending_[place].limit =
           std::make_unique<Deadline>(server_->sweep(), [this, place] { give_up(place); });
@@ -164,6 +168,7 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
   void give_up(size_t place) {
     const std::shared_ptr<Responder> responder = std::move(pending_[place].responder);
     pending_[place].limit.reset();
+    if (pending_[place].span) pending_[place].span->timed_out = true;
     log_.warn("http", route_->path +
                           ": a client was told 503, as the route took longer than "
                           "requestTimeout; the route goes on");
@@ -221,10 +226,13 @@ class PlatformHttpConsumer final : public Consumer, private RequestSink {
   bool open_ = false;
 };
 
-class PlatformHttpEndpoint final : public Endpoint, public RouteFrame {
+class PlatformHttpEndpoint final : public Endpoint, public RouteFrame, public RequestSpans {
  public:
   PlatformHttpEndpoint(BuildContext& context, Route route, ConsumerOptions options)
-      : context_(context), route_(std::move(route)), options_(std::move(options)) {}
+      : RequestSpans(route.path),
+        context_(context),
+        route_(std::move(route)),
+        options_(std::move(options)) {}
 
   std::string uri() const override { return "platform-http:" + route_.path; }
 
@@ -240,6 +248,7 @@ class PlatformHttpEndpoint final : public Endpoint, public RouteFrame {
     placement.limit(options_.concurrency, "concurrency=" + std::to_string(options_.concurrency));
     placement.limit(options_.queue_max, "queueSize=" + std::to_string(options_.queue_max));
     ConsumerOptions options = options_;
+    options.spans = &SpanExport::of(context_);
     options.share = [&placement, id = std::string(context_.route_id())] {
       return placement.share(Placement::Kind::route, id);
     };

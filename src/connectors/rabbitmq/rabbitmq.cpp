@@ -4,15 +4,16 @@
 #include "drom/spi/build_context.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/placement.hpp"
+#include "spi/span_names.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom {
 namespace {
 
-class RabbitEndpoint final : public Endpoint, public NamedSource {
+class RabbitEndpoint final : public Endpoint, public NamedSource, public EndpointSpans {
  public:
-  RabbitEndpoint(rabbitmq::EndpointOptions options, BuildContext& context)
-      : options_(std::move(options)), context_(context) {}
+  RabbitEndpoint(rabbitmq::EndpointOptions options, std::string routing_key, BuildContext& context)
+      : options_(std::move(options)), routing_key_(std::move(routing_key)), context_(context) {}
 
   std::string uri() const override { return options_.uri; }
   std::string source() const override {
@@ -21,6 +22,21 @@ class RabbitEndpoint final : public Endpoint, public NamedSource {
     return out;
   }
   std::string stable_name() const override { return source(); }
+  SpanFacts fixed_facts(SpanLevel level) const override {
+    const rabbitmq::Topology& topology = options_.topology;
+    const bool source = level == SpanLevel::route;
+    const bool queue = source && topology.queues.size() == 1 && !topology.queues[0].empty();
+    const std::string& name = queue ? topology.queues[0] : topology.exchange;
+    SpanFacts out = messaging::facts(level, {"rabbitmq", name.empty() ? "amq.default" : name});
+    const bool constant = !routing_key_.empty() && routing_key_.find("${") == std::string::npos;
+    if (!source && constant) out.attributes.set(messaging::kRoutingKey, routing_key_);
+    return out;
+  }
+  void note(SpanLevel level, const Exchange& exchange, SpanNotes& notes) const override {
+    if (level != SpanLevel::route) return;
+    notes.header(messaging::kMessageId, exchange, "rabbitmq.messageId");
+    notes.header(messaging::kRoutingKey, exchange, "rabbitmq.routingKey");
+  }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     if (options_.topology.queues.empty())
       return Error(ErrorKind::config, "'" + uri() + "' as a source needs queues",
@@ -52,13 +68,15 @@ class RabbitEndpoint final : public Endpoint, public NamedSource {
   }
 
   rabbitmq::EndpointOptions options_;
+  std::string routing_key_;  // as written
   BuildContext& context_;
 };
 
 Result<std::unique_ptr<Endpoint>> make_rabbitmq(const Config& config, BuildContext& context) {
   Result<rabbitmq::EndpointOptions> options = rabbitmq::read_endpoint(config, context.registry());
   if (!options) return options.error();
-  return std::unique_ptr<Endpoint>(std::make_unique<RabbitEndpoint>(std::move(*options), context));
+  return std::unique_ptr<Endpoint>(
+      std::make_unique<RabbitEndpoint>(std::move(*options), config.text("routingKey"), context));
 }
 
 }  // namespace

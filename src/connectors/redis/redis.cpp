@@ -4,6 +4,7 @@
 #include "connectors/redis/message.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/span_names.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::redis {
@@ -81,7 +82,7 @@ Error wrong_endpoint(std::string what, std::string hint) {
   return Error(ErrorKind::config, std::move(what), std::move(hint));
 }
 
-class RedisEndpoint final : public Endpoint, public NamedSource {
+class RedisEndpoint final : public Endpoint, public NamedSource, public EndpointSpans {
  public:
   RedisEndpoint(Config config, Access access, BuildContext& context)
       : config_(std::move(config)),
@@ -101,6 +102,23 @@ class RedisEndpoint final : public Endpoint, public NamedSource {
     std::string out = "redis:" + config_.text("key");
     for (const std::string& channel : config_.list("channels")) out += "/" + channel;
     return config_.text("group").empty() ? out : out + "?group=" + config_.text("group");
+  }
+  // Streams, channels and the lists that routes consume are messaging; the rest is a database.
+  SpanFacts fixed_facts(SpanLevel level) const override {
+    const std::string command(command_.name);
+    if (level == SpanLevel::route || command == "XADD" || command == "PUBLISH") {
+      std::string name = config_.text(command == "PUBLISH" ? "channel" : "key");
+      if (config_.list("channels").size() == 1) name = config_.list("channels").front();
+      return messaging::facts(level, {"redis", name, config_.text("group")});
+    }
+    SpanFacts out{command, SpanKind::client};
+    out.attributes.set("db.system.name", "redis");
+    out.attributes.set("db.operation.name", command);
+    out.attributes.set("db.namespace", std::to_string(access_.server.database));
+    return out;
+  }
+  void note(SpanLevel level, const Exchange& exchange, SpanNotes& notes) const override {
+    if (level == SpanLevel::route) notes.header(messaging::kMessageId, exchange, "redis.id");
   }
 
   Result<std::unique_ptr<Producer>> make_producer() override {

@@ -10,6 +10,7 @@
 #include "model/attachment.hpp"
 #include "observe/samples.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"
 
@@ -268,13 +269,19 @@ class DurableConsumer final : public Consumer {
   bool stopped_ = false;
 };
 
-class DurableEndpoint final : public Endpoint, public StoredSource, public NamedSource {
+class DurableEndpoint final : public Endpoint,
+                              public StoredSource,
+                              public NamedSource,
+                              public EndpointSpans {
  public:
   DurableEndpoint(Settings settings, Places::Place& place, BuildContext& context)
       : s_(std::move(settings)), place_(place), context_(context) {}
 
   std::string uri() const override { return s_.queue.name; }
   std::string stable_name() const override { return uri(); }
+  SpanFacts fixed_facts(SpanLevel level) const override {
+    return messaging::facts(level, {"drom.seda", uri().substr(uri().find(':') + 1)});
+  }
   Result<std::unique_ptr<Producer>> make_producer() override {
     return with_call_ids(std::unique_ptr<Producer>(std::make_unique<DurableProducer>(s_)), context_,
                          {.endpoint = uri(), .service = uri(), .stores = true});

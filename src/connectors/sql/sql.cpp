@@ -5,11 +5,13 @@
 #include "base/utf8.hpp"
 #include "connectors/sql/sql_claim_store.hpp"
 #include "connectors/sql/sql_endpoint.hpp"
+#include "connectors/sql/sql_span.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "rt/files/text_file.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/span_names.hpp"
 #include "sql/data_source.hpp"
 
 namespace drom {
@@ -19,7 +21,10 @@ using sqlc::SqlOptions;
 using sqlc::SqlServices;
 using sqlc::SqlText;
 
-class SqlEndpoint final : public Endpoint, public OnDemand, public StoredSource {
+class SqlEndpoint final : public Endpoint,
+                          public OnDemand,
+                          public StoredSource,
+                          public EndpointSpans {
  public:
   SqlEndpoint(SqlServices services, SqlOptions options)
       : services_(services), options_(std::move(options)) {}
@@ -35,6 +40,11 @@ class SqlEndpoint final : public Endpoint, public OnDemand, public StoredSource 
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     return sqlc::make_producer(services_, options_);
+  }
+  // The span of a route covers one row, and not the query.
+  SpanFacts fixed_facts(SpanLevel level) const override {
+    if (level == SpanLevel::route) return {};
+    return sqlc::statement_facts(options_.query, services_.database.name());
   }
 
  private:

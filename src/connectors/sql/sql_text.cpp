@@ -39,6 +39,30 @@ class Parser {
     return std::move(out_);
   }
 
+  std::string without_literals() {
+    std::string out;
+    while (at_ < text_.size()) {
+      const size_t begin = at_;
+      const char c = text_[at_];
+      const bool quoted = skip_quoted();
+      const bool number = c >= '0' && c <= '9';
+      if (!quoted) ++at_;
+      while (!quoted && (is_word(c) || c == '$') && at_ < text_.size() &&
+             (is_word(text_[at_]) || (number && text_[at_] == '.')))
+        ++at_;
+      const bool name = c == '`' || (c == '"' && !is_mysql());
+      if (is_blank(c) || (quoted && (c == '-' || c == '/'))) {
+        if (!out.empty() && out.back() != ' ') out += ' ';
+      } else if (number || (quoted && !name)) {
+        if (!out.ends_with('?')) out += '?';
+      } else {
+        out += text_.substr(begin, at_ - begin);
+      }
+    }
+    if (out.ends_with(' ')) out.pop_back();
+    return out;
+  }
+
  private:
   Error problem(std::string what, std::string hint) const {
     return Error(ErrorKind::config,
@@ -218,6 +242,11 @@ class Parser {
 
 Result<SqlText> parse_sql(std::string_view text, const SqlTextOptions& options) {
   return Parser(text, options).parse();
+}
+
+std::string without_literals(const SqlText& text) {
+  const SqlTextOptions options{.dialect = text.dialect};
+  return Parser(text.fixed, options).without_literals();
 }
 
 }  // namespace drom::sqlc

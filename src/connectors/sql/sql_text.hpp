@@ -44,6 +44,9 @@ struct SqlTextOptions {
 // Errors are ErrorKind::config and name the place in the text.
 Result<SqlText> parse_sql(std::string_view text, const SqlTextOptions& options);
 
+// The statement on one line, without comments, and with `?` for each literal text and number.
+std::string without_literals(const SqlText& text);
+
 // Where the values come from.
 struct SqlInput {
   const Value& body;         // positions; names when it is an object

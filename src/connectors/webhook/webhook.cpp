@@ -6,6 +6,7 @@
 #include "login/webhook_signature.hpp"
 #include "model/typed_body.hpp"
 #include "net/http/client/client.hpp"
+#include "net/http/client/sent_request.hpp"
 #include "net/http/client/status_error.hpp"
 #include "net/http/wire/http_text.hpp"
 #include "net/http/wire/url.hpp"
@@ -49,6 +50,7 @@ class WebhookProducer final : public Producer, public Receiver {
  public:
   WebhookProducer(std::shared_ptr<HttpClient> client, WebhookOptions options, BuildContext& context)
       : Receiver(context, {.endpoint = options.uri, .third_party = true}),
+        spans_(SpanExport::of(context)),
         client_(std::move(client)),
         options_(std::move(options)) {}
 
@@ -64,6 +66,8 @@ class WebhookProducer final : public Producer, public Receiver {
 
  private:
   async<Result<void>> deliver(Exchange& exchange, Scope& scope) {
+    const std::shared_ptr<SentRequest> span = SentRequest::begin(exchange, spans_);
+    if (span) span->aim("POST", options_.client.target, options_.url.path);
     Result<std::string> id = id_of(exchange, scope);
     if (!id) co_return std::move(id.error());
     const WireRequest request = write(exchange, *id, scope);
@@ -72,6 +76,7 @@ class WebhookProducer final : public Producer, public Receiver {
       response.error().what = "POST " + options_.uri + ": " + response.error().what;
       co_return std::move(response.error());
     }
+    if (span) span->status = response->status;
     exchange.properties.set("CamelHttpResponseCode", Value(response->status));
     co_return judge(*response, scope);
   }
@@ -166,15 +171,20 @@ class WebhookProducer final : public Producer, public Receiver {
     return error;
   }
 
+  const SpanExport& spans_;
   std::shared_ptr<HttpClient> client_;
   WebhookOptions options_;
 };
 
-class WebhookEndpoint final : public Endpoint {
+class WebhookEndpoint final : public Endpoint, public EndpointSpans {
  public:
   WebhookEndpoint(BuildContext& context, WebhookOptions options)
       : context_(context), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
+  SpanFacts fixed_facts(SpanLevel) const override { return client_facts(options_.client.target); }
+  void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
+    SentRequest::note(exchange, notes);
+  }
   Result<std::unique_ptr<Producer>> make_producer() override {
     HttpClient& client = HttpClient::of(context_);
     Result<void> prepared = client.prepare(options_.client);

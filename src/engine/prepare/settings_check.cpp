@@ -74,6 +74,8 @@ constexpr Advice kAdvice[] = {
     {"main.duration*", "the process runs until SIGINT or SIGTERM"},
     {"main.fileConfigurations, main.propertyPlaceholderLocation",
      "move these properties to application.properties, or to the file of a profile"},
+    {"opentelemetry.*, opentelemetry2.*, telemetryDev.*",
+     "set the variable OTEL_EXPORTER_OTLP_ENDPOINT, as the tracing guide shows"},
     {"rest.*", "write it in the item `restConfiguration` of a route file"},
     // lint: allow(plugin-name) a group of Camel's settings
     {"dataformat.*, language.*", "write the option in the step"},

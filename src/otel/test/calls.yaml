@@ -1,0 +1,21 @@
+- route:
+    id: echo
+    from:
+      uri: platform-http:/echo/{word}
+      steps:
+        - setBody: { simple: "${header.word}" }
+- route:
+    id: json
+    from:
+      uri: platform-http:/json
+      steps:
+        - unmarshal: { json: {} }
+- route:
+    id: call
+    from:
+      uri: platform-http:/call/{{hook.token}}
+      steps:
+        - to: "{{peer}}/bot{{hook.token}}/send?signed=hunter2"
+        - to: "webhook:{{peer}}/hook?allowPrivateAddresses=true"
+        - toD: "{{peer}}/absent/${header.id}?httpMethod=GET&throwExceptionOnFailure=false"
+        - setHeader: { name: CamelHttpResponseCode, constant: 502 }
