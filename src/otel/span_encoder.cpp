@@ -225,6 +225,7 @@ void SpanEncoder::encode(const StepPlace& place, const Exchange& exchange, const
 
   out += shape.attributes;
   Attributes attributes(*this, out, shape.count, shape.has_secret || properties_.has_secrets());
+  attributes.cut_short = span.outcome == SpanEnd::cancelled && !span.error;
   if (shape.endpoint) shape.endpoint->note(place.level, exchange, attributes);
   if (!shape.error_type.empty()) attributes.failed = true;
   if (!shape.error_type.empty()) attributes.error_type = shape.error_type;

@@ -19,6 +19,7 @@ class SpanNotes {
   // An HTTP status. It decides whether the span has failed: a 4xx counts for the client only.
   void http_status(int status, SpanKind kind);
 
+  bool cut_short = false;      // given: the work was cancelled, so the exchange tells no result
   std::string span_name;       // empty: the fixed one
   std::optional<bool> failed;  // replaces the outcome of the exchange
   std::string error_type;      // empty: that of the error

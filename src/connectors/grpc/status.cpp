@@ -125,6 +125,7 @@ Status status_in(const Headers& headers) {
 
 // A status that blames the caller is no failure of the server's span.
 void note_status(const Exchange& exchange, bool serves, SpanNotes& notes) {
+  if (notes.cut_short || (exchange.failed() && !exchange.error)) return;
   grpc_status_code code = GRPC_STATUS_OK;
   if (serves) {
     code = (exchange.failed() ? status_of_failure(exchange, true)

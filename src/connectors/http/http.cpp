@@ -34,6 +34,12 @@ struct Course {
   int redirects = 0;
   bool renewed = false;                 // the token, after a 401
   std::shared_ptr<SentRequest> span{};  // null: none is exported
+
+  void note_result(const Result<Response>& response) const {
+    if (!span) return;
+    span->status = response ? response->status : 0;
+    span->resends = attempts - 1 + (of_policy ? of_policy->number - 1 : 0);
+  }
 };
 
 // The server has not acted on the request and will not.
@@ -137,7 +143,7 @@ class HttpProducer final : public Producer,
     CallRecord own;
     Course course{callers ? *callers : own, options_.total_timeout, attempt};
     if (attempt) course.limit = std::min(course.limit, attempt->timeout);
-    course.span = SentRequest::begin(exchange, spans_);
+    course.span = SentRequest::begin(exchange, options_.url, spans_);
     const size_t sent_before = course.record.sent;
     Result<void> done = co_await handle(exchange, course, scope);
     if (done) co_return;
@@ -150,7 +156,8 @@ class HttpProducer final : public Producer,
   async<Result<void>> handle(Exchange& exchange, Course& course, Scope& scope) {
     Result<Outgoing> out = begin_request(options_, exchange, scope);
     if (!out) co_return std::move(out.error());
-    if (course.span) course.span->aim(out->method, out->client->target, out->path);
+    if (course.span) course.span->method = out->method;
+    if (course.span && options_.bridge) course.span->path = out->path;
     name_call(exchange, scope, *this, *out);
     if (Attempt* const attempt = course.of_policy) {
       if (attempt->key.empty()) attempt->key = out->idempotency_key;
@@ -164,10 +171,7 @@ class HttpProducer final : public Producer,
       if (!opened) co_return opened;
     }
     Result<Response> response = co_await send(*out, exchange.message, course, scope);
-    if (course.span && response) course.span->status = response->status;
-    if (course.span)
-      course.span->resends =
-          course.attempts - 1 + (course.of_policy ? course.of_policy->number - 1 : 0);
+    course.note_result(response);
     report_lost_body(out->lost_body, scope);
     keep_from_callers(exchange.message.headers);
     if (!response) {
@@ -399,7 +403,7 @@ class HttpEndpoint final : public Endpoint, public EndpointSpans {
   std::string uri() const override { return options_.uri; }
   SpanFacts fixed_facts(SpanLevel) const override { return client_facts(options_.client.target); }
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
-    SentRequest::note(exchange, notes);
+    SentRequest::note(exchange, options_.url, notes);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     HttpClient& client = HttpClient::of(context_);

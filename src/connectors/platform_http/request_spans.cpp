@@ -33,6 +33,7 @@ void RequestSpans::note(SpanLevel, const Exchange& exchange, SpanNotes& notes) c
   notes.text("url.path", served->path);
   notes.text("url.scheme", served->tls ? "https" : "http");
   notes.text("client.address", served->client);
+  if (notes.cut_short || (exchange.failed() && !exchange.error)) return;
   if (const int status = served->timed_out ? 503 : answer_status(exchange); status != 0)
     notes.http_status(status, SpanKind::server);
 }

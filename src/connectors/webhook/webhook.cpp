@@ -66,8 +66,8 @@ class WebhookProducer final : public Producer, public Receiver {
 
  private:
   async<Result<void>> deliver(Exchange& exchange, Scope& scope) {
-    const std::shared_ptr<SentRequest> span = SentRequest::begin(exchange, spans_);
-    if (span) span->aim("POST", options_.client.target, options_.url.path);
+    const std::shared_ptr<SentRequest> span = SentRequest::begin(exchange, options_.url, spans_);
+    if (span) span->method = "POST";
     Result<std::string> id = id_of(exchange, scope);
     if (!id) co_return std::move(id.error());
     const WireRequest request = write(exchange, *id, scope);
@@ -183,7 +183,7 @@ class WebhookEndpoint final : public Endpoint, public EndpointSpans {
   std::string uri() const override { return options_.uri; }
   SpanFacts fixed_facts(SpanLevel) const override { return client_facts(options_.client.target); }
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
-    SentRequest::note(exchange, notes);
+    SentRequest::note(exchange, options_.url, notes);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     HttpClient& client = HttpClient::of(context_);
