@@ -261,9 +261,17 @@ class SettingsReader {
 
 }  // namespace
 
+// Some services have their token as a segment of the path.
 std::string Destination::shown() const {
-  return (url.target.tls ? "https://" : "http://") + url.target.authority() +
-         url.path.substr(0, url.path.find('?'));
+  constexpr size_t kSegmentMax = 20;
+  std::string out = (url.target.tls ? "https://" : "http://") + url.target.authority();
+  std::string_view path = std::string_view(url.path).substr(0, url.path.find('?'));
+  while (!path.empty()) {
+    const std::string_view segment = path.substr(0, path.find('/', 1));
+    out += segment.size() > kSegmentMax ? "/***" : segment;
+    path.remove_prefix(segment.size());
+  }
+  return out;
 }
 
 // W3C Trace Context makes the last seven bytes random, and other samplers compare them likewise.

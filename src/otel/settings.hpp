@@ -19,7 +19,7 @@ struct Destination {
   milliseconds request_timeout{10'000};
   milliseconds export_timeout{30'000};  // of a request and its retries
 
-  std::string shown() const;  // without the query
+  std::string shown() const;  // without what can be a secret
 };
 
 struct Sampler {

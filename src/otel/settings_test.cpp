@@ -99,6 +99,11 @@ TEST(OtelSettings, HeadersAreDecodedAndNeverShown) {
             (Envelope::Attributes{{"Authorization", "Basic YQ+b=="}, {"x-team", "a,b"}}));
   ASSERT_EQ(read.warnings.size(), 3U);
   for (const std::string& line : read.warnings) EXPECT_EQ(line.find("hunter2"), std::string::npos);
+  const std::string token(32, 'k');
+  EXPECT_EQ(settings_of({{"EXPORTER_OTLP_ENDPOINT", "http://127.0.0.1:9/in/" + token}})
+                .traces.value()
+                .shown(),
+            "http://127.0.0.1:9/in/***/v1/traces");
   const Settings login = settings_of({{"EXPORTER_OTLP_ENDPOINT", "http://a:hunter2@127.0.0.1:9"}});
   EXPECT_FALSE(login.traces);
   EXPECT_EQ(login.warnings.at(0).find("hunter2"), std::string::npos);

@@ -263,13 +263,13 @@ void SpanEncoder::write_links(const Span& span, SpanKind kind, WireWriter& out) 
 void SpanEncoder::write_status(const Span& span, Attributes& attributes, WireWriter& out) const {
   const bool failed = span.outcome == SpanEnd::failed || span.outcome == SpanEnd::cancelled ||
                       (span.outcome == SpanEnd::rolled_back && span.error);
-  if (!attributes.failed.value_or(failed)) return;
   const Error* const error = failed ? span.error : nullptr;
+  if (error) attributes.text("drom.failed_at", error->where);
+  if (!attributes.failed.value_or(failed)) return;
   std::string_view type = attributes.error_type;
   if (type.empty() && error) type = error->type.empty() ? to_string(error->kind) : error->type;
   if (type.empty()) type = span.outcome == SpanEnd::cancelled ? "cancelled" : "_OTHER";
   attributes.text("error.type", type);
-  if (error) attributes.text("drom.failed_at", error->where);
   const size_t begin = out.open(kStatusField);
   if (error) {
     const std::string said = without_quotations(mask_secrets(masked(error->what)));

@@ -19,3 +19,9 @@
         - to: "webhook:{{peer}}/hook?allowPrivateAddresses=true"
         - toD: "{{peer}}/absent/${header.id}?httpMethod=GET&throwExceptionOnFailure=false"
         - setHeader: { name: CamelHttpResponseCode, constant: 502 }
+- route:
+    id: slow
+    from:
+      uri: platform-http:/slow?requestTimeout=1
+      steps:
+        - delay: { constant: 300 }

@@ -125,6 +125,12 @@ class Http(Case):
         exported = b"".join(one.body for one in self.collector.requests if one.path.startswith("/v1/"))
         self.assertNotRegex(exported, f"{TOKEN}|hunter2|oops".encode())
 
+    def test_the_span_has_the_status_that_an_impatient_server_has_sent(self):
+        service = self.start("calls.yaml")
+        status = service.request("GET", "/slow")[0]
+        self.assertEqual(service.terminate(), 0)
+        self.assertEqual(self.one("GET /slow").attributes["http.response.status_code"], status)
+
     def test_threads_export_each_span_and_all_metrics_once(self):
         service = self.start("calls.yaml", "--threads", "2", "-D", "drom.tracing.steps=true", BSP_MAX_EXPORT_BATCH_SIZE="7")
         for _ in range(30):
