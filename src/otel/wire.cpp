@@ -1,5 +1,6 @@
 #include "otel/wire.hpp"
 
+#include <algorithm>
 #include <bit>
 
 #include "base/utf8.hpp"
@@ -41,6 +42,23 @@ std::optional<WireField> take_value(std::string_view& in, uint64_t type) {
 void WireWriter::real(int field, double value) { fixed64(field, std::bit_cast<uint64_t>(value)); }
 
 void WireWriter::attribute(int field, std::string_view name, std::string_view value) {
+  // The usual case, in which each length takes one byte.
+  if (constexpr size_t kFraming = 8; name.size() + value.size() + kFraming <= 128 && field < 16) {
+    char all[128];
+    char* at = all;
+    const auto put_head = [&at](int number, size_t size) {
+      *at++ = static_cast<char>(number * 8 + 2);
+      *at++ = static_cast<char>(size);
+    };
+    put_head(field, name.size() + value.size() + 6);
+    put_head(1, name.size());
+    at = std::ranges::copy(name, at).out;
+    put_head(2, value.size() + 2);
+    put_head(1, value.size());
+    at = std::ranges::copy(value, at).out;
+    out_.append(all, static_cast<size_t>(at - all));
+    return;
+  }
   const size_t any = field_size(value.size());
   head(field, field_size(name.size()) + field_size(any));
   bytes(1, name);
