@@ -2,6 +2,7 @@
 
 #include "connectors/rabbitmq/ends.hpp"
 #include "drom/spi/build_context.hpp"
+#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/placement.hpp"
 #include "spi/span_names.hpp"
@@ -82,6 +83,8 @@ Result<std::unique_ptr<Endpoint>> make_rabbitmq(const Config& config, BuildConte
 }  // namespace
 
 void register_rabbitmq_connector(Registry& registry) {
+  registry.bind("rabbitmq",
+                std::make_shared<AttemptHeader>(AttemptHeader{"rabbitmq.deliveryCount"}));
   registry.add(rabbitmq::broker_bean());
   ComponentInfo info;
   info.scheme = "rabbitmq";

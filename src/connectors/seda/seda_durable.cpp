@@ -12,6 +12,7 @@
 #include "spi/capabilities.hpp"
 #include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace_context.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::seda {
@@ -238,6 +239,7 @@ class DurableConsumer final : public Consumer {
       const auto node = running_.extract(exchange.delivery);
       if (!node) continue;
       if (outcome == Outcome::failed && exchange.error) {
+        const TracedLog traced(exchange, shard_.log);
         fail(dispatcher_.failed(node.mapped(), *exchange.error));
       } else if (outcome == Outcome::done) {
         dispatcher_.ended(dispatcher_.succeeded(node.mapped()));
