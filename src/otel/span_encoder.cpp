@@ -70,7 +70,8 @@ std::string_view address_in(std::string_view endpoint) {
 }
 
 SpanFacts generic_facts(const StepPlace& place) {
-  if (place.level == SpanLevel::step) return {place.name};
+  if (place.level == SpanLevel::step)
+    return {place.apart && !place.id.empty() ? place.name + " " + place.id : place.name};
   const std::string address(address_in(place.endpoint));
   SpanFacts out{place.level == SpanLevel::route ? place.route : "to " + address};
   if (!address.empty()) out.attributes.set("drom.endpoint", address);

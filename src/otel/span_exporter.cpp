@@ -102,9 +102,14 @@ async<> SpanExporter::stop(milliseconds limit) {
   stopping_ = true;
   collector_.hurry();
   alarm_->ring();
-  co_await tasks_.stop(limit, milliseconds::max());
-  undelivered_ += std::exchange(in_flight_, 0) + std::exchange(sealed_spans_, 0) +
-                  std::exchange(open_, {}).spans;
+  const bool in_time = co_await tasks_.wait(limit);
+  if (!in_time)
+    complain("the collector has not taken them " + to_string(limit) + " after the stop");
+  // First, so that no request begins after the cancellation.
+  undelivered_ += std::exchange(sealed_spans_, 0) + std::exchange(open_, {}).spans;
+  sealed_.clear();
+  co_await tasks_.stop(milliseconds(0), milliseconds::max());
+  undelivered_ += std::exchange(in_flight_, 0);
   report_drops();
   co_await collector_.close();
 }

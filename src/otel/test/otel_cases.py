@@ -83,10 +83,9 @@ class OneTrace(Case):
         third.until(lambda: self.collector.named("POST"), "the last step")
         self.assertEqual(third.terminate(), 0)
 
-        way = ["POST /orders/{id}", "transacted", "create orders", "process orders", "send orders", "process orders", "saga"]
-        for name in ("INSERT stock", "POST"):
-            self.assertEqual(self.one(name).trace, TRACE)
-            self.assertEqual(self.ancestors(self.one(name))[:len(way)], way)
+        way = ["POST /orders/{id}", "transacted", "create orders", "process orders", "send orders", "process orders"]
+        for name, step in (("INSERT stock", "reserve"), ("POST", "ship")):
+            self.assertEqual(self.ancestors(self.one(name)), [*way, f"sagaStep {step}/action"])
         self.assertEqual({span.trace for span in self.collector.spans}, {TRACE, self.one("POST /packed/{id}").trace})
         self.assertEqual(len({span.resource["service.instance.id"] for span in self.collector.spans}), 3)
         shipped = next(request for request in self.collector.requests if request.path == "/ship")
