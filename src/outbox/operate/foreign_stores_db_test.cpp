@@ -96,6 +96,29 @@ TEST_P(ForeignStores, AReplayClearsTheMark) {
   EXPECT_EQ(bodies, (BodyList{"one", "two"}));
 }
 
+TEST_P(ForeignStores, OnlyTheSentValueOfAStatusIsReplayed) {
+  run("CREATE TABLE messages (id " +
+      std::string(postgres() ? "uuid"
+                  : mysql()  ? "binary(16)"
+                             : "BLOB") +
+      " PRIMARY KEY, body text, state varchar(10))");
+  options_ = {{"format", "mapped"},      {"table", "messages"},     {"idColumn", "id"},
+              {"payloadColumn", "body"}, {"statusColumn", "state"}, {"dueValues", "NEW"},
+              {"sentValue", "SENT"}};
+  prepare();
+  const std::string sent(32, 'a'), other(32, 'b'), hex = postgres() ? "'" : "X'";
+  run("INSERT INTO messages VALUES (" + hex + sent + "', 'one', 'SENT'), (" + hex + other +
+      "', 'two', 'dead')");
+  testing::WorkClient orders = client();
+  EXPECT_EQ(orders.count(Phase::dead), 0);
+  const work::Changed changed =
+      orders.act({"replay", {"aaaaaaaa-aaaa-aaaa-aaaa-aaaaaaaaaaaa", other}, "ann"});
+  EXPECT_EQ(changed.refused,
+            std::vector<std::string>{"event " + other + " is dead and was not sent"});
+  EXPECT_EQ(orders.all({}).size(), 1U);
+  EXPECT_EQ(number("SELECT count(*) FROM messages WHERE state = 'NEW' AND body = 'one'"), 1);
+}
+
 TEST_P(ForeignStores, AnEditThatAColumnWouldChangeIsRefused) {
   create_mapped("bigint", postgres() ? "varchar(5)" : mysql() ? "char(5)" : "NUMERIC");
   add_message(Phase::dead, "a");

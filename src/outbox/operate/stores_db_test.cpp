@@ -281,6 +281,16 @@ TEST_P(OutboxStores, InLogModeItHasHeldRowsAndThoseThatWait) {
   EXPECT_EQ(bodies, (BodyList{"one", "two"}));
 }
 
+TEST_P(OutboxStores, WithoutARecordOnlyAnEditIsRefused) {
+  declare({});
+  run("CREATE TABLE drom_actions (unusable bigint)");
+  add(Phase::dead, "a");
+  EXPECT_EQ(client().refusal({"edit", {"1"}, "ann", "", work::StoredMessage{"y"}}).kind,
+            ErrorKind::denied);
+  EXPECT_EQ(client().act({"retry", {"1"}, "ann"}).count, 1);
+  EXPECT_EQ(client().show("1").messages.at(0).body, "x");
+}
+
 TEST_P(OutboxStores, CommandsRecordWhoAndWhy) {
   declare({});
   add(Phase::dead, "a");

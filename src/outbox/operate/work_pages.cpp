@@ -46,6 +46,18 @@ std::string place_sql(const Syntax& syntax) {
   return "(" + time + " || ' ' || v.entry)" + (syntax.postgres() ? " COLLATE \"C\"" : "");
 }
 
+// Over the rows `d`: the age of the oldest one that should move, then the count of each phase.
+std::string sums_sql(const Syntax& syntax, const WorkLane& lane, bool exact) {
+  if (exact) return "NULL, count(*)";
+  std::string out = "NULL";
+  if (covers(lane, Phase::due))
+    out = "max(CASE WHEN d.phase IN ('due', 'retrying') THEN " + syntax.age_ms("d.created_at") +
+          " END)";
+  for (const Phase phase : lane.phases)
+    out += ", count(CASE WHEN d.phase = '" + std::string(to_string(phase)) + "' THEN 1 END)";
+  return out;
+}
+
 // A cursor lists the position of each walk: true at its end, and a place inside a list.
 std::string cursor_of(const std::vector<Stretch>& walks) {
   if (std::ranges::all_of(walks, &Stretch::ended)) return "";
@@ -188,6 +200,9 @@ sql::Command OutboxWork::page_command(const WorkLane& lane, const work::Query& q
   // An expression keeps the planner from following the index of the ids.
   std::string order = columns_.lookup + (edge && !lane.trouble ? "" : " + 0");
   std::string condition = edge ? lane.walk : lane.few;
+  // To read backwards, MariaDB would ignore the range of ids and scan all rows of the status.
+  const bool sorts_window =
+      edge && !lane.trouble && syntax_.mysql() && stretch.backwards && !lane.walk.empty();
   if (stretch.by_place) {
     order = place_sql(syntax_);
     if (!stretch.after.is_null())
@@ -203,6 +218,7 @@ sql::Command OutboxWork::page_command(const WorkLane& lane, const work::Query& q
     else
       where.add(range);
   }
+  if (sorts_window) order += " + 0";
   add_filter(query, where);
   add_phases(phase_sql(), lane, where);
   const std::string limit =
@@ -326,39 +342,36 @@ async<Result<work::Page>> OutboxWork::list(work::Query query) {
 
 // Counts the first rows of the lane, and unless that is all or enough, its last ones.
 async<Result<work::Counts>> OutboxWork::count_lane(WorkLane lane) {
-  work::Counts out;
-  const bool walks = lane.few.empty() && !lane.trouble;
+  const bool single = lane.phases.size() == 1;
+  std::string condition = lane.few.empty() ? lane.walk : lane.few;
+  if (lane.trouble)
+    condition = "x.status IS NOT NULL AND " + unsent_sql(syntax_, shape_, "t") + " IS TRUE";
+  const bool exact = single && !condition.empty();  // an index has just these rows
+  const bool walks = !exact && lane.few.empty() && !lane.trouble;
   Result<Value> edge = Value();
   if (walks) edge = co_await edge_of(lane, Value(), false, work::kCountMax);
   if (!edge) co_return std::move(edge.error());
-  std::string condition = walks ? lane.walk : lane.few;
-  if (lane.trouble)
-    condition = "x.status IN ('due', 'parked', 'dead') AND " + unsent_sql(syntax_, shape_, "t") +
-                " IS TRUE";
-  const std::string age = covers(lane, Phase::due) ? syntax_.age_ms("v.created_at") : "0";
+  const std::string sums = sums_sql(syntax_, lane, exact);
+  const std::string columns =
+      exact ? "1 AS phase"
+            : phase_sql() + " AS phase" + (covers(lane, Phase::due) ? ", v.created_at" : "");
+  work::Counts out;
   for (const bool last : {false, true}) {
     Where where;
     if (walks) where.add(beyond(columns_.lookup, last ? " > " : " <= ", *edge, where));
-    const int64_t rows = work::kCountMax * (walks || lane.phases.size() == 1 ? 1 : 2);
-    sql::Command command{"SELECT d.phase, count(*), max(d.age) FROM (SELECT " + phase_sql() +
-                             " AS phase, " + age + " AS age" + from(lane.in_log, condition) +
-                             where.text +
-                             (walks ? " ORDER BY " + columns_.lookup + (last ? " DESC" : "") : "") +
-                             " LIMIT " + std::to_string(rows) + ") AS d GROUP BY d.phase",
-                         std::move(where.params)};
+    sql::Command command{
+        "SELECT " + sums + " FROM (SELECT " + columns + from(lane.in_log, condition) + where.text +
+            (walks ? " ORDER BY " + columns_.lookup + (last ? " DESC" : "") : "") + " LIMIT " +
+            std::to_string(work::kCountMax * (walks || exact ? 1 : 2)) + ") AS d",
+        std::move(where.params)};
     const Result<sql::Rows> found = co_await read(std::move(command));
     if (!found) co_return found.error();
-    for (const List& row : found->rows) {
-      const Phase phase = work::parse_phase(row[0].to_text()).value_or(Phase::due);
-      if (!covers(lane, phase)) continue;
-      out.of.at(static_cast<size_t>(phase)) += sql::integer(row[1]);
-      const std::optional<milliseconds> since = outbox::age(row[2]);
-      if (!since || !covers(lane, Phase::due) || (phase != Phase::due && phase != Phase::retrying))
-        continue;
+    const List& row = found->rows.at(0);
+    for (size_t i = 0; i < lane.phases.size(); ++i)
+      out.of.at(static_cast<size_t>(lane.phases[i])) += sql::integer(row[i + 1]);
+    if (const std::optional<milliseconds> since = age(row[0]))
       out.oldest = std::min(out.oldest.value_or(WallTime::max()), clock_.wall() - *since);
-    }
-    if (edge->is_null() || (lane.phases.size() == 1 && std::ranges::max(out.of) >= work::kCountMax))
-      break;
+    if (edge->is_null() || (single && std::ranges::max(out.of) >= work::kCountMax)) break;
   }
   co_return out;
 }

@@ -78,6 +78,21 @@ class Cli(unittest.TestCase):
         self.assertEqual(rows("3", "4"), [3, 4])
         self.assertEqual(rows("--limit", "1"), [1])
 
+    def test_a_key_with_sent_rows_says_so(self):
+        self.fill()
+        self.assertIn("--state sent lists them", self.call("list", "--key", "b").stderr)
+        self.assertEqual(self.call("list", "--key", "a").stderr, "")
+
+    def test_a_repair_takes_an_event_id_and_is_recorded(self):
+        self.fill()
+        event = self.sql("SELECT event_id FROM outbox_orders WHERE id = 2")[0][0]
+        self.assertEqual(json.loads(self.call("list", event, "--json").stdout)["id"], 2)
+        self.call("discard", event, "unknown", code=64)
+        self.assertEqual(self.call("retry", event.upper(), "--reason", "it is mended").stdout, "1 row will be tried again\n")
+        self.assertEqual(self.states(), ["due", "due", "parked", "sent", "due"])
+        recorded = self.sql("SELECT action, event_id, reason FROM drom_actions WHERE actor <> ''")
+        self.assertIn(("retry", event, "it is mended"), [tuple(row) for row in recorded])
+
     def test_list_points_to_subscribers_that_have_rows(self):
         for whose in ([], ["--subscriber", "a"], ["--subscriber", "b"]):
             self.call("init", "--apply", *whose)
