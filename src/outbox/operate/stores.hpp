@@ -7,6 +7,7 @@
 // - Of more than twice kCountMax unsent or sent rows, the oldest and the newest are counted.
 // - A table without a counter names its items by their event ids. On a server it lists sent rows
 //   in the order of these ids.
+// - Its unsent rows are sorted by their time of creation only while they are at most 50,000.
 // - In log and CDC mode a store has the held rows, then those that wait in the log (`log-ID`).
 #pragma once
 

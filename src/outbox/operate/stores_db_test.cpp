@@ -156,6 +156,9 @@ TEST_P(OutboxStores, AReplayGoesToOneSubscriberWithoutWhatItDiscarded) {
   EXPECT_EQ(mail.count(Phase::due), 1);
   EXPECT_EQ(orders.count(Phase::done), 3);
   EXPECT_EQ(orders.show("1").events.back().what, "replay to billing");
+  add(Phase::parked, "b");
+  EXPECT_PRED_FORMAT2(IsSubstring, "all subscribers",
+                      orders.act({"edit", {"4"}, "ann", "", work::StoredMessage{"y"}}).warning);
   start({{"table", "outbox_orders__billing"}});
   ASSERT_TRUE(wait_for(3));
   EXPECT_EQ(bodies, (BodyList{"one", "two", "three"}));

@@ -289,6 +289,8 @@ async<std::string> OutboxWork::warning_of(std::string action, WorkRows rows) {
   std::string out = forgotten ? *forgotten : "";
   if (std::ranges::any_of(rows, &WorkRow::expired))
     add_sentence(out, "an event whose time to live has ended will be dead again");
+  if (action == "edit" && !table_.subscribers.empty())
+    add_sentence(out, "this is the outbox itself, so all subscribers get the edited event");
   if (action != "replay") co_return out;
   add_sentence(out,
                "the events keep their ids, so an inbox that remembers one drops it as a duplicate");
