@@ -35,6 +35,7 @@ foreach(folder examples docs)
     install(DIRECTORY ${PROJECT_SOURCE_DIR}/${folder} DESTINATION ${CMAKE_INSTALL_DOCDIR})
   endif()
 endforeach()
+install(DIRECTORY ${PROJECT_SOURCE_DIR}/packaging/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)
 # The guides of the plugins keep their paths, so that links between the pages work.
 file(GLOB guides CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} *.md bench/README.md src/*/*/README.md)
 foreach(guide ${guides})

@@ -1,4 +1,4 @@
-"""The alarm rules of docs/guide/monitoring.md, read from the page, at the faults of a night: each must ring, and none before.
+"""The outbox's alert rules, read from their file, at the faults of a night: each must ring, and none before.
 Argument: the program `drom`."""
 import http.client
 import http.server
@@ -18,7 +18,7 @@ import unittest
 from service import PATIENCE_S, free_port
 
 PROGRAM = ""
-PAGE = os.path.join(os.path.dirname(__file__), "..", "..", "docs", "guide", "monitoring.md")
+RULES = os.path.join(os.path.dirname(__file__), "..", "..", "packaging", "monitoring", "alerts.yml")
 ROUTES = """
 - beans:
     - name: db
@@ -36,8 +36,8 @@ OPERATORS = {">": operator.gt, "<": operator.lt, "==": operator.eq}
 
 
 def rules():
-    with open(PAGE, encoding="utf-8") as page:
-        found = re.findall(r"- alert: (\w+)\n +expr: (.+)\n", page.read())
+    with open(RULES, encoding="utf-8") as file:
+        found = re.findall(r"- alert: (\w+)\n +expr: (.*(?:drom_outbox_|drom_ready).*)\n", file.read())
     return dict(found)
 
 
@@ -50,7 +50,7 @@ def samples(text):
 
 
 def rings(expression, before, now):
-    """What Prometheus says to the forms of expression that the page uses, with one series of each kind."""
+    """What Prometheus says to the forms of expression that these rules use, with one series of each kind."""
     increase, metric, sign, limit = re.fullmatch(
         r"(?:(increase)\()?(?:\w+ by \(outbox\) \()?(\w+)(?:\[\w+\])?\)? (\S+) (\d+)", expression).groups()
     values = now.get(metric, {})
