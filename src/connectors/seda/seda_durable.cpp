@@ -6,11 +6,13 @@
 #include "durable/dispatcher.hpp"
 #include "durable/sql_queue.hpp"
 #include "durable/stored_message.hpp"
+#include "durable/stores.hpp"
 #include "machines/group_ledger.hpp"
 #include "model/attachment.hpp"
 #include "observe/samples.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/step_support.hpp"
+#include "spi/trace_context.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::seda {
@@ -237,6 +239,7 @@ class DurableConsumer final : public Consumer {
       const auto node = running_.extract(exchange.delivery);
       if (!node) continue;
       if (outcome == Outcome::failed && exchange.error) {
+        const TracedLog traced(exchange, shard_.log);
         fail(dispatcher_.failed(node.mapped(), *exchange.error));
       } else if (outcome == Outcome::done) {
         dispatcher_.ended(dispatcher_.succeeded(node.mapped()));
@@ -374,6 +377,7 @@ Result<std::unique_ptr<Endpoint>> make_durable(const std::string& name, const Co
     return Error(ErrorKind::config, "the endpoints of '" + uri + "' disagree on where the queue is",
                  "set durable=true and the same dataSource on all of them");
   if (!queue->database) return std::unique_ptr<Endpoint>();
+  if (is_new) durable::add_store(context, *queue->database, uri);
   Settings settings{.queue = *queue,
                     .recovery = {.interval = config.duration("recoveryInterval"),
                                  .redeliveries_max = config.integer("maximumRedeliveries")},
