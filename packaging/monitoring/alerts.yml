@@ -66,6 +66,13 @@ groups:
         annotations:
           summary: "{{ $value | humanizePercentage }} of the messages of route {{ $labels.route }} fail"
           action: "The log has their errors."
+      - alert: HistoryFails
+        expr: drom_history_failing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its history"
+          action: "The log has the reason."
       - alert: DeadLettersAreRefused
         expr: sum by (job, route) (increase(drom_route_deadletter_failed_total[10m])) > 0
         labels: { severity: critical }
@@ -128,7 +135,7 @@ groups:
           summary: "A group of route {{ $labels.route }} has been due for {{ $value | humanizeDuration }}"
           action: "`drom status` says what it waits for."
       - alert: TimersAreDead
-        expr: max by (job, queue) (drom_timers_dead) > 0
+        expr: max by (job, queue) (drom_timers_dead{queue!~"dead-letters:.*"}) > 0
         labels: { severity: warning }
         annotations:
           summary: "Dead messages in the durable queue {{ $labels.queue }}: {{ $value }}"
@@ -142,6 +149,12 @@ groups:
 
   - name: dromedary-dead-letters
     rules:
+      - alert: DeadLettersWait
+        expr: max by (job, queue) (drom_timers_dead{queue=~"dead-letters:.*"}) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "Messages in {{ $labels.queue }}: {{ $value }}"
+          action: "`drom dlq list` groups them by cause."
       - alert: RedisGotDeadLetters
         expr: sum by (job, source) (increase(drom_redis_dead_letters_total[1h])) > 0
         labels: { severity: warning }

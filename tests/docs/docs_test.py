@@ -137,7 +137,8 @@ class Docs(unittest.TestCase):
     def shell(self, command, folder):
         """Exit code and output. What runs until it is stopped is stopped when its routes have started."""
         command = re.sub(r"(port[= ])\d+", r"\g<1>0", command)
-        environment = {**os.environ, "PATH": os.path.dirname(PROGRAM) + ":" + os.environ["PATH"]}
+        # In the user's own runtime directory, `drom dlq discard` would find the user's processes.
+        environment = {**os.environ, "PATH": os.path.dirname(PROGRAM) + ":" + os.environ["PATH"], "XDG_RUNTIME_DIR": str(folder)}
         running = subprocess.Popen(["bash", "-c", "exec " + command], cwd=folder, env=environment, text=True,
                                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
         said = []

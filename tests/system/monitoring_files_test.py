@@ -25,6 +25,7 @@ ROUTES = """
     - { name: parcels, type: drom.sqlAggregationRepository }
     - { name: sagas, type: drom.sqlSagaService, properties: { dataSource: db, lease: 1s } }
     - { name: payments, type: drom.resilience }
+- errorHandler: { deadLetterChannel: { deadLetterUri: "dead-letters:shop" } }
 - route:
     id: accept
     from:
@@ -57,7 +58,7 @@ OF_SERVERS = {
     "drom_amqp_rejected_total": ("connectors/amqp/client.cpp", ["broker"]),
     "drom_servicebus_dead_letters_total": ("connectors/azure_servicebus/client.cpp", ["endpoint"]),
 }
-# For each alert: its metric, the values of 20 minutes at which it fires, and the nearest ones at which it does not.
+# For each alert: its metric or the beginning of its series, the values of 20 minutes at which it fires, and the nearest ones at which it does not.
 FAULTS = {
     "EventsAreLate": ("drom_outbox_oldest_unsent_seconds", "301x20", "300x20"),
     "EventsAreDead": ("drom_outbox_dead_rows", "0x19 1", "1x19 0"),
@@ -76,7 +77,9 @@ FAULTS = {
     "SagasAreLate": ("drom_saga_lag_seconds", "301x20", "300x20"),
     "GroupsAreDead": ("drom_groups_dead", "0x19 1", "1x19 0"),
     "GroupsAreLate": ("drom_groups_lag_seconds", "301x20", "300x20"),
-    "TimersAreDead": ("drom_timers_dead", "0x19 1", "1x19 0"),
+    "TimersAreDead": ('drom_timers_dead{queue="later"', "0x19 1", "1x19 0"),
+    "DeadLettersWait": ('drom_timers_dead{queue="dead-letters:shop"', "0x19 1", "1x19 0"),
+    "HistoryFails": ("drom_history_failing", "0x14 1x5", "0x15 1x4"),
     "TimersAreLate": ("drom_timers_lag_seconds", "301x20", "300x20"),
     "RedisGotDeadLetters": ("drom_redis_dead_letters_total", "0 1x19", "3x10 0x9"),
     "AmqpGotDeadLetters": ("drom_amqp_rejected_total", "0 1x19", "3x10 0x9"),
@@ -94,7 +97,8 @@ def scrape():
         with open(Path(folder, "log"), "w") as log:
             process = subprocess.Popen(
                 [PROGRAM, "run", "routes.yaml", "-D", "drom.http.host=127.0.0.1", "-D", f"drom.http.port={port}",
-                 "--management-port", str(management)], cwd=folder, stderr=log, env={**os.environ, "XDG_RUNTIME_DIR": folder})
+                 "-D", "drom.history.enabled=true", "--management-port", str(management)],
+                cwd=folder, stderr=log, env={**os.environ, "XDG_RUNTIME_DIR": folder})
         try:
             page, deadline = "", time.monotonic() + PATIENCE_S
             while not all(part in page for part in ("drom_saga_sagas{", "drom_duplicates_skipped_total{", "drom_ready 1")):
@@ -188,8 +192,10 @@ class MonitoringFiles(unittest.TestCase):
         tests = []
         for alert, (metric, firing, quiet) in FAULTS.items():
             for values, expected in ((firing, [{"labels": f'{{alertname="{alert}"}}', "value": 1}]), (quiet, [])):
-                given = {**calm, metric: values}
-                series = self.inputs(used, lambda name, value, given=given: given.get(name, value + "x20"))
+                series = self.inputs(used, lambda name, value: calm.get(name, value + "x20"))
+                for one in series:
+                    if one["series"].startswith(metric if "{" in metric else metric + "{"):
+                        one["values"] = values
                 series.append({"series": 'up{job="another", instance="b:80"}', "values": "0x20"})
                 tests.append({"name": f"{alert} at {values}", "interval": "1m", "input_series": series, "promql_expr_test": [
                     {"expr": 'group by (alertname) (ALERTS{alertstate="firing"})', "eval_time": "20m", "exp_samples": expected}]})

@@ -80,5 +80,6 @@ void add_breaker(CLI::App& app, int& exit_code);
 void add_schema(CLI::App& app, int& exit_code);
 void add_saga(CLI::App& app, int& exit_code);
 void add_outbox(CLI::App& app, int& exit_code);
+void add_operating(CLI::App& app, int& exit_code);  // after add_outbox()
 
 }  // namespace drom::cli

@@ -58,6 +58,8 @@ int run_program(int argc, char** argv) {
       "Examples:\n"
       "  drom run routes.yaml                 run routes\n"
       "  drom validate routes/                check files\n"
+      "  drom status                          what is stuck, and why\n"
+      "  drom trace 42                        what happened to this message\n"
       "  drom doc sql                         what a component or step can do\n"
       "  drom outbox status --name orders --url shop.db");
   app.set_version_flag("--version", kVersion);
@@ -73,6 +75,7 @@ int run_program(int argc, char** argv) {
   add_groups(app, exit_code);
   add_saga(app, exit_code);
   add_outbox(app, exit_code);
+  add_operating(app, exit_code);
   app.add_subcommand("version", "Prints the version")->callback([] { std::puts(kVersion); });
   if (const int wrong = check_verbs(app, argc, argv); wrong != 0) return wrong;
   try {

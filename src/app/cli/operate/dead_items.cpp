@@ -1,0 +1,179 @@
+#include "app/cli/operate/dead_items.hpp"
+
+#include <algorithm>
+#include <set>
+
+#include "app/cli/operate/stores.hpp"
+#include "app/cli/operate/words.hpp"
+
+namespace drom::cli::operate {
+namespace {
+
+constexpr size_t kItemsOfNameMax = 10'000;
+
+// The phases in which a store can have dead letters. One in trouble may not have been counted.
+std::vector<std::string> given_up_phases(const Answer& store) {
+  std::vector<std::string> out;
+  for (const char* phase : {"dead", "parked"})
+    if (store["counts"][phase].number() > 0 || !store["trouble"].text().empty())
+      out.emplace_back(phase);
+  return out;
+}
+
+std::string label_of(const Answer& item) {
+  return item["store"].text() + " id " + item["id"].text();
+}
+
+bool is_ambiguous(const std::string& name, const std::vector<Answer>& items) {
+  const auto all_have = [&](const char* field) {
+    return std::ranges::all_of(
+        items, [&](const Answer& item) { return iequals(item[field].text(), name); });
+  };
+  return items.size() > 1 && !all_have("key") && !all_have("eventId");
+}
+
+Error ambiguity(const std::string& name, const std::vector<Answer>& items) {
+  std::string meanings;
+  for (size_t i = 0; i < std::min<size_t>(items.size(), 5); ++i)
+    meanings += (i == 0 ? "" : ", ") + label_of(items[i]) + " (key " + items[i]["key"].text() + ")";
+  return {ErrorKind::config, "'" + name + "' names different items: " + meanings,
+          "choose with --id, --key or --store"};
+}
+
+}  // namespace
+
+Result<DeadItems> DeadItems::open(Client& client, const Options& options) {
+  DeadItems out(client, options);
+  Result<Object> filter = filter_of(client, options);
+  if (!filter) return filter.error();
+  out.filter_ = std::move(*filter);
+  const Result<Answer> stores = read_stores(client);
+  if (!stores) return stores.error();
+  out.stores_ = *stores;
+  out.complete_ = out.stores_["problems"].items().empty();
+  std::string known;
+  for (const Answer& store : out.stores_["stores"].items()) {
+    known += (known.empty() ? "" : ", ") + store["id"].text();
+    if (options.store.empty() || options.store == store["id"].text() ||
+        options.store == store["name"].text())
+      out.selected_.push_back(store);
+  }
+  if (options.store.empty() || !out.selected_.empty()) return out;
+  return Error(ErrorKind::config, "--store: there is no store '" + options.store + "'",
+               known.empty() ? client.title + " has no stored work" : "the stores are " + known);
+}
+
+bool DeadItems::has_cause(const Answer& item) const {
+  const std::string cause = item["cause"].text();
+  return cause_id(cause) == options_.cause || cause.find(options_.cause) != std::string::npos;
+}
+
+Result<std::vector<Answer>> DeadItems::find(const std::string& name, bool by_id, bool any_phase) {
+  std::vector<Answer> out;
+  Object filter = filter_;
+  filter.set("text", name);
+  for (const Answer& store : selected_) {
+    for (const std::string& phase :
+         any_phase ? std::vector<std::string>{""} : given_up_phases(store)) {
+      if (!phase.empty()) filter.set("phase", phase);
+      const auto items = read_items(client_, store["id"].text(), filter, kItemsOfNameMax);
+      if (!items) return items;
+      if (items->size() == kItemsOfNameMax)
+        return Error(ErrorKind::config,
+                     "'" + name + "' names " + counted(kItemsOfNameMax, "item") + " or more",
+                     "select them with --key");
+      for (const Answer& item : *items)
+        if (has_cause(item) && (!by_id || item["id"].text() == name)) out.push_back(item);
+    }
+  }
+  return out;
+}
+
+Error DeadItems::not_found(const std::string& name, bool by_id) {
+  Error out(ErrorKind::rejected,
+            "nothing dead or parked has the " + std::string(by_id ? "id" : "id, event id or key") +
+                " '" + name + "'" + (has_filter() ? " and matches the other options" : ""),
+            "`drom dlq list" + client_.flags + "` shows what is there");
+  out.status = 404;
+  const Result<std::vector<Answer>> others = find(name, by_id, true);
+  if (others && !others->empty())
+    out.hint = label_of(others->back()) + " is " + others->back()["state"].text() +
+               "; see `drom trace " + shell_word(name) + client_.flags + "`";
+  return out;
+}
+
+Result<std::vector<Answer>> DeadItems::named(bool strict, bool any_phase) {
+  std::vector<Answer> out;
+  std::set<std::string> seen;
+  for (const bool by_id : {false, true}) {
+    for (const std::string& name : by_id ? options_.ids : options_.texts) {
+      const Result<std::vector<Answer>> items = find(name, by_id, any_phase);
+      if (!items) return items;
+      if (strict && items->empty()) return not_found(name, by_id);
+      if (strict && (by_id ? items->size() > 1 : is_ambiguous(name, *items)))
+        return ambiguity(name, *items);
+      for (const Answer& item : *items)
+        if (seen.insert(label_of(item)).second) out.push_back(item);
+    }
+  }
+  return out;
+}
+
+Result<std::vector<Answer>> DeadItems::groups() {
+  const Result<Answer> answer = client_.get("dead-letters");
+  if (!answer) return answer.error();
+  const std::vector<Answer> told = stores_["problems"].items();
+  for (const Answer& problem : (*answer)["problems"].items()) {
+    complete_ = false;
+    if (std::ranges::count(told, problem.text(), &Answer::text) == 0)
+      note("warning: " + problem.text());
+  }
+  std::vector<Answer> out = (*answer)["groups"].items();
+  std::erase_if(out, [&](const Answer& group) {
+    return !has_cause(group) || std::ranges::none_of(selected_, [&](const Answer& store) {
+      return store["id"].text() == group["store"].text();
+    });
+  });
+  return out;
+}
+
+Result<std::vector<Object>> DeadItems::filters() {
+  std::vector<Object> out;
+  const auto add = [&](const Answer& store, const std::string& phase, const Answer& cause) {
+    Object filter = filter_;
+    filter.set("phase", phase);
+    if (!cause.missing()) filter.set("cause", cause.value());
+    out.emplace_back().set("store", store.value());
+    out.back().set("filter", std::move(filter));
+  };
+  if (options_.cause.empty()) {
+    for (const Answer& store : selected_)
+      for (const std::string& phase : given_up_phases(store)) add(store["id"], phase, Answer());
+    return out;
+  }
+  const Result<std::vector<Answer>> matching = groups();
+  if (!matching) return matching.error();
+  // A store can have a cause in items that come after those which were grouped.
+  std::set<std::string> causes;
+  for (const Answer& group : *matching) causes.insert(group["cause"].text());
+  for (const Answer& store : selected_)
+    for (const std::string& phase : given_up_phases(store))
+      for (const std::string& cause : causes) add(store["id"], phase, Answer(cause));
+  return out;
+}
+
+std::string DeadItems::why_none() const {
+  if (selected_.empty())
+    return client_.title + " has no outbox, saga, group, timer or stored dead letter";
+  int64_t all = 0;
+  for (const Answer& store : selected_)
+    all += store["counts"]["dead"].number() + store["counts"]["parked"].number();
+  const std::string place = options_.store.empty() ? client_.title : options_.store;
+  if (all == 0)
+    return "nothing is dead or parked in " + place + "; `drom status" + client_.flags +
+           "` also shows what is late or being retried";
+  return "no dead or parked item of " + place + " matches; `drom dlq list" + client_.flags +
+         "` shows what is there";
+}
+
+}  // namespace drom::cli::operate

@@ -1,0 +1,147 @@
+#include "app/cli/operate/stores.hpp"
+
+#include <array>
+#include <cstdio>
+
+#include "app/cli/operate/words.hpp"
+#include "app/cli/outbox_print.hpp"
+#include "durable/bucket_owner.hpp"
+
+namespace drom::cli::operate {
+namespace {
+
+constexpr size_t kItemsPerPage = 500;
+
+void say_fact(std::string name, const std::string& text) {
+  if (text.empty()) return;
+  name.resize(std::max<size_t>(name.size() + 1, 11), ' ');
+  say("  " + name + text);
+}
+
+void print_events(const Answer& detail) {
+  if (const int64_t before = detail["eventsBefore"].number(); before > 0)
+    say("  (" + counted(before, "earlier event") + " left out)");
+  for (const Answer& event : detail["events"].items()) {
+    std::string line = event["at"].missing() ? "" : time_text(event["at"].number()) + "  ";
+    if (!event["step"].text().empty()) line += event["step"].text() + ": ";
+    line += event["what"].text();
+    if (!event["actor"].text().empty()) line += " by " + event["actor"].text();
+    if (!event["detail"].text().empty()) line += ": " + event["detail"].text();
+    say("  " + line);
+  }
+}
+
+}  // namespace
+
+Result<Answer> read_stores(Client& client) {
+  Result<Answer> stores = client.get("stores");
+  if (!stores) return stores;
+  for (const Answer& problem : (*stores)["problems"].items()) note("warning: " + problem.text());
+  return stores;
+}
+
+std::string count_text(const Answer& stores, const Answer& store, std::string_view phase) {
+  const int64_t count = store["counts"][phase].number();
+  return std::to_string(count) + (count >= stores["countMax"].number() ? "+" : "");
+}
+
+void print_stores(const Answer& stores) {
+  Table rows{
+      {"STORE", "OPEN", "SCHEDULED", "DUE", "RUNNING", "RETRYING", "PARKED", "DEAD", "OLDEST"}};
+  for (const Answer& store : stores["stores"].items()) {
+    rows.push_back({store["id"].text()});
+    for (const char* phase : {"open", "scheduled", "due", "running", "retrying", "parked", "dead"})
+      rows.back().push_back(count_text(stores, store, phase));
+    rows.back().push_back(age_text(store["oldest"], stores["now"].number()));
+  }
+  print_columns(std::move(rows));
+}
+
+Result<Object> filter_of(Client& client, const Options& options) {
+  Object out;
+  if (!options.key.empty()) out.set("key", options.key);
+  if (!options.type.empty()) out.set("type", options.type);
+  const WallTime now = client.engine().clock().wall();
+  for (const auto& [option, text] : {std::pair{"--from", options.from}, {"--to", options.to}}) {
+    if (text.empty()) continue;
+    const Result<int64_t> moment = parse_moment(option, text, now);
+    if (!moment) return moment.error();
+    out.set(std::string_view(option).substr(2), *moment);
+  }
+  const Answer read{Value(out)};
+  if (read["from"].missing() || read["to"].missing() || read["from"].number() < read["to"].number())
+    return out;
+  return Error(ErrorKind::config,
+               "--from " + time_text(read["from"].number()) + " is not before --to " +
+                   time_text(read["to"].number()),
+               "--to is the first moment that is left out; an age counts back from now");
+}
+
+Result<std::vector<Answer>> read_items(Client& client, const std::string& store,
+                                       const Object& filter, size_t limit) {
+  Query query{{"store", store}};
+  for (const auto& [name, value] : filter) query[name] = value.to_text();
+  std::vector<Answer> out;
+  while (out.size() < limit) {
+    query["limit"] = std::to_string(std::min(kItemsPerPage, limit - out.size()));
+    const Result<Answer> page = client.get("items", query);
+    if (!page) return page.error();
+    for (Answer& item : (*page)["items"].items()) out.push_back(std::move(item));
+    query["after"] = (*page)["next"].text();
+    if (query["after"].empty()) break;
+  }
+  return out;
+}
+
+void print_items(const std::vector<Answer>& items, int64_t now_ms) {
+  Table rows{{"STORE", "ID", "STATE", "TYPE", "KEY", "ATTEMPTS", "AGE", "LAST ERROR"}};
+  for (const Answer& item : items)
+    rows.push_back({item["store"].text(), item["id"].text(), item["state"].text(),
+                    item["type"].text(), item["key"].text(), item["attempts"].text(),
+                    age_text(item["created"], now_ms), item["error"].text()});
+  print_columns(std::move(rows));
+}
+
+void print_message(const std::string& title, const Answer& message) {
+  const bool base64 = message["encoding"].text() == "base64";
+  say("  " + title + ", " + counted(message["bytes"].number(), "byte") +
+      (base64 ? ", in base64" : "") + (message["cut"].flag() ? ", only its beginning" : "") + ":");
+  const Object headers = message["headers"].fields();
+  for (const auto& [name, value] : headers) say("    " + name + ": " + value.to_text());
+  const std::string body = message["body"].text();
+  for (size_t at = 0; at < body.size();) {
+    const size_t end = std::min(body.find('\n', at), body.size());
+    say("    | " + body.substr(at, end - at));
+    at = end + 1;
+  }
+}
+
+void print_detail(const Answer& detail, int64_t now_ms) {
+  const Answer item = detail["item"];
+  say(item["store"].text() + ", id " + item["id"].text() + ": " + item["state"].text());
+  say_fact("key", item["key"].text());
+  say_fact("type", item["type"].text());
+  say_fact("event id", item["eventId"].text());
+  say_fact("trace id", item["traceId"].text());
+  if (!item["created"].missing())
+    say_fact("written", time_text(item["created"].number()) + ", " +
+                            age_text(item["created"], now_ms) + " ago");
+  if (item["attempts"].number() > 0) say_fact("attempts", item["attempts"].text());
+  say_fact("error", item["error"].text());
+  say_fact("waits for", wait_text(item, now_ms));
+  const Object more = detail["more"].fields();
+  for (const auto& [name, value] : more) say_fact(name, value.to_text());
+  print_events(detail);
+  for (const Answer& message : detail["messages"].items()) print_message("message", message);
+  for (const Answer& message : detail["originals"].items())
+    print_message("before an edit", message);
+}
+
+std::string cause_id(const std::string& cause) {
+  std::array<char, 16> text{};
+  const auto hash = static_cast<uint64_t>(durable::stable_hash(cause));
+  std::snprintf(text.data(), text.size(), "%08x", static_cast<unsigned>(hash & 0xffffffffU));
+  return text.data();
+}
+
+}  // namespace drom::cli::operate
