@@ -80,7 +80,7 @@ class Operator(unittest.TestCase):
         process = self.spawn(*arguments, stdin=stdin, stdout=subprocess.PIPE, stderr=subprocess.PIPE, **options)
         self.bytes, errors = process.communicate(None if terminal else given, timeout=PATIENCE_S)
         output, self.errors = self.bytes.decode(errors="replace"), errors.decode()
-        if os.environ.get("DROM_SHOW"):
+        if os.environ.get("DROM_SHOW") and "--json" not in arguments:
             print(f"$ drom {' '.join(arguments)}\n{output}{self.errors}[{process.returncode}]")
         if code is not None:
             self.assertEqual(process.returncode, code, output + self.errors)
@@ -243,7 +243,8 @@ class WithoutAProcess(Operator):
         self.drom("status", "--url", "", code=64)
 
     def test_status_reads_a_database_or_a_route_file_and_changes_nothing(self):
-        self.outbox_with(("1", "dead", "refused", "x"), ("2", "parked", "unclear", "x"), ("3", "due", "timed out", "x"))
+        self.outbox_with(("1", "dead", "refused", "x"), ("2", "due", "unclear", "x"), ("3", "due", "timed out", "x"))
+        self.drom("outbox", "park", "2", "--name", "orders", "--url", "shop.db")
         self.sql("UPDATE outbox_orders SET attempts = 2, next_attempt_at = '2999-01-01T00:00:00.000Z', "
                  "created_at = '2020-01-01T00:00:00.000Z' WHERE key = '3'")
         (self.folder / "shop.yaml").write_text(ROUTES)

@@ -119,7 +119,9 @@ Result<Answer> Client::ask(const admin::ApiRequest& request) {
         ErrorKind::rejected,
         title + " answered " + std::to_string(reply->status) + ", not as the admin API does",
         "--url must name the management port of a drom that has this command");
-  return Error(ErrorKind::rejected, problem["message"].text(), problem["hint"].text());
+  return Error(ErrorKind::rejected, problem["message"].text(),
+               reply->status == 401 ? "set DROM_MANAGEMENT_TOKEN to the token of that process"
+                                    : problem["hint"].text());
 }
 
 Clients connect_all(const Where& where, int& exit_code) {

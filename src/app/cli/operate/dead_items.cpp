@@ -1,6 +1,7 @@
 #include "app/cli/operate/dead_items.hpp"
 
 #include <algorithm>
+#include <array>
 #include <set>
 
 #include "app/cli/operate/stores.hpp"
@@ -10,15 +11,6 @@ namespace drom::cli::operate {
 namespace {
 
 constexpr size_t kItemsOfNameMax = 10'000;
-
-// The phases in which a store can have dead letters. One in trouble may not have been counted.
-std::vector<std::string> given_up_phases(const Answer& store) {
-  std::vector<std::string> out;
-  for (const char* phase : {"dead", "parked"})
-    if (store["counts"][phase].number() > 0 || !store["trouble"].text().empty())
-      out.emplace_back(phase);
-  return out;
-}
 
 std::string label_of(const Answer& item) {
   return item["store"].text() + " id " + item["id"].text();
@@ -72,9 +64,10 @@ Result<std::vector<Answer>> DeadItems::find(const std::string& name, bool by_id,
   std::vector<Answer> out;
   Object filter = filter_;
   filter.set("text", name);
+  std::vector<std::string> phases{"dead", "parked"};
+  if (any_phase) phases = {""};
   for (const Answer& store : selected_) {
-    for (const std::string& phase :
-         any_phase ? std::vector<std::string>{""} : given_up_phases(store)) {
+    for (const std::string& phase : phases) {
       if (!phase.empty()) filter.set("phase", phase);
       const auto items = read_items(client_, store["id"].text(), filter, kItemsOfNameMax);
       if (!items) return items;
@@ -130,7 +123,7 @@ Result<std::vector<Answer>> DeadItems::groups() {
   }
   std::vector<Answer> out = (*answer)["groups"].items();
   std::erase_if(out, [&](const Answer& group) {
-    return !has_cause(group) || std::ranges::none_of(selected_, [&](const Answer& store) {
+    return std::ranges::none_of(selected_, [&](const Answer& store) {
       return store["id"].text() == group["store"].text();
     });
   });
@@ -138,27 +131,36 @@ Result<std::vector<Answer>> DeadItems::groups() {
 }
 
 Result<std::vector<Object>> DeadItems::filters() {
+  const Result<std::vector<Answer>> all = groups();
+  if (!all) return all.error();
+  std::set<std::string> causes;
+  for (const Answer& group : *all)
+    if (has_cause(group)) causes.insert(group["cause"].text());
+  std::set<std::array<std::string, 3>> wanted;
+  bool capped = false;
+  for (const Answer& group : *all) {
+    const auto want = [&](const std::string& cause) {
+      wanted.insert({group["store"].text(), group["phase"].text(), cause});
+    };
+    if (options_.cause.empty()) {
+      want("");
+    } else if (group["capped"].flag()) {  // its later items can have any cause
+      std::ranges::for_each(causes, want);
+      capped = true;
+    } else if (has_cause(group)) {
+      want(group["cause"].text());
+    }
+  }
+  if (capped && (causes.empty() || cause_id(*causes.begin()) != options_.cause))
+    note("warning: --cause knows only the causes of the oldest 1,000 items of each store");
   std::vector<Object> out;
-  const auto add = [&](const Answer& store, const std::string& phase, const Answer& cause) {
+  for (const auto& [store, phase, cause] : wanted) {
     Object filter = filter_;
     filter.set("phase", phase);
-    if (!cause.missing()) filter.set("cause", cause.value());
-    out.emplace_back().set("store", store.value());
+    if (!cause.empty()) filter.set("cause", cause);
+    out.emplace_back().set("store", store);
     out.back().set("filter", std::move(filter));
-  };
-  if (options_.cause.empty()) {
-    for (const Answer& store : selected_)
-      for (const std::string& phase : given_up_phases(store)) add(store["id"], phase, Answer());
-    return out;
   }
-  const Result<std::vector<Answer>> matching = groups();
-  if (!matching) return matching.error();
-  // A store can have a cause in items that come after those which were grouped.
-  std::set<std::string> causes;
-  for (const Answer& group : *matching) causes.insert(group["cause"].text());
-  for (const Answer& store : selected_)
-    for (const std::string& phase : given_up_phases(store))
-      for (const std::string& cause : causes) add(store["id"], phase, Answer(cause));
   return out;
 }
 

@@ -97,6 +97,8 @@ class PortClient final : public Client {
     engine_.run_now(transfer(wire, response));
     if (response) return admin::ApiReply{response->status, std::move(response->body)};
     const bool distrusted = response.error().kind == ErrorKind::denied;
+    if (distrusted && port_.pinned)
+      response.error().what = "its certificate is not the one in " + port_.ca_file;
     return Error(ErrorKind::not_connected, title + " cannot be asked: " + response.error().what,
                  distrusted ? "--url https://HOST:PORT --ca-file FILE names the authority to trust"
                             : "--url with its database shows the stored work without the process");

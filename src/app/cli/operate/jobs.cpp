@@ -173,7 +173,7 @@ class Jobs {
       parts += (parts.empty() ? "" : ", ") +
                (by_store.size() > 1 ? std::to_string(count) + " of " : "") + store;
     tell(client_.title + ": " + counted(total, "item") + change_.selection + " to " +
-         change_.action + " (" + parts + ")");
+         change_.action + change_.target + " (" + parts + ")");
     const bool asks = change_.destroys && !options_.yes;
     if (options_.json || sample.empty() || !(options_.dry_run || asks)) return;
     print_items(sample, epoch_ms(client_.engine().clock().wall()));

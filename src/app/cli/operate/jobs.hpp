@@ -12,6 +12,7 @@ struct Change {
   bool destroys = false;
   std::vector<Object> orders{};  // each a JobOrder without action, actor and reason
   std::string selection{};       // after "2 items": " of key '42'"
+  std::string target{};          // after the action: " to mail"
   std::string nothing{};         // why no item may match
 };
 

@@ -99,14 +99,14 @@ int replay_sent(Client& client, const Options& options) {
   else
     order.set("ids", *rows);
   const std::string to = options.subscriber.empty() ? "" : " to " + options.subscriber;
-  return carry_out(
-      client, options,
-      {.action = "replay",
-       .done = "will be sent again" + to + "; an inbox that remembers an event skips it",
-       .orders = {order},
-       .selection = selection,
-       .nothing = (*outbox)["id"].text() + " has no sent event" + selection +
-                  "; sent events are kept for sentRetention, by default one day"});
+  return carry_out(client, options,
+                   {.action = "replay",
+                    .done = "will be sent again" + to,
+                    .orders = {order},
+                    .selection = selection,
+                    .target = to,
+                    .nothing = (*outbox)["id"].text() + " has no sent event" + selection +
+                               "; sent events are kept for sentRetention, by default one day"});
 }
 
 }  // namespace drom::cli::operate

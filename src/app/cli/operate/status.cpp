@@ -132,8 +132,9 @@ class Survey {
         continue;
       if (++causes > kCausesShown) continue;
       const std::string error = group["example"]["error"].text();
-      concern.why.push_back(group["count"].text() + (group["capped"].flag() ? "+" : "") + " like " +
-                            name_of(group["example"]) + (error.empty() ? "" : ": " + error));
+      const std::string count = group["count"].text() + (group["capped"].flag() ? "+" : "");
+      concern.why.push_back((count == "1" ? "" : count + " like ") + name_of(group["example"]) +
+                            (error.empty() ? "" : ": " + error));
     }
     if (causes > kCausesShown)
       concern.why.push_back("and " +
@@ -207,6 +208,7 @@ void print_survey(const Client& client, const Survey& survey) {
   } else if (!survey.stores.missing()) {
     say("No stored work: no outbox, saga, group, timer or dead letter was found.");
   }
+  say("");
   if (!survey.running)
     return say("Routes and breakers were not checked: only a process knows them.");
   int64_t started = 0, failed = 0;

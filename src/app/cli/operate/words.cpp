@@ -101,9 +101,10 @@ std::string wait_text(const Answer& item, int64_t now_ms) {
   std::string out = wait["text"].text();
   if (out.empty()) return out;
   if (!wait["item"].text().empty()) out += " (id " + wait["item"].text() + ")";
-  if (!wait["target"].text().empty()) out += ", at " + wait["target"].text();
+
   const int64_t until = wait["until"].number();
   if (until > now_ms) out += ", for another " + rough(milliseconds(until - now_ms));
+  if (!wait["target"].text().empty()) out += "; target: " + wait["target"].text();
   return out;
 }
 

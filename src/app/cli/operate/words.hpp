@@ -30,7 +30,7 @@ std::string time_text(int64_t ms);
 std::string age_text(const Answer& since, int64_t now_ms);
 // "0.4ms", "12ms", "1m5s".
 std::string took_text(double seconds);
-// "its next attempt in 4s, at http://..."; empty if the item waits for nothing.
+// "its next attempt, for another 4s; target: mail"; empty if the item waits for nothing.
 std::string wait_text(const Answer& item, int64_t now_ms);
 
 // A date, a time or a duration before `now`, in milliseconds since 1970. Errors: config.
