@@ -167,6 +167,12 @@ TEST_F(AdminApi, AJobGoesOnWithoutItsCallerAndCanBeCancelled) {
   EXPECT_EQ(store->in(Phase::dead), 3500);
 }
 
+TEST_F(AdminApi, AJobActsInTheOrderOfTheRows) {
+  store->add(10, "no stock");
+  order(R"("action":"retry","ids":["10","2","9"])");
+  EXPECT_EQ(store->orders.at(0).ids, (std::vector<std::string>{"2", "9", "10"}));
+}
+
 TEST_F(AdminApi, AnOutageEndsAJobAndSaysHowFarItCame) {
   store->add(1200, "no stock");
   store->fails_at = 1;

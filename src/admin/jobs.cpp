@@ -243,7 +243,9 @@ async<> Jobs::plan(Shared job, std::optional<Filter> filter, bool dry_run) {
 
 async<> Jobs::run(Shared job) {
   job->state = State::running;
-  const std::vector<std::string> ids = std::exchange(job->order.ids, {});
+  std::vector<std::string> ids = std::exchange(job->order.ids, {});
+  // Rows are numbered as they were written, and the events of a key must go out in that order.
+  std::ranges::sort(ids, {}, [](std::string_view id) { return std::pair(id.size(), id); });
   work::Order chunk = job->order;
   while (job->handled < ids.size() && !job->cancelled) {
     const std::span<const std::string> rest = std::span(ids).subspan(job->handled);
