@@ -7,6 +7,12 @@
 
 namespace drom {
 
+// An optional interface of a Producer that replies to the route's caller. A reply carries no trace.
+class AnswersCaller {
+ public:
+  virtual ~AnswersCaller() = default;
+};
+
 class ObservedProducer final : public ForwardingProducer {
  public:
   struct Options {
@@ -19,7 +25,9 @@ class ObservedProducer final : public ForwardingProducer {
       : ForwardingProducer(target),
         owned_(std::move(owned)),
         probe_(probe),
-        options_(std::move(options)) {}
+        options_(std::move(options)) {
+    if (interface_of<AnswersCaller>(target)) options_.carries = false;
+  }
 
   // Not a coroutine: without observers a send costs no frame.
   async<> run(Batch& batch, Scope& scope) override {

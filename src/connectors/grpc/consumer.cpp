@@ -1,6 +1,7 @@
 #include "connectors/grpc/ends.hpp"
 #include "connectors/grpc/served_call.hpp"
 #include "connectors/grpc/server.hpp"
+#include "spi/observed_producer.hpp"
 
 namespace drom::grpc {
 namespace {
@@ -77,7 +78,7 @@ class GrpcConsumer final : public Consumer {
   uint64_t deliveries_ = 0;
 };
 
-class ReplyProducer final : public Producer {
+class ReplyProducer final : public Producer, public AnswersCaller {
  public:
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) {
