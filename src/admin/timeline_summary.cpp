@@ -1,6 +1,7 @@
 #include "admin/timeline_summary.hpp"
 
 #include <algorithm>
+#include <set>
 
 namespace drom::admin {
 namespace {
@@ -70,6 +71,27 @@ const Moment* open_failure(const std::vector<Moment>& moments) {
   return out;
 }
 
+// A moment at which it went into a group, a queue or an outbox and was not seen to come out; else
+// null. The stores can know it there under another key, or it is in memory.
+const Moment* open_handover(const std::vector<StoredItem>& items,
+                            const std::vector<Moment>& moments) {
+  const bool outbox_knows = std::ranges::any_of(
+      items, [](const StoredItem& one) { return one.store->info().kind == "outbox"; });
+  std::set<std::string> exits;  // of the later moments
+  for (auto one = moments.rbegin(); one != moments.rend(); ++one) {
+    const std::string endpoint = one->what.substr(0, one->what.find('?'));
+    const std::string step = one->route + "/" + one->step;
+    if (one->level == SpanLevel::route) exits.insert(endpoint);
+    if (one->what == "group") exits.insert(step);
+    if (is_failure(*one)) continue;
+    const bool keeps =
+        endpoint.starts_with("seda:") || (endpoint.starts_with("outbox:") && !outbox_knows);
+    if (one->what == "aggregate" && !exits.contains(step)) return &*one;
+    if (one->level == SpanLevel::send && keeps && !exits.contains(endpoint)) return &*one;
+  }
+  return nullptr;
+}
+
 // No store has unfinished work.
 std::string ended_text(const std::vector<StoredItem>& items, const std::vector<Moment>& moments) {
   for (const auto& [store, item] : items)
@@ -84,9 +106,12 @@ std::string ended_text(const std::vector<StoredItem>& items, const std::vector<M
   const Moment& last = *std::ranges::max_element(moments, {}, [](const Moment& one) {
     return std::pair(end_of(one), one.level == SpanLevel::route);
   });
+  if (const Moment* const handover = failure ? nullptr : open_handover(items, moments))
+    return "Last seen in route " + handover->route + ", where it went into " +
+           (handover->level == SpanLevel::send ? handover->what : "a group");
   if (failure && is_failure(last) && std::ranges::any_of(items, is_stored))
     return "Finished";  // the attempt that went well is not written yet
-  if (last.level != SpanLevel::route && (items.empty() || failure))
+  if (last.level != SpanLevel::route && last.what != "group" && (items.empty() || failure))
     return with_cause("Last seen in route " + last.route + " at " + last.what, last.error);
   if (!failure) return "Finished";
   if (failure->level == SpanLevel::route && failure->outcome == SpanEnd::cancelled)

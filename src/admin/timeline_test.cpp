@@ -172,6 +172,17 @@ TEST_F(TimelineTest, ATraceLeadsToItsEventsButAKeyNotToItsNeighbours) {
   EXPECT_EQ(summary({"42"}), "Finished");
 }
 
+TEST_F(TimelineTest, WhatWaitsUnderAnotherKeyIsNotFinished) {
+  record({{.level = SpanLevel::send, .route = "a", .what = "seda:next"},
+          {.level = SpanLevel::route, .route = "a", .key = "42"}});
+  EXPECT_EQ(summary({"42"}), "Last seen in route a, where it went into seda:next");
+  record({{.route = "b", .step = "s", .what = "aggregate"},
+          {.level = SpanLevel::route, .route = "b", .what = "seda:next"}});
+  EXPECT_EQ(summary({"42"}), "Last seen in route b, where it went into a group");
+  record({{.route = "b", .step = "s", .what = "group"}});
+  EXPECT_EQ(summary({"42"}), "Finished");
+}
+
 TEST_F(TimelineTest, WithoutStoredWorkTheHistoryAnswers) {
   history::Entry send{
       .level = SpanLevel::send, .route = "r", .step = "s", .what = "http://x", .key = "42"};
