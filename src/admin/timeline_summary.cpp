@@ -71,6 +71,12 @@ const Moment* open_failure(const std::vector<Moment>& moments) {
   return out;
 }
 
+// The kind of step, or the endpoint without its options.
+std::string subject_of(const Moment& moment) {
+  const std::string& subject = moment.what;
+  return subject.substr(0, subject.find('?'));
+}
+
 // A moment at which it went into a group, a queue or an outbox and was not seen to come out; else
 // null. The stores can know it there under another key, or it is in memory.
 const Moment* open_handover(const std::vector<StoredItem>& items,
@@ -79,15 +85,15 @@ const Moment* open_handover(const std::vector<StoredItem>& items,
       items, [](const StoredItem& one) { return one.store->info().kind == "outbox"; });
   std::set<std::string> exits;  // of the later moments
   for (auto one = moments.rbegin(); one != moments.rend(); ++one) {
-    const std::string endpoint = one->what.substr(0, one->what.find('?'));
+    const std::string subject = subject_of(*one);
     const std::string step = one->route + "/" + one->step;
-    if (one->level == SpanLevel::route) exits.insert(endpoint);
-    if (one->what == "group") exits.insert(step);
+    if (one->level == SpanLevel::route) exits.insert(subject);
+    if (subject == "group") exits.insert(step);
     if (is_failure(*one)) continue;
     const bool keeps =
-        endpoint.starts_with("seda:") || (endpoint.starts_with("outbox:") && !outbox_knows);
-    if (one->what == "aggregate" && !exits.contains(step)) return &*one;
-    if (one->level == SpanLevel::send && keeps && !exits.contains(endpoint)) return &*one;
+        subject.starts_with("seda:") || (subject.starts_with("outbox:") && !outbox_knows);
+    if (subject == "aggregate" && !exits.contains(step)) return &*one;
+    if (one->level == SpanLevel::send && keeps && !exits.contains(subject)) return &*one;
   }
   return nullptr;
 }
@@ -111,7 +117,7 @@ std::string ended_text(const std::vector<StoredItem>& items, const std::vector<M
            (handover->level == SpanLevel::send ? handover->what : "a group");
   if (failure && is_failure(last) && std::ranges::any_of(items, is_stored))
     return "Finished";  // the attempt that went well is not written yet
-  if (last.level != SpanLevel::route && last.what != "group" && (items.empty() || failure))
+  if (last.level != SpanLevel::route && subject_of(last) != "group" && (items.empty() || failure))
     return with_cause("Last seen in route " + last.route + " at " + last.what, last.error);
   if (!failure) return "Finished";
   if (failure->level == SpanLevel::route && failure->outcome == SpanEnd::cancelled)
