@@ -16,7 +16,8 @@ LAYERS = [*MIDDLE, *PLUGINS, "otel", "history", "admin", "app"]
 HIGHEST_LIBRARY = "saga"
 PURE = {"machines": {"base", "machines"}, "outbox/machine": {"base", "machines", "outbox/machine"}}
 # A library can use the name of the connector that is built on it.
-OWN_NAMES = {"net": {"http", "amqp"}, "sql": {"sql"}, "outbox": {"outbox"}, "saga": {"saga"}}
+OWN_NAMES = {"net": {"http", "amqp"}, "sql": {"sql"}, "outbox": {"outbox"}, "saga": {"saga"},
+             "durable": {"dead-letters"}}
 # Also words of the middle: keys of the schema, placeholders, options of polling sources.
 COMMON_WORDS = {"bean", "language", "scheduler"}
 NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language",

@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "base/text.hpp"
 #include "drom/base/json.hpp"
 #include "durable/stored_message.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom::durable {
 namespace {
@@ -70,15 +70,25 @@ Headers edited_headers(const Headers& stored, const Object& edited) {
   return out;
 }
 
+work::StoredMessage shown_message(const Message& message) {
+  work::StoredMessage out{.body = text_of_body(message.body)};
+  for (const auto& [name, value] : message.headers)
+    if (!out.headers.find(name)) out.headers.append(name, value);
+  return out;
+}
+
+std::string trace_id(const Exchange& exchange) {
+  TracePtr trace = trace_of(exchange);
+  if (!trace) trace = trace_in(exchange.message.headers);
+  return trace ? drom::to_hex(trace->context.trace) : "";
+}
+
 }  // namespace
 
 Result<work::StoredMessage> shown_form(std::string_view stored) {
   const Result<Exchange> exchange = restore_message(stored);
   if (!exchange) return exchange.error();
-  work::StoredMessage out{.body = text_of_body(exchange->message.body)};
-  for (const auto& [name, value] : exchange->message.headers)
-    if (!out.headers.find(name)) out.headers.append(name, value);
-  return out;
+  return shown_message(exchange->message);
 }
 
 Result<std::string> edited_form(std::string_view stored, const work::StoredMessage& edited) {
@@ -96,21 +106,17 @@ Result<std::string> edited_form(std::string_view stored, const work::StoredMessa
 }
 
 void add_message(std::string_view stored, work::Detail& detail) {
-  Result<work::StoredMessage> message = shown_form(stored);
-  if (!message) return detail.more.set("unreadable", message.error().what);
-  if (detail.messages.empty()) detail.item.trace_id = trace_of(*message);
-  detail.messages.push_back(std::move(*message));
+  const Result<Exchange> exchange = restore_message(stored);
+  if (!exchange) return detail.more.set("unreadable", exchange.error().what);
+  if (detail.messages.empty()) detail.item.trace_id = trace_id(*exchange);
+  detail.messages.push_back(shown_message(exchange->message));
+  if (const Value* const note = exchange->properties.find(kLetterNote); note && note->is_object())
+    for (const auto& [name, value] : *note->as_object()) detail.more.set(name, value);
 }
 
-std::string trace_of(const work::StoredMessage& message) {
-  constexpr size_t kBegin = 3;  // after the version
-  constexpr size_t kDigits = 32;
-  for (const auto& [name, value] : message.headers) {
-    if (!iequals(name, "traceparent") || value.raw().size() < kBegin + kDigits) continue;
-    const std::string_view id = value.raw().substr(kBegin, kDigits);
-    if (std::ranges::all_of(id, [](char c) { return hex_digit(c) >= 0; })) return std::string(id);
-  }
-  return {};
+std::string trace_id_of(std::string_view stored) {
+  const Result<Exchange> exchange = restore_message(stored);
+  return exchange ? trace_id(*exchange) : "";
 }
 
 }  // namespace drom::durable

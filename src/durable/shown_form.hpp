@@ -16,7 +16,10 @@ Result<std::string> edited_form(std::string_view stored, const work::StoredMessa
 // Adds the message to the detail, or says there why it cannot be read. The first gives the trace id.
 void add_message(std::string_view stored, work::Detail& detail);
 
-// The trace id in the header `traceparent`; empty without one.
-std::string trace_of(const work::StoredMessage& message);
+// Of the span in which it was stored, or else of its header `traceparent`. Empty without either.
+std::string trace_id_of(std::string_view stored);
+
+// The property of a stored dead letter that has the facts of its first failure, as an object.
+inline constexpr std::string_view kLetterNote = "drom.letter";
 
 }  // namespace drom::durable

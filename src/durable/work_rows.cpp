@@ -85,7 +85,8 @@ bool has_filter(const work::Query& query) {
 RowAddress::RowAddress(std::string_view id) {
   if (int64_t number = 0; to_number(id, number) && std::to_string(number) == id) seq = number;
   const size_t dot = id.rfind('.');
-  if (dot == std::string_view::npos) return;
+  constexpr size_t kGroupDigits = 28;  // of ordered_id(); a key such as "order.42" is no id
+  if (dot != kGroupDigits || !from_hex(id.substr(0, dot))) return;
   if (std::optional<std::string> bytes = from_hex(id.substr(dot + 1))) {
     group = id.substr(0, dot);
     key = std::move(*bytes);

@@ -32,7 +32,7 @@ class SagaWork final : public work::StoredWork {
              .actions = {{"retry", {Phase::parked}},
                          {"edit", {Phase::parked}},
                          {"discard", {Phase::parked}, true},
-                         {"compensate", open, true},
+                         {"compensate", open},
                          {"abandon", open, true}}};
   }
 
@@ -132,8 +132,7 @@ class SagaWork final : public work::StoredWork {
       }
       const Result<Value> input = co_await view_.input(saga, nullptr);
       if (!input) co_return input.error();
-      if (const auto message = durable::shown_form(input->raw()))
-        saga.item.trace_id = durable::trace_of(*message);
+      saga.item.trace_id = durable::trace_id_of(input->raw());
       out.items.push_back(std::move(saga.item));
     }
     co_return out;

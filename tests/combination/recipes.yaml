@@ -515,6 +515,12 @@ handlers:
             deadLetterUri: model:dead?broker=true
             useOriginalMessage: true
             redeliveryPolicy: { maximumRedeliveries: 1, redeliveryDelay: 100ms }
+  dead_table:
+    routes: |
+      - errorHandler: { deadLetterChannel: { deadLetterUri: "dead-letters:all" } }
+  handled_in_table:
+    routes: |
+      - onException: { exception: [rejected, data], handled: { constant: "true" }, steps: [{ to: "dead-letters:all" }] }
   handled:
     routes: |
       - onException: { exception: [rejected, data], handled: { constant: "true" }, steps: [{ to: model:dead }] }

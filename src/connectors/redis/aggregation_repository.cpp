@@ -1,11 +1,9 @@
 // The groups of an `aggregate` step in Redis. Updates are optimistic, and complete groups are leased.
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
-#include <sstream>
 
-#include "connectors/redis/client.hpp"
 #include "connectors/redis/endpoint.hpp"
-#include "connectors/redis/group_scripts.hpp"
+#include "connectors/redis/group_place.hpp"
 #include "durable/group_store.hpp"
 #include "rt/virtual_time.hpp"
 #include "spi/endpoint_support.hpp"
@@ -22,24 +20,6 @@ using Texts = std::vector<std::string>;
 
 constexpr milliseconds kLookAgain{1000};  // for what other processes have left
 constexpr std::string_view kFates[] = {"confirmed", "released", "retry", "dead"};
-constexpr int64_t GroupHead::* kNumbers[] = {
-    &GroupHead::stamp,   &GroupHead::size,        &GroupHead::bytes,  &GroupHead::opened_at,
-    &GroupHead::idle_at, &GroupHead::interval_at, &GroupHead::wake_at};
-
-std::string write_head(const GroupHead& head) {
-  if (head.id.empty()) return {};
-  std::string out;
-  for (const auto number : kNumbers) out += to_string(head.*number) + " ";
-  return out + head.id;
-}
-
-// False if the text is damaged.
-bool read_head(const std::string& text, GroupHead& out) {
-  std::istringstream in(text);
-  for (const auto number : kNumbers) in >> out.*number;
-  in >> out.id;
-  return write_head(out) == text;
-}
 
 Texts texts_of(const Reply& list) {
   Texts out;
@@ -56,25 +36,6 @@ async<Result<Texts>> texts(async<Result<Reply>> asking) {
 milliseconds delay_of(const Reply& reply) {
   return reply.is_nil() ? milliseconds::max() : milliseconds(reply.integer);
 }
-
-// Where the groups are, and who asks.
-struct Place {
-  Shard shard;
-  std::shared_ptr<Client> client;
-  std::string prefix;
-  std::string token;
-  milliseconds lease;
-
-  Command begin(std::string_view code) const {
-    const auto& passed = VirtualTime::of(shard.io).passed_ms;
-    Command out = script(std::string(kPrelude).append(code), prefix);
-    out.add(to_string(passed ? passed->load() : 0)).add(token).add(to_string(lease.count()));
-    return out;
-  }
-  async<Result<Reply>> ask(const Command& command) const {
-    return client->ask(make_call(prefix, command));
-  }
-};
 
 class Update final : public GroupUpdate {
  public:
@@ -298,9 +259,12 @@ Result<void> make_repository(const std::string& bean, const Config& config, Buil
   warn_of_numbered_name(bean, "mapName", config, context);
   Place place{context.shard(), Client::shared(context, access->server),
               prefix_beside(name, access->server), context.rng().uuid(), config.duration("lease")};
-  context.registry().bind(
-      bean, std::make_shared<AggregationRepository>(AggregationRepository{
-                name, "", read_recovery(config), std::make_shared<Store>(std::move(place))}));
+  const auto store = std::make_shared<Store>(place);
+  add_work(context, {"group", name, bean, {}}, std::move(place), [known = std::weak_ptr(store)] {
+    if (const std::shared_ptr<Store> alive = known.lock()) alive->wake();
+  });
+  context.registry().bind(bean, std::make_shared<AggregationRepository>(
+                                    AggregationRepository{name, "", read_recovery(config), store}));
   return {};
 }
 

@@ -4,7 +4,8 @@
 //   heads       hash: correlation key -> "stamp size bytes opened idle interval wake id"
 //   open, opened, wake   sorted sets of correlation keys: by name, by age, by next time limit
 //   members:ID  list: the messages of a group
-//   group:ID    hash: a complete group
+//   group:ID    hash: a complete group; only a dead one has `error`, a failing one has `why`
+//   orders:ID   list: what operators have done to the group
 //   line:KEY    list: the complete groups of a correlation key, in order
 //   ready       sorted set: the first group of each line, by when it is due or its lease ends (us)
 //   dead, retry sets of ids; an operator moves an id from the first to the second
@@ -30,6 +31,13 @@ local function line_up(id, key, due)
   run('HSET', 'group:' .. id, 'key', key, 'due', due, 'failures', 0)
   run('HINCRBY', 'counts', 'waiting', 1)
   if run('RPUSH', 'line:' .. key, id) == 1 then run('ZADD', 'ready', due, id) end
+end
+local function leave_line(id, key)
+  run('ZREM', 'ready', id)
+  if not key or run('LREM', 'line:' .. key, 1, id) == 0 then return end
+  run('HINCRBY', 'counts', 'waiting', -1)
+  local next = run('LINDEX', 'line:' .. key, 0)
+  if next then run('ZADD', 'ready', 'NX', run('HGET', 'group:' .. next, 'due') or 0, next) end
 end
 )";
 
@@ -108,13 +116,6 @@ end
 return out)";
 
 inline constexpr std::string_view kSettle = R"(
-local function leave_line(id, key)
-  run('ZREM', 'ready', id)
-  if not key or run('LREM', 'line:' .. key, 1, id) == 0 then return end
-  run('HINCRBY', 'counts', 'waiting', -1)
-  local next = run('LINDEX', 'line:' .. key, 0)
-  if next then run('ZADD', 'ready', 'NX', run('HGET', 'group:' .. next, 'due') or 0, next) end
-end
 while at < #ARGV do
   local id, fate, failures, delay, why = word(), word(), word(), number(), word()
   local name = 'group:' .. id
@@ -130,7 +131,7 @@ while at < #ARGV do
       run('HINCRBY', name, 'takes', -1)
       run('ZADD', 'ready', due or 0, id)
     elseif fate == 'retry' then
-      run('HSET', name, 'failures', failures)
+      run('HSET', name, 'failures', failures, 'why', why)
       run('ZADD', 'ready', now_us + delay * 1000, id)
     else
       leave_line(id, key)

@@ -3,13 +3,11 @@
 #include "base/moment.hpp"
 #include "connectors/seda/seda_endpoint.hpp"
 #include "durable/delivery.hpp"
-#include "durable/dispatcher.hpp"
-#include "durable/sql_queue.hpp"
+#include "durable/queue_consumer.hpp"
 #include "durable/stored_message.hpp"
 #include "durable/stores.hpp"
 #include "machines/group_ledger.hpp"
 #include "model/attachment.hpp"
-#include "observe/samples.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"
@@ -17,16 +15,12 @@
 namespace drom::seda {
 namespace {
 
-using durable::Settlement;
-
-constexpr size_t kWindow = 256;
 constexpr milliseconds kWaitMax = std::chrono::hours(24);
 constexpr milliseconds kDelayMax = kWaitMax * 365 * 10'000;
 
 struct Settings {
   durable::QueueOptions queue;
   durable::Recovery recovery;
-  size_t consumers = 1;
   bool cancels = false;
   ExpressionPtr key = {}, timer_key = {}, delay = {};
 };
@@ -148,127 +142,6 @@ class DurableProducer final : public Producer {
   bool prepared_ = false;
 };
 
-class DurableConsumer final : public Consumer {
- public:
-  DurableConsumer(const Settings& settings, BuildContext& context)
-      : s_(settings),
-        shard_(context.shard()),
-        board_(SampleBoard::of(context)),
-        reader_(s_.queue, context),
-        dispatcher_(reader_, s_.recovery,
-                    context.shared<SuspectTurn>(std::make_shared<SuspectTurn>), shard_,
-                    s_.consumers == 1) {}
-
-  ConsumerTraits traits() const override {
-    return {.in_flight_max = s_.consumers,
-            .keyed = true,
-            .poll_max = std::max(kPollMax, s_.consumers),
-            .window = kWindow};
-  }
-  async<Result<void>> open() override {
-    stopped_ = false;
-    const auto read = [counts = counts_](Samples& out, const Labels& labels, int) {
-      out.add(labels,
-              {{"drom_timers_pending", "Messages in a durable queue, due or not.", counts->waiting},
-               {"drom_timers_dead", "Stored messages that wait for an operator.", counts->dead},
-               {"drom_timers_lag_seconds", "For how long the oldest stored message has been due.",
-                counts->lag}});
-    };
-    board_.add(this, {.labels = {{"queue", s_.queue.name}}, .read = read});
-    return reader_.open();
-  }
-  void stop() override {
-    stopped_ = true;
-    reader_.owner().wake();
-  }
-  async<> close() override {
-    // What stays unsettled is delivered again.
-    [[maybe_unused]] const Result<void> settled = co_await dispatcher_.flush();
-    dispatcher_.reset();
-    board_.remove(this);
-    co_await reader_.close();
-  }
-
-  async<Result<Batch>> poll(size_t max) override {
-    const milliseconds pause = std::exchange(pause_, milliseconds(0));
-    if (pause.count() > 0 && !stopped_) co_await reader_.owner().wait(pause);
-    Batch batch;
-    if (stopped_) co_return batch;
-    const Result<void> settled = co_await dispatcher_.flush();
-    if (!settled) co_return settled.error();
-    if (const SteadyTime began = shard_.clock.steady(); began >= count_at_) {
-      const Result<durable::GroupCounts> counts = co_await reader_.count();
-      if (!counts) co_return counts.error();
-      *counts_ = *counts;
-      count_at_ = durable::next_count(began, shard_.clock.steady());
-    }
-    Result<durable::Taken> taken = co_await dispatcher_.take(max);
-    if (!taken) co_return taken.error();
-    pause_ = std::min(taken->next, kWaitMax);
-    for (durable::Delivery& one : taken->deliveries) {
-      if (durable::kills_the_process(one)) {
-        fail(durable::set_aside(one));
-        continue;
-      }
-      Result<Exchange> exchange =
-          durable::restore_message(one.messages.empty() ? "" : one.messages[0]);
-      if (!exchange) {
-        fail(durable::unreadable(one, exchange.error()));
-        continue;
-      }
-      durable::mark(*exchange, one, s_.recovery);
-      if (one.timer)
-        attach_lasting(*exchange, typeid(RunningTimer),
-                       std::make_shared<RunningTimer>(RunningTimer{one.id}));
-      exchange->delivery = ++last_handle_;
-      batch.push_back(std::move(*exchange));
-      one.messages.clear();
-      running_.emplace(last_handle_, std::move(one));
-    }
-    co_return batch;
-  }
-
-  bool wants(const Exchange& exchange) const override {
-    const auto at = running_.find(exchange.delivery);
-    return at != running_.end() && dispatcher_.may_start(at->second.id);
-  }
-
-  async<Result<void>> settle(std::vector<Receipt> receipts) override {
-    for (const auto& [exchange, outcome] : receipts) {
-      const auto node = running_.extract(exchange.delivery);
-      if (!node) continue;
-      if (outcome == Outcome::failed && exchange.error) {
-        fail(dispatcher_.failed(node.mapped(), *exchange.error));
-      } else if (outcome == Outcome::done) {
-        dispatcher_.ended(dispatcher_.succeeded(node.mapped()));
-      } else {
-        dispatcher_.ended({.id = node.mapped().id});
-      }
-    }
-    Result<void> written = co_await dispatcher_.flush();
-    reader_.owner().wake();  // later messages of these keys
-    co_return written;
-  }
-
- private:
-  void fail(Settlement end) {
-    durable::log_failure(shard_.log, s_.queue.name, "message", end);
-    dispatcher_.ended(std::move(end));
-  }
-
-  Settings s_;
-  Shard shard_;
-  SampleBoard& board_;
-  durable::QueueReader reader_;
-  durable::Dispatcher dispatcher_;
-  std::unordered_map<uint64_t, durable::Delivery> running_;
-  std::shared_ptr<durable::GroupCounts> counts_ = std::make_shared<durable::GroupCounts>();
-  SteadyTime count_at_{};
-  milliseconds pause_{0};
-  uint64_t last_handle_ = 0;
-  bool stopped_ = false;
-};
-
 class DurableEndpoint final : public Endpoint, public StoredSource, public NamedSource {
  public:
   DurableEndpoint(Settings settings, Places::Place& place, BuildContext& context)
@@ -285,7 +158,14 @@ class DurableEndpoint final : public Endpoint, public StoredSource, public Named
       return Error(ErrorKind::config, "delay, key and timerKey are options of the sender",
                    "move them to the `to` of this queue");
     ++place_.readers;
-    return std::unique_ptr<Consumer>(std::make_unique<DurableConsumer>(s_, context_));
+    const auto mark = [recovery = s_.recovery](Exchange& exchange, const durable::Delivery& one) {
+      durable::mark(exchange, one, recovery);
+      if (one.timer)
+        attach_lasting(exchange, typeid(RunningTimer),
+                       std::make_shared<RunningTimer>(RunningTimer{one.id}));
+    };
+    return durable::make_queue_consumer(
+        {.queue = s_.queue, .recovery = s_.recovery, .poll_max = kPollMax, .mark = mark}, context_);
   }
   Result<void> verify() const override {
     place_.built = true;
@@ -379,12 +259,11 @@ Result<std::unique_ptr<Endpoint>> make_durable(const std::string& name, const Co
   Settings settings{.queue = *queue,
                     .recovery = {.interval = config.duration("recoveryInterval"),
                                  .redeliveries_max = config.integer("maximumRedeliveries")},
-                    .consumers = static_cast<size_t>(config.integer("concurrentConsumers")),
                     .cancels = config.text("operation") == "cancel",
                     .key = config.expression("key"),
                     .timer_key = config.expression("timerKey"),
                     .delay = config.expression("delay")};
-  settings.queue.consumers = settings.consumers;
+  settings.queue.consumers = static_cast<size_t>(config.integer("concurrentConsumers"));
   return std::unique_ptr<Endpoint>(
       std::make_unique<DurableEndpoint>(std::move(settings), place, context));
 }

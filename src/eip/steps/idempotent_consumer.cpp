@@ -145,8 +145,9 @@ class IdempotentConsumer final : public AsyncProcessor {
     // released at once, before any redelivery or error handler.
     const bool ends_here = options_.completion_eager || exchange.unit || has_failed(exchange);
     if (ends_here) co_return co_await settle(*key, watch, exchange, scope.log, scope.route);
-    Completions::add(exchange, [this, key = *key, watch, &log = scope.log, route = scope.route](
-                                   Exchange& ended) { return settle(key, watch, ended, log, route); });
+    Completions::add(exchange,
+                     [this, key = *key, watch, &log = scope.log, route = scope.route](
+                         Exchange& ended) { return settle(key, watch, ended, log, route); });
   }
 
   // Null if no source delivers the data of the exchange again when its group fails.
@@ -175,7 +176,8 @@ class IdempotentConsumer final : public AsyncProcessor {
 
   static bool has_failed(const Exchange& exchange) { return exchange.failed() || exchange.handled; }
 
-  async<> settle(std::string key, Watch watch, Exchange& exchange, Log& log, std::string_view route) {
+  async<> settle(std::string key, Watch watch, Exchange& exchange, Log& log,
+                 std::string_view route) {
     if (watch && watch->dead) {
       if (options_.eager) co_await remove(key, exchange, log, route);
       co_return;
