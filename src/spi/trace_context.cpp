@@ -9,6 +9,7 @@ namespace {
 
 constexpr size_t kTraceparentSize = 55, kTraceIdAt = 3, kSpanIdAt = 36, kTraceFlagsAt = 53;
 constexpr size_t kStateMembersMax = 32, kStatePartMax = 256;
+constexpr size_t kStateBytesMax = 512, kLongStateMember = 128;
 constexpr std::string_view kLowerHex = "0123456789abcdef";
 
 // lint: allow(global) Log::write() has no other way to its exchange
@@ -107,16 +108,25 @@ std::string to_traceparent(const SpanContext& context) {
 }
 
 std::string checked_tracestate(std::string_view text) {
-  std::string out;
-  size_t members = 0;
+  std::vector<std::string_view> members;
+  size_t bytes = 0;  // with a comma behind each member
   while (!text.empty()) {
     const std::string_view field = text.substr(0, text.find(','));
     text.remove_prefix(std::min(text.size(), field.size() + 1));
     const std::string_view member = without_blanks(field);
     if (member.empty()) continue;
-    if (++members > kStateMembersMax || !is_state_member(member)) return {};
-    out.append(out.empty() ? "" : ",").append(member);
+    if (members.size() == kStateMembersMax || !is_state_member(member)) return {};
+    members.push_back(member);
+    bytes += member.size() + 1;
   }
+  // As W3C advises: first the long members go, then the last ones.
+  for (const size_t longer_than : {kLongStateMember, size_t{0}}) {
+    for (size_t i = members.size(); i-- > 0 && bytes > kStateBytesMax + 1;)
+      if (members[i].size() > longer_than) bytes -= std::exchange(members[i], {}).size() + 1;
+  }
+  std::string out;
+  for (const std::string_view member : members)
+    if (!member.empty()) out.append(out.empty() ? "" : ",").append(member);
   return out;
 }
 
@@ -146,6 +156,15 @@ TracePtr trace_in(const Headers& headers) {
   return parent ? remote_trace(*parent, state_in(headers)) : nullptr;
 }
 
+TracePtr note_attempt(Exchange& exchange, int attempt) {
+  TracePtr outer = trace_of(exchange);
+  if (!outer) return outer;
+  const auto again = std::make_shared<Trace>(*outer);
+  again->attempt = attempt;
+  set_trace(exchange, again);
+  return outer;
+}
+
 std::string stored_trace(const Exchange& exchange) {
   const TracePtr trace = trace_of(exchange);
   if (!trace) return {};
@@ -155,6 +174,33 @@ std::string stored_trace(const Exchange& exchange) {
 TracePtr restored_trace(std::string_view stored) {
   const std::optional<SpanContext> parent = parse_traceparent(stored.substr(0, kTraceparentSize));
   return parent ? remote_trace(*parent, stored.substr(kTraceparentSize)) : nullptr;
+}
+
+bool carries_trace(const Exchange& exchange) {
+  const TracePtr trace = trace_of(exchange);
+  return trace && trace->place &&
+         exchange.message.headers.text(kTraceparent) == to_traceparent(carried_context(*trace));
+}
+
+void GroupLinks::add(const Exchange& member) {
+  if (!member.attachments || members.size() >= kMax) return;
+  if (const TracePtr trace = trace_of(member)) members.push_back(carried_context(*trace));
+}
+
+void GroupLinks::put_on(Exchange& merged) {
+  if (members.empty()) return;
+  if (!trace_of(merged)) set_trace(merged, remote_trace(members.front(), {}));
+  attach(merged, std::make_shared<GroupLinks>(std::move(*this)));
+}
+
+std::vector<SpanContext> GroupLinks::take_from(Exchange& merged) {
+  const std::shared_ptr<GroupLinks> links = attached<GroupLinks>(merged);
+  if (!links) return {};
+  detach<GroupLinks>(merged);
+  std::vector<SpanContext> out = std::move(links->members);
+  // The parts of one split name the same span.
+  out.erase(std::ranges::unique(out, {}, &SpanContext::id).begin(), out.end());
+  return out;
 }
 
 void CarriedTrace::Change::make(Headers& headers, std::string_view name, std::string text) {
@@ -196,8 +242,8 @@ void CarriedTrace::restore(Exchange& exchange) {
 
 const SpanContext* TracedLog::current() { return logged_span; }
 
-void TracedLog::enter(const Exchange& exchange) {
-  trace_ = trace_of(exchange);
+void TracedLog::enter(TracePtr trace) {
+  trace_ = std::move(trace);
   if (trace_) outer_ = std::exchange(logged_span, &trace_->context);
 }
 

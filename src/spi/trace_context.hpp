@@ -12,7 +12,7 @@ inline constexpr std::string_view kTraceparent = "traceparent", kTracestate = "t
 // nullopt for a text that breaks a rule of W3C Trace Context.
 std::optional<SpanContext> parse_traceparent(std::string_view text);
 std::string to_traceparent(const SpanContext& context);
-// The list without empty members; empty if it breaks a rule.
+// The list without empty members, shortened to 512 bytes; empty if it breaks a rule.
 std::string checked_tracestate(std::string_view text);
 // The context in the headers. A request parameter of that name is none.
 std::optional<SpanContext> context_in(const Headers& headers);
@@ -28,7 +28,7 @@ struct Trace {
   TraceId in_header{};                     // another trace that the message named on arrival
   std::shared_ptr<const std::string> state{};
   const StepPlace* place = nullptr;  // null: no span of this process yet
-  int attempt = 1;
+  int attempt = 1;  // of the innermost step that is repeated in this route, for its sends
 };
 using TracePtr = std::shared_ptr<const Trace>;
 
@@ -37,9 +37,26 @@ void set_trace(Exchange& exchange, TracePtr trace);  // null removes it
 TracePtr remote_trace(const SpanContext& parent, std::string_view state);
 TracePtr trace_in(const Headers& headers);  // null: none, or a bad one
 
+// The sends from here on belong to this attempt. Returns the trace as it was.
+TracePtr note_attempt(Exchange& exchange, int attempt);
+
 // The trace as one text for a store, and back. Empty and null stand for none.
 std::string stored_trace(const Exchange& exchange);
 TracePtr restored_trace(std::string_view stored);
+
+// True while the headers hold the context that a CarriedTrace has put there.
+bool carries_trace(const Exchange& exchange);
+
+// The spans of the members of a group. An attachment of the merged exchange.
+struct GroupLinks {
+  static constexpr size_t kMax = 1000;
+  std::vector<SpanContext> members;
+
+  void add(const Exchange& member);
+  // Also gives the exchange the trace of the first member, if the merge has lost it.
+  void put_on(Exchange& merged);
+  static std::vector<SpanContext> take_from(Exchange& merged);
+};
 
 // Puts the trace of an exchange into its headers for the time of a send. A context of another trace
 // that a step has set stays.
@@ -65,8 +82,9 @@ class CarriedTrace {
 class TracedLog {
  public:
   TracedLog(const Exchange& exchange, Log& log) : log_(log) {
-    if (exchange.attachments) enter(exchange);
+    if (exchange.attachments) enter(trace_of(exchange));
   }
+  TracedLog(TracePtr trace, Log& log) : log_(log) { enter(std::move(trace)); }
   ~TracedLog() {
     if (trace_) leave();
   }
@@ -74,11 +92,12 @@ class TracedLog {
   TracedLog& operator=(const TracedLog&) = delete;
 
   Log* operator->() const { return &log_; }
+  Log& operator*() const { return log_; }
   // For implementations of Log. Null if the line that this thread writes is in no trace.
   static const SpanContext* current();
 
  private:
-  void enter(const Exchange& exchange);
+  void enter(TracePtr trace);
   void leave();
 
   Log& log_;
@@ -86,5 +105,6 @@ class TracedLog {
   const SpanContext* outer_ = nullptr;
 };
 inline TracedLog log_about(const Exchange& exchange, Log& log) { return {exchange, log}; }
+inline TracedLog log_about(TracePtr trace, Log& log) { return {std::move(trace), log}; }
 
 }  // namespace drom

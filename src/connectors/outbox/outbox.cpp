@@ -9,8 +9,10 @@
 #include "outbox/relay/relay.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/subscribers.hpp"
+#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/placement.hpp"
+#include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"
 #include "sql/data_source.hpp"
@@ -29,7 +31,10 @@ outbox::KnownOutbox known_outbox(const OutboxOptions& options) {
           options.foreign ? options.foreign->event.trace : std::nullopt};
 }
 
-class OutboxEndpoint final : public Endpoint, public StoredSource, public NamedSource {
+class OutboxEndpoint final : public Endpoint,
+                             public StoredSource,
+                             public NamedSource,
+                             public EndpointSpans {
  public:
   OutboxEndpoint(BuildContext& context, OutboxServices services, OutboxOptions options)
       : context_(context), services_(services), options_(std::move(options)) {}
@@ -43,6 +48,17 @@ class OutboxEndpoint final : public Endpoint, public StoredSource, public NamedS
            " of " + services_.database.name();
   }
   std::string stable_name() const override { return uri(); }
+  SpanFacts fixed_facts(SpanLevel level) const override {
+    return messaging::facts(level, {.system = "drom.outbox",
+                                    .name = options_.uri.substr(options_.uri.find(':') + 1),
+                                    .subscription = options_.subscriber,
+                                    .stores = true});
+  }
+  void note(SpanLevel level, const Exchange& exchange, SpanNotes& notes) const override {
+    if (level != SpanLevel::route) return;
+    notes.header(messaging::kMessageId, exchange, "outbox.eventId");
+    notes.header("drom.event_type", exchange, "outbox.type");
+  }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     // If a table has both a claim relay and a log or CDC relay, the latter's mode wins.
     Mode& mode = (*services_.modes)[{&services_.database, options_.table}];
@@ -257,6 +273,7 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
 }  // namespace
 
 void register_outbox_connector(Registry& registry) {
+  registry.bind("outbox", std::make_shared<AttemptHeader>(AttemptHeader{"outbox.attempts"}));
   registry.add(ComponentInfo{"outbox", outbox::endpoint_spec, make_outbox, {}});
   register_kept_sends(registry);
   registry.allow_copies(PartKind::component, "outbox");
