@@ -86,7 +86,7 @@ def off() -> Iterator[Race]:
 def spans() -> Iterator[Race]:
     with collector() as address:
         yield Race("quickstart with all spans, orders/s", "everything off", 0.85).run(
-            partial(rate_without_drops, variables=(f"OTEL_EXPORTER_OTLP_ENDPOINT={address}",)), partial(order_rate, Sqlite))
+            partial(rate_without_drops, "-D", "drom.tracing.steps=true", variables=(f"OTEL_EXPORTER_OTLP_ENDPOINT={address}",)), partial(order_rate, Sqlite))
 
 
 def history() -> Iterator[Race]:

@@ -12,7 +12,7 @@ using work::Phase;
 constexpr std::array kByUrgency{Phase::dead, Phase::parked,    Phase::retrying, Phase::running,
                                 Phase::open, Phase::scheduled, Phase::due,      Phase::done};
 // The stores' words for an end that needs no mention.
-constexpr std::string_view kGoodEnds[] = {"", "sent", "delivered", "completed", "done"};
+constexpr std::string_view kGoodEnds[] = {"", "sent", "copied", "delivered", "completed", "done"};
 
 std::string with_cause(std::string text, std::string_view error) {
   error = error.substr(0, error.find('\n'));

@@ -102,6 +102,8 @@ TEST_F(TimelineTest, AnEmptyAnswerNamesTheSettingThatFillsIt) {
 TEST_F(TimelineTest, ASentEventIsNotFinishedWhileOthersHaveIt) {
   outbox->items = {sent("1", "42", "e1")};
   EXPECT_EQ(summary({"42"}), "Finished");
+  outbox->items[0].state = "copied";
+  EXPECT_EQ(summary({"42"}), "Finished");
   saga->items = {{.id = "s1",
                   .key = "42",
                   .phase = Phase::retrying,

@@ -64,7 +64,7 @@ class Watches::Tap final : public Watch {
     const std::lock_guard lock(mutex_);
     if (moments_.size() == limit_) return;
     moments_.push_back(history::moment_of(at, exchange, span, true));
-    if (moments_.size() == limit_) full_.seat.alone() ? alarm->ring() : full_.ring();
+    if (moments_.size() == limit_) full_.ring();
   }
   std::vector<history::Moment> moments() {
     const std::lock_guard lock(mutex_);

@@ -44,6 +44,11 @@ ShardSet::ShardSet(EngineShard& home)
 
 ShardSet::~ShardSet() { home_.seat.crew->dissolve(); }
 
+void ShardSet::begin() {
+  if (home_.options.threads != 1) return home_.begin_placement(nullptr);
+  Placement::of(*home_.context).take_seat(home_.seat);
+}
+
 void ShardSet::place() {
   Placement& placement = Placement::of(*home_.context);
   if (!placement.recording()) return;

@@ -16,9 +16,7 @@ class ShardSet {
   ShardSet& operator=(const ShardSet&) = delete;
 
   // Before anything is built.
-  void begin() {
-    if (home_.options.threads != 1) home_.begin_placement(nullptr);
-  }
+  void begin();
   // Decides on the placement once the home shard has built its routes.
   void place();
   // Builds the other shards. `spec` is prepared.

@@ -162,6 +162,19 @@ sagaStep:hold/compensation
 )");
 }
 
+TEST_F(TracePropagationTest, CallsOfOneEndpointKeepTheNamesOfTheirSteps) {
+  database(", {name: sagas, type: drom.sqlSagaService}");
+  route("both", "direct:both", "{setBody: {constant: y}}");
+  route("a", "direct:a",
+        "{saga: {name: order, correlation: {constant: k}, steps: [{sagaStep: {name: hold, action: "
+        "'direct:both', compensation: 'direct:both'}}, {sagaStep: {name: ship, action: "
+        "'direct:both'}}]}}");
+  start();
+  send("direct:a");
+  EXPECT_EQ(seen.named("sagaStep:hold/action").size(), 1U);
+  EXPECT_EQ(seen.named("sagaStep:ship/action").size(), 1U);
+}
+
 TEST_F(TracePropagationTest, AStoredSagaBlockIsCompensatedInItsTrace) {
   database(", {name: sagas, type: drom.sqlSagaService}");
   route("a", "direct:a",

@@ -36,7 +36,9 @@ class SpdLog final : public Log {
     logger_.set_pattern(format == LogFormat::json ? "%v" : "%Y-%m-%dT%H:%M:%S.%eZ %^%-5l%$ %v",
                         spdlog::pattern_time_type::utc);
   }
-  bool enabled(LogLevel level) const override { return logger_.should_log(to_spd(level)); }
+  bool enabled(LogLevel level) const override {
+    return level != LogLevel::off && logger_.should_log(to_spd(level));
+  }
   void write(LogLevel level, std::string_view category, std::string_view message) override {
     if (!enabled(level)) return;
     const SpanContext* const span = TracedLog::current();

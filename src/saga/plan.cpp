@@ -203,7 +203,7 @@ class Reader {
         context_, {.id = place, .name = "sagaStep", .label = place, .where = where, .apart = true});
     inside.probe().owns_unit = rule.local;
     plan_.calls.push_back(build());
-    node_.targets.add_probe(plan_.calls.back().get(), inside.probe());
+    node_.targets.add_probe(name_ + "/" + place, inside.probe());
     node_.targets.add_plan(plan_.calls.back().get(), {steps, first_call, context_});
     captures = outer;
     context_.end_unit();

@@ -17,10 +17,11 @@ class Targets {
   void add_plan(const AsyncProcessor* target, sql::BlockPlan plan) {
     plans_.emplace(target, std::move(plan));
   }
-  void add_probe(const AsyncProcessor* target, Probe& probe) { probes_.emplace(target, &probe); }
-  // Null for a route that only older definitions call.
-  Probe* probe_of(const AsyncProcessor& target) const {
-    const auto found = probes_.find(&target);
+  // `place` is SAGA/STEP/ROLE.
+  void add_probe(std::string place, Probe& probe) { probes_.emplace(std::move(place), &probe); }
+  // Null for a step that only older definitions have.
+  Probe* probe_of(const std::string& place) const {
+    const auto found = probes_.find(place);
     return found == probes_.end() ? nullptr : found->second;
   }
   // True if a call of the target waits for nothing but its SQL.
@@ -48,7 +49,7 @@ class Targets {
   std::map<std::string, AsyncProcessor*> known_;
   std::map<std::string, std::string> shown_;
   std::map<const AsyncProcessor*, sql::BlockPlan> plans_;
-  std::map<const AsyncProcessor*, Probe*> probes_;
+  std::map<std::string, Probe*> probes_;
   std::vector<DynamicTarget> adopted_;  // routes that only older definitions call
 };
 

@@ -75,6 +75,7 @@ class Placement {
   }
 
   // For the engine.
+  void take_seat(Seat seat) { seat_ = std::move(seat); }    // with one thread, in place of begin()
   void begin(Seat seat, std::shared_ptr<const Plan> plan);  // `plan` is null on the home shard
   bool recording() const { return recording_; }
   void set_place(const Location& where);

@@ -17,6 +17,15 @@ class CommandLine(unittest.TestCase):
                 ran = subprocess.run([PROGRAM, "validate", *line.split()], cwd=folder, capture_output=True, text=True)
                 self.assertEqual((ran.returncode, ran.stderr), (0, ""), line)
 
+    def test_a_log_endpoint_that_is_off_prints_nothing(self):
+        with tempfile.TemporaryDirectory() as folder:
+            (Path(folder) / "a.yaml").write_text(
+                "- from: {uri: 'timer:x?delay=0', steps: [{to: 'log:silent?level=OFF'}, {to: 'log:heard'}]}\n")
+            with subprocess.Popen([PROGRAM, "run", "a.yaml"], cwd=folder, stderr=subprocess.PIPE, text=True) as drom:
+                first = next((line for line in drom.stderr if "Exchange[" in line), "")
+                drom.kill()
+            self.assertIn("[heard]", first)
+
 
 if __name__ == "__main__":
     PROGRAM = sys.argv[1]

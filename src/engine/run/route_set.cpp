@@ -4,15 +4,15 @@ namespace drom {
 
 void RouteSet::add(BuiltRoute built) {
   Route& route = *routes_.emplace_back(std::make_unique<Route>(std::move(built)));
+  by_id_.emplace(route.runner->id(), &route);
   if (!route.auto_startup) return;
   route.wanted = RouteStatus::started;
   route.runner->counters().state = RouteState::starting;
 }
 
 RouteSet::Route* RouteSet::find(std::string_view id) const {
-  for (const auto& route : routes_)
-    if (route->runner->id() == id) return route.get();
-  return nullptr;
+  const auto found = by_id_.find(id);
+  return found == by_id_.end() ? nullptr : found->second;
 }
 
 RouteRunner* RouteSet::runner(std::string_view id) const {

@@ -82,6 +82,7 @@ class RouteSet final : public RouteControl {
   Holders& holders_;
   milliseconds stop_timeout_;
   std::vector<std::unique_ptr<Route>> routes_;
+  std::map<std::string_view, Route*> by_id_;
   size_t opened_ = 0;  // the start report no longer waits for the routes before this one
   WaitList changed_;
 };
