@@ -17,6 +17,13 @@ class Targets {
   void add_plan(const AsyncProcessor* target, sql::BlockPlan plan) {
     plans_.emplace(target, std::move(plan));
   }
+  // `place` is SAGA/STEP/ROLE.
+  void add_probe(std::string place, Probe& probe) { probes_.emplace(std::move(place), &probe); }
+  // Null for a step that only older definitions have.
+  Probe* probe_of(const std::string& place) const {
+    const auto found = probes_.find(place);
+    return found == probes_.end() ? nullptr : found->second;
+  }
   // True if a call of the target waits for nothing but its SQL.
   bool only_sql(const AsyncProcessor& target, const Exchange& exchange) {
     const auto found = plans_.find(&target);
@@ -31,6 +38,8 @@ class Targets {
   // Adds the ids that the actions inherit to the first message of a saga.
   void pass_ids(Exchange& first, const Scope& scope, const Definition& definition) const;
   bool has(const std::string& key) const { return known_.contains(key); }
+  // The URI of a key for an operator, without options and secrets; else the key.
+  std::string shown(const std::string& key) const;
   bool is_route(const std::string& uri) const;
 
  private:
@@ -38,7 +47,9 @@ class Targets {
 
   BuildContext& context_;
   std::map<std::string, AsyncProcessor*> known_;
+  std::map<std::string, std::string> shown_;
   std::map<const AsyncProcessor*, sql::BlockPlan> plans_;
+  std::map<std::string, Probe*> probes_;
   std::vector<DynamicTarget> adopted_;  // routes that only older definitions call
 };
 

@@ -3,13 +3,16 @@
 #include "connectors/outbox/kept_sends.hpp"
 #include "connectors/outbox/options.hpp"
 #include "drom/spi/registry.hpp"
+#include "outbox/operate/stores.hpp"
 #include "outbox/relay/distributor.hpp"
 #include "outbox/relay/fail_once.hpp"
 #include "outbox/relay/relay.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/subscribers.hpp"
+#include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/placement.hpp"
+#include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"
 #include "sql/data_source.hpp"
@@ -23,7 +26,15 @@ using outbox::OutboxOptions;
 using outbox::OutboxServices;
 using outbox::RelayModes;
 
-class OutboxEndpoint final : public Endpoint, public StoredSource, public NamedSource {
+outbox::KnownOutbox known_outbox(const OutboxOptions& options) {
+  return {options.uri.substr(options.uri.find(':') + 1), outbox::shape_of(options),
+          options.foreign ? options.foreign->event.trace : std::nullopt};
+}
+
+class OutboxEndpoint final : public Endpoint,
+                             public StoredSource,
+                             public NamedSource,
+                             public EndpointSpans {
  public:
   OutboxEndpoint(BuildContext& context, OutboxServices services, OutboxOptions options)
       : context_(context), services_(services), options_(std::move(options)) {}
@@ -37,6 +48,17 @@ class OutboxEndpoint final : public Endpoint, public StoredSource, public NamedS
            " of " + services_.database.name();
   }
   std::string stable_name() const override { return uri(); }
+  SpanFacts fixed_facts(SpanLevel level) const override {
+    return messaging::facts(level, {.system = "drom.outbox",
+                                    .name = options_.uri.substr(options_.uri.find(':') + 1),
+                                    .subscription = options_.subscriber,
+                                    .stores = true});
+  }
+  void note(SpanLevel level, const Exchange& exchange, SpanNotes& notes) const override {
+    if (level != SpanLevel::route) return;
+    notes.header(messaging::kMessageId, exchange, "outbox.eventId");
+    notes.header("drom.event_type", exchange, "outbox.type");
+  }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     // If a table has both a claim relay and a log or CDC relay, the latter's mode wins.
     Mode& mode = (*services_.modes)[{&services_.database, options_.table}];
@@ -55,6 +77,9 @@ class OutboxEndpoint final : public Endpoint, public StoredSource, public NamedS
                        " for itself, and another one subscribes to them under a name",
                    "give each route that reads them a name, like subscriber=billing");
     place_relay();
+    outbox::add_reader(context_, services_.database, known_outbox(options_),
+                       {std::string(context_.route_id()), options_.subscriber,
+                        options_.policy.ordering, options_.sent, options_.retention});
     auto relay = named ? outbox::make_subscriber(services_, options_, reader->second)
                        : outbox::make_consumer(services_, options_);
     return outbox::failing_once(std::move(relay), uri(), context_);
@@ -234,6 +259,7 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
                      (*database)->name() + "' is " +
                      std::string(sql::to_string((*database)->dialect())),
                  "use mode=claim, which works on every database");
+  outbox::add_store(context, **database, context.clock(), known_outbox(*options));
   RelayModes& modes = context.shared<RelayModes>([] { return std::make_shared<RelayModes>(); });
   Distributors& distributors =
       context.shared<Distributors>([] { return std::make_shared<Distributors>(); });
@@ -247,6 +273,7 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
 }  // namespace
 
 void register_outbox_connector(Registry& registry) {
+  registry.bind("outbox", std::make_shared<AttemptHeader>(AttemptHeader{"outbox.attempts"}));
   registry.add(ComponentInfo{"outbox", outbox::endpoint_spec, make_outbox, {}});
   register_kept_sends(registry);
   registry.allow_copies(PartKind::component, "outbox");

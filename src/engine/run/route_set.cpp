@@ -4,15 +4,15 @@ namespace drom {
 
 void RouteSet::add(BuiltRoute built) {
   Route& route = *routes_.emplace_back(std::make_unique<Route>(std::move(built)));
+  by_id_.emplace(route.runner->id(), &route);
   if (!route.auto_startup) return;
   route.wanted = RouteStatus::started;
   route.runner->counters().state = RouteState::starting;
 }
 
 RouteSet::Route* RouteSet::find(std::string_view id) const {
-  for (const auto& route : routes_)
-    if (route->runner->id() == id) return route.get();
-  return nullptr;
+  const auto found = by_id_.find(id);
+  return found == by_id_.end() ? nullptr : found->second;
 }
 
 RouteRunner* RouteSet::runner(std::string_view id) const {
@@ -193,6 +193,13 @@ async<Result<void>> RouteSet::wait(std::string_view id, const Exchange& caller) 
   }
   if (route.refusal) co_return *route.refusal;
   co_return Result<void>();
+}
+
+async<> RouteSet::run_again(std::string_view id, Batch& batch) {
+  RouteCounters& counters = runner(id)->counters();
+  counters.received += batch.size();
+  co_await runner(id)->run_batch(batch);
+  for (const Exchange& one : batch) ++(one.failed() ? counters.failed : counters.completed);
 }
 
 // False: the deadline has passed.

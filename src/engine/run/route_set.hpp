@@ -44,6 +44,8 @@ class RouteSet final : public RouteControl {
   void start(std::string_view id, milliseconds delay) override;
   void stop(std::string_view id, RouteStatus as) override;
   async<Result<void>> wait(std::string_view id, const Exchange& caller) override;
+  void keep_arrivals(std::string_view id) override { runner(id)->keep_arrivals(); }
+  async<> run_again(std::string_view id, Batch& batch) override;
 
  private:
   enum class Phase : uint8_t { idle, delayed, opening, running, closing };
@@ -80,6 +82,7 @@ class RouteSet final : public RouteControl {
   Holders& holders_;
   milliseconds stop_timeout_;
   std::vector<std::unique_ptr<Route>> routes_;
+  std::map<std::string_view, Route*> by_id_;
   size_t opened_ = 0;  // the start report no longer waits for the routes before this one
   WaitList changed_;
 };
