@@ -87,7 +87,7 @@ export function Shell() {
         <button type="button" class="skip" onClick={() => main.current?.focus()}>
           Skip to the content
         </button>
-        <Sidebar page={page} />
+        <Sidebar page={page} store={params.store} />
         <TopBar gone={gone} />
         <main ref={main} tabIndex={-1} class={gone ? "stale" : ""}>
           {gone && (

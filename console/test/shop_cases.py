@@ -40,7 +40,7 @@ class OnTheShop(BrowserCase):
         self.search(order)
         saga = self.card("Where it is stored")
         expect(saga).to_contain_text("compensating")
-        waits = saga.get_by_text("Waits for")
+        waits = saga.locator(".wait")
         expect(waits).to_contain_text("the compensation of step 'charge'")
         expect(waits).to_contain_text(f"127.0.0.1:{self.shop.ports['payments']}/refunds")
         self.page.get_by_label("Failures only").click()

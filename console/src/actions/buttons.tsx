@@ -32,6 +32,7 @@ export const ItemActions = ({ store, item }: { store: Store; item: Item }) => (
 export function BulkActions(props: { store: Store; filter: Filter; shown: Item[]; ticked?: Item[] }) {
   const { store, filter, shown, ticked = [] } = props;
   const which = ticked.length ? { ids: ticked.map(({ id }) => id) } : { filter };
+  if (filter.cause === "" && !ticked.length) return null;
   const phases = filter.phase ? [filter.phase] : (ticked.length ? ticked : shown).map(({ phase }) => phase);
   return (
     <div class="row actions">

@@ -3,9 +3,10 @@ import { useEffect, useRef, useState } from "preact/hooks";
 import type { Job, JobOrder, Store } from "../api_types";
 import { link } from "../core/address";
 import { asFailure, type Failure, orders, post } from "../core/api";
-import { capital, number, plural } from "../core/format";
+import { capital, number, plural, titleOf } from "../core/format";
 import { Dialog, Dismiss } from "../ui/dialog";
 import { Notes, Notice, Problem } from "../ui/notices";
+import { effectOf } from "./effects";
 import { isActive, Outcome, useJob } from "./progress";
 import { useSending, useSignature } from "./signature";
 
@@ -18,8 +19,8 @@ function Plan({ job, store }: { job: Job; store: Store }) {
   return (
     <>
       <p>
-        <b>{plural(job.total, "item")}</b> of {store.kind} <b>{store.name}</b>.{" "}
-        {job.total ? "What arrives after this count is left alone." : "The action applies to none of the selection."}
+        <b>{plural(job.total, "item")}</b> of {titleOf(store)}.{" "}
+        {job.total ? effectOf(job.action) : "The action applies to none of the selection."}
       </p>
       {sample.length > 0 && (
         <ul class="sample">
@@ -32,6 +33,7 @@ function Plan({ job, store }: { job: Job; store: Store }) {
           {job.total > sample.length && <li class="faint">and {number(job.total - sample.length)} more</li>}
         </ul>
       )}
+      {job.total > 1 && <p class="faint">What arrives after this count is left alone.</p>}
       {job.more && <Notice tone="info">More items match than one job takes. Repeat it for the rest.</Notice>}
       <Notes tone="warn" texts={[job.warning, ...job.refused]} />
     </>

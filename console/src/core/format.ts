@@ -1,4 +1,5 @@
-// Numbers and times for people.
+// Numbers, times and names for people.
+import type { Store } from "../api_types";
 
 let skew = 0;
 /** Ages are by the clock of the process, not of the browser. */
@@ -41,3 +42,13 @@ export function local(time: number): string {
 
 export const clock = (time: number) => local(time).slice(11);
 export const dateTime = (time: number) => local(time).replace("T", " ").slice(0, -4);
+
+const KINDS = new Map([
+  ["saga", "saga service"],
+  ["group", "group repository"],
+  ["timer", "timer queue"],
+  ["dead-letters", "dead letter table"],
+]);
+export const kindOf = ({ kind }: Store) => KINDS.get(kind) ?? kind;
+/** "outbox events" */
+export const titleOf = (store: Store) => `${kindOf(store)} ${store.name}`;

@@ -1,5 +1,5 @@
 // A route drawn as a flow, with the rate, the time and the errors of each step.
-import { useMemo } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { Figures, Route, Routes, Step } from "../api_types";
 import { changed } from "../core/address";
 import { duration, plural, rate } from "../core/format";
@@ -50,6 +50,10 @@ export function Flow({ route, readings, chosen }: { route: Route; readings: Rout
   const shape = steps.map(({ place, parent, branch, name }) => [place, parent, branch, name]).join();
   // biome-ignore lint/correctness/useExhaustiveDependencies: figures do not move the boxes
   const { width, height, boxes, frames, arrows } = useMemo(() => draw(route), [route.place, shape]);
+  const view = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    if (view.current) view.current.scrollLeft = (view.current.scrollWidth - view.current.clientWidth) / 2;
+  }, []);
   const slow = slowSteps(steps);
   const pick =
     (index: number): Pick =>
@@ -58,7 +62,7 @@ export function Flow({ route, readings, chosen }: { route: Route; readings: Rout
       return index ? read?.steps?.[index - 1] : read;
     };
   return (
-    <div class="flow">
+    <div ref={view} class="flow">
       <svg viewBox={`0 0 ${width} ${height}`} style={{ "--width": `${width}px` }}>
         <title>The steps of {route.id}</title>
         <marker id="tip" viewBox="0 0 8 8" refX="7" refY="4" markerWidth="6" markerHeight="6" orient="auto">

@@ -3,6 +3,7 @@ import { type EdgeLabel, Graph, type GraphLabel, layout, type NodeLabel, type Po
 import type { Route, Step } from "../api_types";
 
 export const BOX = { width: 300, height: 50 };
+const MARGIN = 12;
 const LABEL_CHARACTERS = 36;
 
 export interface Drawing {
@@ -36,13 +37,16 @@ function curve(points: Point[]): string {
 
 export function draw(route: Route): Drawing {
   const graph = new Graph<GraphLabel, NodeLabel, EdgeLabel>({ compound: true });
-  graph.setGraph({ nodesep: 24, edgesep: 24, ranksep: 20, marginx: 12, marginy: 12 });
+  graph.setGraph({ nodesep: 24, edgesep: 24, ranksep: 20, marginx: MARGIN, marginy: MARGIN });
   const inside = groupBy(route.steps ?? [], ({ parent }) => parent);
   const labels = new Map<string, string>();
 
   /** Connects the branches of `place`, and returns the places at which they end. */
   const addBranches = (place: string, steps: Step[], frame?: string): string[] =>
-    [...groupBy(steps, ({ branch }) => branch)].flatMap(([branch, sequence]) => {
+    // dagre puts the branch that was added last on the left.
+    [...groupBy(steps, ({ branch }) => branch)].reverse().flatMap(([branch, listed]) => {
+      // A saga goes back from its last step.
+      const sequence = branch === "compensation" ? listed.toReversed() : listed;
       let ends = [place];
       for (const step of sequence) {
         graph.setNode(step.place, { ...BOX });
@@ -50,7 +54,10 @@ export function draw(route: Route): Drawing {
         const text = label.length > LABEL_CHARACTERS ? `${label.slice(0, LABEL_CHARACTERS - 1)}…` : label;
         labels.set(step.place, text);
         for (const end of ends)
-          graph.setEdge(end, step.place, text ? { width: text.length * 6.6, height: 18, labelpos: "c" } : {});
+          graph.setEdge(end, step.place, {
+            weight: ends.length > 1 ? 1 : 4,
+            ...(text && { width: text.length * 6.6, height: 18, labelpos: "c" }),
+          });
         ends = addStep(step, frame);
       }
       return ends;
@@ -79,7 +86,7 @@ export function draw(route: Route): Drawing {
   const isFrame = (name: string) => name.startsWith("frame ");
   const places = graph.nodes().filter((name) => !isFrame(name));
   return {
-    width: graph.graph().width ?? 0,
+    width: Math.max(...graph.nodes().map((name) => corner(name).x + corner(name).width)) + MARGIN,
     height: graph.graph().height ?? 0,
     boxes: new Map(places.map((place) => [place, corner(place)])),
     frames: graph.nodes().filter(isFrame).map(corner),

@@ -1,7 +1,7 @@
 // What needs an operator, worst first.
 import type { Breakers, Route, Store, Stores } from "../api_types";
 import { link } from "../core/address";
-import { age, capital, capped } from "../core/format";
+import { age, capital, capped, titleOf } from "../core/format";
 import type { Live } from "../core/live";
 import { useProcess } from "../core/process";
 import { Icon } from "../ui/icons";
@@ -18,7 +18,7 @@ interface Finding {
 }
 
 function* ofStore(store: Store, { now, countMax }: Stores): Generator<Finding> {
-  const name = `${store.kind} ${store.name}`;
+  const name = titleOf(store);
   const list = (phase?: string) => link("store", { store: store.id, phase });
   const phases = [
     ["dead", "bad", "No further attempt is made until you retry.", link("dead-letters")],

@@ -2,7 +2,7 @@
 import { BulkActions } from "../actions/buttons";
 import type { DeadLetters } from "../api_types";
 import { link, type Params, query } from "../core/address";
-import { capped } from "../core/format";
+import { capped, titleOf } from "../core/format";
 import { useLive } from "../core/live";
 import { useProcess } from "../core/process";
 import { Icon } from "../ui/icons";
@@ -27,13 +27,16 @@ function Cause({ group, params }: { group: Group; params: Params }) {
           <span>
             <b>{group.cause || "No error was recorded"}</b>
             <small>
-              {group.phase} in {store ? `${store.kind} ${store.name}` : group.store} · the oldest was written{" "}
+              {group.phase} in {store ? titleOf(store) : group.store} · the oldest was written{" "}
               <When time={group.example.created} />
             </small>
           </span>
         </a>
         {store && !open && <BulkActions store={store} filter={filter} shown={[]} />}
       </div>
+      {open && !group.cause && (
+        <p class="aside">No filter selects these alone, so all that are {group.phase} follow. Tick those you mean.</p>
+      )}
       {store && open && <ItemList key={query(params)} store={store} filter={filter} after={params.after} />}
     </li>
   );

@@ -2,7 +2,7 @@
 import { ItemActions } from "../actions/buttons";
 import type { Detail } from "../api_types";
 import { link, type Params } from "../core/address";
-import { capital, dateTime } from "../core/format";
+import { capital, dateTime, titleOf } from "../core/format";
 import { useLive } from "../core/live";
 import { useProcess } from "../core/process";
 import { FailuresOnly } from "../ui/filters";
@@ -29,9 +29,14 @@ function Body({ detail, params }: { detail: Detail; params: Params }) {
           {item.error && <p class="error">{item.error}</p>}
           <Facts
             facts={[
-              ["Key", toTimeline(item.key)],
+              [
+                "Id",
+                <span key="id" class="mono">
+                  {item.id}
+                </span>,
+              ],
               ["Type", item.type],
-              ["Attempts", String(item.attempts)],
+              ["Attempts", item.attempts > 0 && String(item.attempts)],
               ["Created", item.created !== null && dateTime(item.created)],
               ["Event id", toTimeline(item.eventId)],
               ["Trace id", toTimeline(item.traceId)],
@@ -40,6 +45,11 @@ function Body({ detail, params }: { detail: Detail; params: Params }) {
           />
         </div>
       </Card>
+      {detail.events.length > 0 && (
+        <Card title="Events" of="database" tools={<FailuresOnly params={params} />}>
+          <Events detail={detail} failures={!!params.failures} />
+        </Card>
+      )}
       {messages.length + originals.length > 0 && (
         <Card title={messages.length > 1 ? "Messages" : "Message"} of="database">
           <div class="content">
@@ -50,11 +60,6 @@ function Body({ detail, params }: { detail: Detail; params: Params }) {
               <Message key={index} title={index ? `Before edit ${index + 1}` : "Original"} message={message} />
             ))}
           </div>
-        </Card>
-      )}
-      {detail.events.length > 0 && (
-        <Card title="Events" of="database" tools={<FailuresOnly params={params} />}>
-          <Events detail={detail} failures={!!params.failures} />
         </Card>
       )}
     </>
@@ -70,8 +75,8 @@ export function ItemPage({ params }: { params: Params }) {
   return (
     <>
       <Heading
-        title={params.id ?? "Item"}
-        above={[store ? `${capital(store.kind)} ${store.name}` : "Store", link("store", { store: params.store })]}
+        title={item?.key || (params.id ?? "Item")}
+        above={[store ? capital(titleOf(store)) : "Store", link("store", { store: params.store })]}
         beside={item && <State item={item} />}
       >
         {q && (

@@ -16,6 +16,9 @@ const cancel = ({ id, action, store }: Job) =>
     send: (signed) => post("jobs/cancel", { id, ...signed }),
   });
 
+/** For a route, a breaker or another job: it has no items. */
+const isOrder = ({ store, action }: Job) => /^(route|breaker):/.test(store) || action.startsWith("cancel ");
+
 const Row = ({ job }: { job: Job }) => (
   <tr>
     <td class="tight faint">
@@ -28,7 +31,11 @@ const Row = ({ job }: { job: Job }) => (
       <Badge word={job.state} />
     </td>
     <td class="tight">
-      <Progress job={job} />
+      {job.state === "cancelled" && !job.handled ? (
+        <span class="faint">nothing changed</span>
+      ) : (
+        !isOrder(job) && <Progress job={job} />
+      )}
     </td>
     <td class="name">{job.actor}</td>
     <td class="text">

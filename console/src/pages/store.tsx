@@ -1,7 +1,7 @@
 // The items of one store, by phase and filter.
 import type { Filter, Store } from "../api_types";
 import { changed, link, type Params, query, rangeOf } from "../core/address";
-import { capital, capped } from "../core/format";
+import { capital, capped, kindOf, titleOf } from "../core/format";
 import { useProcess } from "../core/process";
 import { Filters } from "../ui/filters";
 import { ItemList } from "../ui/item_list";
@@ -16,7 +16,7 @@ export function StoreItems({ store, countMax, params }: { store: Store; countMax
   return (
     <>
       <Notes tone="warn" texts={[store.trouble]} />
-      <Card title={`${capital(store.kind)} ${store.name}`} of="database">
+      <Card title={capital(titleOf(store))} of="database">
         <nav class="tabs" aria-label="Phases">
           <a href={changed({ phase: "" })} aria-current={!phase}>
             {filter.text ? "Any phase" : "Unfinished"}
@@ -46,7 +46,7 @@ export const StorePage = ({ params }: { params: Params }) => (
           <Heading
             title={store?.name ?? "Store"}
             above={["Stores", link("stores")]}
-            below={store && `${capital(store.kind)} in the data source ${store.source}`}
+            below={store && `${capital(kindOf(store))} in the data source ${store.source}`}
           />
           {store ? (
             <StoreItems store={store} countMax={countMax} params={params} />

@@ -1,12 +1,39 @@
 // All stores with their counts.
-import type { Phase } from "../api_types";
+import type { Phase, Store } from "../api_types";
 import { link } from "../core/address";
-import { age, capital, capped } from "../core/format";
+import { age, capital, capped, kindOf } from "../core/format";
 import { useProcess } from "../core/process";
 import { Empty, Loaded, Notes } from "../ui/notices";
 import { Card, Heading, Table, toneOf } from "../ui/parts";
 
 export const PHASES: Phase[] = ["open", "scheduled", "due", "running", "retrying", "parked", "dead", "done"];
+
+function Row({ store, countMax, now }: { store: Store; countMax: number; now: number }) {
+  const { id, name, source, counts, oldest, trouble } = store;
+  return (
+    <tr>
+      <td class="name">
+        <a href={link("store", { store: id })}>{name}</a>{" "}
+        <span class="faint">
+          {kindOf(store)} in {source}
+        </span>
+        {trouble && <p class="error">{trouble}</p>}
+      </td>
+      {PHASES.map((phase) => (
+        <td key={phase} class="figure">
+          {counts[phase] ? (
+            <a class={`count ${phase === "done" ? "plain" : toneOf(phase)}`} href={link("store", { store: id, phase })}>
+              {capped(counts[phase], counts[phase] >= countMax)}
+            </a>
+          ) : (
+            <span class="faint">0</span>
+          )}
+        </td>
+      ))}
+      <td class="figure faint">{oldest === null ? "–" : age(now - oldest)}</td>
+    </tr>
+  );
+}
 
 export const StoresCard = () => (
   <Card title="Stored work" of="database">
@@ -16,31 +43,8 @@ export const StoresCard = () => (
           <Notes tone="warn" texts={problems} />
           {stores.length > 0 && (
             <Table columns={["Store", ...PHASES.map((phase) => `>${capital(phase)}`), ">Oldest"]}>
-              {stores.map(({ id, kind, name, source, counts, oldest, trouble }) => (
-                <tr key={id}>
-                  <td class="name">
-                    <a href={link("store", { store: id })}>{name}</a>{" "}
-                    <span class="faint">
-                      {kind} in {source}
-                    </span>
-                    {trouble && <p class="error">{trouble}</p>}
-                  </td>
-                  {PHASES.map((phase) => (
-                    <td key={phase} class="figure">
-                      {counts[phase] ? (
-                        <a
-                          class={`count ${phase === "done" ? "plain" : toneOf(phase)}`}
-                          href={link("store", { store: id, phase })}
-                        >
-                          {capped(counts[phase], counts[phase] >= countMax)}
-                        </a>
-                      ) : (
-                        <span class="faint">0</span>
-                      )}
-                    </td>
-                  ))}
-                  <td class="figure faint">{oldest === null ? "–" : age(now - oldest)}</td>
-                </tr>
+              {stores.map((store) => (
+                <Row key={store.id} store={store} countMax={countMax} now={now} />
               ))}
             </Table>
           )}

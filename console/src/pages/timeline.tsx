@@ -1,15 +1,16 @@
 // What happened to one message: where it is now, what the stores hold of it, and its history.
+import { useState } from "preact/hooks";
 import { ItemActions } from "../actions/buttons";
 import type { Detail, Timeline } from "../api_types";
 import { type Params, rangeOf } from "../core/address";
-import { capital, plural } from "../core/format";
+import { capital, plural, titleOf } from "../core/format";
 import { useLive } from "../core/live";
 import { useProcess } from "../core/process";
 import { FailuresOnly, Filters } from "../ui/filters";
 import { Icon } from "../ui/icons";
 import { Events, itemLink, SagaSteps, State, Waiting } from "../ui/item_parts";
 import { Moments } from "../ui/moments";
-import { Empty, Loaded, Notes, Prose } from "../ui/notices";
+import { Empty, Loaded, Prose } from "../ui/notices";
 import { Card, Heading, When } from "../ui/parts";
 
 function Stored({ detail, failures }: { detail: Detail; failures: boolean }) {
@@ -18,7 +19,7 @@ function Stored({ detail, failures }: { detail: Detail; failures: boolean }) {
   return (
     <li class="stored">
       <div class="row">
-        <a href={itemLink(item.store, item.id)}>{store ? `${capital(store.kind)} ${store.name}` : item.store}</a>
+        <a href={itemLink(item.store, item.id)}>{store ? capital(titleOf(store)) : item.store}</a>
         <State item={item} />
         <span class="faint">
           {item.type && `${item.type} · `}
@@ -43,7 +44,8 @@ function Stored({ detail, failures }: { detail: Detail; failures: boolean }) {
 /** Only what the stores hold can say that a message is stuck. */
 function Summary({ timeline: { summary, stored } }: { timeline: Timeline }) {
   const has = (...phases: string[]) => stored.some(({ item }) => phases.includes(item.phase));
-  const tone = has("dead", "parked") ? "bad" : has("retrying") ? "warn" : "info";
+  const failing = stored.some(({ item }) => item.error && item.phase !== "done");
+  const tone = has("dead", "parked") ? "bad" : failing || has("retrying") ? "warn" : "info";
   return (
     <div class={`summary ${tone}`} role="status">
       <Icon name={tone} />
@@ -75,6 +77,8 @@ export function TimelinePage({ params }: { params: Params }) {
   const failures = !!params.failures;
   const live = useLive("timeline", { q, ...rangeOf(params), failures }, { off: !q });
   const { history } = useProcess().info;
+  const [asked, setRanged] = useState(false);
+  const ranged = asked || params.from || params.to;
   const timeline = live.data;
   if (!q)
     return (
@@ -88,9 +92,15 @@ export function TimelinePage({ params }: { params: Params }) {
   const saidBelow = (note: string) => !history.on && !timeline?.moments.length && note.includes(history.setting);
   return (
     <>
-      <Heading title={q} below="The timeline of this message" />
+      <Heading title={q} />
       {timeline && <Summary timeline={timeline} />}
-      <Notes tone="info" texts={timeline?.notes.filter((note) => !saidBelow(note)) ?? []} />
+      {timeline?.notes
+        .filter((note) => !saidBelow(note))
+        .map((note) => (
+          <p key={note} class="note">
+            <Prose text={note} />
+          </p>
+        ))}
       {timeline && timeline.stored.length > 0 && (
         <Card title="Where it is stored" of="database">
           <ul>
@@ -100,8 +110,21 @@ export function TimelinePage({ params }: { params: Params }) {
           </ul>
         </Card>
       )}
-      <Card title="History" of="database" tools={<FailuresOnly params={params} />}>
-        <Filters names={["from", "to"]} params={params} />
+      <Card
+        title="History"
+        of="database"
+        tools={
+          <>
+            {!ranged && (
+              <button type="button" class="quiet small" onClick={() => setRanged(true)}>
+                Time range
+              </button>
+            )}
+            <FailuresOnly params={params} />
+          </>
+        }
+      >
+        {ranged && <Filters names={["from", "to"]} params={params} />}
         <Loaded live={live}>
           {({ moments, capped }) => (
             <>

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks";
 import { BulkActions, ItemActions } from "../actions/buttons";
 import type { Filter, Item, Store } from "../api_types";
 import { changed, link } from "../core/address";
-import { number, plural } from "../core/format";
+import { plural } from "../core/format";
 import { useLive } from "../core/live";
 import { itemLink, State, Waiting } from "./item_parts";
 import { Empty, Loaded } from "./notices";
@@ -21,7 +21,7 @@ function Row(props: { store: Store; item: Item; ticked: boolean; withError: bool
         <input type="checkbox" aria-label={`Select ${item.id}`} checked={props.ticked} onChange={props.onTick} />
       </td>
       <td class="tight">
-        <a class="mono clip" href={itemLink(item.store, item.id)} title={item.id}>
+        <a class="mono clip id" href={itemLink(item.store, item.id)} title={item.id}>
           {item.id}
         </a>
       </td>
@@ -35,16 +35,17 @@ function Row(props: { store: Store; item: Item; ticked: boolean; withError: bool
       </td>
       <td class="tight">
         <State item={item} />
+        {item.attempts > 0 && <small>{plural(item.attempts, "attempt")}</small>}
       </td>
       <td class="text">
-        <Waiting item={item} />
+        {item.phase !== "dead" && <Waiting item={item} />}
         {item.error && (
-          <p class={props.withError ? "error lines" : "faint lines"} title={item.error}>
+          <p class={props.withError ? "error lines" : "lines"} title={item.error}>
             {item.error}
           </p>
         )}
       </td>
-      <td class="figure">{number(item.attempts)}</td>
+
       <td class="figure">
         <When time={item.created} />
       </td>
@@ -89,7 +90,7 @@ export function ItemList({ store, filter, after }: { store: Store; filter: Filte
         return (
           <>
             {items.length ? (
-              <Table columns={[tickAll, "Id", "Key", "State", "Why", ">Attempts", ">Created", ""]}>
+              <Table kind="items" columns={[tickAll, "Id", "Key", "State", "Why", ">Created", ""]}>
                 {items.map((item) => (
                   <Row
                     key={item.id}

@@ -1,7 +1,7 @@
 // What is said of a stored item wherever it appears.
 import type { Detail, Item } from "../api_types";
 import { link } from "../core/address";
-import { clock, dateTime, number, relative } from "../core/format";
+import { capital, clock, dateTime, number, relative } from "../core/format";
 import { Icon } from "./icons";
 import { Badge, Table, toneOf } from "./parts";
 
@@ -16,24 +16,33 @@ export const State = ({ item }: { item: Item }) => {
 export function Waiting({ item: { wait, store } }: { item: Item }) {
   if (!wait) return null;
   return (
-    <p class="wait">
-      <Icon name="wait" />
-      <span>
-        Waits for {wait.text}
-        {wait.item && (
-          <>
-            : <a href={itemLink(store, wait.item)}>{wait.item}</a>
-          </>
-        )}
-        {wait.until !== null && <time title={dateTime(wait.until)}> · {relative(wait.until)}</time>}
-        {wait.target && (
-          <>
-            {" · "}
-            <code>{wait.target}</code>
-          </>
-        )}
-      </span>
-    </p>
+    <div class="wait">
+      {" "}
+      <Icon name="wait" />{" "}
+      <div>
+        <p title={wait.text}>
+          Waits for {wait.text}
+          {wait.item && (
+            <>
+              : <a href={itemLink(store, wait.item)}>{wait.item}</a>
+            </>
+          )}
+        </p>
+        <small class="clip">
+          {wait.until !== null && (
+            <time title={dateTime(wait.until)}>
+              {capital(relative(wait.until))}
+              {wait.target && " · "}
+            </time>
+          )}
+          {wait.target && (
+            <>
+              Target <span class="mono">{wait.target}</span>
+            </>
+          )}
+        </small>
+      </div>
+    </div>
   );
 }
 

@@ -13,14 +13,17 @@ export function Message({ title, message }: { title: string; message: StoredMess
       </figcaption>
       {message.body ? <pre>{message.body}</pre> : <p class="faint">The body is empty.</p>}
       {headers.length > 0 && (
-        <dl>
-          {headers.map(([name, value]) => (
-            <div key={name}>
-              <dt>{name}</dt>
-              <dd>{value}</dd>
-            </div>
-          ))}
-        </dl>
+        <details>
+          <summary>{plural(headers.length, "header")}</summary>
+          <dl>
+            {headers.map(([name, value]) => (
+              <div key={name}>
+                <dt>{name}</dt>
+                <dd>{value}</dd>
+              </div>
+            ))}
+          </dl>
+        </details>
       )}
     </figure>
   );

@@ -9,7 +9,7 @@ export type Tone = "good" | "info" | "warn" | "bad" | "plain";
 const TONES: Record<Tone, string[]> = {
   good: ["started", "done", "ok", "closed"],
   info: ["starting", "running", "due", "counting"],
-  warn: ["retrying", "suspended", "stopping", "rolled back", "half open", "half-open", "held closed"],
+  warn: ["retrying", "suspended", "stopping", "rolled back", "half open", "held closed"],
   bad: ["dead", "parked", "failed", "held open"],
   plain: [],
 };
@@ -78,10 +78,18 @@ export function Card(props: {
 }
 
 /** A column whose title begins with `>` holds figures. */
-export function Table({ columns, children }: { columns: ComponentChildren[]; children: ComponentChildren }) {
+export function Table({
+  columns,
+  kind,
+  children,
+}: {
+  columns: ComponentChildren[];
+  kind?: string;
+  children: ComponentChildren;
+}) {
   return (
     <div class="scroll">
-      <table>
+      <table class={kind}>
         <thead>
           <tr>
             {columns.map((title, index) => {

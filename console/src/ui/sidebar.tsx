@@ -13,7 +13,8 @@ const ENTRIES: { title: string; icon: IconName; page: string; below?: string[] }
   { title: "Jobs", icon: "jobs", page: "jobs" },
 ];
 
-export function Sidebar({ page }: { page: string }) {
+export function Sidebar({ page: shown, store = "" }: { page: string; store?: string }) {
+  const page = shown === "item" && store.startsWith("saga:") ? "sagas" : shown;
   const { info, stores } = useProcess();
   const counts = stores.data?.stores.flatMap(({ counts }) => [counts.dead, counts.parked]) ?? [];
   const dead = counts.reduce((sum, count) => sum + count, 0);

@@ -96,8 +96,9 @@ class Shop:
     def command(self, name: str) -> list[str]:
         if name in SERVICES:
             program = [f"{self.programs}/shop-payments"] if name == "payments" else [f"{self.programs}/drom", "run", *self.files(name)]
-            settings = [f"management.port={self.ports[name + '-admin']}", *(f"history.{one}" for one in HISTORY[name])]
-            return [*program, *(word for setting in settings for word in ("-D", f"drom.{setting}"))]
+            settings = [f"camel.main.name={name}", f"drom.management.port={self.ports[name + '-admin']}",
+                        *(f"drom.history.{one}" for one in HISTORY[name])]
+            return [*program, *(word for setting in settings for word in ("-D", setting))]
         if name == "epmd":
             return servers.epmd(self.ports)
         folder = self.folder / name
