@@ -71,6 +71,19 @@
               - sagaStep: { name: book, action: "log:booked" }
 
 - route:
+    id: stamps
+    errorHandler:
+      deadLetterChannel: { deadLetterUri: "dead-letters:stamps" }
+    from:
+      uri: platform-http:/stamps
+      steps:
+        - filter:
+            simple: ${header.value} == 'none'
+            steps:
+              - throwException: { exceptionType: data, message: the stamp is missing }
+        - to: sql:INSERT INTO got VALUES (:#${header.value}, :#${bodyAs(String)})
+
+- route:
     id: slow
     from:
       uri: platform-http:/slow

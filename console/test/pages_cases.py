@@ -12,7 +12,7 @@ class Pages(DeskCase):
         self.start()
         self.bury(1)
         self.page.goto(self.url + "#/dead-letters")
-        self.page.get_by_label("Token").fill("not-the-token-of-this-one\n")
+        self.page.get_by_label("Token").fill("not-the-token-of-this-one")
         self.button("Log in").click()
         expect(self.page.get_by_role("alert")).to_contain_text("does not accept that token")
         self.page.get_by_label("Token").fill(READER)
@@ -72,6 +72,8 @@ class Pages(DeskCase):
         expect(self.card("Live tap")).to_contain_text("50 messages · the tap has ended")
         expect(self.card("Live tap").locator("summary")).to_contain_text(["torn box"] * 50)
         expect(self.card("Flow").get_by_role("link", name="throwException")).to_contain_text("60 errors")
+        self.visit("Overview")
+        expect(self.card("Needs attention")).to_contain_text("Route parcels has errors")
 
     def test_a_suspended_route_and_an_open_breaker_need_attention(self):
         self.start()
@@ -88,6 +90,18 @@ class Pages(DeskCase):
         self.confirm("Resume")
         self.send("/in/parcels?key=k", "box")
         self.until("SELECT body FROM got", [("box",)])
+
+    def test_a_letter_of_a_dead_letter_table_gets_another_header_and_returns_to_its_route(self):
+        self.start()
+        self.send("/stamps?value=none", "letter")
+        self.open("dead-letters")
+        self.page.get_by_role("link", name="the stamp is missing").click()
+        self.button("Edit").click()
+        self.dialog.get_by_text("Headers").click()
+        self.dialog.get_by_label("Value of header value").fill("70")
+        self.confirm("Save and retry")
+        self.finish("1 of 1 changed")
+        self.until("SELECT who, body FROM got", [("70", "letter")])
 
     def test_a_replay_goes_to_one_subscriber(self):
         self.start()

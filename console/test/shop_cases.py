@@ -48,6 +48,7 @@ class OnTheShop(BrowserCase):
         expect(card).to_contain_text("/charges")
 
         self.shop.start("payments")
+        expect(self.page.get_by_role("status")).to_contain_text("Ended as compensated")
         expect(waits).to_be_hidden()
         expect(saga.get_by_role("list", name="Steps").get_by_role("listitem")).to_contain_text(["compensated"] * 3)
         self.assertEqual(self.shop.query("orders", f"SELECT state FROM orders WHERE id = '{order}'"), [("cancelled",)])
@@ -70,7 +71,8 @@ class OnTheShop(BrowserCase):
         self.finish("1 of 1 changed")
         expect(self.page.get_by_text("Nothing is dead or parked")).to_be_visible()
         expect(self.front.locator("#shipped")).to_contain_text(order)
-        wait_until("it is marked", lambda: self.shop.column("orders", f"SELECT status FROM outbox_events WHERE key = '{order}'") == ["sent"])
+        status = f"SELECT status FROM outbox_events WHERE key = '{order}'"
+        wait_until("the event is marked", lambda: self.shop.column("orders", status) == ["sent"])
         self.assertEqual(self.shipments(order), 1)
 
         with self.context.expect_page() as opened:
@@ -78,7 +80,10 @@ class OnTheShop(BrowserCase):
         self.page = opened.value
         expect(self.page.get_by_role("heading", level=1)).to_have_text(order)
         expect(self.page.get_by_text("Read only")).to_be_visible()
-        expect(self.card("History").get_by_role("row").filter(has_text="INSERT INTO shipments")).to_have_count(1)
+        history = self.card("History").get_by_role("row")
+        expect(history).to_contain_text(["order.json", "place", "INSERT INTO orders", "reserve", "/reservations", "charge", "/charges",
+                                         "outbox:events", "$.customer", "INSERT INTO shipments"])
+        self.assertEqual([history.filter(has_text=text).count() for text in ("$.customer", "INSERT INTO shipments")], [1, 1])
         self.page.get_by_role("link", name="Outbox events").click()
         expect(self.page.get_by_role("figure").filter(has_text="Original")).to_contain_text(LONG_NAME)
         expect(self.card("Events").get_by_role("row").filter(has_text="Grace")).to_contain_text("the name did not fit the label")

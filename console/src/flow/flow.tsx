@@ -4,7 +4,7 @@ import type { Figures, Route, Routes, Step } from "../api_types";
 import { changed } from "../core/address";
 import { duration, plural, rate } from "../core/format";
 import { meanOf, type Pick, type Rate, recent } from "../core/rates";
-import { BOX, draw } from "./layout";
+import { BOX, draw, labelWidth } from "./layout";
 
 const SLOW_SECONDS = 0.005;
 const SLOW_SHARE = 0.3;
@@ -51,8 +51,11 @@ export function Flow({ route, readings, chosen }: { route: Route; readings: Rout
   // biome-ignore lint/correctness/useExhaustiveDependencies: figures do not move the boxes
   const { width, height, boxes, frames, arrows } = useMemo(() => draw(route), [route.place, shape]);
   const view = useRef<HTMLDivElement>(null);
+  // Of a flow that is wider than its card, the source is shown first.
   useLayoutEffect(() => {
-    if (view.current) view.current.scrollLeft = (view.current.scrollWidth - view.current.clientWidth) / 2;
+    const source = view.current?.querySelector(".box")?.getBoundingClientRect();
+    const shown = view.current?.getBoundingClientRect();
+    if (source && shown) view.current?.scrollBy(source.x + source.width / 2 - shown.x - shown.width / 2, 0);
   }, []);
   const slow = slowSteps(steps);
   const pick =
@@ -77,9 +80,10 @@ export function Flow({ route, readings, chosen }: { route: Route; readings: Rout
         {arrows.map(
           ({ label, x, y }, index) =>
             label && (
-              <text key={index} x={x} y={y + 4}>
-                {label}
-              </text>
+              <g key={index} class="label" transform={`translate(${x} ${y})`}>
+                <rect x={-labelWidth(label) / 2} y="-9" width={labelWidth(label)} height="18" rx="9" />
+                <text y="4">{label}</text>
+              </g>
             ),
         )}
         {[{ ...route, name: "from", label: route.from }, ...steps].map((one, index) => (

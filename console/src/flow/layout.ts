@@ -2,9 +2,13 @@
 import { type EdgeLabel, Graph, type GraphLabel, layout, type NodeLabel, type Point } from "@dagrejs/dagre";
 import type { Route, Step } from "../api_types";
 
-export const BOX = { width: 300, height: 50 };
+export const BOX = { width: 272, height: 50 };
 const MARGIN = 12;
 const LABEL_CHARACTERS = 36;
+/** Branches from which a message does not come back to the next step. */
+const SIDE_WAY = /^(deadLetterChannel|onException|onCompletion|intercept)/;
+
+export const labelWidth = (label: string) => label.length * 6.6 + 14;
 
 export interface Drawing {
   width: number;
@@ -37,31 +41,41 @@ function curve(points: Point[]): string {
 
 export function draw(route: Route): Drawing {
   const graph = new Graph<GraphLabel, NodeLabel, EdgeLabel>({ compound: true });
-  graph.setGraph({ nodesep: 24, edgesep: 24, ranksep: 20, marginx: MARGIN, marginy: MARGIN });
+  graph.setGraph({ nodesep: 16, edgesep: 12, ranksep: 24, marginx: MARGIN, marginy: MARGIN });
   const inside = groupBy(route.steps ?? [], ({ parent }) => parent);
   const labels = new Map<string, string>();
 
-  /** Connects the branches of `place`, and returns the places at which they end. */
-  const addBranches = (place: string, steps: Step[], frame?: string): string[] =>
-    // dagre puts the branch that was added last on the left.
-    [...groupBy(steps, ({ branch }) => branch)].reverse().flatMap(([branch, listed]) => {
-      // A saga goes back from its last step.
-      const sequence = branch === "compensation" ? listed.toReversed() : listed;
-      let ends = [place];
-      for (const step of sequence) {
-        graph.setNode(step.place, { ...BOX });
-        const label = step === sequence[0] ? branch : "";
-        const text = label.length > LABEL_CHARACTERS ? `${label.slice(0, LABEL_CHARACTERS - 1)}…` : label;
-        labels.set(step.place, text);
-        for (const end of ends)
-          graph.setEdge(end, step.place, {
-            weight: ends.length > 1 ? 1 : 4,
-            ...(text && { width: text.length * 6.6, height: 18, labelpos: "c" }),
-          });
-        ends = addStep(step, frame);
+  /** Connects the steps of one branch after `ends`, and returns the places at which it ends. */
+  const addSequence = (ends: string[], branch: string, listed: Step[], frame?: string): string[] => {
+    const label = branch.length > LABEL_CHARACTERS ? `${branch.slice(0, LABEL_CHARACTERS - 1)}…` : branch;
+    // A saga goes back from its last step.
+    const sequence = branch === "compensation" ? listed.toReversed() : listed;
+    return sequence.reduce((before, step, index) => {
+      graph.setNode(step.place, { ...BOX });
+      const labelled = label && !index ? before.slice(0, 1) : [];
+      for (const end of before) {
+        const room = labelled.includes(end) && { width: labelWidth(label), height: 18, labelpos: "c" as const };
+        graph.setEdge(end, step.place, { weight: before.length > 1 ? 1 : 4, ...room });
+        if (room) labels.set(`${end} ${step.place}`, label);
       }
-      return ends;
-    });
+      return addStep(step, frame);
+    }, ends);
+  };
+
+  const addBranches = (place: string, steps: Step[], frame?: string): string[] => {
+    const branches = groupBy(steps, ({ branch }) => branch);
+    // dagre puts the branch that was added last on the left.
+    const ends = [...branches]
+      .filter(([branch]) => branch !== "doFinally")
+      .reverse()
+      .sort(([a], [b]) => Number(a === "") - Number(b === ""))
+      .flatMap(([branch, sequence]) => {
+        const last = addSequence([place], branch, sequence, frame);
+        return SIDE_WAY.test(branch) ? [] : last;
+      });
+    const onlySideWays = [...branches.keys()].every((branch) => SIDE_WAY.test(branch) || branch === "doFinally");
+    return addSequence(onlySideWays ? [place] : ends, "doFinally", branches.get("doFinally") ?? [], frame);
+  };
 
   const addStep = (step: Step, outer?: string): string[] => {
     const children = inside.get(step.place);
@@ -95,7 +109,12 @@ export function draw(route: Route): Drawing {
       const [from, to] = [corner(edge.v), corner(edge.w)];
       const start = { x: from.x + BOX.width / 2, y: from.y + BOX.height };
       const end = { x: to.x + BOX.width / 2, y: to.y - 1 };
-      return { x, y, path: curve([start, ...points.slice(1, -1), end]), label: labels.get(edge.w) ?? "" };
+      return {
+        x,
+        y,
+        path: curve([start, ...points.slice(1, -1), end]),
+        label: labels.get(`${edge.v} ${edge.w}`) ?? "",
+      };
     }),
   };
 }

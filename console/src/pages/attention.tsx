@@ -1,13 +1,13 @@
 // What needs an operator, worst first.
 import type { Breakers, Route, Store, Stores } from "../api_types";
 import { link } from "../core/address";
-import { age, capital, capped, titleOf } from "../core/format";
+import { age, capital, capped, plural, titleOf } from "../core/format";
 import type { Live } from "../core/live";
 import { useProcess } from "../core/process";
 import { Icon } from "../ui/icons";
 import { Card, Scope } from "../ui/parts";
 
-const OLD_BACKLOG_MS = 60_000;
+const MINUTE_MS = 60_000;
 
 interface Finding {
   tone: "bad" | "warn";
@@ -32,7 +32,7 @@ function* ofStore(store: Store, { now, countMax }: Stores): Generator<Finding> {
   }
   const warning = { tone: "warn", of: "database", href: list() } as const;
   if (store.trouble) yield { ...warning, title: `${capital(name)} is in trouble`, detail: store.trouble };
-  if (store.oldest !== null && now - store.oldest > OLD_BACKLOG_MS)
+  if (store.oldest !== null && now - store.oldest > MINUTE_MS)
     yield {
       ...warning,
       title: `Old backlog in ${name}`,
@@ -40,12 +40,19 @@ function* ofStore(store: Store, { now, countMax }: Stores): Generator<Finding> {
     };
 }
 
-function* ofRoute({ id, state, trouble }: Route): Generator<Finding> {
+function* ofRoute({ id, state, trouble, errors }: Route, earlier?: Route): Generator<Finding> {
   const about = { of: "process", href: link("route", { id }), detail: trouble } as const;
   if (state === "failed") yield { ...about, tone: "bad", title: `Route ${id} has failed` };
   else if (trouble) yield { ...about, tone: "bad", title: `Route ${id} cannot read its source` };
   else if (state === "suspended")
     yield { ...about, tone: "warn", title: `Route ${id} is suspended`, detail: "It takes no messages." };
+  if (earlier && errors > earlier.errors)
+    yield {
+      ...about,
+      tone: "warn",
+      title: `Route ${id} has errors`,
+      detail: `${plural(errors - earlier.errors, "exchange")} failed in the last minute.`,
+    };
 }
 
 function* ofBreaker({ name, state, why }: Breakers["breakers"][number]): Generator<Finding> {
@@ -55,7 +62,8 @@ function* ofBreaker({ name, state, why }: Breakers["breakers"][number]): Generat
 }
 
 export function Attention({ breakers }: { breakers: Live<Breakers> }) {
-  const { info, stores, routes } = useProcess();
+  const { info, stores, routes, readings } = useProcess();
+  const earlier = readings.find(({ now }) => now >= (routes.data?.now ?? 0) - MINUTE_MS)?.routes;
   const all = stores.data;
   const sources = info.running ? [stores, routes, breakers] : [stores];
   const unread = [
@@ -64,7 +72,12 @@ export function Attention({ breakers }: { breakers: Live<Breakers> }) {
   ];
   const findings: Finding[] = [
     ...(all?.stores.flatMap((store) => [...ofStore(store, all)]) ?? []),
-    ...(routes.data?.routes.flatMap((route) => [...ofRoute(route)]) ?? []),
+    ...(routes.data?.routes.flatMap((route) => [
+      ...ofRoute(
+        route,
+        earlier?.find(({ id }) => id === route.id),
+      ),
+    ]) ?? []),
     ...(breakers.data?.breakers.flatMap((breaker) => [...ofBreaker(breaker)]) ?? []),
     ...unread.map(
       (detail): Finding => ({ tone: "bad", title: "Not everything can be read", detail, of: "process", href: "" }),

@@ -12,7 +12,7 @@ export const SagasPage = ({ params }: { params: Params }) => (
       const store = services.find(({ id }) => id === params.store) ?? services[0];
       return (
         <>
-          <Heading title="Sagas" below="Open one by its id to see its steps.">
+          <Heading title="Sagas" below={store && "Open one by its id to see its steps."}>
             {services.length > 1 &&
               services.map(({ id, name, source }) => (
                 <a key={id} class="button" href={link("sagas", { store: id })} aria-current={id === store?.id}>

@@ -2,13 +2,14 @@
 import { useEffect, useRef } from "preact/hooks";
 import uPlot from "uplot";
 import type { Routes } from "../api_types";
-import { clock, duration, rate } from "../core/format";
+import { clock, duration, now, rate } from "../core/format";
 import { between, type Pick, type Rate, recent } from "../core/rates";
 import { useShared } from "../core/shared";
 import { repaints } from "../core/theme";
 import { Card } from "./parts";
 
 const HEIGHT = 150;
+const SPAN_MIN_MS = 30_000;
 
 interface Kind {
   title: string;
@@ -52,7 +53,12 @@ function options(host: HTMLElement, kind: Kind): uPlot.Options {
     legend: { show: false },
     cursor: { y: false, drag: { x: false } },
     scales: {
-      x: { range: (_, min, max) => [Math.min(min, max - 30_000), max] },
+      x: {
+        range: ({ data: [times] }) => {
+          const last = times[times.length - 1] ?? now();
+          return [Math.min(times[0] ?? last, last - SPAN_MIN_MS), last];
+        },
+      },
       y: { range: (_, __, max) => [0, max * 1.15 || kind.top] },
     },
     axes: [
@@ -89,7 +95,7 @@ function Chart({ kind, readings, pick }: { kind: Kind; readings: Routes[]; pick:
   useEffect(() => {
     const rates = readings.map((reading, index) => between(readings[index - 1], reading, pick));
     const lines = kind.lines.map(({ value }) => rates.map((one) => (one && value(one)) ?? null));
-    plot.current?.setData([readings.map(({ now }) => now), ...lines]);
+    plot.current?.setData([readings.map((reading) => reading.now), ...lines]);
   });
   const latest = recent(readings, pick);
   return (
