@@ -53,6 +53,37 @@ ROUTES = """
             uri: sql:INSERT INTO got VALUES ('mail', :#${bodyAs(String)})
             parameters: { resilience: payments }
 """
+EVERY_KIND = """
+- beans:
+    - { name: db, type: drom.sqlite, properties: { file: shop.db, init: "CREATE TABLE IF NOT EXISTS stock (taken TEXT UNIQUE)" } }
+    - { name: parcels, type: drom.sqlAggregationRepository, properties: { maximumRedeliveries: 0 } }
+    - { name: sagas, type: drom.sqlSagaService, properties: { dataSource: db } }
+- from:
+    uri: platform-http:/orders
+    steps:
+      - to: seda:later?durable=true&timerKey=${header.order}
+      - to: { uri: "seda:import?durable=true", parameters: { key: "${header.order}" } }
+      - to: seda:book?durable=true
+      - aggregate:
+          correlationExpression: { header: order }
+          aggregationStrategy: UseLatest
+          aggregationRepository: parcels
+          completionSize: 1
+          steps: [to: "sql:INSERT INTO stock VALUES ('group')"]
+- from: { uri: "seda:later?durable=true&maximumRedeliveries=0", steps: [to: "sql:INSERT INTO stock VALUES ('timer')"] }
+- route:
+    id: import
+    errorHandler: { deadLetterChannel: { deadLetterUri: "dead-letters:shop" } }
+    from: { uri: "seda:import?durable=true", steps: [to: "sql:INSERT INTO stock VALUES ('letter')"] }
+- from:
+    uri: seda:book?durable=true
+    steps:
+      - saga:
+          name: order
+          correlation: { header: order }
+          steps:
+            - sagaStep: { name: ship, forwardOnly: true, maxAttempts: 1, action: "sql:INSERT INTO stock VALUES ('saga')" }
+"""
 IDLE = "- route: { id: idle, from: { uri: 'timer:idle?period=1h&delay=1h', steps: [log: idle] } }"
 WRONG = '{"z": 9007199254740993,  "price": 1.10, "item": "tee"}'
 MENDED = WRONG.replace("tee", "tea")
@@ -160,6 +191,21 @@ class BesideAProcess(Operator):
         process.terminate()
         process.wait(PATIENCE_S)
         self.assertEqual((self.got("shipping"), self.got("mail")), ([MENDED], [WRONG, WRONG]))
+
+    def test_one_retry_covers_every_kind_of_store(self):
+        self.start(routes=EVERY_KIND)
+        self.sql("INSERT INTO stock VALUES ('group'), ('letter'), ('saga'), ('timer')")
+        self.order(42, "x")
+        kinds = ["dead-letters", "group", "saga", "timer"]
+        self.until(lambda: sorted(group["store"].split(":")[0] for group in self.objects("dlq", "list")) == kinds)
+        for source in ([], ["shop.db"], ["shop.yaml"]):
+            found = self.objects("status", *source, code=2)[0]["attention"]
+            self.assertEqual(sorted(one["subject"].split(":")[0] for one in found if one["kind"] in ("dead", "parked")), kinds)
+        self.assertEqual(len(self.objects("dlq", "show", "42")), 4)
+        self.sql("DELETE FROM stock")
+        self.assertIn("4 items will be tried again", self.drom("dlq", "retry", "42"))
+        self.until(lambda: sorted(self.sql("SELECT * FROM stock")) == [("group",), ("letter",), ("saga",), ("timer",)])
+        self.until(lambda: not self.objects("status", code=None)[0]["attention"])
 
     def test_a_replay_reaches_one_subscriber(self):
         self.start()
