@@ -102,6 +102,8 @@ TEST_F(TimelineTest, AnEmptyAnswerNamesTheSettingThatFillsIt) {
 TEST_F(TimelineTest, ASentEventIsNotFinishedWhileOthersHaveIt) {
   outbox->items = {sent("1", "42", "e1")};
   EXPECT_EQ(summary({"42"}), "Finished");
+  outbox->items[0].state = "copied";
+  EXPECT_EQ(summary({"42"}), "Finished");
   saga->items = {{.id = "s1",
                   .key = "42",
                   .phase = Phase::retrying,
@@ -169,6 +171,17 @@ TEST_F(TimelineTest, ATraceLeadsToItsEventsButAKeyNotToItsNeighbours) {
   mail->items = {{.id = "2", .key = "43", .phase = Phase::parked, .event_id = "e2"},
                  {.id = "3", .key = "43", .phase = Phase::dead, .event_id = "later"}};
   EXPECT_EQ(summary({kTraceId}), "Waits for an operator in subscriber orders.mail");
+  EXPECT_EQ(summary({"42"}), "Finished");
+}
+
+TEST_F(TimelineTest, WhatWaitsUnderAnotherKeyIsNotFinished) {
+  record({{.level = SpanLevel::send, .route = "a", .what = "seda:next"},
+          {.level = SpanLevel::route, .route = "a", .key = "42"}});
+  EXPECT_EQ(summary({"42"}), "Last seen in route a, where it went into seda:next");
+  record({{.route = "b", .step = "s", .what = "aggregate"},
+          {.level = SpanLevel::route, .route = "b", .what = "seda:next"}});
+  EXPECT_EQ(summary({"42"}), "Last seen in route b, where it went into a group");
+  record({{.route = "b", .step = "s", .what = "group"}});
   EXPECT_EQ(summary({"42"}), "Finished");
 }
 

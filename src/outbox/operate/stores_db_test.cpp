@@ -156,6 +156,9 @@ TEST_P(OutboxStores, AReplayGoesToOneSubscriberWithoutWhatItDiscarded) {
   EXPECT_EQ(mail.count(Phase::due), 1);
   EXPECT_EQ(orders.count(Phase::done), 3);
   EXPECT_EQ(orders.show("1").events.back().what, "replay to billing");
+  add(Phase::parked, "b");
+  EXPECT_PRED_FORMAT2(IsSubstring, "all subscribers",
+                      orders.act({"edit", {"4"}, "ann", "", work::StoredMessage{"y"}}).warning);
   start({{"table", "outbox_orders__billing"}});
   ASSERT_TRUE(wait_for(3));
   EXPECT_EQ(bodies, (BodyList{"one", "two", "three"}));
@@ -279,6 +282,16 @@ TEST_P(OutboxStores, InLogModeItHasHeldRowsAndThoseThatWait) {
   start({{"mode", "log"}});
   EXPECT_TRUE(until([&] { return orders.keys({}) == "held"; }));
   EXPECT_EQ(bodies, (BodyList{"one", "two"}));
+}
+
+TEST_P(OutboxStores, WithoutARecordOnlyAnEditIsRefused) {
+  declare({});
+  run("CREATE TABLE drom_actions (unusable bigint)");
+  add(Phase::dead, "a");
+  EXPECT_EQ(client().refusal({"edit", {"1"}, "ann", "", work::StoredMessage{"y"}}).kind,
+            ErrorKind::denied);
+  EXPECT_EQ(client().act({"retry", {"1"}, "ann"}).count, 1);
+  EXPECT_EQ(client().show("1").messages.at(0).body, "x");
 }
 
 TEST_P(OutboxStores, CommandsRecordWhoAndWhy) {
