@@ -77,7 +77,7 @@ FAULTS = {
     "SagasAreLate": ("drom_saga_lag_seconds", "301x20", "300x20"),
     "GroupsAreDead": ("drom_groups_dead", "0x19 1", "1x19 0"),
     "GroupsAreLate": ("drom_groups_lag_seconds", "301x20", "300x20"),
-    "TimersAreDead": ('drom_timers_dead{queue="later"', "0x19 1", "1x19 0"),
+    "TimersAreDead": ('drom_timers_dead{queue="seda:later"', "0x19 1", "1x19 0"),
     "DeadLettersWait": ('drom_timers_dead{queue="dead-letters:shop"', "0x19 1", "1x19 0"),
     "HistoryFails": ("drom_history_failing", "0x14 1x5", "0x15 1x4"),
     "TimersAreLate": ("drom_timers_lag_seconds", "301x20", "300x20"),

@@ -56,8 +56,8 @@ ROUTES = """
 EVERY_KIND = """
 - beans:
     - { name: db, type: drom.sqlite, properties: { file: shop.db, init: "CREATE TABLE IF NOT EXISTS stock (taken TEXT UNIQUE)" } }
-    - { name: parcels, type: drom.sqlAggregationRepository, properties: { maximumRedeliveries: 0 } }
-    - { name: sagas, type: drom.sqlSagaService, properties: { dataSource: db } }
+    - { name: parcels, type: drom.sqlAggregationRepository, properties: { maximumRedeliveries: 1, recoveryInterval: 50ms } }
+    - { name: sagas, type: drom.sqlSagaService, properties: { dataSource: db, maxRetryAttempts: 1 } }
 - from:
     uri: platform-http:/orders
     steps:
@@ -70,7 +70,9 @@ EVERY_KIND = """
           aggregationRepository: parcels
           completionSize: 1
           steps: [to: "sql:INSERT INTO stock VALUES ('group')"]
-- from: { uri: "seda:later?durable=true&maximumRedeliveries=0", steps: [to: "sql:INSERT INTO stock VALUES ('timer')"] }
+- from:
+    uri: seda:later?durable=true&maximumRedeliveries=1&recoveryInterval=50ms
+    steps: [to: "sql:INSERT INTO stock VALUES ('timer')"]
 - route:
     id: import
     errorHandler: { deadLetterChannel: { deadLetterUri: "dead-letters:shop" } }
@@ -82,7 +84,8 @@ EVERY_KIND = """
           name: order
           correlation: { header: order }
           steps:
-            - sagaStep: { name: ship, forwardOnly: true, maxAttempts: 1, action: "sql:INSERT INTO stock VALUES ('saga')" }
+            - sagaStep: { name: reserve, action: "log:reserved", compensation: "sql:INSERT INTO stock VALUES ('saga')" }
+            - sagaStep: { name: charge, steps: [throwException: { exceptionType: data, message: no money }] }
 """
 IDLE = "- route: { id: idle, from: { uri: 'timer:idle?period=1h&delay=1h', steps: [log: idle] } }"
 WRONG = '{"z": 9007199254740993,  "price": 1.10, "item": "tee"}'
@@ -135,8 +138,9 @@ class Operator(unittest.TestCase):
         with (folder / "log").open("w") as log:
             process = self.spawn("run", "shop.yaml", "--management-port", str(self.management), "-D", "drom.http.host=127.0.0.1",
                                  "-D", f"drom.http.port={self.port}", *arguments, cwd=folder, stderr=log, **options)
-        self.until(lambda: any(one["pid"] == process.pid and one.get("routesStarted", 0) == one.get("routes")
-                               for one in self.objects("ps")))
+        self.until(lambda: process.poll() or any(one["pid"] == process.pid and one.get("routesStarted", 0) == one.get("routes")
+                                                 for one in self.objects("ps")))
+        self.assertIsNone(process.poll(), (folder / "log").read_text())
         return process
 
     def order(self, key, body):
@@ -173,7 +177,7 @@ class BesideAProcess(Operator):
         self.assertRegex(self.drom("status", code=2), r"dead +subscriber:orders.shipping: 2 items\n +2 like id 1 \(key 42\): .*no tee")
         self.assertRegex(self.drom("top", "--once", "--interval", "0.1"), r"\naccept +started +0 +0 +0 +- +2 +0 ")
         self.until(lambda: any(moment["outcome"] == "failed" for moment in self.objects("trace", "42")[0]["moments"]))
-        self.assertRegex(self.drom("trace", event), r"(?s)subscriber:orders.shipping, id 1: dead.* shipping .* failed: .*no tee")
+        self.assertRegex(self.drom("trace", event), r"(?s)orders.shipping, id 1, key 42: dead.*\n2\d{3}-\S+ +shipping .* failed: no tee")
         self.drom("trace", "44", code=3)
 
         self.assertEqual(self.drom("dlq", "show", event, "--body"), WRONG)
@@ -201,7 +205,8 @@ class BesideAProcess(Operator):
         for source in ([], ["shop.db"], ["shop.yaml"]):
             found = self.objects("status", *source, code=2)[0]["attention"]
             self.assertEqual(sorted(one["subject"].split(":")[0] for one in found if one["kind"] in ("dead", "parked")), kinds)
-        self.assertEqual(len(self.objects("dlq", "show", "42")), 4)
+        self.assertIn("4 things need attention", self.drom("status", code=2))
+        self.assertEqual(len(re.findall(r"(?m)^\S+, id \S+, key 42: ", self.drom("dlq", "show", "42"))), 4)
         self.sql("DELETE FROM stock")
         self.assertIn("4 items will be tried again", self.drom("dlq", "retry", "42"))
         self.until(lambda: sorted(self.sql("SELECT * FROM stock")) == [("group",), ("letter",), ("saga",), ("timer",)])
@@ -350,10 +355,17 @@ class WithoutAProcess(Operator):
         body = bytes(range(256)) + b"\r\n"
         (self.folder / "body").write_bytes(body)
         self.dlq("edit", "k", "--file", "absent", code=1)
-        self.dlq("edit", "k", "--file", "body", "--header", "region=eu", "--remove-header", "old")
+        with (self.folder / "body").open() as piped:
+            self.assertEqual(self.spawn("dlq", "edit", "k", "--header", "region=eu", "--url", "shop.db", stdin=piped,
+                                        stderr=subprocess.DEVNULL).wait(PATIENCE_S), 64)
+        self.dlq("edit", "k", "--remove-header", "old")
+        self.assertEqual(self.sql("SELECT status, payload FROM outbox_orders"), [("due", "x")])
+        self.sql("UPDATE outbox_orders SET status = 'dead'")
+        self.dlq("edit", "k", "--file", "body", "--header", "region=eu")
         self.dlq("show", "k", "--body")
         self.assertEqual(self.bytes, body)
-        self.assertEqual(json.loads(self.sql("SELECT headers FROM outbox_orders")[0][0]), {"region": "eu", "count": 3, "password": "hunter2"})
+        headers = json.loads(self.sql("SELECT headers FROM outbox_orders")[0][0])
+        self.assertEqual(headers, {"region": "eu", "count": 3, "password": "hunter2"})
         self.assertNotIn("hunter2", self.dlq("show", "k"))
 
     def test_control_characters_do_not_reach_the_terminal(self):

@@ -2,6 +2,7 @@
 // process can be of another version than the command.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <vector>
 
@@ -26,7 +27,9 @@ class Answer {
   bool missing() const { return value_.is_null(); }
   // As it came: pass it through printable() before a terminal gets it.
   std::string text() const { return value_.to_text(); }
-  int64_t number() const { return value_.to_int().value_or(0); }
+  int64_t number() const {
+    return value_.to_int().value_or(static_cast<int64_t>(std::clamp(real(), -1e18, 1e18)));
+  }
   double real() const { return value_.to_double().value_or(0); }
   bool flag() const { return value_.to_bool().value_or(false); }
   const Value& value() const { return value_; }

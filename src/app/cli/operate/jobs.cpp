@@ -186,7 +186,8 @@ class Jobs {
       for (const Answer& refusal : job["refused"].items()) note("refused: " + refusal.text());
       if (!job["warning"].text().empty()) note("warning: " + job["warning"].text());
     }
-    if (any("more")) note("warning: more items match than one job takes; the oldest were selected");
+    if (any("more"))
+      note("warning: more items match than one job takes; all but the oldest stay as they are");
   }
 
   bool confirmed(int64_t total) {

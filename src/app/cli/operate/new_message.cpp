@@ -1,5 +1,7 @@
 #include "app/cli/operate/new_message.hpp"
 
+#include <poll.h>
+#include <sys/ioctl.h>
 #include <unistd.h>
 
 #include <cstdlib>
@@ -40,12 +42,23 @@ std::string editor_command() {
   return "vi";
 }
 
+bool has_input() {
+  pollfd input{STDIN_FILENO, POLLIN, 0};
+  int bytes = 0;
+  return ::poll(&input, 1, 500) > 0 && ::ioctl(STDIN_FILENO, FIONREAD, &bytes) == 0 && bytes > 0;
+}
+
 Result<std::string> new_body(const std::string& stored, const Options& options, Draft& draft) {
   if (!options.file.empty() && options.file != "-") return read_body_file(options.file);
-  if (options.file.empty()) {
-    if (!options.headers.empty() || !options.removed_headers.empty()) return stored;
-    if (::isatty(STDIN_FILENO) != 0) return draft.edit(stored);
+  const bool is_terminal = ::isatty(STDIN_FILENO) != 0;
+  if (options.file.empty() && (!options.headers.empty() || !options.removed_headers.empty())) {
+    if (is_terminal || !has_input()) return stored;
+    // It can be a new body, or the input of the loop that runs this command.
+    return Error(ErrorKind::config,
+                 "standard input has data, and a header option leaves the body as it is",
+                 "add --file - if that is the new body, else < /dev/null");
   }
+  if (options.file.empty() && is_terminal) return draft.edit(stored);
   Result<std::string> body = read_body(std::cin, "standard input");
   // As from a command before the pipe that has failed.
   if (body && body->empty())

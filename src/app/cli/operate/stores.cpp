@@ -14,8 +14,14 @@ constexpr size_t kItemsPerPage = 500;
 
 void say_fact(std::string name, const std::string& text) {
   if (text.empty()) return;
-  name.resize(std::max<size_t>(name.size() + 1, 11), ' ');
+  name.resize(std::max<size_t>(name.size() + 1, 13), ' ');
   say("  " + name + text);
+}
+
+void print_heading(const Answer& item) {
+  const std::string key = item["key"].text();
+  say(item["store"].text() + ", id " + item["id"].text() + (key.empty() ? "" : ", key " + key) +
+      ": " + item["state"].text());
 }
 
 void print_events(const Answer& detail) {
@@ -116,10 +122,15 @@ void print_message(const std::string& title, const Answer& message) {
   }
 }
 
+void print_outline(const Answer& detail) {
+  print_heading(detail["item"]);
+  print_events(detail);
+}
+
 void print_detail(const Answer& detail, int64_t now_ms) {
   const Answer item = detail["item"];
-  say(item["store"].text() + ", id " + item["id"].text() + ": " + item["state"].text());
-  say_fact("key", item["key"].text());
+  print_heading(item);
+
   say_fact("type", item["type"].text());
   say_fact("event id", item["eventId"].text());
   say_fact("trace id", item["traceId"].text());

@@ -20,6 +20,8 @@ Result<std::vector<Answer>> read_items(Client& client, const std::string& store,
 void print_items(const std::vector<Answer>& items, int64_t now_ms);
 // A Detail, with its messages if it has them.
 void print_detail(const Answer& detail, int64_t now_ms);
+// Only its name and its events.
+void print_outline(const Answer& detail);
 void print_message(const std::string& title, const Answer& message);
 
 // A short name for the text of a cause, the same in every store and process.

@@ -27,7 +27,7 @@ void print_moments(const std::vector<Answer>& moments) {
 void print_timeline(const Answer& timeline, int64_t now_ms, bool bodies) {
   for (const Answer& detail : timeline["stored"].items()) {
     say("");
-    print_detail(detail, now_ms);
+    detail["item"]["phase"].text() == "done" ? print_outline(detail) : print_detail(detail, now_ms);
   }
   const std::vector<Answer> moments = timeline["moments"].items();
   if (!moments.empty()) {
@@ -38,7 +38,7 @@ void print_timeline(const Answer& timeline, int64_t now_ms, bool bodies) {
     if (bodies && !moment["message"].missing())
       print_message(time_text(moment["at"].number()) + " " + moment["what"].text(),
                     moment["message"]);
-  if (timeline["capped"].flag()) say("note: these are the latest; --from and --to select others");
+  if (timeline["capped"].flag()) say("note: there may be more; --from and --to narrow the search");
   for (const Answer& missing : timeline["notes"].items()) say("note: " + missing.text());
 }
 
