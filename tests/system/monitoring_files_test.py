@@ -58,7 +58,7 @@ OF_SERVERS = {
     "drom_amqp_rejected_total": ("connectors/amqp/client.cpp", ["broker"]),
     "drom_servicebus_dead_letters_total": ("connectors/azure_servicebus/client.cpp", ["endpoint"]),
 }
-# For each alert: its metric or the beginning of its series, the values of 20 minutes at which it fires, and the nearest ones at which it does not.
+# For each alert: its metric or series, the values of 20 minutes at which it fires, and the nearest ones at which it does not.
 FAULTS = {
     "EventsAreLate": ("drom_outbox_oldest_unsent_seconds", "301x20", "300x20"),
     "EventsAreDead": ("drom_outbox_dead_rows", "0x19 1", "1x19 0"),
