@@ -24,9 +24,8 @@ class SagaStores : public testing::SqlTest {
 
   void add(Phase phase, const std::string& key, const std::string& body) {
     const std::string id = harness_rng.uuid();
-    const std::map<Phase, std::string> statuses{{Phase::open, "waiting"},
-                                                {Phase::parked, "completion_failed"},
-                                                {Phase::done, "completed"}};
+    const std::map<Phase, std::string> statuses{
+        {Phase::open, "waiting"}, {Phase::parked, "completion_failed"}, {Phase::done, "completed"}};
     const bool rests = statuses.contains(phase);
     ++added;
     const Value wake = phase == Phase::retrying ? int64_t{9'000'000'000'000} : added;
@@ -38,8 +37,7 @@ class SagaStores : public testing::SqlTest {
          phase == Phase::done ? Value(added) : Value()});
     run("INSERT INTO drom_saga_step (saga_id, seq, step, state, input, changed_at) "
         "VALUES ($1, 0, 'pay', $2, $3, 1)",
-        {id, "intended",
-         durable::blob(*durable::store_message(Exchange(Message{body, {}})))});
+        {id, "intended", durable::blob(*durable::store_message(Exchange(Message{body, {}})))});
   }
 
   // A table `n` whose column `seq` counts from 1.

@@ -1,10 +1,11 @@
 // A message as the route of its source has received it, for a dead letter that is to run through
-// that route again. Only routes that can reach such a letter keep it (RouteControl::keep_arrivals).
+// that route again. Only routes that can reach such a letter keep it.
 // Parts, branches and called routes share it. Queued copies and groups have none. Event loop thread.
 #pragma once
 
 #include <set>
 
+#include "drom/spi/build_context.hpp"
 #include "model/attachment.hpp"
 
 namespace drom {
@@ -19,6 +20,14 @@ struct Arrival {
   Exchange exchange;
   std::string letter = {};               // names its dead letter, once it has one
   std::set<std::string> stored_in = {};  // one letter stands for all parts that fail
+};
+
+// The endpoints that read an Arrival, by Endpoint::source(). Filled while the routes are built.
+struct ArrivalUsers {
+  static ArrivalUsers& of(Lifetime& engine) {
+    return engine.shared<ArrivalUsers>(std::make_shared<ArrivalUsers>);
+  }
+  std::set<std::string> sources;
 };
 
 // Attached to a dead letter that runs through its route again.

@@ -36,9 +36,7 @@ class RouteControl {
   // Errors: timeout (the engine's shutdown timeout), config (the source can never work).
   virtual async<Result<void>> wait(std::string_view id, const Exchange& caller) = 0;
 
-  // These two also need an id that status() knows. The route notes an Arrival for each message.
-  virtual void keep_arrivals(std::string_view id) = 0;
-  // Runs the batch through the route as if its source had delivered it, error handling included.
+  // Runs the batch through a route that status() knows, as if its source had delivered it.
   virtual async<> run_again(std::string_view id, Batch& batch) = 0;
 };
 

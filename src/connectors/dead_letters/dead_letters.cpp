@@ -1,10 +1,8 @@
-#include <algorithm>
-
 #include "connectors/dead_letters/letters.hpp"
 #include "durable/letter_label.hpp"
 #include "durable/stores.hpp"
+#include "spi/arrival.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/route_control.hpp"
 #include "spi/route_graph.hpp"
 
 namespace drom {
@@ -14,7 +12,6 @@ namespace {
 // What all endpoints of one name share.
 struct Store {
   durable::QueueOptions queue;
-  std::set<std::string> senders = {};  // routes
   std::string reader() const {
     return "dead-letters-" + queue.name.substr(durable::kLetterPrefix.size());
   }
@@ -24,24 +21,6 @@ struct StoresByName {
   bool built = false;
 };
 
-// A letter begins at the route of its source, so the callers of a sender need the arrival too.
-void keep_arrivals(const std::set<std::string>& senders, BuildContext& context) {
-  const RouteGraph& graph = RouteGraph::of(context);
-  const bool callable = std::ranges::any_of(graph.routes(), [&](const auto& route) {
-    return route.second.is_inline && senders.contains(route.first);
-  });
-  const RouteGraph::Bits leads = graph.pass_to_callers(
-      [&](const RouteGraph::Route& route) {
-        return senders.contains(route.id) || (callable && route.computes_targets) ? 1U : 0U;
-      },
-      [&](size_t call, const RouteGraph::Route& called) {
-        return called.is_inline && graph.calls()[call].is_fixed();
-      });
-  RouteControl& routes = RouteControl::of(context);
-  for (const auto& [route, bits] : leads)
-    if (bits != 0 && routes.status(route->id)) routes.keep_arrivals(route->id);
-}
-
 class LettersEndpoint final : public Endpoint, public RouteFrame {
  public:
   LettersEndpoint(Store& store, StoresByName& stores, BuildContext& context)
@@ -49,7 +28,6 @@ class LettersEndpoint final : public Endpoint, public RouteFrame {
 
   std::string uri() const override { return store_.queue.name; }
   Result<std::unique_ptr<Producer>> make_producer() override {
-    store_.senders.emplace(context_.route_id());
     return make_letter_writer(store_.queue, context_);
   }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
@@ -63,7 +41,6 @@ class LettersEndpoint final : public Endpoint, public RouteFrame {
   }
   Result<void> verify() const override {
     stores_.built = true;
-    keep_arrivals(store_.senders, context_);
     return {};
   }
 
@@ -80,6 +57,7 @@ void add_reader(const Store& store, const Location& where, BuildContext& context
   route.from.name = "from";
   route.from.set("uri", store.queue.name);
   context.add_route(std::move(route));
+  ArrivalUsers::of(context).sources.insert(store.queue.name);
   durable::add_store(context, *store.queue.database, store.queue.name,
                      [&graph = RouteGraph::of(context)](const std::string& id) {
                        return graph.routes().contains(id);

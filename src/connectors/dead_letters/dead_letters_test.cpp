@@ -68,6 +68,7 @@ class DeadLetters : public testing::OperatedTest {
 
 TEST_F(DeadLetters, KeepsTheMessageAsReceivedAndRetriesItThroughInboxAndTransaction) {
   yaml += kChannel;
+  route("other", "seda:other", "stop: {}");
   route("in", "seda:in",
         mark + ", setHeader: {name: half, constant: done}, transacted: {steps: [" +
             once(book + ", " + gate) + "]}");
@@ -205,6 +206,18 @@ TEST_F(DeadLetters, WaitsWhileItsRouteIsSuspended) {
   send("controlbus:route?routeId=in&action=resume");
   pass();
   EXPECT_EQ(booked(), "a");
+}
+
+TEST_F(DeadLetters, NamesTheTraceOfItsMessage) {
+  yaml += kChannel;
+  route("in", "seda:in", gate);
+  start();
+  const std::string trace = "0af7651916cd43dd8448eb211c80319c";
+  Exchange exchange;
+  exchange.message.headers.set("traceparent", "00-" + trace + "-b7ad6b7169203331-01");
+  engine.send_now("seda:in", std::move(exchange));
+  pass();
+  EXPECT_EQ(shown().item.trace_id, trace);
 }
 
 TEST_F(DeadLetters, NoRouteCanReadThem) {

@@ -44,7 +44,6 @@ class RouteSet final : public RouteControl {
   void start(std::string_view id, milliseconds delay) override;
   void stop(std::string_view id, RouteStatus as) override;
   async<Result<void>> wait(std::string_view id, const Exchange& caller) override;
-  void keep_arrivals(std::string_view id) override { runner(id)->keep_arrivals(); }
   async<> run_again(std::string_view id, Batch& batch) override;
 
  private:
