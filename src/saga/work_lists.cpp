@@ -21,7 +21,8 @@ bool has_alarm(std::optional<Phase> phase) {
 
 // FROM and WHERE for the sagas in a phase; without one, for the open ones.
 std::string in_phase(Select& select, const std::string& service, std::optional<Phase> phase) {
-  std::string range = phase == Phase::done ? "ended_at IS NOT NULL" : "ended_at IS NULL";
+  // For IS NOT NULL, SQLite would read the table instead of the index.
+  std::string range = phase == Phase::done ? "ended_at >= 0" : "ended_at IS NULL";
   if (has_alarm(phase)) range = phase == Phase::retrying ? "wake_at > {now}" : "wake_at <= {now}";
   std::string out = " FROM " + select.by_index("drom_saga", has_alarm(phase) ? "due" : "ended") +
                     " WHERE " + range + " AND service = " + select.bind(service);

@@ -5,6 +5,8 @@ namespace drom {
 void Arrival::note(Exchange& exchange, const std::string& route) {
   // A source that could not read the message has nothing that the steps could take.
   if (exchange.failed()) return;
+  // Another route waits for this one, and a retry would leave out the rest of that.
+  if (exchange.from_route && exchange.pattern == ExchangePattern::in_out) return;
   attach(exchange, std::make_shared<Arrival>(Arrival{route, exchange.detached()}));
 }
 

@@ -61,7 +61,8 @@ class Checker {
            std::ranges::any_of(stored_.dead, [&](const auto& row) { return covers(row, leaf); });
   }
   bool set_aside(const Input& input, const std::string& leaf) const {
-    return given_up(input, leaf) || called("dead", leaf) || called("undo", leaf);
+    return given_up(input, leaf) || called("dead", leaf) || called("undo", leaf) ||
+           std::ranges::any_of(stored_.letters, [&](const auto& row) { return covers(row, leaf); });
   }
 
   void check_leaf(const Input& input, const std::string& leaf) {

@@ -11,6 +11,7 @@ namespace drom::combination {
 // What the database holds.
 struct Stored {
   std::vector<std::string> dead;     // the contents of rows that were given up
+  std::vector<std::string> letters;  // the same for those that a handler has stored
   std::vector<std::string> effects;  // the rows that were written behind an inbox
   bool pending = false;              // a store has work left
 };

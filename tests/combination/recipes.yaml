@@ -621,8 +621,11 @@ dead:
   - SELECT payload FROM outbox_out WHERE status = 'dead'
   - SELECT payload FROM outbox_sends WHERE status = 'dead'
   - SELECT body FROM polled WHERE state = 'dead'
-  - SELECT message FROM drom_timer WHERE due_at IS NULL
+  - SELECT message FROM drom_timer WHERE due_at IS NULL AND name <> 'dead-letters:all'
   - SELECT m.message FROM drom_timer t JOIN drom_group_member m ON m.group_id = t.id WHERE t.due_at IS NULL
+
+letters:
+  - SELECT message FROM drom_timer WHERE name = 'dead-letters:all'
 
 pending:
   - SELECT 1 FROM outbox_in WHERE status NOT IN ('sent', 'dead')

@@ -204,6 +204,7 @@ class Run {
 
   Stored stored() const {
     return {process_->inspector.query(book_.entries("dead")),
+            process_->inspector.query(book_.entries("letters")),
             process_->inspector.query({"SELECT body FROM effects"}),
             !process_->inspector.query(book_.entries("pending")).empty()};
   }

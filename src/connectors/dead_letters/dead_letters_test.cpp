@@ -180,6 +180,20 @@ TEST_F(DeadLetters, AGroupIsKeptWholeAndNeverRunsThroughTheFirstSteps) {
             std::vector<std::string>{"cannot retry 1: no route has received it in this form"});
 }
 
+TEST_F(DeadLetters, AQueuedPartIsALetterOfItsOwnUnlessItsCallerWaits) {
+  yaml += kChannel;
+  route("in", "seda:in", "split: {tokenize: ',', steps: [to: 'seda:part']}");
+  route("ask", "seda:ask", "to: {uri: 'seda:part', pattern: InOut}, " + book);
+  route("part", "seda:part",
+        "filter: {simple: \"${body} == 'x'\", steps: [" + gate + "]}, " + book);
+  start();
+  deliver("a,x");
+  expect_booked_after_retry("a,x");
+  send("sql:DELETE FROM mended");
+  deliver("x", "seda:ask");
+  EXPECT_EQ(order("retry").count, 0);
+}
+
 TEST_F(DeadLetters, TheSourceKeepsAMessageWhoseLetterCannotBeWritten) {
   yaml += kChannel;
   route("in", "seda:in?durable=true", gate);

@@ -18,7 +18,7 @@ class RedisGroupWork : public testing::OperatedTest {
     route("collect", "direct:in",
           "aggregate: {correlationExpression: {simple: '${body}'}, completionSize: 2, "
           "aggregationStrategy: GroupedBodyAggregationStrategy, aggregationRepository: groups, "
-          "steps: [to: 'mock:out', validate: {simple: \"${body[0]} != 'bad'\"}]}");
+          "steps: [to: 'mock:out', validate: {simple: \"${body[0]} !contains 'bad'\"}]}");
     start();
   }
   void add(const std::string& key, int count) {
@@ -79,6 +79,21 @@ TEST_F(RedisGroupWork, RetriesAndDiscardsFailedGroups) {
   EXPECT_EQ(act("discard", first.id), 1);
   EXPECT_EQ(act("retry", first.id), 0);
   EXPECT_EQ(value(store("group").count()).of, work::Counts().of);
+}
+
+TEST_F(RedisGroupWork, ScansMoreGroupsThanItSorts) {
+  for (int i = 0; i < 1010; ++i) add("bad" + std::to_string(i), 2);
+  const auto distinct = [this](const work::Query& query) {
+    std::set<std::string> keys;
+    for (const work::Item& item : all(query)) keys.insert(item.key);
+    return keys.size();
+  };
+  ASSERT_TRUE(reaches(Phase::retrying, 1010));
+  EXPECT_EQ(distinct({.limit = 300}), 1010U);
+  EXPECT_EQ(distinct({.text = "bad77"}), 1U);
+  pass(std::chrono::minutes(61));
+  ASSERT_TRUE(reaches(Phase::dead, 1010));
+  EXPECT_EQ(distinct({.phase = Phase::dead, .limit = 300}), 1010U);
 }
 
 }  // namespace

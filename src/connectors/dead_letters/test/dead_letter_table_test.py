@@ -77,8 +77,6 @@ class Sqlite(unittest.TestCase):
         self.assertEqual((len(keys), len(set(keys)), len(keys[0])), (2, 1, 32))
 
     def test_a_letter_says_that_its_route_is_gone(self):
-        if self.kind != "sqlite":
-            self.skipTest("the same on each database")
         node = self.start(bad="a!")
         node.request("/book", "a", {"Idempotency-Key": "a"})
         node.stop()
