@@ -68,6 +68,7 @@ class DeadLetters : public testing::OperatedTest {
 
 TEST_F(DeadLetters, KeepsTheMessageAsReceivedAndRetriesItThroughInboxAndTransaction) {
   yaml += kChannel;
+  route("other", "seda:other", "stop: {}");
   route("in", "seda:in",
         mark + ", setHeader: {name: half, constant: done}, transacted: {steps: [" +
             once(book + ", " + gate) + "]}");
@@ -179,6 +180,20 @@ TEST_F(DeadLetters, AGroupIsKeptWholeAndNeverRunsThroughTheFirstSteps) {
             std::vector<std::string>{"cannot retry 1: no route has received it in this form"});
 }
 
+TEST_F(DeadLetters, AQueuedPartIsALetterOfItsOwnUnlessItsCallerWaits) {
+  yaml += kChannel;
+  route("in", "seda:in", "split: {tokenize: ',', steps: [to: 'seda:part']}");
+  route("ask", "seda:ask", "to: {uri: 'seda:part', pattern: InOut}, " + book);
+  route("part", "seda:part",
+        "filter: {simple: \"${body} == 'x'\", steps: [" + gate + "]}, " + book);
+  start();
+  deliver("a,x");
+  expect_booked_after_retry("a,x");
+  send("sql:DELETE FROM mended");
+  deliver("x", "seda:ask");
+  EXPECT_EQ(order("retry").count, 0);
+}
+
 TEST_F(DeadLetters, TheSourceKeepsAMessageWhoseLetterCannotBeWritten) {
   yaml += kChannel;
   route("in", "seda:in?durable=true", gate);
@@ -205,6 +220,18 @@ TEST_F(DeadLetters, WaitsWhileItsRouteIsSuspended) {
   send("controlbus:route?routeId=in&action=resume");
   pass();
   EXPECT_EQ(booked(), "a");
+}
+
+TEST_F(DeadLetters, NamesTheTraceOfItsMessage) {
+  yaml += kChannel;
+  route("in", "seda:in", gate);
+  start();
+  const std::string trace = "0af7651916cd43dd8448eb211c80319c";
+  Exchange exchange;
+  exchange.message.headers.set("traceparent", "00-" + trace + "-b7ad6b7169203331-01");
+  engine.send_now("seda:in", std::move(exchange));
+  pass();
+  EXPECT_EQ(shown().item.trace_id, trace);
 }
 
 TEST_F(DeadLetters, NoRouteCanReadThem) {
