@@ -10,6 +10,7 @@
 #include "engine/engine_properties.hpp"
 #include "history/history.hpp"
 #include "observe/all_shards.hpp"
+#include "observe/service_name.hpp"
 #include "resilience/breaker_board.hpp"
 #include "rt/process_stats.hpp"
 #include "spi/route_control.hpp"
@@ -116,7 +117,7 @@ class EngineApi final : public Api, public std::enable_shared_from_this<EngineAp
 
   Value info(const ApiRequest& request) const {
     const Value history = json({{"on", history::is_on(engine_)}, {"setting", history::kSetting}});
-    return json({{"name", valid_text(name_of(engine_))},
+    return json({{"name", valid_text(service_name(engine_.context()))},
                  {"version", DROM_VERSION},
                  {"host", valid_text(host_name())},
                  {"pid", ::getpid()},
@@ -184,11 +185,6 @@ class EngineApi final : public Api, public std::enable_shared_from_this<EngineAp
 };
 
 }  // namespace
-
-std::string name_of(Engine& engine) {
-  return resolved_property(engine.context().properties(), "camel.main.name")
-      .value_or(std::string(engine.context().env().instance()));
-}
 
 std::shared_ptr<Api> Api::make(Engine& engine, bool routes_run) {
   return std::make_shared<EngineApi>(engine, routes_run);

@@ -35,7 +35,4 @@ class Api {
   virtual async<> stop() = 0;
 };
 
-// What `drom ps` and the console call the process.
-std::string name_of(Engine& engine);
-
 }  // namespace drom::admin

@@ -69,6 +69,7 @@ struct Jobs::Job {
   int64_t changed = 0;
   bool more = false;
   bool cancelled = false;
+  bool destroys = false;
   List sample{};
   std::vector<std::string> refused{};
   std::string warning{}, error{};
@@ -76,6 +77,10 @@ struct Jobs::Job {
   bool busy() const { return state == State::counting || state == State::running; }
   bool open() const { return busy() || state == State::planned; }
   bool takes(work::Phase phase) const { return std::ranges::count(phases, phase) > 0; }
+  // A discard of dead items must spare one that somebody has retried since the count.
+  void saw(work::Phase phase) {
+    if (destroys && std::ranges::count(order.seen_in, phase) == 0) order.seen_in.push_back(phase);
+  }
   void refuse(std::string why) {
     if (refused.size() < kExamples) refused.push_back(std::move(why));
   }
@@ -171,6 +176,7 @@ async<Result<Value>> Jobs::add(Arguments given, Signature by) {
   const Shared job = make(store->id, action->name, std::move(by));
   job->store = *store;
   job->phases = action->phases;
+  job->destroys = action->destroys;
   job->order.ids = distinct_ids(given);
   job->order.target = given.text("target");
   if (given.has("replacement")) {
@@ -200,6 +206,7 @@ async<Result<void>> Jobs::collect(Job& job, Filter filter) const {
         if (job.more) break;
         if (!seen.insert(item.id).second) continue;
         job.order.ids.push_back(item.id);
+        job.saw(phase);
         if (++job.total <= kExamples) job.sample.push_back(show_.item(job.store.id, item));
       }
       if (job.more || job.cancelled) co_return Result<void>();
@@ -209,10 +216,12 @@ async<Result<void>> Jobs::collect(Job& job, Filter filter) const {
   co_return Result<void>();
 }
 
-// Looks at the first of the ids that were given, and drops those that the action would refuse.
+// Looks at the first of the ids that were given, or at all before it destroys them, and drops those that the action would refuse.
 async<Result<void>> Jobs::preview(Job& job) const {
+  size_t looked = 0;
   for (std::string& id : std::exchange(job.order.ids, {})) {
-    if (job.sample.size() + job.refused.size() < kExamples) {
+    if (job.cancelled) break;
+    if (++looked <= kExamples || job.destroys) {
       const Result<work::Detail> found = co_await job.store.work->show(id);
       if (!found && !found.error().type.empty()) co_return found.error();
       if (!found && found.error().retryable()) co_return found.error();
@@ -222,7 +231,8 @@ async<Result<void>> Jobs::preview(Job& job) const {
                          : found.error().message());
         continue;
       }
-      job.sample.push_back(show_.item(job.store.id, found->item));
+      if (job.sample.size() < kExamples) job.sample.push_back(show_.item(job.store.id, found->item));
+      job.saw(found->item.phase);
       id = found->item.id;
     }
     job.order.ids.push_back(std::move(id));

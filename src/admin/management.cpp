@@ -17,6 +17,7 @@
 #include "observe/exposition.hpp"
 #include "observe/health.hpp"
 #include "observe/metrics.hpp"
+#include "observe/service_name.hpp"
 #include "resilience/breaker_board.hpp"
 #include "rt/process_stats.hpp"
 #include "rt/task_failures.hpp"
@@ -147,7 +148,7 @@ class Management {
     std::error_code ec;
     const std::string& certificate = server_->settings().tls.certificate;
     return {::getpid(),
-            admin::name_of(engine),
+            service_name(engine.context()),
             server_->url(),
             access_.token(),
             std::filesystem::current_path(ec),

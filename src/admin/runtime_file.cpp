@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 
 #include "admin/api_json.hpp"
@@ -27,7 +28,7 @@ std::string runtime_folder() {
   if (given.starts_with('/')) return given + "/drom";
   const std::string user = std::to_string(::geteuid());
   return is_private_folder("/run/user/" + user) ? "/run/user/" + user + "/drom"
-                                                : "/tmp/drom-" + user;
+                                                : P_tmpdir "/drom-" + user;
 }
 
 Error cannot_write(const std::string& path, const std::string& why) {

@@ -114,7 +114,7 @@ class QueueWork final : public work::StoredWork {
     std::set<std::string> missing(order.ids.begin(), order.ids.end());
     std::erase_if(rows, [&](const Row& row) {
       missing.erase(row.item.id);
-      std::string refusal = refusal_of(info_, order.action, row.item);
+      std::string refusal = refusal_of(info_, order, row.item);
       if (rows_.kind() == Kind::letters && row.item.type.empty() && order.action != "discard")
         refusal = "cannot " + order.action + " " + row.item.id +
                   ": no route has received it in this form";

@@ -221,8 +221,9 @@ async<Result<work::Counts>> WorkRows::count() {
   add(Phase::dead, "SELECT 0 AS since" + by_due + range_of(Phase::dead));
   add(Phase::scheduled,
       "SELECT 0 AS since" + by_due + range_of(Phase::scheduled) + in_state(Phase::scheduled));
-  add(Phase::due, "SELECT created_at AS since" + oldest_due + in_state(Phase::due));
-  add(Phase::running, "SELECT created_at AS since, owner" + oldest_due + " ORDER BY due_at, seq",
+  const std::string since = "SELECT CASE WHEN due_at > created_at THEN due_at ELSE created_at END AS since";
+  add(Phase::due, since + oldest_due + in_state(Phase::due));
+  add(Phase::running, since + ", owner" + oldest_due + " ORDER BY due_at, seq",
       " WHERE owner IS NOT NULL");
   add(Phase::retrying, "SELECT created_at AS since FROM " + hints.by_index("drom_timer", "blocks") +
                            " WHERE blocks >= 0 AND coalesce(name, '') = $1" +
@@ -235,8 +236,8 @@ async<Result<work::Counts>> WorkRows::count() {
   for (size_t i = 0; i < phases.size(); ++i) {
     const List& row = rows->at(i);
     out.of.at(static_cast<size_t>(phases[i])) = integer(row[0]);
-    const WallTime since = moment_of(row[1]);
-    if (integer(row[1]) > 0) out.oldest = std::min(since, out.oldest.value_or(since));
+    const WallTime first = moment_of(row[1]);
+    if (integer(row[1]) > 0) out.oldest = std::min(first, out.oldest.value_or(first));
   }
   if (!out.oldest) co_return out;
   const Result<milliseconds> leased = co_await leased_for(database_, queue_resource(name_));

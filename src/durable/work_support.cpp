@@ -42,10 +42,10 @@ async<Result<bool>> can_record(sql::Database& database, const work::Order& order
   co_return sql::no_action_log(database);
 }
 
-std::string refusal_of(const work::Info& store, const std::string& action, const work::Item& item) {
-  const work::Action* const known = find_action(store, action);
-  if (known && std::ranges::count(known->phases, item.phase) > 0) return {};
-  return "cannot " + action + " " + item.id + ", which is " + item.state;
+std::string refusal_of(const work::Info& store, const work::Order& order, const work::Item& item) {
+  const work::Action* const known = find_action(store, order.action);
+  if (known && std::ranges::count(known->phases, item.phase) > 0 && order.expects(item.phase)) return {};
+  return "cannot " + order.action + " " + item.id + ", which is " + item.state;
 }
 
 Error no_such_item(const work::Info& store, const std::string& id) {

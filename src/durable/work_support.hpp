@@ -14,7 +14,7 @@ Result<void> check_order(const work::Info& store, const work::Order& order);
 // Whether the database can record the order. Fails for an edit, whose original it could not keep.
 async<Result<bool>> can_record(sql::Database& database, const work::Order& order);
 // Why `action` does not apply to the item, as a sentence; empty if it does.
-std::string refusal_of(const work::Info& store, const std::string& action, const work::Item& item);
+std::string refusal_of(const work::Info& store, const work::Order& order, const work::Item& item);
 Error no_such_item(const work::Info& store, const std::string& id);
 // Whether the item has the key, type, phase and time that the query asks for.
 bool selects(const work::Query& query, const work::Item& item);

@@ -6,6 +6,7 @@
 #include "engine/engine_properties.hpp"
 #include "spi/history_choices.hpp"
 #include "spi/observer.hpp"
+#include "observe/service_name.hpp"
 
 namespace drom::history {
 namespace {
@@ -106,9 +107,7 @@ Settings read_settings(BuildContext& context) {
   if (!out.routes.empty()) report_unknown_routes(out, context);
   for (const auto& [route, on] : HistoryChoices::of(context).routes) out.routes[route] = on;
   if (!out.is_on()) return out;
-  const PropertySource& properties = context.properties();
-  out.service = properties.environment("OTEL_SERVICE_NAME")
-                    .value_or(resolved_property(properties, "camel.main.name").value_or("drom"));
+  out.service = service_name(context);
   return out;
 }
 

@@ -141,7 +141,7 @@ class SagaWork final : public work::StoredWork {
   // Returns why the saga stays as it is; empty if it has changed.
   async<Result<std::string>> act_on(const Saga& saga, const work::Order& order, UnitOfWork& unit) {
     const std::string& verb = order.action;
-    const std::string refusal = durable::refusal_of(info_, verb, saga.item);
+    const std::string refusal = durable::refusal_of(info_, order, saga.item);
     if (!refusal.empty()) co_return refusal;
     Result<Record> record = co_await lock_for_repair(store_, unit, saga.item.id, verb);
     // After a failed statement the unit is lost.

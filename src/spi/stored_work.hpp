@@ -3,6 +3,7 @@
 // Event loop thread only.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <map>
 #include <memory>
@@ -47,7 +48,7 @@ struct Info {
 
 struct Counts {
   std::array<int64_t, kPhases> of{};  // by phase; kCountMax means at least so many
-  std::optional<WallTime> oldest{};   // when the oldest due, running or retrying item was written
+  std::optional<WallTime> oldest{};   // since when a due, running or retrying item should move
   std::string trouble{};              // why nothing moves, such as "no relay holds a lease"
 };
 
@@ -123,6 +124,10 @@ struct Order {
   // edit: one id. Keeps the original, replaces body and headers, and retries.
   std::optional<StoredMessage> replacement{};
   std::string target{};  // replay: one of Info::targets
+  // The phases in which the operator has seen the items; empty: any. One that has left them stays.
+  std::vector<Phase> seen_in{};
+
+  bool expects(Phase phase) const { return seen_in.empty() || std::ranges::count(seen_in, phase) > 0; }
 };
 
 struct Changed {

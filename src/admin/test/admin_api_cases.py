@@ -273,6 +273,22 @@ class Work(Case):
             self.stop()
         self.assertEqual(self.shipped(), ["opened"])
 
+    def test_a_discard_spares_what_was_retried_since_its_count(self):
+        self.run_routes()
+        self.assertEqual(self.ask("info")[1]["name"], "routes")
+        self.order(7, "tee")
+        self.order(8, "tee")
+        self.until(lambda: self.ask("stores")[1]["stores"][0]["counts"]["dead"] == 2)
+        self.ask("routes/state", {"id": "relay", "action": "suspend"})
+        self.until(lambda: "suspended" in str(self.ask("routes")))
+        job = self.ask("jobs", {"store": "outbox:orders", "action": "discard", "filter": {"phase": "dead"}, "dryRun": True})[1]
+        self.until(lambda: self.ask("jobs?id=" + job["id"])[1]["state"] == "planned")
+        self.ask("jobs", {"store": "outbox:orders", "action": "retry", "ids": ["1"]})
+        self.until(lambda: self.ask("stores")[1]["stores"][0]["counts"]["due"] == 1)
+        self.ask("jobs/start", {"id": job["id"]})
+        self.until(lambda: self.ask("jobs?id=" + job["id"])[1]["refused"] == ["event 1 has become due meanwhile"])
+        self.assertEqual([item["key"] for item in self.ask("items?store=outbox:orders")[1]["items"]], ["7"])
+
     def test_looking_creates_no_database(self):
         (self.folder / "routes.yaml").write_text(ROUTES)
         self.assertIn("shop.db", self.command("console", "routes.yaml").stderr)

@@ -120,7 +120,7 @@ class GroupWork final : public work::StoredWork {
     std::string phases;
     for (const Phase phase :
          std::ranges::find(info_.actions, order.action, &work::Action::name)->phases)
-      phases += std::string(to_string(phase)) + " ";
+      if (order.expects(phase)) phases += std::string(to_string(phase)) + " ";
     const List record{order.action, order.actor, order.reason};
     Command command = begin(work_scripts::kAct).add(order.action).add(phases).add(to_json(record));
     const std::set<std::string> ids(order.ids.begin(), order.ids.end());
@@ -138,7 +138,7 @@ class GroupWork final : public work::StoredWork {
       std::string refusal = durable::no_such_item(info_, id).what;
       if (const std::optional<Phase> phase = work::parse_phase(state))
         refusal =
-            durable::refusal_of(info_, order.action, {.id = id, .state = state, .phase = *phase});
+            durable::refusal_of(info_, order, {.id = id, .state = state, .phase = *phase});
       if (refusal.empty()) ++out.count;
       if (!refusal.empty()) out.refused.push_back(std::move(refusal));
     }
