@@ -1,6 +1,7 @@
 // What the aggregation repository shares with its view for operators. Event loop thread only.
 #pragma once
 
+#include <boost/asio/io_context.hpp>
 #include <sstream>
 
 #include "connectors/redis/client.hpp"
