@@ -231,7 +231,8 @@ async<Result<void>> Jobs::preview(Job& job) const {
                          : found.error().message());
         continue;
       }
-      if (job.sample.size() < kExamples) job.sample.push_back(show_.item(job.store.id, found->item));
+      if (job.sample.size() < kExamples)
+        job.sample.push_back(show_.item(job.store.id, found->item));
       job.saw(found->item.phase);
       id = found->item.id;
     }

@@ -16,6 +16,8 @@
 namespace drom::admin {
 namespace {
 
+constexpr const char* kOfService = "/run/drom";  // made by packaging/drom.service
+
 bool is_private_folder(const std::string& path) {
   struct stat info{};
   return ::lstat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode) && info.st_uid == ::geteuid() &&
@@ -26,6 +28,7 @@ bool is_private_folder(const std::string& path) {
 std::string runtime_folder() {
   const std::string given = environment_variable("XDG_RUNTIME_DIR").value_or("");
   if (given.starts_with('/')) return given + "/drom";
+  if (is_private_folder(kOfService)) return kOfService;
   const std::string user = std::to_string(::geteuid());
   return is_private_folder("/run/user/" + user) ? "/run/user/" + user + "/drom"
                                                 : P_tmpdir "/drom-" + user;

@@ -82,6 +82,13 @@ TEST_P(QueueStores, DeadLettersConform) {
   check("dead-letters:shop", {Phase::due, Phase::running, Phase::dead});
 }
 
+TEST_P(QueueStores, ATimerIsLateFromItsDueTime) {
+  work::StoredWork& store = open("seda:later");
+  add(Phase::due, "k", "x");
+  run("UPDATE drom_timer SET due_at = 5000");
+  EXPECT_EQ(testing::WorkClient(harness, store).counts().oldest, moment_of(Value(5000)));
+}
+
 TEST_P(QueueStores, FindsWhatADatabaseHoldsAndCreatesNothing) {
   testing::BareLifetime whole;
   add_stores_of(whole, *database, *clock);

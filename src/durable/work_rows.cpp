@@ -221,7 +221,8 @@ async<Result<work::Counts>> WorkRows::count() {
   add(Phase::dead, "SELECT 0 AS since" + by_due + range_of(Phase::dead));
   add(Phase::scheduled,
       "SELECT 0 AS since" + by_due + range_of(Phase::scheduled) + in_state(Phase::scheduled));
-  const std::string since = "SELECT CASE WHEN due_at > created_at THEN due_at ELSE created_at END AS since";
+  const std::string since =
+      "SELECT CASE WHEN due_at > created_at THEN due_at ELSE created_at END AS since";
   add(Phase::due, since + oldest_due + in_state(Phase::due));
   add(Phase::running, since + ", owner" + oldest_due + " ORDER BY due_at, seq",
       " WHERE owner IS NOT NULL");

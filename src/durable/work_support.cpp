@@ -44,7 +44,8 @@ async<Result<bool>> can_record(sql::Database& database, const work::Order& order
 
 std::string refusal_of(const work::Info& store, const work::Order& order, const work::Item& item) {
   const work::Action* const known = find_action(store, order.action);
-  if (known && std::ranges::count(known->phases, item.phase) > 0 && order.expects(item.phase)) return {};
+  if (known && std::ranges::count(known->phases, item.phase) > 0 && order.expects(item.phase))
+    return {};
   return "cannot " + order.action + " " + item.id + ", which is " + item.state;
 }
 

@@ -4,9 +4,9 @@
 
 #include "config/option_value.hpp"
 #include "engine/engine_properties.hpp"
+#include "observe/service_name.hpp"
 #include "spi/history_choices.hpp"
 #include "spi/observer.hpp"
-#include "observe/service_name.hpp"
 
 namespace drom::history {
 namespace {

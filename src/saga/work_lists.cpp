@@ -44,10 +44,11 @@ std::string selected(Select& select, const std::string& service, const work::Que
 async<Result<int64_t>> tally(sql::Database& database, const std::string& service,
                              std::optional<Phase> phase, work::Counts& counts) {
   Select select(database);
-  const std::string text = std::string("SELECT phase, count(*), min(created_at) FROM (SELECT ") +
-                           kPhaseOfRow + " AS phase, created_at" +
-                           in_phase(select, service, phase) + " LIMIT " +
-                           std::to_string(work::kCountMax) + ") AS w GROUP BY phase";
+  const std::string text =
+      std::string("SELECT phase, count(*), min(since) FROM (SELECT ") + kPhaseOfRow +
+      " AS phase, CASE WHEN runner = 'stopped' AND wake_at BETWEEN created_at AND {now} THEN wake_at ELSE created_at END AS since" +
+      in_phase(select, service, phase) + " LIMIT " + std::to_string(work::kCountMax) +
+      ") AS w GROUP BY phase";
   const Result<std::vector<List>> rows = co_await select.rows(text);
   if (!rows) co_return rows.error();
   int64_t read = 0;

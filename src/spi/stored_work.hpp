@@ -127,7 +127,9 @@ struct Order {
   // The phases in which the operator has seen the items; empty: any. One that has left them stays.
   std::vector<Phase> seen_in{};
 
-  bool expects(Phase phase) const { return seen_in.empty() || std::ranges::count(seen_in, phase) > 0; }
+  bool expects(Phase phase) const {
+    return seen_in.empty() || std::ranges::count(seen_in, phase) > 0;
+  }
 };
 
 struct Changed {

@@ -139,6 +139,8 @@ class WorkConformance : WorkClient {
         SCOPED_TRACE(action.name + " of " + std::string(to_string(phase)));
         const work::Item one = item(add(phase));
         const bool applies = std::ranges::count(action.phases, phase) > 0;
+        const work::Phase other = phase == work::Phase::dead ? work::Phase::due : work::Phase::dead;
+        EXPECT_EQ(act({action.name, {one.id}, "ann", "", {}, "", {other}}).count, 0);
         const work::Changed changed = act({action.name, {one.id, "987654321"}, "ann", "a reason"});
         EXPECT_EQ(changed.count, applies ? 1 : 0);
         EXPECT_EQ(changed.refused.size(), applies ? 1U : 2U);

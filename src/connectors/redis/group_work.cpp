@@ -137,8 +137,7 @@ class GroupWork final : public work::StoredWork {
       const std::string& state = (*reply)[next++].text;
       std::string refusal = durable::no_such_item(info_, id).what;
       if (const std::optional<Phase> phase = work::parse_phase(state))
-        refusal =
-            durable::refusal_of(info_, order, {.id = id, .state = state, .phase = *phase});
+        refusal = durable::refusal_of(info_, order, {.id = id, .state = state, .phase = *phase});
       if (refusal.empty()) ++out.count;
       if (!refusal.empty()) out.refused.push_back(std::move(refusal));
     }
