@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <cstdio>
 #include <filesystem>
 
 #include "admin/api_json.hpp"
@@ -14,6 +15,8 @@
 
 namespace drom::admin {
 namespace {
+
+constexpr const char* kOfService = "/run/drom";  // made by packaging/drom.service
 
 bool is_private_folder(const std::string& path) {
   struct stat info{};
@@ -25,9 +28,10 @@ bool is_private_folder(const std::string& path) {
 std::string runtime_folder() {
   const std::string given = environment_variable("XDG_RUNTIME_DIR").value_or("");
   if (given.starts_with('/')) return given + "/drom";
+  if (is_private_folder(kOfService)) return kOfService;
   const std::string user = std::to_string(::geteuid());
   return is_private_folder("/run/user/" + user) ? "/run/user/" + user + "/drom"
-                                                : "/tmp/drom-" + user;
+                                                : P_tmpdir "/drom-" + user;
 }
 
 Error cannot_write(const std::string& path, const std::string& why) {
