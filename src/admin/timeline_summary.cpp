@@ -41,7 +41,7 @@ std::string unfinished_text(const StoredItem& one, WallTime now) {
     case Phase::parked: return with_cause("Waits for an operator" + tried, item.error);
     case Phase::retrying:
       return with_cause("Waits for " + (wait.target.empty() ? "its next attempt" : wait.target) +
-                            tried + time_left("the next one", wait, now),
+                            tried + time_left("next attempt", wait, now),
                         item.error);
     case Phase::running:
       return with_cause("Runs" + place + (wait.target.empty() ? "" : ", at " + wait.target),

@@ -111,7 +111,7 @@ TEST_F(TimelineTest, ASentEventIsNotFinishedWhileOthersHaveIt) {
                   .attempts = 2,
                   .wait = {.until = now + milliseconds(4500), .target = "payments"}}};
   const std::string waits =
-      "Waits for payments in saga order after 2 attempts (the next one in 5s): refused";
+      "Waits for payments in saga order after 2 attempts (next attempt in 5s): refused";
   EXPECT_EQ(summary({"42"}), waits);
   EXPECT_EQ(summary({"e1"}), waits);
   mail->items = {

@@ -5,7 +5,6 @@
 namespace drom::saga {
 namespace {
 
-constexpr const char* kTargets[] = {"action", "compensation", "completion"};
 constexpr std::pair<const char*, bool Rule::*> kFlags[] = {{"transacted", &Rule::local},
                                                            {"singleCall", &Rule::single_call},
                                                            {"forwardOnly", &Rule::forward_only},
@@ -27,8 +26,8 @@ std::string Definition::text() const {
     const Rule& rule = rules[i];
     Object step;
     step.set("name", steps[i].name);
-    for (size_t call = 0; call < std::size(kTargets); ++call)
-      if (!steps[i].targets[call].empty()) step.set(kTargets[call], steps[i].targets[call]);
+    for (size_t call = 0; call < kRoles.size(); ++call)
+      if (!steps[i].targets[call].empty()) step.set(kRoles.at(call), steps[i].targets[call]);
     for (const auto& [name, flag] : kFlags)
       if (rule.*flag) step.set(name, true);
     if (rule.attempts_max > 1) step.set("maxAttempts", rule.attempts_max);
@@ -53,8 +52,8 @@ Result<void> Definition::read(std::string_view text) {
       return value ? *value : Value();
     };
     StepText step{.name = field("name").to_text()};
-    for (size_t call = 0; call < std::size(kTargets); ++call)
-      step.targets[call] = field(kTargets[call]).to_text();
+    for (size_t call = 0; call < kRoles.size(); ++call)
+      step.targets[call] = field(kRoles.at(call)).to_text();
     Rule rule{.attempts_max = field("maxAttempts").to_int().value_or(1),
               .signals = field("count").to_int().value_or(0)};
     for (const auto& [name, flag] : kFlags) rule.*flag = field(name).to_bool().value_or(false);

@@ -9,6 +9,8 @@
 
 namespace drom::saga {
 
+inline constexpr std::array kRoles{"action", "compensation", "completion"};  // by Call
+
 struct StepText {
   std::string name;
   std::array<std::string, 3> targets = {};  // by Call; empty: none

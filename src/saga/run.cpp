@@ -288,10 +288,10 @@ async<Result<bool>> Run::call(Due due) {
   }
   const Shard& shard = node_.shard;
   Scope scope{shard.clock, shard.log, shard.rng, shard.env, name, step_name, nullptr};
-  Probe* const probe =
-      anyone_observes()
-          ? node_.targets.probe_of(name + "/" + step_name + "/" + std::string(name_of(due.call)))
-          : nullptr;
+  Probe* const probe = anyone_observes()
+                           ? node_.targets.probe_of(name + "/" + step_name + "/" +
+                                                    kRoles.at(static_cast<size_t>(due.call)))
+                           : nullptr;
   const TracePtr of_saga = trace_of(exchange);
   const int64_t failures = std::min<int64_t>(record.state.entries[due.step].attempts, INT_MAX - 1);
   OpenSpans spans(probe, exchange, shard.clock, {.attempt = static_cast<int>(failures) + 1});
