@@ -1,5 +1,6 @@
 """Makes docs/images/console.png from a running Shop. Argument: the program `drom`, with shop-payments beside it."""
 import os
+import re
 import signal
 import sys
 
@@ -21,12 +22,12 @@ def shoot():
         shop.request("gateway", "/orders", {"customer": "Ada " * 12, "item": "tea", "quantity": 1}, "order-41")
         shop.process("payments").send(signal.SIGSTOP)
         shop.request("gateway", "/orders", {"customer": "Ada", "item": "saddle", "quantity": 1}, "order-42")
-        page = new_context(viewport={"width": 1200, "height": 780}).new_page()
+        page = new_context(viewport={"width": 1200, "height": 880}).new_page()
         page.goto(shop.console("orders"))
         page.get_by_role("searchbox").fill("order-42")
         page.keyboard.press("Enter")
-        expect(page.get_by_role("region", name="History")).to_contain_text("/refunds")
-        page.get_by_role("main").focus()
+        expect(page.get_by_role("status")).to_contain_text(re.compile(r"next attempt in \d\ds"))  # the breaker has opened
+        page.get_by_role("searchbox").blur()
         page.screenshot(path=IMAGE)
     finally:
         shop.close()

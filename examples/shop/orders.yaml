@@ -8,7 +8,7 @@
         init: |
           CREATE TABLE IF NOT EXISTS orders (id text PRIMARY KEY, customer text, item text, quantity integer, state text, at bigint);
           CREATE INDEX IF NOT EXISTS orders_at ON orders (at);
-    - name: sagas
+    - name: checkout
       type: drom.sqlSagaService
       properties: { dataSource: orders, lease: 3s, maxRetryDelay: 5s }
     - name: keys                        # no transaction stays open while the saga calls other services
