@@ -20,7 +20,7 @@ class OnTheShop(BrowserCase):
     def order(self, customer):
         """On the Shop's own page, which stays open. Returns the order's card."""
         self.front = self.context.new_page()
-        self.front.goto(self.shop.url)
+        self.front.goto(self.shop.page())
         self.front.get_by_label("Customer").fill(customer)
         self.button("Order", self.front).click()
         return self.front.get_by_role("listitem").filter(has_text=customer)

@@ -12,7 +12,7 @@
     from:
       uri: platform-http:/about?httpMethodRestrict=GET
       steps:
-        - setBody:                      # the link leads to the console of orders, and its token only reads
+        - setBody:
             json: { events: "{{shop.events:rabbitmq}}", console: "{{shop.console:}}" }
 
 - routeTemplate:

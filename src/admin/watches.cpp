@@ -62,7 +62,7 @@ class Watches::Tap final : public Watch {
   bool wants(const StepPlace& other) const override { return other.index == place; }
   void ended(const StepPlace& at, const Exchange& exchange, const Span& span) override {
     const std::lock_guard lock(mutex_);
-    if (moments_.size() == limit_) return;
+    if (at.index != place || moments_.size() == limit_) return;  // a route also gets its saga calls
     moments_.push_back(history::moment_of(at, exchange, span, true));
     if (moments_.size() == limit_) full_.ring();
   }

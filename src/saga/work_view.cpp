@@ -85,7 +85,10 @@ work::Wait wait_of(const SagaRow& row, Phase phase, bool block) {
   if (phase == Phase::parked) return {.text = "an operator: " + row.call_text() + " was given up"};
   if (row.status == "waiting") return {.text = "a process that ends its wait '" + row.step + "'"};
   work::Wait out{.until = row.deadline()};
-  const std::string attempt = "attempt " + std::to_string(row.attempts + 1);
+  // A call to a target that is down uses no attempt.
+  const bool uncounted = row.attempts == 0 && !row.step_error.empty();
+  const std::string attempt =
+      uncounted ? "another attempt" : "attempt " + std::to_string(row.attempts + 1);
   const bool in_block = block && row.status == "running";
   if (phase == Phase::running && !row.alive) {
     out.text = "another process: the one that ran " + (in_block ? "its block" : row.call_text()) +
@@ -98,7 +101,7 @@ work::Wait wait_of(const SagaRow& row, Phase phase, bool block) {
     out.text = attempt + " of " + row.call_text();
     out.until = moment_of(row.wake_at);
   } else {
-    out.text = "a process that makes " + attempt + " of " + row.call_text();
+    out.text = "its turn for " + attempt + " of " + row.call_text();
   }
   if (phase == Phase::retrying && row.deadline())
     out.text += "; the saga times out in " +

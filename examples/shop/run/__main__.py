@@ -56,7 +56,7 @@ def print_status(shop: Shop) -> None:
     for name in shop.parts:
         console = f"  console: {shop.console(name)}" if name in SERVICES else ""
         print(f"{name:<11}{shop.process(name).state():<9}127.0.0.1:{shop.ports[name]:<5}{console}")
-    print(f"\nThe Shop ({shop.events}) is at {shop.url}; its logs are in {shop.folder}")
+    print(f"\nThe Shop ({shop.events}) is at {shop.page()} and its logs are in {shop.folder}")
     print(f"Follow and repair orders at {shop.console('orders')}")
 
 

@@ -82,10 +82,14 @@ class Shop:
         """The link that logs in to the console of a service."""
         return f"http://127.0.0.1:{self.ports[name + '-admin']}/#token={self.token}"
 
+    def page(self) -> str:
+        """The link to the Shop's page. Its token lets the page link to timelines, and only reads."""
+        return f"{self.url}/#token={self.read_token}"
+
     def environment(self, name: str) -> dict[str, str]:
         database = f"sqlite:{self.databases}" if self.embedded else self.databases
         addresses = {f"SHOP_{one.upper()}": f"127.0.0.1:{self.ports[one]}" for one in [*SERVICES, "broker"]}
-        timeline = f"http://127.0.0.1:{self.ports['orders-admin']}/#/timeline?token={self.read_token}&q="
+        timeline = f"http://127.0.0.1:{self.ports['orders-admin']}/#/timeline"
         return addresses | {"SHOP_PORT": str(self.ports[name]), "SHOP_EVENTS": self.events, "SHOP_DATABASE": f"jdbc:{database}",
                             "SHOP_CONSOLE": timeline, "PGUSER": "shop", "PGPASSWORD": self.password,
                             "DROM_MANAGEMENT_TOKEN": self.token, "DROM_MANAGEMENT_READTOKEN": self.read_token}
