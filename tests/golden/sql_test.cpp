@@ -21,6 +21,7 @@
 #include "outbox/table/check.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/subscribers.hpp"
+#include "rt/process_stats.hpp"
 #include "sql/inbox/inbox_janitor.hpp"
 #include "sql/inbox/sql_idempotent_repository.hpp"
 #include "support/harness.hpp"
@@ -96,7 +97,8 @@ class Recorder final : public sql::Database {
   void cancel_waits() override {}
 
  private:
-  sql::Rows answer(const std::string& text, const List& params) {
+  sql::Rows answer(const std::string& text, List params) {
+    std::ranges::replace(params, Value(process_name()), Value("PID@HOST"));
     const std::string call = params.empty() ? text : text + "\n<- " + to_json(Value(params));
     record(call);
     const auto has = [&](const char* part) { return call.find(part) != std::string::npos; };

@@ -235,7 +235,8 @@ class RelayStoreTest : public testing::SqlFixture, public ::testing::WithParamIn
         if (lease.owner == owner) lease.expires = now_;
       model_.relays[owner] = now_;
     } else {
-      run("UPDATE drom_lease SET expires_at = '2000-01-01' WHERE owner = '" + owner + "'");
+      run("UPDATE drom_lease SET expires_at = '2000-01-01' WHERE owner = '" + owner +
+          "' OR resource LIKE '%@" + owner + "'");
     }
   }
   // As if the row had been sent two hours ago.
