@@ -352,9 +352,10 @@ async<Result<work::Counts>> OutboxWork::count_lane(WorkLane lane) {
   if (walks) edge = co_await edge_of(lane, Value(), false, work::kCountMax);
   if (!edge) co_return std::move(edge.error());
   const std::string sums = sums_sql(syntax_, lane, exact);
-  const std::string columns =
-      exact ? "1 AS phase"
-            : phase_sql() + " AS phase" + (covers(lane, Phase::due) ? ", v.created_at" : "");
+  std::string columns =
+      phase_sql() + " AS phase" + (covers(lane, Phase::due) ? ", v.created_at" : "");
+  if (covers(lane, Phase::done)) columns = "CASE WHEN NOT v.unsent THEN 'done' END AS phase";
+  if (exact) columns = "1 AS phase";
   work::Counts out;
   for (const bool last : {false, true}) {
     Where where;

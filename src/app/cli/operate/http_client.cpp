@@ -6,7 +6,7 @@
 #include "net/http/client/connection.hpp"
 #include "net/http/wire/http_text.hpp"
 #include "net/http/wire/url.hpp"
-#include "net/stream/tls.hpp"
+#include "net/stream/pinned_tls.hpp"
 
 namespace drom::cli::operate {
 namespace {
@@ -17,24 +17,10 @@ struct Port {
   std::string url;
   std::string token;
   std::string ca_file;
-  bool pinned = false;  // `ca_file` is the server's own certificate
+  // `ca_file` is the server's own certificate. A local process is reached by an address that this
+  // seldom names, and its authority can be unknown here.
+  bool pinned = false;
 };
-
-// A local process is reached by an address that its certificate seldom names, and its authority
-// can be unknown here. So exactly this certificate is accepted.
-Result<http::TlsContext> pinned_tls(const std::string& file) {
-  http::ClientTls files;
-  files.ca_file = file;
-  Result<http::TlsContext> context = http::make_client_tls(files);
-  if (!context) return context;
-  const std::unique_ptr<BIO, int (*)(BIO*)> pem(BIO_new_file(file.c_str(), "r"), BIO_free);
-  const std::shared_ptr<X509> own(
-      pem ? PEM_read_bio_X509(pem.get(), nullptr, nullptr, nullptr) : nullptr, X509_free);
-  (*context)->set_verify_callback([own](bool, boost::asio::ssl::verify_context& check) {
-    return own && X509_cmp(X509_STORE_CTX_get0_cert(check.native_handle()), own.get()) == 0;
-  });
-  return context;
-}
 
 class PortClient final : public Client {
  public:
@@ -53,7 +39,7 @@ class PortClient final : public Client {
       http::ClientTls files;
       files.ca_file = port_.ca_file;
       const Result<http::TlsContext> tls =
-          port_.pinned ? pinned_tls(port_.ca_file) : http::make_client_tls(files);
+          port_.pinned ? http::pinned_tls(port_.ca_file) : http::make_client_tls(files);
       if (!tls) return tls.error();
       way_.tls = *tls;
     }
