@@ -86,7 +86,8 @@ def off() -> Iterator[Race]:
 def spans() -> Iterator[Race]:
     with collector() as address:
         yield Race("quickstart with all spans, orders/s", "everything off", 0.85).run(
-            partial(rate_without_drops, "-D", "drom.tracing.steps=true", variables=(f"OTEL_EXPORTER_OTLP_ENDPOINT={address}",)), partial(order_rate, Sqlite))
+            partial(rate_without_drops, "-D", "drom.tracing.steps=true", variables=(f"OTEL_EXPORTER_OTLP_ENDPOINT={address}",)),
+            partial(order_rate, Sqlite))
 
 
 def history() -> Iterator[Race]:
@@ -110,8 +111,8 @@ def dead_rows(count: int) -> Iterator[Callable[[], float]]:
     with serve(options, free_port(), db.bean, filled("orders.yaml")) as program:
         program.wait_for_line("http listening")
         with closing(sqlite3.connect(db.file)) as file, file:
-            file.executemany("INSERT INTO outbox_orders (key, payload, status, last_error) VALUES (?1, '{}', 'dead', 'no stock for ' || ?1)",
-                             ((str(key),) for key in range(count)))
+            file.executemany("INSERT INTO outbox_orders (key, payload, status, last_error) VALUES (?, '{}', 'dead', ?)",
+                             ((key, f"no stock for {key}") for key in range(count)))
         yield lambda: statistics.median(milliseconds() for _ in range(21))
 
 

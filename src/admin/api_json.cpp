@@ -34,7 +34,8 @@ Value json(std::initializer_list<std::pair<std::string_view, Value>> fields) {
 
 std::string valid_text(std::string_view text) {
   std::string out;
-  for (size_t bad = 0; (bad = find_invalid_utf8(text)) != text.npos; text.remove_prefix(bad + 1))
+  for (size_t bad = 0; (bad = find_invalid_utf8(text)) != std::string_view::npos;
+       text.remove_prefix(bad + 1))
     out.append(text.substr(0, bad)).append("\uFFFD");
   return out.append(text);
 }
@@ -84,7 +85,8 @@ Value Presenter::message(const work::StoredMessage& stored, size_t bytes_max) co
   const work::StoredMessage shown = work::masked(stored);
   const std::string whole = known_(shown.body);
   const std::string_view body = start_of(whole, bytes_max);
-  const bool is_text = find_invalid_utf8(body) == body.npos && body.find('\0') == body.npos;
+  const bool is_text = find_invalid_utf8(body) == std::string_view::npos &&
+                       body.find('\0') == std::string_view::npos;
   Object headers;
   for (const auto& [name, value] : shown.headers)
     headers.set(valid_text(name), known_(header_text(value)));

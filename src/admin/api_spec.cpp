@@ -184,8 +184,9 @@ Result<void> check_value(const Value& value, std::string_view type, const std::s
   if (!choices.empty() && std::ranges::find(choices, value.raw()) == choices.end())
     return expected(false, "one of " + std::string(type == "Phase" ? kPhases : type));
   const std::string_view text = value.raw();
-  return expected(value.is_text() && text.size() <= kTextMax && text.find('\0') == text.npos,
-                  "a text of at most " + std::to_string(kTextMax) + " bytes, without NUL");
+  return expected(
+      value.is_text() && text.size() <= kTextMax && text.find('\0') == std::string_view::npos,
+      "a text of at most " + std::to_string(kTextMax) + " bytes, without NUL");
 }
 
 // An unknown field is refused: a misspelt filter or dryRun would widen an action.
@@ -243,7 +244,7 @@ Value schema_of(std::string_view type) {
     return json({{"type", "string"}, {"enum", List(choices.begin(), choices.end())}});
   if (type.ends_with('?')) return any_of(schema_of(type.substr(0, type.size() - 1)), plain("null"));
   if (type == "time") return schema_of("int?");
-  if (const size_t space = type.find(' '); space != type.npos)
+  if (const size_t space = type.find(' '); space != std::string_view::npos)
     return any_of(schema_of(type.substr(0, space)), schema_of(type.substr(space + 1)));
   if (type.starts_with('['))
     return json({{"type", "array"}, {"items", schema_of(type.substr(1, type.size() - 2))}});

@@ -34,10 +34,10 @@ bool is_name(std::string_view word, char before) {
 size_t quoted_data(std::string_view text) {
   if (text[0] != '\'' && text[0] != '"') return 0;
   const size_t end = text.find(text[0], 1);
-  if (end == text.npos) return 0;
+  if (end == std::string_view::npos) return 0;
   const std::string_view inside = text.substr(1, end - 1);
-  const bool is_data =
-      inside.find_first_of("0123456789@") != inside.npos && inside.find("://") == inside.npos;
+  const bool is_data = inside.find_first_of("0123456789@") != std::string_view::npos &&
+                       inside.find("://") == std::string_view::npos;
   return is_data ? end + 1 : 0;
 }
 

@@ -16,7 +16,7 @@ namespace fs = std::filesystem;
 
 std::set<std::string> codes_in_sources() {
   std::set<std::string> out;
-  const std::regex code("\"(E[0-9]{4})\"");
+  const std::regex code(R"(["[](E[0-9]{4})["\]])");  // of a diagnostic, or in a line of the log
   for (const auto& entry : fs::recursive_directory_iterator(fs::path(DROM_SOURCE_DIR) / "src")) {
     const std::string name = entry.path().filename().string();
     if (entry.path().extension() != ".cpp" || name.ends_with("_test.cpp") ||

@@ -71,7 +71,8 @@ bool Recorder::is_repetition(const StepPlace& place) {
   Tally& tally = tallies_[(hash >> 40U) % kTallies];
   if (const auto tag = static_cast<uint32_t>(hash); tally.tag != tag) tally = {.tag = tag};
   const auto now = static_cast<uint32_t>(entry_.at / 1'000'000);
-  if (++tally.count > kRepeatsKept && !std::has_single_bit(tally.count) &&
+  ++tally.count;
+  if (tally.count > kRepeatsKept && !std::has_single_bit(tally.count) &&
       now < tally.kept_at + kRepeatPauseSeconds)
     return true;
   entry_.repeats = tally.count - std::exchange(tally.kept, tally.count) - 1;

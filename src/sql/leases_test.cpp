@@ -1,5 +1,6 @@
 #include "sql/leases.hpp"
 
+#include "rt/process_stats.hpp"
 #include "support/sql_fixture.hpp"
 
 namespace drom::sql {
@@ -58,13 +59,25 @@ TEST_P(SqlLeases, ExpiredOwnersAreForgottenWithoutWaitingForOneThatReturns) {
   run("UPDATE drom_lease SET expires_at = '2000-01-01'");
   if (Syntax::of(GetParam()).postgres()) {
     auto other = harness.run(database->begin());
-    ASSERT_TRUE(
-        harness.run((*other)->execute("UPDATE drom_lease SET token = 0 WHERE owner = 'b'", {})));
+    ASSERT_TRUE(harness.run(
+        (*other)->execute("UPDATE drom_lease SET token = 0 WHERE resource = 'sagas@b'", {})));
     EXPECT_EQ(update("a", {}).relays, 1);
     ASSERT_TRUE(harness.run((*other)->commit()));
   }
   update("a", {});
   EXPECT_EQ(run("SELECT owner FROM drom_lease WHERE bucket = -1").rows.size(), 1U);
+}
+
+TEST_P(SqlLeases, LiveHoldersAreNamedByTheirProcess) {
+  update("gone", {});
+  run("UPDATE drom_lease SET expires_at = '2000-01-01'");
+  run("INSERT INTO drom_lease VALUES ('log', 0, 'id 7@far', 1, '2999-01-01')");
+  EXPECT_EQ(harness.run(lease_holders(*database))->size(), 1U);
+  update("a", {{}, 64});
+  const Result<std::vector<LeaseHolder>> holders = harness.run(lease_holders(*database));
+  std::set<std::string> names;
+  for (const LeaseHolder& one : *holders) names.insert(one.resource + " " + one.process);
+  EXPECT_EQ(names, (std::set<std::string>{"log 7@far", "sagas " + process_name()}));
 }
 
 INSTANTIATE_TEST_SUITE_P(Dialects, SqlLeases, ::testing::ValuesIn(testing::all_dialects()),

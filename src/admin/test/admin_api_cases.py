@@ -220,7 +220,7 @@ class Work(Case):
         return answer
 
     def test_each_operation_answers_as_documented(self):
-        self.run_routes("-D", "drom.history.enabled=true")
+        self.run_routes("-D", "drom.history.enabled=true", "-D", "drom.resilience.standard=true")
         self.document, self.asked = self.ask("openapi.json")[1], set()
         openapi_spec_validator.validate(self.document)
         for schema in self.document["components"]["schemas"].values():

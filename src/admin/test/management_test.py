@@ -185,7 +185,8 @@ class Management(unittest.TestCase):
         self.assertIn('drom_route_started{route="later"} 0', body)
         for path in ("/observe/health", "/observe/health/ready", "/observe/health/live", "/observe/metrics", "/health"):
             self.assertIn(self.get(path)[0], (200, 503), path)
-        self.assertEqual(self.get("/")[0], 404)
+        self.assertEqual(self.get("/")[:2], (200, "text/html; charset=utf-8"))
+        self.assertEqual(self.get("/nothing")[0], 404)
         self.assertEqual(self.get("/metrics", "POST")[0], 405)
         self.assertEqual(self.get("/health/live", "HEAD")[2], "")
 

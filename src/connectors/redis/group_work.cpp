@@ -22,7 +22,8 @@ std::optional<WallTime> time_in(std::string_view id) {
   constexpr size_t kTimeDigits = 12;
   int64_t ms = 0;
   if (id.size() < kTimeDigits) return std::nullopt;
-  std::from_chars(id.data(), id.data() + kTimeDigits, ms, 16);
+  const std::string_view digits = id.substr(0, kTimeDigits);
+  std::from_chars(digits.data(), digits.data() + digits.size(), ms, 16);
   return WallTime(milliseconds(ms));
 }
 

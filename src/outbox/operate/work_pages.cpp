@@ -188,7 +188,8 @@ async<Result<bool>> OutboxWork::has_few(WorkLane lane) {
       {}};
   const Result<sql::Rows> found = co_await read(std::move(command));
   if (!found) co_return found.error();
-  co_return found->rows.empty();
+  const bool few = found->rows.empty();
+  co_return few;
 }
 
 // The next rows of the walk up to `edge`, or without one those of `few`.

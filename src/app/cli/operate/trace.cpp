@@ -14,12 +14,13 @@ void print_moments(const std::vector<Answer>& moments) {
   for (const Answer& moment : moments) {
     const std::string level = moment["level"].text();
     const std::string lead = level == "route" ? "from " : level == "send" ? "  to " : "  ";
+    std::string what = lead + moment["what"].text();
+    if (level == "step") what += " (" + moment["step"].text() + ")";
     std::string outcome = moment["outcome"].text();
     if (moment["attempt"].number() > 1) outcome += ", attempt " + moment["attempt"].text();
     if (!moment["error"].text().empty()) outcome += ": " + moment["error"].text();
     rows.push_back({time_text(moment["at"].number()), one_service ? "" : moment["service"].text(),
-                    moment["route"].text(), lead + moment["what"].text(),
-                    took_text(moment["seconds"].real()), outcome});
+                    moment["route"].text(), what, took_text(moment["seconds"].real()), outcome});
   }
   print_columns(std::move(rows));
 }
