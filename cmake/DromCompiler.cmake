@@ -27,6 +27,8 @@ endif()
 
 # Libraries that nothing of ours calls are not loaded; relocations in the short form.
 add_link_options("$<$<CONFIG:Release>:-Wl,--as-needed,-z,pack-relative-relocs>")
+# The linker drops and orders single functions (DromProgram.cmake).
+add_compile_options("$<$<CONFIG:Release>:-ffunction-sections>")
 
 # drom_sources_are_hot(FILE...): code that runs for every message and step. By default clang leaves the copies
 # and destructors of Value out of line.

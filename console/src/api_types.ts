@@ -102,8 +102,10 @@ export interface Store {
   source: string;
   actions: { name: string; phases: Phase[]; destroys: boolean }[];
   targets: string[];
-  /** Of the database. `countMax` means at least so many. */
+  /** Of the database. */
   counts: Record<Phase, number>;
+  /** The counts that can be higher, because not all rows were read. */
+  atLeast: Phase[];
   oldest: number | null;
   /** Why nothing moves, or why it cannot be counted. */
   trouble: string;

@@ -2,6 +2,7 @@
 import os
 import re
 import subprocess
+from urllib.parse import quote
 
 from browser import PROGRAM, expect
 from desk import READER, TOKEN, DeskCase
@@ -102,6 +103,26 @@ class Pages(DeskCase):
         self.confirm("Save and retry")
         self.finish("1 of 1 changed")
         self.until("SELECT who, body FROM got", [("70", "letter")])
+
+    def test_a_key_with_the_marks_of_a_url_is_found_and_its_event_edited_twice(self):
+        self.start()
+        key = "a/b c+d&e=%2F#f?ü"
+        self.send(f"/in/parcels?key={quote(key, safe='')}", "torn")
+        self.until("SELECT key, status FROM outbox_parcels", [(key, "dead")])
+        identity = self.sql("SELECT event_id, key, type FROM outbox_parcels")
+        self.open()
+        self.search(key)
+        self.page.get_by_role("link", name="Outbox parcels").click()
+        for body, status in (("still torn", "dead"), ("taped", "sent")):
+            self.button("Edit").click()
+            self.dialog.get_by_label("Body", exact=True).fill(body)
+            self.confirm("Save and retry")
+            self.finish("1 of 1 changed")
+            self.until("SELECT CAST(payload AS TEXT), status FROM outbox_parcels", [(body, status)])
+        self.page.reload()
+        expect(self.page.locator("pre")).to_have_text(["taped", "torn", "still torn"])
+        self.assertEqual(self.sql("SELECT event_id, key, type FROM outbox_parcels"), identity)
+        self.assertEqual(self.sql("SELECT body FROM got"), [("taped",)])
 
     def test_a_replay_goes_to_one_subscriber(self):
         self.start()

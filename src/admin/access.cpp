@@ -6,6 +6,7 @@
 #include <boost/asio/ip/address.hpp>
 
 #include "admin/api_spec.hpp"
+#include "base/host_name.hpp"
 #include "base/text.hpp"
 #include "config/option_value.hpp"
 #include "rt/process_stats.hpp"

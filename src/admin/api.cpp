@@ -6,6 +6,8 @@
 #include "admin/jobs.hpp"
 #include "admin/nodes.hpp"
 #include "admin/route_pages.hpp"
+#include "base/host_name.hpp"
+#include "base/utf8.hpp"
 #include "drom/base/json.hpp"
 #include "engine/engine_properties.hpp"
 #include "history/history.hpp"
@@ -117,9 +119,9 @@ class EngineApi final : public Api, public std::enable_shared_from_this<EngineAp
 
   Value info(const ApiRequest& request) const {
     const Value history = json({{"on", history::is_on(engine_)}, {"setting", history::kSetting}});
-    return json({{"name", valid_text(service_name(engine_.context()))},
+    return json({{"name", valid_utf8(service_name(engine_.context()))},
                  {"version", DROM_VERSION},
-                 {"host", valid_text(host_name())},
+                 {"host", valid_utf8(host_name())},
                  {"pid", ::getpid()},
                  {"started", json_time(started_)},
                  {"now", json_time(engine_.clock().wall())},
@@ -151,7 +153,7 @@ class EngineApi final : public Api, public std::enable_shared_from_this<EngineAp
 
   Result<Value> breakers() {
     const Value list(BreakerBoard::of(engine_.context()).list(engine_.clock().steady()));
-    const Result<Value> shown = read_json(valid_text(mask_.apply(to_json(list), true)));
+    const Result<Value> shown = read_json(valid_utf8(mask_.apply(to_json(list), true)));
     if (!shown) return shown.error();
     return json({{"breakers", *shown}});
   }

@@ -22,7 +22,7 @@ std::string_view start_of(std::string_view text, size_t bytes_max) {
   return text.substr(0, bytes_max);
 }
 
-std::string header_text(const Value& value) { return valid_text(value.to_text()); }
+std::string header_text(const Value& value) { return valid_utf8(value.to_text()); }
 
 }  // namespace
 
@@ -32,21 +32,13 @@ Value json(std::initializer_list<std::pair<std::string_view, Value>> fields) {
   return out;
 }
 
-std::string valid_text(std::string_view text) {
-  std::string out;
-  for (size_t bad = 0; (bad = find_invalid_utf8(text)) != std::string_view::npos;
-       text.remove_prefix(bad + 1))
-    out.append(text.substr(0, bad)).append("\uFFFD");
-  return out.append(text);
-}
-
 Value json_time(std::optional<WallTime> time) {
   if (!time) return nullptr;
   return std::chrono::floor<milliseconds>(time->time_since_epoch()).count();
 }
 
 std::string Presenter::text(std::string_view text) const {
-  return valid_text(start_of(mask_secrets(known_(std::string(text))), kErrorMax));
+  return valid_utf8(start_of(mask_secrets(known_(std::string(text))), kErrorMax));
 }
 
 List Presenter::texts(const std::vector<std::string>& texts) const {
@@ -56,7 +48,7 @@ List Presenter::texts(const std::vector<std::string>& texts) const {
 }
 
 std::string Presenter::cause(const work::Item& item) const {
-  return valid_text(cause_of(text(item.error), item.key));
+  return valid_utf8(cause_of(text(item.error), item.key));
 }
 
 Value Presenter::item(const std::string& store, const work::Item& item) const {
@@ -64,20 +56,20 @@ Value Presenter::item(const std::string& store, const work::Item& item) const {
   if (!item.wait.text.empty())
     wait = json({{"text", text(item.wait.text)},
                  {"until", json_time(item.wait.until)},
-                 {"item", valid_text(item.wait.item)},
+                 {"item", valid_utf8(item.wait.item)},
                  {"target", text(item.wait.target)}});
   return json({{"store", store},
-               {"id", valid_text(item.id)},
-               {"key", valid_text(item.key)},
-               {"type", valid_text(item.type)},
-               {"state", valid_text(item.state)},
+               {"id", valid_utf8(item.id)},
+               {"key", valid_utf8(item.key)},
+               {"type", valid_utf8(item.type)},
+               {"state", valid_utf8(item.state)},
                {"phase", to_string(item.phase)},
                {"error", text(item.error)},
                {"cause", cause(item)},
                {"attempts", item.attempts},
                {"created", json_time(item.created)},
-               {"eventId", valid_text(item.event_id)},
-               {"traceId", valid_text(item.trace_id)},
+               {"eventId", valid_utf8(item.event_id)},
+               {"traceId", valid_utf8(item.trace_id)},
                {"wait", wait}});
 }
 
@@ -89,7 +81,7 @@ Value Presenter::message(const work::StoredMessage& stored, size_t bytes_max) co
                        body.find('\0') == std::string_view::npos;
   Object headers;
   for (const auto& [name, value] : shown.headers)
-    headers.set(valid_text(name), known_(header_text(value)));
+    headers.set(valid_utf8(name), known_(header_text(value)));
   return json({{"body", is_text ? std::string(body) : encode_base64(body)},
                {"encoding", is_text ? "text" : "base64"},
                {"headers", headers},
@@ -112,10 +104,10 @@ Value Presenter::detail(const std::string& store, const work::Detail& detail,
                            {"what", text(event.what)},
                            {"step", text(event.step)},
                            {"detail", text(event.detail)},
-                           {"actor", valid_text(event.actor)},
+                           {"actor", valid_utf8(event.actor)},
                            {"failed", event.failed}}));
   Object more;
-  for (const auto& [name, value] : detail.more) more.set(valid_text(name), text(value.to_text()));
+  for (const auto& [name, value] : detail.more) more.set(valid_utf8(name), text(value.to_text()));
   return json({{"item", item(store, detail.item)},
                {"messages", with_messages ? messages(detail.messages) : List()},
                {"originals", with_messages ? messages(detail.originals) : List()},
@@ -129,19 +121,19 @@ Value Presenter::moment(const history::Moment& moment) const {
   static constexpr std::array kEnds{"ok", "stopped", "failed", "rolled back", "cancelled"};
   Value out = json({{"at", static_cast<double>(moment.at.count()) / 1e3},
                     {"seconds", static_cast<double>(moment.took.count()) / 1e6},
-                    {"service", valid_text(moment.service)},
-                    {"route", valid_text(moment.route)},
-                    {"step", valid_text(moment.step)},
+                    {"service", valid_utf8(moment.service)},
+                    {"route", valid_utf8(moment.route)},
+                    {"step", valid_utf8(moment.step)},
                     {"level", kLevels.at(static_cast<size_t>(moment.level))},
                     {"what", text(moment.what)},
                     {"outcome", kEnds.at(static_cast<size_t>(moment.outcome))},
                     {"attempt", moment.attempt},
                     {"error", text(moment.error)},
-                    {"key", valid_text(moment.key)},
-                    {"eventId", valid_text(moment.event_id)},
-                    {"traceId", valid_text(moment.trace_id)},
-                    {"spanId", valid_text(moment.span_id)},
-                    {"parentId", valid_text(moment.parent_id)}});
+                    {"key", valid_utf8(moment.key)},
+                    {"eventId", valid_utf8(moment.event_id)},
+                    {"traceId", valid_utf8(moment.trace_id)},
+                    {"spanId", valid_utf8(moment.span_id)},
+                    {"parentId", valid_utf8(moment.parent_id)}});
   if (moment.message) out.object().set("message", message(*moment.message, kBodyInListMax));
   return out;
 }

@@ -11,8 +11,6 @@
 namespace drom::admin {
 
 Value json(std::initializer_list<std::pair<std::string_view, Value>> fields);
-// With U+FFFD for bytes that are no UTF-8.
-std::string valid_text(std::string_view text);
 Value json_time(std::optional<WallTime> time);
 inline Value json_count(size_t count) { return static_cast<int64_t>(count); }
 

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "admin/api_json.hpp"
+#include "base/utf8.hpp"
 #include "config/option_value.hpp"
 #include "drom/base/json.hpp"
 
@@ -39,8 +40,8 @@ constexpr Shape kShapes[] = {
     {"Node", "host, pid:int, owner, self:bool, holds:[text]"},
     {"Stores", "now:int, countMax:int, stores:[Store], problems:[text]"},
     {"Store",
-     "id, kind, name, source, actions:[Action], targets:[text], counts:Counts, oldest:time, "
-     "trouble"},
+     "id, kind, name, source, actions:[Action], targets:[text], counts:Counts, "
+     "atLeast:[Phase], oldest:time, trouble"},
     {"Action", "name, phases:[Phase], destroys:bool"},
     {"Counts",
      "open:int, scheduled:int, due:int, running:int, retrying:int, parked:int, dead:int, done:int"},
@@ -94,7 +95,8 @@ constexpr Operation kOperations[] = {
     {"GET", "breakers", "", "Breakers", "The circuit breakers"},
     {"POST", "breakers/state", "BreakerOrder", "Breakers", "Opens or closes a breaker"},
     {"GET", "nodes", "", "Nodes", "This process, and those that hold leases in its databases"},
-    {"GET", "stores", "", "Stores", "All stores of work, with counts up to countMax"},
+    {"GET", "stores", "", "Stores",
+     "All stores of work, with counts up to countMax. Those in atLeast can be higher"},
     {"GET", "items",
      "store, after?, limit?:int, text?, key?, type?, phase?:Phase, cause?, from?:int, to?:int",
      "Items", "A page of a store. It can be short or empty and still have a next one"},
@@ -300,7 +302,7 @@ Error problem(uint16_t status, std::string code, std::string message, std::strin
 ApiReply to_reply(const Error& error) {
   const auto reply = [&](int status, std::string_view code) {
     const Value fault = json(
-        {{"code", code}, {"message", valid_text(error.what)}, {"hint", valid_text(error.hint)}});
+        {{"code", code}, {"message", valid_utf8(error.what)}, {"hint", valid_utf8(error.hint)}});
     return ApiReply{status, to_json(json({{"error", fault}}))};
   };
   if (error.status != 0) return reply(error.status, error.type);

@@ -4,6 +4,7 @@
 #include <set>
 
 #include "base/base64.hpp"
+#include "base/utf8.hpp"
 
 namespace drom::admin {
 namespace {
@@ -88,8 +89,8 @@ struct Jobs::Job {
 
 Signature Signature::of(const Arguments& given, const std::string& caller) {
   const std::string name = given.text("actor").substr(0, 100);
-  if (name.empty() || caller.empty()) return {valid_text(name + caller), given.text("reason")};
-  return {valid_text(name) + " (" + caller + ")", given.text("reason")};
+  if (name.empty() || caller.empty()) return {valid_utf8(name + caller), given.text("reason")};
+  return {valid_utf8(name) + " (" + caller + ")", given.text("reason")};
 }
 
 Jobs::Jobs(Engine& engine, const WorkPages& pages, const Presenter& show)

@@ -5,6 +5,7 @@
 
 #include "admin/api_json.hpp"
 #include "base/to_number.hpp"
+#include "base/utf8.hpp"
 #include "rt/process_stats.hpp"
 #include "sql/leases.hpp"
 
@@ -17,7 +18,7 @@ async<Result<Value>> read_nodes(std::vector<sql::Database*> databases, bool with
     const Result<std::vector<sql::LeaseHolder>> holders = co_await sql::lease_holders(*database);
     if (!holders) co_return holders.error();
     for (const sql::LeaseHolder& holder : *holders)
-      holds[valid_text(holder.process)].insert(valid_text(holder.resource));
+      holds[valid_utf8(holder.process)].insert(valid_utf8(holder.resource));
   }
   List nodes;
   for (const auto& [process, resources] : holds) {

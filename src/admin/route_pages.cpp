@@ -2,6 +2,7 @@
 
 #include <set>
 
+#include "base/utf8.hpp"
 #include "observe/all_shards.hpp"
 #include "spi/route_control.hpp"
 #include "spi/route_graph.hpp"
@@ -32,7 +33,7 @@ List steps_of(const std::deque<StepPlace>& places, const std::string& route,
                         {"label", show.text(place.label)},
                         {"parent", nested ? std::to_string(place.parent->index) : ""},
                         {"branch", show.text(place.branch)},
-                        {"location", place.where.file ? valid_text(place.where.text()) : ""},
+                        {"location", place.where.file ? valid_utf8(place.where.text()) : ""},
                         {"count", step.count},
                         {"errors", step.errors},
                         {"seconds", step.seconds}}));

@@ -9,6 +9,7 @@
 #include <filesystem>
 
 #include "admin/api_json.hpp"
+#include "base/utf8.hpp"
 #include "drom/base/json.hpp"
 #include "rt/environment.hpp"
 #include "rt/files/text_file.hpp"
@@ -104,11 +105,11 @@ Result<std::shared_ptr<void>> write_runtime_file(const LocalEngine& engine) {
     ::close(file);
   });
   const std::string text = to_json(json({{"pid", engine.pid},
-                                         {"name", valid_text(engine.name)},
+                                         {"name", valid_utf8(engine.name)},
                                          {"url", engine.url},
                                          {"token", engine.token},
-                                         {"folder", valid_text(engine.folder)},
-                                         {"certificate", valid_text(engine.certificate)},
+                                         {"folder", valid_utf8(engine.folder)},
+                                         {"certificate", valid_utf8(engine.certificate)},
                                          {"started", engine.started_ms},
                                          {"tokenIsGiven", engine.token_is_given}}));
   struct flock lock = whole_file();

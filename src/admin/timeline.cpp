@@ -9,6 +9,7 @@ namespace drom::admin {
 namespace {
 
 constexpr size_t kTimelinePages = 5;  // of one question to one store
+constexpr size_t kDeepPages = 50;     // if those and the history have nothing
 constexpr size_t kRelatedMax = 20;
 constexpr size_t kDetailsMax = 50;
 
@@ -26,6 +27,7 @@ class TimelineReader {
       co_return std::move(out_);
     }
     co_await ask_stores(search_.text, false);
+    if (items_.empty() && !stopped_.empty()) co_await search_deeper();
     if (!by_id_.empty()) co_await settle_ids();
     // The summary needs the whole story, whatever the filters show of it.
     history::Search whole{.text = search_.text, .also = ids_of_items()};
@@ -40,11 +42,14 @@ class TimelineReader {
     search_.also = whole.also;
     if (search_.from || search_.to || search_.failures || search_.limit != whole.limit)
       shown = co_await ask_history(search_);
+    explain_stops();
     explain(story, shown, history_on);
     out_.moments = std::move(shown.moments);
     out_.capped = out_.capped || shown.capped || !complete_;
     sort_by_urgency(items_);
     out_.summary = summary_of(items_, story.moments, complete_, now);
+    if (complete_ && !stopped_.empty() && items_.empty() && story.moments.empty())
+      out_.summary = "It is not open, and older finished items were not searched";
     co_await add_details();
     co_return std::move(out_);
   }
@@ -67,8 +72,9 @@ class TimelineReader {
   }
 
   // False if it has stopped before the end.
-  async<bool> read_pages(std::shared_ptr<work::StoredWork> store, work::Query query, bool related) {
-    for (size_t page = 0; page < kTimelinePages; ++page) {
+  async<bool> read_pages(std::shared_ptr<work::StoredWork> store, work::Query query, bool related,
+                         size_t pages = kTimelinePages) {
+    for (size_t page = 0; page < pages; ++page) {
       Result<work::Page> found = co_await store->list(query);
       if (!found) {
         note("The " + title_of(store->info()) + " could not be read: " + found.error().message());
@@ -96,14 +102,32 @@ class TimelineReader {
       work::Query query{.text = text};
       const bool whole = co_await read_pages(store, query, related);
       if (whole) continue;
-      note("The search stopped before the end of the " + title_of(store->info()) + ".");
-      out_.capped = true;
+      if (related)
+        stopped_related_.insert(store.get());
+      else if (!searched_.contains(store.get()))
+        stopped_.insert(store.get());
       // Many finished items must not hide an unfinished one.
       for (size_t phase = 0; phase + 1 < work::kPhases && !failed_.contains(store.get()); ++phase) {
         query.phase = static_cast<work::Phase>(phase);
         const bool all = co_await read_pages(store, query, related);
         complete_ = complete_ && all;
       }
+    }
+  }
+
+  // An outbox has no index of its keys, so an old event costs a walk through the newer ones.
+  async<> search_deeper() {
+    history::Search alone{.text = search_.text};
+    const history::Found known = co_await ask_history(std::move(alone));
+    if (!known.moments.empty()) co_return;
+    for (const std::shared_ptr<work::StoredWork>& store : stores_) {
+      if (!stopped_.contains(store.get()) || failed_.contains(store.get())) continue;
+      std::erase_if(by_id_, [&](const StoredItem& one) { return one.store == store; });
+      work::Query query{.text = search_.text};
+      const bool whole = co_await read_pages(store, std::move(query), false, kDeepPages);
+      if (!whole) continue;
+      stopped_.erase(store.get());
+      searched_.insert(store.get());
     }
   }
 
@@ -209,6 +233,18 @@ class TimelineReader {
     return ids;
   }
 
+  void explain_stops() {
+    for (const std::shared_ptr<work::StoredWork>& store : stores_) {
+      const std::string title = title_of(store->info());
+      if (stopped_.contains(store.get()))
+        note("The search stopped before the end of the " + title +
+             ". Its own list can be filtered and read to the end.");
+      else if (stopped_related_.contains(store.get()))
+        note("Related ids were not looked up among the older finished items of the " + title + ".");
+    }
+    out_.capped = out_.capped || !stopped_.empty();
+  }
+
   void explain(const history::Found& story, const history::Found& shown, bool history_on) {
     if (!story.has_table && !history_on && !history_failed_)
       note(std::string("The history is off, so only what the stores hold now is shown. Set ") +
@@ -258,7 +294,10 @@ class TimelineReader {
   Timeline out_;
   std::vector<StoredItem> items_, by_id_;
   std::map<std::pair<const work::StoredWork*, std::string>, size_t> places_;  // in items_
-  std::set<const work::StoredWork*> failed_;
+  using StoreSet = std::set<const work::StoredWork*>;
+  StoreSet failed_;
+  StoreSet stopped_, stopped_related_;  // before their end
+  StoreSet searched_;                   // to their end, by search_deeper()
   Ids traces_, events_;
   bool complete_ = true;  // no unfinished item can have been missed
   bool history_failed_ = false;

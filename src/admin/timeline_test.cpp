@@ -20,13 +20,15 @@ class ListedWork final : public work::StoredWork {
     if (broken) co_return Error(ErrorKind::not_connected, "no connection");
     if (on_list) on_list();
     work::Page out;
+    size_t read = 0;
     for (size_t i = query.after.empty() ? 0 : std::stoul(query.after); i < items.size(); ++i) {
-      if (out.items.size() == query.limit) {
+      if (out.items.size() == query.limit || read == rows_in_a_page) {
         out.next = std::to_string(i);
         break;
       }
       const work::Item& item = items[i];
       if (query.phase.value_or(item.phase) != item.phase) continue;
+      ++read;
       if (query.text == item.id || query.text == item.key || query.text == item.event_id)
         out.items.push_back(item);
     }
@@ -39,6 +41,7 @@ class ListedWork final : public work::StoredWork {
   }
 
   std::vector<work::Item> items;
+  size_t rows_in_a_page = SIZE_MAX;
   bool broken = false;
   std::function<void()> on_list;
 
@@ -155,6 +158,24 @@ TEST_F(TimelineTest, ManySentEventsHideNoDeadOne) {
   EXPECT_TRUE(last.capped);
   EXPECT_TRUE(noted("stopped before the end of the outbox orders"));
   EXPECT_EQ(last.stored.size(), 50U);
+}
+
+TEST_F(TimelineTest, AnOldEventIsFoundOrTheSummarySaysWhereTheSearchEnded) {
+  outbox->rows_in_a_page = 2;
+  for (int i = 0; i < 120; ++i) {
+    const std::string number = std::to_string(i);
+    outbox->items.push_back(sent("row" + number, "order" + number, "event" + number));
+  }
+  outbox->items[0].id = "order90";  // another message
+  EXPECT_EQ(summary({"order110"}), "It is not open, and older finished items were not searched");
+  EXPECT_TRUE(last.capped);
+  outbox->items.resize(100);
+  EXPECT_EQ(summary({"order90"}), "Finished");
+  ASSERT_EQ(last.stored.size(), 1U);
+  EXPECT_EQ(last.stored[0].second.item.id, "row90");
+  EXPECT_FALSE(last.capped);
+  EXPECT_EQ(summary({"order110"}), "Nothing is known of it");
+  EXPECT_FALSE(noted("stopped"));
 }
 
 TEST_F(TimelineTest, AStoredItemLeadsToTheRequestThatMadeIt) {

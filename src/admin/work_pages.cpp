@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "admin/timeline.hpp"
+#include "base/utf8.hpp"
 #include "history/history.hpp"
 
 namespace drom::admin {
@@ -23,15 +24,20 @@ Value store_json(const NamedStore& store, const work::Counts& counts, std::strin
         json({{"name", action.name}, {"phases", phases}, {"destroys", action.destroys}}));
   }
   Object by_phase;
-  for (size_t i = 0; i < work::kPhases; ++i)
-    by_phase.set(to_string(static_cast<work::Phase>(i)), counts.of.at(i));
+  List at_least;
+  for (size_t i = 0; i < work::kPhases; ++i) {
+    const std::string_view phase = to_string(static_cast<work::Phase>(i));
+    by_phase.set(phase, counts.of.at(i));
+    if (counts.is_least(i)) at_least.emplace_back(phase);
+  }
   return json({{"id", store.id},
                {"kind", info.kind},
-               {"name", valid_text(info.name)},
+               {"name", valid_utf8(info.name)},
                {"source", info.source},
                {"actions", actions},
                {"targets", List(info.targets.begin(), info.targets.end())},
                {"counts", by_phase},
+               {"atLeast", at_least},
                {"oldest", json_time(counts.oldest)},
                {"trouble", std::move(trouble)}});
 }
@@ -65,7 +71,7 @@ async<WorkPages::Stores> WorkPages::find() const {
   out.problems = std::move(found.problems);
   for (const auto& store : found.stores) {
     const std::string id = short_id(store->info());
-    out.all.push_back({valid_text(uses[id] > 1 ? id + "@" + store->info().source : id), store});
+    out.all.push_back({valid_utf8(uses[id] > 1 ? id + "@" + store->info().source : id), store});
   }
   co_return out;
 }

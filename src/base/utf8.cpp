@@ -37,6 +37,14 @@ size_t find_invalid_utf8(std::string_view text) {
   return std::string_view::npos;
 }
 
+std::string valid_utf8(std::string_view text) {
+  std::string out;
+  for (size_t bad = 0; (bad = find_invalid_utf8(text)) != std::string_view::npos;
+       text.remove_prefix(bad + 1))
+    out.append(text.substr(0, bad)).append("\uFFFD");
+  return out.append(text);
+}
+
 void append_utf8(std::string& out, uint32_t code) {
   if (code > 0x10FFFF || (code >= 0xD800 && code <= 0xDFFF)) code = 0xFFFD;
   const auto tail = [&](uint32_t bits) { out += static_cast<char>(0x80U | (bits & 0x3FU)); };

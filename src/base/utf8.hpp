@@ -10,6 +10,8 @@ namespace drom {
 
 // Offset of the first invalid byte, or npos. Overlong forms and surrogates are invalid.
 size_t find_invalid_utf8(std::string_view text);
+// With U+FFFD for each invalid byte.
+std::string valid_utf8(std::string_view text);
 void append_utf8(std::string& out, uint32_t code);
 // True for continuation bytes.
 constexpr bool is_utf8_tail(char c) { return (static_cast<unsigned char>(c) & 0xC0U) == 0x80U; }

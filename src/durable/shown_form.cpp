@@ -80,7 +80,7 @@ work::StoredMessage shown_message(const Message& message) {
 std::string trace_id(const Exchange& exchange) {
   TracePtr trace = trace_of(exchange);
   if (!trace) trace = trace_in(exchange.message.headers);
-  return trace ? drom::to_hex(trace->context.trace) : "";
+  return trace ? to_hex(trace->context.trace) : "";
 }
 
 }  // namespace

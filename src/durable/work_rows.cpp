@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/hex.hpp"
 #include "base/to_number.hpp"
 #include "durable/letter_label.hpp"
 #include "durable/operate.hpp"

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/hex.hpp"
 #include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "sql/action_log.hpp"
@@ -67,28 +68,6 @@ size_t page_size(const work::Query& query) {
 
 bool is_storable_text(std::string_view text) {
   return find_invalid_utf8(text) == std::string::npos && text.find('\0') == std::string::npos;
-}
-
-std::string to_hex(std::string_view bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string out;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    out += {kDigits[byte / 16U], kDigits[byte % 16U]};
-  }
-  return out;
-}
-
-std::optional<std::string> from_hex(std::string_view hex) {
-  if (hex.size() % 2 != 0) return std::nullopt;
-  std::string out;
-  for (size_t i = 0; i < hex.size(); i += 2) {
-    const int high = hex_digit(hex[i]);
-    const int low = hex_digit(hex[i + 1]);
-    if (high < 0 || low < 0) return std::nullopt;
-    out += static_cast<char>((high * 16) + low);
-  }
-  return out;
 }
 
 Result<Cursor> Cursor::read(std::string_view text, std::string_view orders) {

@@ -410,6 +410,7 @@ Step Planner::build_step(const StepSpec& spec, Probe& probe) {
   const Config config = clause_config(declared, spec, context_);
   probe.place.id = id;
   probe.place.label = label_of(spec, declared.scalar);
+  probe.place.traits = info->traits;
   probe.owns_unit = info->traits.opens_unit;
   bool wrong = std::any_of(spec.options.begin(), spec.options.end(),
                            [](const OptionText& o) { return o.reported; });

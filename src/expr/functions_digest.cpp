@@ -6,6 +6,7 @@
 #include <array>
 
 #include "base/base64.hpp"
+#include "base/hex.hpp"
 #include "base/lazy_library.hpp"
 #include "expr/functions.hpp"
 #include "expr/scan.hpp"
@@ -45,10 +46,7 @@ Result<const EVP_MD*> algorithm_named(std::string name) {
 Result<Operand> encoded(std::string_view bytes, std::string_view encoding) {
   if (encoding == "base64") return Operand(encode_base64(bytes));
   if (encoding != "hex") return data_error("unknown encoding of a hash", "use hex or base64");
-  std::string out;
-  for (const unsigned char byte : bytes)
-    for (const int digit : {byte >> 4, byte & 15}) out += "0123456789abcdef"[digit];
-  return Operand(std::move(out));
+  return Operand(to_hex(bytes));
 }
 
 // The algorithm is argument `kAt`, and the encoding follows it.

@@ -2,6 +2,8 @@
 
 #include <array>
 
+#include "base/hex.hpp"
+#include "base/host_name.hpp"
 #include "expr/functions.hpp"
 #include "model/thread_name.hpp"
 
@@ -44,10 +46,7 @@ Result<Operand> camel_id(const Call& c) {
   return Operand(env.property("camel.main.name").value_or(std::string(env.instance())));
 }
 
-Result<Operand> host_name(const Call&) {
-  std::array<char, 256> name{};
-  return or_null(gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "");
-}
+Result<Operand> host(const Call&) { return or_null(host_name()); }
 
 // All routes run on one thread.
 Result<Operand> thread_name(const Call& c) {
@@ -79,23 +78,16 @@ Result<Operand> body_type(const Call& c) {
   return Operand(Value(to_string(c.frame().body.kind())));
 }
 
-std::string hex(uint64_t value) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string out(16, '0');
-  for (size_t i = 16; i-- > 0; value >>= 4) out[i] = kDigits[value & 15];
-  return out;
-}
-
 // A random UUID (version 4); `short` is 16 random digits, `simple` the UUID without dashes.
 Result<Operand> uuid(const Call& c) {
   const Result<std::string> kind =
       c.size() > 0 ? c.text(0) : Result<std::string>(std::string("default"));
   if (!kind) return kind.error();
   const EvalEnv& env = c.frame().scope.env;
-  if (*kind == "short") return Operand(Value(hex(env.random())));
+  if (*kind == "short") return Operand(Value(hex_number(env.random())));
   const uint64_t high = (env.random() & ~uint64_t{0xF000}) | 0x4000;
   const uint64_t low = (env.random() & ~(uint64_t{3} << 62)) | (uint64_t{1} << 63);
-  std::string out = hex(high) + hex(low);
+  std::string out = hex_number(high) + hex_number(low);
   if (*kind == "simple") return Operand(Value(std::move(out)));
   if (*kind != "default" && *kind != "classic" && *kind != "random")
     return data_error("there is no uuid of the kind '" + *kind + "'",
@@ -140,8 +132,8 @@ constexpr Function kExchangeFunctions[] = {
     {"messageHistory", 0, 1, true, message_history},
     {"originalBody", 0, 0, true, original_body},
     {"camelId", 0, 0, true, camel_id},
-    {"hostname", 0, 0, true, host_name},
-    {"hostName", 0, 0, true, host_name},
+    {"hostname", 0, 0, true, host},
+    {"hostName", 0, 0, true, host},
     {"threadName", 0, 0, true, thread_name},
     {"threadId", 0, 0, true, thread_id},
     {"attachments", 0, 0, true, attachments<Object>},

@@ -1,5 +1,6 @@
 #include "history/moment.hpp"
 
+#include "base/hex.hpp"
 #include "base/utf8.hpp"
 #include "config/secrets.hpp"
 #include "spi/call_id.hpp"
@@ -59,12 +60,7 @@ std::string_view what_of(const StepPlace& place, const Span& span) {
   return place.endpoint.empty() || place.level == SpanLevel::step ? place.name : place.endpoint;
 }
 
-std::string span_text(uint64_t id) {
-  std::string out;
-  for (unsigned shift = 64; id != 0 && shift > 0;)
-    out += "0123456789abcdef"[(id >> (shift -= 4)) & 15U];
-  return out;
-}
+std::string span_text(uint64_t id) { return id == 0 ? "" : hex_number(id); }
 
 Moment moment_of(const StepPlace& place, const Exchange& exchange, const Span& span,
                  bool with_message) {

@@ -19,12 +19,11 @@ constexpr size_t kLinksMax = 1000;
 bool tells_the_story(const StepPlace& place, const Span& span) {
   if (place.level != SpanLevel::step || span.outcome != SpanEnd::ok || span.attempt > 1)
     return true;
-  return place.name == "transacted" || place.name == "aggregate" ||
-         place.name.starts_with("saga") || place.apart;
+  return place.traits.in_history || place.apart;
 }
 
 bool meets_duplicate(const StepPlace& place, const Exchange& exchange) {
-  return place.name == "idempotentConsumer" && exchange.properties.find("CamelDuplicateMessage");
+  return place.traits.marks_duplicates && exchange.properties.find("CamelDuplicateMessage");
 }
 
 std::string_view bytes_of(const TraceId& trace) {

@@ -33,16 +33,6 @@ bool same_secret(std::string_view a, std::string_view b) {
   return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
 }
 
-std::string encode_hex(std::string_view bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string out;
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    out.append({kDigits[byte >> 4], kDigits[byte & 15]});
-  }
-  return out;
-}
-
 std::string encode_base64url(std::string_view bytes) {
   std::string out = encode_base64(bytes);
   std::erase(out, '=');

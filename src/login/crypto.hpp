@@ -13,7 +13,6 @@ std::string hmac(std::string_view key, std::string_view text, int bits = 256);
 // Takes the same time wherever the texts differ.
 bool same_secret(std::string_view a, std::string_view b);
 
-std::string encode_hex(std::string_view bytes);
 // RFC 4648, 5. Padding is read but not written.
 std::string encode_base64url(std::string_view bytes);
 std::optional<std::string> decode_base64url(std::string_view text);

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/base64.hpp"
+#include "base/hex.hpp"
 #include "base/lazy_library.hpp"
 #include "base/text.hpp"
 #include "base/to_number.hpp"
@@ -122,7 +123,7 @@ Result<Object> check_webhook(const SignatureRules& rules, const Headers& headers
   const bool fits = std::ranges::any_of(rules.keys, [&](const std::string& key) {
     const std::string digest = hmac(key, text);
     const std::string right =
-        rules.style == SignatureStyle::standard ? encode_base64(digest) : encode_hex(digest);
+        rules.style == SignatureStyle::standard ? encode_base64(digest) : to_hex(digest);
     return std::ranges::any_of(parts.signatures,
                                [&](std::string_view given) { return same_secret(given, right); });
   });

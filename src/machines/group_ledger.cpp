@@ -1,15 +1,11 @@
 #include "machines/group_ledger.hpp"
 
+#include "base/hex.hpp"
+
 namespace drom {
 
 std::string ordered_id(int64_t now, uint64_t dice) {
-  std::string out;
-  const auto put = [&](uint64_t number, int digits) {
-    while (digits-- > 0) out += "0123456789abcdef"[(number >> (4 * digits)) & 15];
-  };
-  put(static_cast<uint64_t>(now), 12);
-  put(dice, 16);
-  return out;
+  return hex_number(static_cast<uint64_t>(now), 12) + hex_number(dice);
 }
 
 // The earliest time limit; 0 if there is none.

@@ -27,32 +27,6 @@ constexpr int kFlagsField = 16;
 constexpr size_t kNameMax = 256;
 constexpr size_t kMessageMax = 1024;
 
-constexpr std::string_view kExportedSteps[] = {"aggregate",
-                                               "bean",
-                                               "circuitBreaker",
-                                               "delay",
-                                               "dynamicRouter",
-                                               "enrich",
-                                               "idempotentConsumer",
-                                               "loadBalance",
-                                               "loop",
-                                               "multicast",
-                                               "poll",
-                                               "pollEnrich",
-                                               "process",
-                                               "recipientList",
-                                               "resequence",
-                                               "routingSlip",
-                                               "saga",
-                                               "sagaStep",
-                                               "sagaWait",
-                                               "script",
-                                               "split",
-                                               "threads",
-                                               "throttle",
-                                               "transacted",
-                                               "wireTap"};
-
 void write_span_id(WireWriter& out, int field, uint64_t id) {
   char bytes[8];
   for (size_t i = 0; i < sizeof bytes; ++i) bytes[i] = static_cast<char>(id >> (56 - 8 * i));
@@ -107,7 +81,7 @@ bool is_exported(const StepPlace& place, bool all_steps) {
   if (all_steps || place.level == SpanLevel::route) return true;
   // The span of the route that it calls would repeat that of a direct call.
   if (place.level == SpanLevel::send) return !place.endpoint.starts_with("direct:");
-  return std::ranges::find(kExportedSteps, place.name) != std::end(kExportedSteps);
+  return place.traits.has_span;
 }
 
 // From the first quotation mark to the last one, because a quoted value can contain marks itself.

@@ -62,7 +62,7 @@ class SpanExporting : public ::testing::Test {
                     .limits = {},
                     .queue = {.spans = 20, .batch_spans = 5},
                     .warnings = {}};
-  StepPlace place{.route = "r", .name = "split"};
+  StepPlace place{.route = "r", .name = "split", .traits = {.has_span = true}};
   Exchange exchange;
   std::unique_ptr<SpanExporter> exporter;
   bool stopped = false;

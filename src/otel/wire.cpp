@@ -97,14 +97,7 @@ WireField read_field(std::string_view message, int field) {
 
 std::string_view valid_text(std::string_view text, size_t characters_max, std::string& buffer) {
   if (text.size() / 4 > characters_max) text = text.substr(0, 4 * characters_max);
-  if (size_t bad = find_invalid_utf8(text); bad != std::string_view::npos) {
-    buffer.clear();
-    for (; bad != std::string_view::npos; bad = find_invalid_utf8(text)) {
-      buffer.append(text.substr(0, bad)).append("\xEF\xBF\xBD");
-      text.remove_prefix(bad + 1);
-    }
-    text = buffer.append(text);
-  }
+  if (find_invalid_utf8(text) != std::string_view::npos) text = buffer = valid_utf8(text);
   if (text.size() <= characters_max) return text;
   size_t end = 0;
   for (size_t count = 0; end < text.size(); ++end)

@@ -6,6 +6,8 @@
 #include <array>
 #include <fstream>
 
+#include "base/host_name.hpp"
+
 namespace drom {
 
 uint64_t resident_memory_bytes() {
@@ -14,11 +16,6 @@ uint64_t resident_memory_bytes() {
   uint64_t pages = 0;
   if (!(in >> all_pages >> pages)) return 0;
   return pages * static_cast<uint64_t>(sysconf(_SC_PAGESIZE));
-}
-
-std::string host_name() {
-  std::array<char, 256> name{};
-  return gethostname(name.data(), name.size() - 1) == 0 ? name.data() : "";
 }
 
 std::string process_name() {

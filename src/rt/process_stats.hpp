@@ -8,7 +8,6 @@ namespace drom {
 
 // 0 if unavailable.
 uint64_t resident_memory_bytes();
-std::string host_name();
 // PID@HOST, at most 80 bytes of ASCII.
 std::string process_name();
 

@@ -246,7 +246,8 @@ Plan make_plan(Node& node, const StepSpec& saga, const Config& config, BuildCont
 }
 
 void register_plan_steps(Registry& registry) {
-  registry.add(StepInfo{"sagaStep", step_spec, make_saga_step});
+  registry.add(
+      StepInfo{"sagaStep", step_spec, make_saga_step, {.has_span = true, .in_history = true}});
   registry.add(StepInfo{"sagaWait", wait_spec, misplaced});
 }
 

@@ -102,6 +102,7 @@ async<Result<work::Counts>> count_phases(sql::Database& database, std::string se
     }
     // Both have no alarm, so the few that wait could only be found by reading all that are parked.
     if (count(Phase::parked) == work::kCountMax) {
+      out.partial.at(static_cast<size_t>(Phase::open)) = true;
       out.trouble =
           "so many sagas are parked that those which wait for a signal are not all counted";
     } else if (read && count(Phase::open) < work::kCountMax) {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/hex.hpp"
 #include "spi/call_id.hpp"
 #include "spi/forwarding.hpp"
 
@@ -21,10 +22,7 @@ uint64_t call_hash(uint64_t seed, std::string_view text) {
 
 std::string call_digest(std::string_view head, std::string_view tail) {
   std::string out;
-  for (const uint64_t seed : {1U, 2U}) {
-    const uint64_t half = call_hash(call_hash(seed, head), tail);
-    for (int shift = 60; shift >= 0; shift -= 4) out += "0123456789abcdef"[(half >> shift) & 15];
-  }
+  for (const uint64_t seed : {1U, 2U}) out += hex_number(call_hash(call_hash(seed, head), tail));
   return out;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/hex.hpp"
 #include "spi/probe.hpp"
 
 namespace drom {
@@ -78,12 +79,7 @@ nanoseconds ObserverBoard::wall_ahead(WallTime wall, SteadyTime steady) {
 }
 
 std::string to_hex(const TraceId& trace) {
-  std::string out;
-  for (const uint8_t byte : trace) {
-    out += "0123456789abcdef"[byte >> 4U];
-    out += "0123456789abcdef"[byte & 15U];
-  }
-  return out;
+  return to_hex(std::string_view(reinterpret_cast<const char*>(trace.data()), trace.size()));
 }
 
 }  // namespace drom

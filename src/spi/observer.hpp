@@ -60,6 +60,7 @@ struct StepPlace {
   // A step whose exchange begins there: a complete group, a call of a saga. An observer of the
   // route gets its spans too.
   bool apart = false;
+  StepTraits traits{};
 };
 
 enum class SpanEnd : uint8_t {

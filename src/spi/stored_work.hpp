@@ -47,9 +47,12 @@ struct Info {
 };
 
 struct Counts {
-  std::array<int64_t, kPhases> of{};  // by phase; kCountMax means at least so many
-  std::optional<WallTime> oldest{};   // since when a due, running or retrying item should move
-  std::string trouble{};              // why nothing moves, such as "no relay holds a lease"
+  bool is_least(size_t phase) const { return partial.at(phase) || of.at(phase) >= kCountMax; }
+
+  std::array<int64_t, kPhases> of{};    // by phase; kCountMax means at least so many
+  std::array<bool, kPhases> partial{};  // rows that were not read can be of this phase
+  std::optional<WallTime> oldest{};     // since when a due, running or retrying item should move
+  std::string trouble{};                // why nothing moves, such as "no relay holds a lease"
 };
 
 // What an item waits for.

@@ -2,6 +2,7 @@
 // is accepted but what was signed.
 #include <algorithm>
 
+#include "base/hex.hpp"
 #include "drom/base/json.hpp"
 #include "login/crypto.hpp"
 #include "login/token.hpp"
@@ -55,8 +56,8 @@ void as_signature(std::string_view text) {
   const std::string key(kSecret);
   const std::pair<SignatureStyle, std::string> right[] = {
       {SignatureStyle::standard, signature({key}, "id", "1000", "body")},
-      {SignatureStyle::github, "sha256=" + encode_hex(hmac(key, "body"))},
-      {SignatureStyle::stripe, "v1=" + encode_hex(hmac(key, "1000.body"))}};
+      {SignatureStyle::github, "sha256=" + to_hex(hmac(key, "body"))},
+      {SignatureStyle::stripe, "v1=" + to_hex(hmac(key, "1000.body"))}};
   for (const auto& [style, part] : right) {
     Headers headers;
     headers.set("webhook-id", "id");

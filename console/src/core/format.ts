@@ -1,5 +1,5 @@
 // Numbers, times and names for people.
-import type { Store } from "../api_types";
+import type { Phase, Store } from "../api_types";
 
 let skew = 0;
 /** Ages are by the clock of the process, not of the browser. */
@@ -10,6 +10,7 @@ export const now = () => Date.now() + skew;
 
 export const number = (value: number) => value.toLocaleString("en");
 export const capped = (value: number, isCapped: boolean) => number(value) + (isCapped ? "+" : "");
+export const countOf = (store: Store, phase: Phase) => capped(store.counts[phase], store.atLeast.includes(phase));
 export const plural = (count: number, word: string) => `${number(count)} ${word}${count === 1 ? "" : "s"}`;
 export const capital = (text: string) => text.charAt(0).toUpperCase() + text.slice(1);
 

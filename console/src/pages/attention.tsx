@@ -1,7 +1,7 @@
 // What needs an operator, worst first.
 import type { Breakers, Route, Store, Stores } from "../api_types";
 import { link } from "../core/address";
-import { age, capital, capped, plural, titleOf } from "../core/format";
+import { age, capital, countOf, plural, titleOf } from "../core/format";
 import type { Live } from "../core/live";
 import { useProcess } from "../core/process";
 import { Icon } from "../ui/icons";
@@ -17,7 +17,7 @@ interface Finding {
   href: string;
 }
 
-function* ofStore(store: Store, { now, countMax }: Stores): Generator<Finding> {
+function* ofStore(store: Store, { now }: Stores): Generator<Finding> {
   const name = titleOf(store);
   const list = (phase?: string) => link("store", { store: store.id, phase });
   const phases = [
@@ -26,9 +26,8 @@ function* ofStore(store: Store, { now, countMax }: Stores): Generator<Finding> {
     ["retrying", "warn", "The last attempt failed, and another follows.", list("retrying")],
   ] as const;
   for (const [phase, tone, detail, href] of phases) {
-    const count = store.counts[phase];
-    if (count)
-      yield { tone, title: `${capped(count, count >= countMax)} ${phase} in ${name}`, detail, of: "database", href };
+    if (store.counts[phase])
+      yield { tone, title: `${countOf(store, phase)} ${phase} in ${name}`, detail, of: "database", href };
   }
   const warning = { tone: "warn", of: "database", href: list() } as const;
   if (store.trouble) yield { ...warning, title: `${capital(name)} is in trouble`, detail: store.trouble };

@@ -7,7 +7,7 @@ import { StoreItems } from "./store";
 
 export const SagasPage = ({ params }: { params: Params }) => (
   <Loaded live={useProcess().stores}>
-    {({ stores, countMax, problems }) => {
+    {({ stores, problems }) => {
       const services = stores.filter(({ kind }) => kind === "saga");
       const store = services.find(({ id }) => id === params.store) ?? services[0];
       return (
@@ -22,7 +22,7 @@ export const SagasPage = ({ params }: { params: Params }) => (
           </Heading>
           <Notes tone="warn" texts={problems} />
           {store ? (
-            <StoreItems store={store} countMax={countMax} params={params} />
+            <StoreItems store={store} params={params} />
           ) : (
             <Empty title="No saga is stored" setting="type: drom.sqlSagaService">
               Sagas appear here when a bean keeps them in a database:

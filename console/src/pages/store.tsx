@@ -1,7 +1,7 @@
 // The items of one store, by phase and filter.
 import type { Filter, Store } from "../api_types";
 import { changed, link, type Params, query, rangeOf } from "../core/address";
-import { capital, capped, kindOf, titleOf } from "../core/format";
+import { capital, countOf, kindOf, titleOf } from "../core/format";
 import { useProcess } from "../core/process";
 import { Filters } from "../ui/filters";
 import { ItemList } from "../ui/item_list";
@@ -9,7 +9,7 @@ import { Empty, Loaded, Notes } from "../ui/notices";
 import { Card, Heading, toneOf } from "../ui/parts";
 import { PHASES } from "./stores";
 
-export function StoreItems({ store, countMax, params }: { store: Store; countMax: number; params: Params }) {
+export function StoreItems({ store, params }: { store: Store; params: Params }) {
   const phase = PHASES.find((one) => one === params.phase);
   const filter: Filter = { phase, text: params.text || undefined, type: params.type || undefined, ...rangeOf(params) };
   const tabs = PHASES.filter((one) => store.counts[one] || one === phase || one === "done");
@@ -24,9 +24,7 @@ export function StoreItems({ store, countMax, params }: { store: Store; countMax
           {tabs.map((one) => (
             <a key={one} href={changed({ phase: one })} aria-current={one === phase}>
               {capital(one)}{" "}
-              <span class={`count ${one === "done" ? "plain" : toneOf(one)}`}>
-                {capped(store.counts[one], store.counts[one] >= countMax)}
-              </span>
+              <span class={`count ${one === "done" ? "plain" : toneOf(one)}`}>{countOf(store, one)}</span>
             </a>
           ))}
         </nav>
@@ -39,7 +37,7 @@ export function StoreItems({ store, countMax, params }: { store: Store; countMax
 
 export const StorePage = ({ params }: { params: Params }) => (
   <Loaded live={useProcess().stores}>
-    {({ stores, countMax, problems }) => {
+    {({ stores, problems }) => {
       const store = stores.find(({ id }) => id === params.store);
       return (
         <>
@@ -49,7 +47,7 @@ export const StorePage = ({ params }: { params: Params }) => (
             below={store && `${capital(kindOf(store))} in the data source ${store.source}`}
           />
           {store ? (
-            <StoreItems store={store} countMax={countMax} params={params} />
+            <StoreItems store={store} params={params} />
           ) : (
             <Empty title={`No store ${params.store ?? ""} was found`}>{problems.join(" ")}</Empty>
           )}

@@ -1,14 +1,14 @@
 // All stores with their counts.
 import type { Phase, Store } from "../api_types";
 import { link } from "../core/address";
-import { age, capital, capped, kindOf } from "../core/format";
+import { age, capital, countOf, kindOf } from "../core/format";
 import { useProcess } from "../core/process";
 import { Empty, Loaded, Notes } from "../ui/notices";
 import { Card, Heading, Table, toneOf } from "../ui/parts";
 
 export const PHASES: Phase[] = ["open", "scheduled", "due", "running", "retrying", "parked", "dead", "done"];
 
-function Row({ store, countMax, now }: { store: Store; countMax: number; now: number }) {
+function Row({ store, now }: { store: Store; now: number }) {
   const { id, name, source, counts, oldest, trouble } = store;
   return (
     <tr>
@@ -23,10 +23,10 @@ function Row({ store, countMax, now }: { store: Store; countMax: number; now: nu
         <td key={phase} class="figure">
           {counts[phase] ? (
             <a class={`count ${phase === "done" ? "plain" : toneOf(phase)}`} href={link("store", { store: id, phase })}>
-              {capped(counts[phase], counts[phase] >= countMax)}
+              {countOf(store, phase)}
             </a>
           ) : (
-            <span class="faint">0</span>
+            <span class="faint">{countOf(store, phase)}</span>
           )}
         </td>
       ))}
@@ -38,13 +38,13 @@ function Row({ store, countMax, now }: { store: Store; countMax: number; now: nu
 export const StoresCard = () => (
   <Card title="Stored work" of="database">
     <Loaded live={useProcess().stores}>
-      {({ stores, countMax, now, problems }) => (
+      {({ stores, now, problems }) => (
         <>
           <Notes tone="warn" texts={problems} />
           {stores.length > 0 && (
             <Table columns={["Store", ...PHASES.map((phase) => `>${capital(phase)}`), ">Oldest"]}>
               {stores.map((store) => (
-                <Row key={store.id} store={store} countMax={countMax} now={now} />
+                <Row key={store.id} store={store} now={now} />
               ))}
             </Table>
           )}

@@ -18,7 +18,7 @@ export function Sidebar({ page: shown, store = "" }: { page: string; store?: str
   const { info, stores } = useProcess();
   const counts = stores.data?.stores.flatMap(({ counts }) => [counts.dead, counts.parked]) ?? [];
   const dead = counts.reduce((sum, count) => sum + count, 0);
-  const isCapped = counts.some((count) => count === stores.data?.countMax);
+  const isCapped = !!stores.data?.stores.some(({ atLeast }) => atLeast.includes("dead") || atLeast.includes("parked"));
   return (
     <aside class="sidebar">
       <a class="brand" href={link("")}>

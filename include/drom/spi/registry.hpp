@@ -76,6 +76,10 @@ struct StepTraits {
   bool (*streams)(const StepSpec& spec) = nullptr;
   // True if, as written directly in a route, it takes the steps that follow in addition to its own.
   bool (*takes_rest_of_route)(const StepSpec& spec) = nullptr;
+
+  bool has_span = false;          // it waits or encloses work, so traces show it by default
+  bool in_history = false;        // the history records it also if it went well at once
+  bool marks_duplicates = false;  // it sets CamelDuplicateMessage, which the history records
 };
 
 struct StepInfo {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/hex.hpp"
 #include "connectors/platform_http/login.hpp"
 #include "login/crypto.hpp"
 #include "model/header_nature.hpp"
@@ -80,7 +81,7 @@ Value credentials_of(const Headers& headers) {
 std::string digest_of(const List& parts) {
   std::string flat;
   for (const Value& part : parts) flatten(part, flat);
-  return login::encode_hex(login::sha256(flat));
+  return to_hex(login::sha256(flat));
 }
 
 }  // namespace drom::http

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/hex.hpp"
 #include "connectors/redis/group_place.hpp"
 #include "connectors/redis/group_work_scripts.hpp"
 #include "drom/base/json.hpp"
@@ -169,7 +170,7 @@ class GroupWork final : public work::StoredWork {
   static std::string only_key(const work::Query& query) {
     constexpr size_t kIdDigits = 28;
     if (!query.key.empty()) return query.key;
-    if (query.text.size() == kIdDigits && durable::from_hex(query.text)) return {};
+    if (query.text.size() == kIdDigits && from_hex(query.text)) return {};
     const durable::RowAddress open(query.text);
     return open.group.empty() ? query.text : open.key;
   }

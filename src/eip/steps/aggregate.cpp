@@ -312,8 +312,10 @@ Step make_aggregate(const StepSpec& spec, const Config& config, BuildContext& co
 namespace drom {
 
 void register_aggregate_step(Registry& registry) {
-  registry.add(
-      StepInfo{"aggregate", aggregate_spec, aggregate::make_aggregate, {.takes_rest = true}});
+  registry.add(StepInfo{"aggregate",
+                        aggregate_spec,
+                        aggregate::make_aggregate,
+                        {.takes_rest = true, .has_span = true, .in_history = true}});
   register_aggregate_beans(registry);
   register_strategy_beans(registry);
 }

@@ -359,7 +359,8 @@ Step make_circuit_breaker(const StepSpec& spec, const Config& config, BuildConte
 }  // namespace
 
 void register_circuit_breaker_step(Registry& registry) {
-  registry.add(StepInfo{"circuitBreaker", circuit_breaker_spec, make_circuit_breaker});
+  registry.add(
+      StepInfo{"circuitBreaker", circuit_breaker_spec, make_circuit_breaker, {.has_span = true}});
   register_breaker_configurations(registry);
 }
 

@@ -111,7 +111,8 @@ Step make_enrich(const StepSpec& spec, const Config& config, BuildContext& conte
 }  // namespace
 
 void register_enrich_step(Registry& registry) {
-  registry.add(StepInfo{"enrich", enrich_spec, make_enrich, {.lists_targets = true}});
+  registry.add(
+      StepInfo{"enrich", enrich_spec, make_enrich, {.lists_targets = true, .has_span = true}});
 }
 
 }  // namespace drom

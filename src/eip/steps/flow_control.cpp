@@ -197,7 +197,7 @@ void register_flow_control_step(Registry& registry) {
   registry.add(StepInfo{"stop", stop_spec, make_stop, {.pure = true}});
   registry.add(StepInfo{"throwException", throw_spec, make_throw});
   registry.add(StepInfo{"rollback", rollback_spec, make_rollback});
-  registry.add(StepInfo{"delay", delay_spec, make_delay});
+  registry.add(StepInfo{"delay", delay_spec, make_delay, {.has_span = true}});
 }
 
 }  // namespace drom

@@ -292,7 +292,7 @@ Step make_load_balance(const StepSpec& spec, const Config&, BuildContext& contex
 }  // namespace
 
 void register_load_balance_step(Registry& registry) {
-  registry.add(StepInfo{"loadBalance", load_balance_spec, make_load_balance});
+  registry.add(StepInfo{"loadBalance", load_balance_spec, make_load_balance, {.has_span = true}});
 }
 
 }  // namespace drom

@@ -151,7 +151,7 @@ Step make_loop(const StepSpec& spec, const Config& config, BuildContext& context
 }  // namespace
 
 void register_loop_step(Registry& registry) {
-  registry.add(StepInfo{"loop", loop_spec, make_loop, {.takes_rest = true}});
+  registry.add(StepInfo{"loop", loop_spec, make_loop, {.takes_rest = true, .has_span = true}});
 }
 
 }  // namespace drom

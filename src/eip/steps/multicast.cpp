@@ -90,7 +90,7 @@ Step make_multicast(const StepSpec& spec, const Config& config, BuildContext& co
 }  // namespace
 
 void register_multicast_step(Registry& registry) {
-  registry.add(StepInfo{"multicast", multicast_spec, make_multicast});
+  registry.add(StepInfo{"multicast", multicast_spec, make_multicast, {.has_span = true}});
 }
 
 }  // namespace drom

@@ -156,10 +156,11 @@ Step make_recipient_list(const StepSpec& spec, const Config& config, BuildContex
 }  // namespace
 
 void register_recipient_list_step(Registry& registry) {
-  registry.add(StepInfo{"recipientList",
-                        recipient_list_spec,
-                        make_recipient_list,
-                        {.lists_targets = true, .delimiter_option = "delimiter"}});
+  registry.add(
+      StepInfo{"recipientList",
+               recipient_list_spec,
+               make_recipient_list,
+               {.lists_targets = true, .delimiter_option = "delimiter", .has_span = true}});
 }
 
 }  // namespace drom

@@ -241,7 +241,8 @@ Step make_resequence(const StepSpec& spec, const Config& config, BuildContext& c
 }  // namespace
 
 void register_resequence_step(Registry& registry) {
-  registry.add(StepInfo{"resequence", resequence_spec, make_resequence, {.takes_rest = true}});
+  registry.add(StepInfo{
+      "resequence", resequence_spec, make_resequence, {.takes_rest = true, .has_span = true}});
 }
 
 }  // namespace drom

@@ -153,11 +153,12 @@ Step make_routing_slip(const StepSpec& spec, const Config& config, BuildContext&
 }  // namespace
 
 void register_routing_slip_step(Registry& registry) {
-  registry.add(StepInfo{"routingSlip",
-                        slip_spec,
-                        make_routing_slip,
-                        {.lists_targets = true, .delimiter_option = "uriDelimiter"}});
-  registry.add(StepInfo{"dynamicRouter", router_spec, make_slip});
+  registry.add(
+      StepInfo{"routingSlip",
+               slip_spec,
+               make_routing_slip,
+               {.lists_targets = true, .delimiter_option = "uriDelimiter", .has_span = true}});
+  registry.add(StepInfo{"dynamicRouter", router_spec, make_slip, {.has_span = true}});
 }
 
 }  // namespace drom

@@ -347,8 +347,13 @@ Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context
 }  // namespace
 
 void register_saga_step(Registry& registry) {
-  registry.add(StepInfo{
-      "saga", saga_spec, make_saga, {.takes_rest = true, .takes_rest_of_route = is_saga_block}});
+  registry.add(StepInfo{"saga",
+                        saga_spec,
+                        make_saga,
+                        {.takes_rest = true,
+                         .takes_rest_of_route = is_saga_block,
+                         .has_span = true,
+                         .in_history = true}});
   registry.add(memory_saga_service_bean());
   registry.add(saga::sql_service_bean());
   saga::register_plan_steps(registry);

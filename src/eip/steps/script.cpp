@@ -62,7 +62,7 @@ Step make_script(const StepSpec&, const Config& config, BuildContext&) {
 }  // namespace
 
 void register_script_step(Registry& registry) {
-  registry.add(StepInfo{"script", script_spec, make_script});
+  registry.add(StepInfo{"script", script_spec, make_script, {.has_span = true}});
 }
 
 }  // namespace drom

@@ -314,7 +314,8 @@ Step make_split(const StepSpec& spec, const Config& config, BuildContext& contex
 }  // namespace
 
 void register_split_step(Registry& registry) {
-  registry.add(StepInfo{"split", split_spec, make_split, {.streams = is_streaming}});
+  registry.add(
+      StepInfo{"split", split_spec, make_split, {.streams = is_streaming, .has_span = true}});
 }
 
 }  // namespace drom

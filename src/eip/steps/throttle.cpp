@@ -236,7 +236,7 @@ Step make_throttle(const StepSpec& spec, const Config& config, BuildContext& con
 }  // namespace
 
 void register_throttle_step(Registry& registry) {
-  registry.add(StepInfo{"throttle", throttle_spec, make_throttle});
+  registry.add(StepInfo{"throttle", throttle_spec, make_throttle, {.has_span = true}});
 }
 
 }  // namespace drom

@@ -388,8 +388,11 @@ Step make_transacted(const StepSpec& spec, const Config& config, BuildContext& c
 }  // namespace
 
 void register_transacted_step(Registry& registry) {
-  registry.add(StepInfo{
-      "transacted", transacted_spec, make_transacted, {.takes_rest = true, .opens_unit = true}});
+  registry.add(
+      StepInfo{"transacted",
+               transacted_spec,
+               make_transacted,
+               {.takes_rest = true, .opens_unit = true, .has_span = true, .in_history = true}});
 }
 
 }  // namespace drom

@@ -4,7 +4,8 @@
 // Where the stores differ from the plain rules of spi/stored_work.hpp:
 // - A search (`text` or `key` without a phase) has no index. It goes back from the newest row of
 //   each state, so its first page has recent and stuck events. Each page is still oldest first.
-// - Of more than twice kCountMax unsent or sent rows, the oldest and the newest are counted.
+// - Of more than twice kCountMax unsent rows, the oldest and the newest are counted. So it is with
+//   sent rows in a table of more than 2,000 rows, unless an index has them.
 // - A table without a counter names its items by their event ids. On a server it lists sent rows
 //   in the order of these ids.
 // - Its unsent rows are sorted by their time of creation only while they are at most 50,000.

@@ -240,6 +240,28 @@ TEST_P(OutboxStores, TheValueOfADeferredSendIsEditedAsJson) {
   EXPECT_EQ(to_json(sent.body), R"({"price":2.50})");
 }
 
+std::string shown_count(testing::WorkClient& store, work::Phase phase) {
+  const work::Counts counts = store.counts();
+  const auto at = static_cast<size_t>(phase);
+  return std::to_string(counts.of.at(at)) + (counts.is_least(at) ? "+" : "");
+}
+
+TEST_P(OutboxStores, ACountIsExactOrSaysThatItIsNot) {
+  declare({});
+  add(Phase::dead, "a");
+  add_many(Phase::done, 1500);
+  testing::WorkClient orders = client();
+  EXPECT_EQ(shown_count(orders, Phase::done), "1500");
+  add_many(Phase::due, 10'000);
+  add(Phase::scheduled, "between");
+  EXPECT_EQ(shown_count(orders, Phase::scheduled), "1");
+  add_many(Phase::due, 10'000);
+  EXPECT_EQ(shown_count(orders, Phase::due), "10000+");
+  EXPECT_EQ(shown_count(orders, Phase::scheduled), "0+");
+  EXPECT_EQ(shown_count(orders, Phase::done), mysql() ? "1500" : "999+");
+  EXPECT_EQ(shown_count(orders, Phase::dead), "1");
+}
+
 TEST_P(OutboxStores, ALargeTableIsReadInBoundedParts) {
   declare({});
   add(Phase::dead, "a");
@@ -249,7 +271,8 @@ TEST_P(OutboxStores, ALargeTableIsReadInBoundedParts) {
   add(Phase::parked, "b");
   add(Phase::dead, "c");
   testing::WorkClient orders = client();
-  EXPECT_EQ(orders.count(Phase::done), work::kCountMax);
+  EXPECT_EQ(shown_count(orders, Phase::done), mysql() ? "10000+" : "1997+");
+  EXPECT_EQ(shown_count(orders, Phase::dead), "2");
   const work::Page open = orders.page({});
   EXPECT_EQ(open.items.size(), 3U);
   EXPECT_EQ(open.next, "");

@@ -16,6 +16,7 @@ using work::Phase;
 
 constexpr int64_t kWalkMax = 50'000;
 constexpr int64_t kWindowGrowth = 32;
+constexpr int64_t kSentCountMax = 1000;  // where no index has the sent rows
 
 bool covers(const WorkLane& lane, Phase phase) {
   return std::ranges::count(lane.phases, phase) > 0;
@@ -46,7 +47,8 @@ std::string place_sql(const Syntax& syntax) {
   return "(" + time + " || ' ' || v.entry)" + (syntax.postgres() ? " COLLATE \"C\"" : "");
 }
 
-// Over the rows `d`: the age of the oldest one that should move, then the count of each phase.
+// Over the rows `d`: the age of the oldest one that should move, then the count of each phase, and
+// last that of all rows.
 std::string sums_sql(const Syntax& syntax, const WorkLane& lane, bool exact) {
   if (exact) return "NULL, count(*)";
   std::string out = "NULL";
@@ -55,7 +57,7 @@ std::string sums_sql(const Syntax& syntax, const WorkLane& lane, bool exact) {
           " END)";
   for (const Phase phase : lane.phases)
     out += ", count(CASE WHEN d.phase = '" + std::string(to_string(phase)) + "' THEN 1 END)";
-  return out;
+  return out + ", count(*)";
 }
 
 // A cursor lists the position of each walk: true at its end, and a place inside a list.
@@ -349,8 +351,10 @@ async<Result<work::Counts>> OutboxWork::count_lane(WorkLane lane) {
     condition = "x.status IS NOT NULL AND " + unsent_sql(syntax_, shape_, "t") + " IS TRUE";
   const bool exact = single && !condition.empty();  // an index has just these rows
   const bool walks = !exact && lane.few.empty() && !lane.trouble;
+  const int64_t enough = walks && covers(lane, Phase::done) ? kSentCountMax : work::kCountMax;
+  const int64_t limit = walks || exact ? enough : 2 * enough;
   Result<Value> edge = Value();
-  if (walks) edge = co_await edge_of(lane, Value(), false, work::kCountMax);
+  if (walks) edge = co_await edge_of(lane, Value(), false, limit);
   if (!edge) co_return std::move(edge.error());
   const std::string sums = sums_sql(syntax_, lane, exact);
   std::string columns =
@@ -361,19 +365,22 @@ async<Result<work::Counts>> OutboxWork::count_lane(WorkLane lane) {
   for (const bool last : {false, true}) {
     Where where;
     if (walks) where.add(beyond(columns_.lookup, last ? " > " : " <= ", *edge, where));
-    sql::Command command{
-        "SELECT " + sums + " FROM (SELECT " + columns + from(lane.in_log, condition) + where.text +
-            (walks ? " ORDER BY " + columns_.lookup + (last ? " DESC" : "") : "") + " LIMIT " +
-            std::to_string(work::kCountMax * (walks || exact ? 1 : 2)) + ") AS d",
-        std::move(where.params)};
+    sql::Command command{"SELECT " + sums + " FROM (SELECT " + columns +
+                             from(lane.in_log, condition) + where.text +
+                             (walks ? " ORDER BY " + columns_.lookup + (last ? " DESC" : "") : "") +
+                             " LIMIT " + std::to_string(limit) + ") AS d",
+                         std::move(where.params)};
     const Result<sql::Rows> found = co_await read(std::move(command));
     if (!found) co_return found.error();
     const List& row = found->rows.at(0);
-    for (size_t i = 0; i < lane.phases.size(); ++i)
-      out.of.at(static_cast<size_t>(lane.phases[i])) += sql::integer(row[i + 1]);
+    for (size_t i = 0; i < lane.phases.size(); ++i) {
+      const auto phase = static_cast<size_t>(lane.phases[i]);
+      out.of.at(phase) += sql::integer(row[i + 1]);
+      out.partial.at(phase) = sql::integer(row.back()) == limit;
+    }
     if (const std::optional<milliseconds> since = age(row[0]))
       out.oldest = std::min(out.oldest.value_or(WallTime::max()), clock_.wall() - *since);
-    if (edge->is_null() || (single && std::ranges::max(out.of) >= work::kCountMax)) break;
+    if (edge->is_null() || (single && std::ranges::max(out.of) >= enough)) break;
   }
   co_return out;
 }
@@ -390,6 +397,9 @@ async<Result<work::Counts>> OutboxWork::count() {
       int64_t& all = out.of.at(i);
       all = std::min(work::kCountMax,
                      lane.trouble ? std::max(all, one->of.at(i)) : all + one->of.at(i));
+      // drom_trouble has all rows of its phases.
+      const bool replaces = lane.trouble && covers(lane, static_cast<Phase>(i));
+      out.partial.at(i) = one->partial.at(i) || (out.partial.at(i) && !replaces);
     }
     if (one->oldest) out.oldest = std::min(out.oldest.value_or(WallTime::max()), *one->oldest);
     const auto has = [&](Phase phase) { return one->of.at(static_cast<size_t>(phase)) > 0; };

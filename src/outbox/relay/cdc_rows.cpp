@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <charconv>
 
+#include "base/hex.hpp"
 #include "base/moment.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/table/log_sql.hpp"
@@ -28,17 +29,8 @@ constexpr Source kSources[] = {
     {"expires_at", kColExpiresAt},
 };
 
-std::optional<std::string> from_hex(std::string_view text) {
-  if (text.starts_with("\\x")) text.remove_prefix(2);
-  if (text.size() % 2 != 0) return std::nullopt;
-  std::string out;
-  for (size_t i = 0; i < text.size(); i += 2) {
-    uint8_t byte = 0;
-    const auto read = std::from_chars(text.data() + i, text.data() + i + 2, byte, 16);
-    if (read.ec != std::errc() || read.ptr != text.data() + i + 2) return std::nullopt;
-    out += static_cast<char>(byte);
-  }
-  return out;
+std::optional<std::string> from_bytea(std::string_view text) {
+  return from_hex(text.starts_with("\\x") ? text.substr(2) : text);
 }
 
 List empty_columns() {
@@ -69,7 +61,7 @@ bool take_column(std::string_view name, size_t column, Value value, List& column
       columns[column] = value.is_text() ? std::move(value) : Value(to_json(value));
       return !has_nul(columns[column]);
     case kColPayloadBytes: {
-      std::optional<std::string> bytes = from_hex(value.raw());
+      std::optional<std::string> bytes = from_bytea(value.raw());
       if (bytes) columns[column] = Bytes(std::move(*bytes));
       return bytes.has_value();
     }

@@ -1,5 +1,6 @@
 #include "outbox/table/log_sql.hpp"
 
+#include "base/hex.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/table/message.hpp"
 #include "outbox/table/sql.hpp"
@@ -190,17 +191,6 @@ void add_rotation(const std::string& table, LogStatements& out) {
                            "pg_visible_in_snapshot(xid, $3::text::pg_snapshot) LIMIT 1";
   }
   out.set_slot = "SELECT setval('" + table + "_log_slot', $1::bigint)";
-}
-
-std::string to_hex(std::string_view bytes) {
-  constexpr std::string_view kDigits = "0123456789abcdef";
-  std::string out;
-  out.reserve(bytes.size() * 2);
-  for (const char c : bytes) {
-    out += kDigits[static_cast<unsigned char>(c) >> 4];
-    out += kDigits[static_cast<unsigned char>(c) & 15];
-  }
-  return out;
 }
 
 void append_columns(const List& columns, Object& entry) {

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <limits>
 
+#include "base/hex.hpp"
 #include "base/text.hpp"
 #include "base/to_number.hpp"
 #include "drom/base/json.hpp"
@@ -68,15 +69,6 @@ bool is_number(Oid type) {
   return is_integer(type) || type == kFloat4 || type == kFloat8 || type == kNumeric;
 }
 bool has_no_zone(Oid type) { return type == kTimestamp || type == kDate || type == kTime; }
-
-void append_hex(std::string& out, std::string_view bytes) {
-  static constexpr char kDigits[] = "0123456789abcdef";
-  for (const char c : bytes) {
-    const auto byte = static_cast<unsigned char>(c);
-    out += kDigits[byte >> 4];
-    out += kDigits[byte & 15];
-  }
-}
 
 template <class Number>
 void append_number(std::string& out, Number number) {

@@ -120,7 +120,7 @@ class Survey {
     const int64_t count = store["counts"][phase].number();
     return {.kind = phase,
             .subject = store["id"].text(),
-            .what = count_text(stores, store, phase) + (count == 1 ? " item" : " items"),
+            .what = count_text(store, phase) + (count == 1 ? " item" : " items"),
             .count = count};
   }
 

@@ -46,9 +46,10 @@ Result<Answer> read_stores(Client& client) {
   return stores;
 }
 
-std::string count_text(const Answer& stores, const Answer& store, std::string_view phase) {
-  const int64_t count = store["counts"][phase].number();
-  return std::to_string(count) + (count >= stores["countMax"].number() ? "+" : "");
+std::string count_text(const Answer& store, std::string_view phase) {
+  const auto is_it = [&](const Answer& name) { return name.text() == phase; };
+  return std::to_string(store["counts"][phase].number()) +
+         (std::ranges::any_of(store["atLeast"].items(), is_it) ? "+" : "");
 }
 
 void print_stores(const Answer& stores) {
@@ -57,7 +58,7 @@ void print_stores(const Answer& stores) {
   for (const Answer& store : stores["stores"].items()) {
     rows.push_back({store["id"].text()});
     for (const char* phase : {"open", "scheduled", "due", "running", "retrying", "parked", "dead"})
-      rows.back().push_back(count_text(stores, store, phase));
+      rows.back().push_back(count_text(store, phase));
     rows.back().push_back(age_text(store["oldest"], stores["now"].number()));
   }
   print_columns(std::move(rows));

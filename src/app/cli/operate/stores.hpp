@@ -10,7 +10,7 @@ Result<Answer> read_stores(Client& client);
 // The counts of all stores by phase, from GET stores.
 void print_stores(const Answer& stores);
 // "17", or "10000+".
-std::string count_text(const Answer& stores, const Answer& store, std::string_view phase);
+std::string count_text(const Answer& store, std::string_view phase);
 
 // --key, --type, --from and --to as a Filter of the API. Errors: config.
 Result<Object> filter_of(Client& client, const Options& options);

@@ -7,6 +7,7 @@
 
 #include "app/cli/operate/commands.hpp"
 #include "app/cli/outbox_print.hpp"
+#include "base/hex.hpp"
 #include "base/utf8.hpp"
 #include "observe/spd_log.hpp"
 
@@ -28,8 +29,7 @@ std::string printable(std::string_view text, size_t bytes_max) {
       out += plain[at];
       continue;
     }
-    constexpr std::string_view kDigits = "0123456789abcdef";
-    out += {'\\', 'x', kDigits[byte >> 4U], kDigits[byte & 15U]};
+    out += "\\x" + hex_number(byte, 2);
   }
   return end < text.size() ? out + "..." : out;
 }

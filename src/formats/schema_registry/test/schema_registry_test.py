@@ -1,14 +1,6 @@
 """Runs *_cases.py in a Python that has Confluent's own client. Argument: the program `drom`."""
-import os
-import subprocess
 import sys
-from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-found = subprocess.run([HERE.parents[3] / "tests/support/python_env.sh", HERE / "requirements.txt"],
-                       stdout=subprocess.PIPE, text=True, check=False)
-if found.returncode:
-    print("confluent-kafka cannot be installed")
-    sys.exit(1 if os.environ.get("DROM_CI") else 77)
-sys.exit(subprocess.call([found.stdout.strip(), "-B", "-m", "unittest", "-v", *(sys.argv[2:] or ["format_cases", "kafka_cases"])],
-                         cwd=HERE, env=os.environ | {"DROM_PROGRAM": os.path.abspath(sys.argv[1])}))
+from with_packages import run_cases
+
+sys.exit(run_cases(__file__, sys.argv[1:], "format_cases", "kafka_cases"))
