@@ -87,8 +87,11 @@ function(drom_program)
     endif()
     target_link_libraries(${program} PRIVATE drom_cli drom ${runtime})
     target_link_options(${program} PRIVATE -Wl,--as-needed,--gc-sections)
-    if(CMAKE_EXE_LINKER_FLAGS MATCHES lld)  # static initialisers side by side: the start touches fewer pages
-      target_link_options(${program} PRIVATE -Wl,-z,keep-text-section-prefix)
+    if(CMAKE_EXE_LINKER_FLAGS MATCHES lld)  # the code of the start side by side, so that it touches fewer pages
+      set(order ${PROJECT_SOURCE_DIR}/cmake/start_symbols.txt)
+      target_link_options(${program} PRIVATE -Wl,-z,keep-text-section-prefix
+        "$<$<CONFIG:Release>:-Wl,--no-warn-symbol-ordering,--symbol-ordering-file=${order}>")
+      set_property(TARGET ${program} APPEND PROPERTY LINK_DEPENDS ${order})
     endif()
     target_precompile_headers(${program} REUSE_FROM drom_pch_asio)
   endforeach()

@@ -76,7 +76,7 @@ void Engine::Impl::log_start() {
   // Before the report shortens them: a part of a secret would not be recognised.
   std::list<std::string> sources;
   for (RouteAtStart& route : list)
-    route.source = sources.emplace_back(properties->masked(std::string(route.source)));
+    route.source = sources.emplace_back(properties->masked_label(std::string(route.source)));
   for (const RoutePlacement& route : shards.placement()) log->info("drom", route.text());
   log->info("drom", start_report(list, listening.servers));
 }

@@ -123,6 +123,7 @@ class Http(Case):
         self.assertEqual([span.attributes["error.type"] for span in self.collector.spans if span.failed], ["404", "502"])
         exported = b"".join(one.body for one in self.collector.requests if one.path.startswith("/v1/"))
         self.assertNotRegex(exported, f"{TOKEN}|hunter2|oops".encode())
+        self.assertIn(f"call (platform-http:/call/{stars})", service.log())
 
     def test_the_span_has_the_status_that_an_impatient_server_has_sent(self):
         service = self.start("calls.yaml")

@@ -50,7 +50,7 @@ std::string place_sql(const Syntax& syntax) {
 // Over the rows `d`: the age of the oldest one that should move, then the count of each phase, and
 // last that of all rows.
 std::string sums_sql(const Syntax& syntax, const WorkLane& lane, bool exact) {
-  if (exact) return "NULL, count(*)";
+  if (exact) return "count(*)";
   std::string out = "NULL";
   if (covers(lane, Phase::due))
     out = "max(CASE WHEN d.phase IN ('due', 'retrying') THEN " + syntax.age_ms("d.created_at") +
@@ -370,6 +370,11 @@ async<Result<work::Counts>> OutboxWork::count_lane(WorkLane lane) {
                              (walks ? " ORDER BY " + columns_.lookup + (last ? " DESC" : "") : "") +
                              " LIMIT " + std::to_string(limit) + ") AS d",
                          std::move(where.params)};
+    // Skipping rows is cheaper than counting them.
+    if (exact)
+      command.sql = "SELECT NULL, coalesce((SELECT " + std::to_string(limit) +
+                    from(lane.in_log, condition) + " LIMIT 1 OFFSET " + std::to_string(limit - 1) +
+                    "), (" + command.sql + "))";
     const Result<sql::Rows> found = co_await read(std::move(command));
     if (!found) co_return found.error();
     const List& row = found->rows.at(0);
