@@ -4,7 +4,6 @@
 #include <charconv>
 
 #include "base/hex.hpp"
-#include "base/text.hpp"
 #include "base/utf8.hpp"
 #include "sql/action_log.hpp"
 

@@ -27,7 +27,6 @@ inline int64_t column_of(WallTime moment) {
 }
 // False for bytes that a text column cannot hold, and so cannot be compared with.
 bool is_storable_text(std::string_view text);
-// Keys are bytes. These two put them into ids and cursors.
 
 // A place in a list. `order` names the index that the list follows; 0 is the beginning.
 struct Cursor {

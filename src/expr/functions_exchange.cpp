@@ -1,6 +1,4 @@
-#include <unistd.h>
 
-#include <array>
 
 #include "base/hex.hpp"
 #include "base/host_name.hpp"
