@@ -329,7 +329,8 @@ class Docs(unittest.TestCase):
 
     def test_relative_links_and_anchors_resolve(self):
         folders = [path for path in ROOT.iterdir() if path.is_dir() and not path.name.startswith((".", "build"))]
-        for page in [*ROOT.glob("*.md"), *(page for folder in folders for page in folder.rglob("*.md"))]:
+        below = [page for folder in folders for page in folder.rglob("*.md") if "node_modules" not in page.parts]
+        for page in [*ROOT.glob("*.md"), *below]:
             with self.subTest(page=str(page.relative_to(ROOT))):
                 self.assertEqual(broken_links(page), [])
 
