@@ -17,7 +17,7 @@ def chromium():
     playwright = sync_playwright().start()
     atexit.register(playwright.stop)
     expect.set_options(timeout=PATIENCE_MS)
-    return playwright.chromium.launch(executable_path=shutil.which("chromium"), args=["--disable-gpu", "--disable-lcd-text"])
+    return playwright.chromium.launch(executable_path=shutil.which("chromium-headless-shell"), args=["--disable-gpu", "--disable-lcd-text"])
 
 
 def new_context(**options):

@@ -12,8 +12,8 @@ from with_packages import missing, run_python  # noqa: E402
 
 def run(program, *arguments):
     """Runs a Python that has Playwright, which uses the installed browser."""
-    if not shutil.which("chromium"):
-        return missing("the package chromium")
+    if not shutil.which("chromium-headless-shell"):
+        return missing("the package chromium-headless-shell")
     return run_python(HERE, program, *arguments, paths=[ROOT / "examples/shop/run"])
 
 

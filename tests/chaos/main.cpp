@@ -165,6 +165,10 @@ int main(int argc, char** argv) {
   CLI::App app("Kills engines on real databases, disturbs them in every other way, and judges");
   app.name("drom-chaos");
   app.add_option("--kills", options.kills, "How many kills")->capture_default_str();
+  size_t times = 1;
+  app.add_option("--times", times, "Multiplies the kills")
+      ->envname("DROM_CHAOS_TIMES")
+      ->check(CLI::Range(1, 1000));
   app.add_option("--seed", options.seed, "Of all choices; 0 takes one by the clock");
   app.add_option("--store", options.store,
                  "postgres, mariadb, sqlite, or both: PostgreSQL and SQLite")
@@ -190,6 +194,7 @@ int main(int argc, char** argv) {
   app.add_flag("--keep", options.keep, "Keeps logs and history");
   app.add_flag("--verbose", options.verbose, "Tells how it goes");
   CLI11_PARSE(app, argc, argv);
+  options.kills *= times;
   if (options.seed == 0) options.seed = static_cast<uint64_t>(drom::chaos::now_ns()) % 1'000'000;
   try {
     return drom::chaos::run(options);

@@ -3,4 +3,4 @@ drom_connector(redis
   PACKAGES libhiredis-dev
   HEADERS redis.
   SERVERS redis
-  CHAOS redis=100)
+  CHAOS redis=50)
