@@ -152,6 +152,26 @@ async<> CrashGuard::begin(const Batch& batch) {
     if (suspect || judge_crashes(crashes) == AfterCrashes::run)
       by_crashes[crashes + 1].push_back(row);
   }
+  return write_notes(std::move(by_crashes));
+}
+
+async<> CrashGuard::withdraw(std::vector<uint64_t> deliveries) {
+  std::map<int64_t, std::vector<int64_t>> by_crashes;
+  std::vector<int64_t> innocent;
+  for (const uint64_t delivery : deliveries) {
+    const auto begun = running_.extract(delivery);
+    if (begun.empty()) continue;
+    const int64_t row = begun.mapped();
+    const int64_t crashes = crashes_of(row);
+    (crashes == 0 ? innocent : by_crashes[crashes]).push_back(row);
+    if (judge_crashes(crashes) != AfterCrashes::run) suspects_.insert(row);
+  }
+  co_await erase_notes(std::move(innocent));
+  co_await write_notes(std::move(by_crashes));
+  if (running_.empty()) turn_.reset();
+}
+
+async<> CrashGuard::write_notes(std::map<int64_t, std::vector<int64_t>> by_crashes) {
   const Syntax& syntax = Syntax::of(database_.dialect());
   for (const auto& [crashes, rows] : by_crashes) {
     List params{resource_, id_list(syntax.dialect, rows), crashes, int64_t{kNoteLife.count()}};

@@ -38,6 +38,8 @@ class CrashGuard {
   async<bool> admit(const Batch& batch, std::function<bool()> gives_way);
   // Writes the notes of admitted rows.
   async<> begin(const Batch& batch);
+  // Undoes begin() for rows that do not run after all. They keep the crashes that they had.
+  async<> withdraw(std::vector<uint64_t> deliveries);
 
   bool has_running() const { return !running_.empty(); }
   // Deletes the notes of rows that have an outcome; other deliveries are ignored.
@@ -48,6 +50,7 @@ class CrashGuard {
 
  private:
   int64_t crashes_of(int64_t row) const;
+  async<> write_notes(std::map<int64_t, std::vector<int64_t>> by_crashes);
   async<> erase_notes(std::vector<int64_t> rows);
 
   sql::Database& database_;

@@ -1,4 +1,6 @@
 // An event that kills the process. A crash is a stop after which drom_lease is put back as it was.
+#include <thread>
+
 #include "outbox/relay/places_fixture.hpp"
 
 namespace drom::outbox {
@@ -6,6 +8,11 @@ namespace {
 
 class CrashGuardDb : public PlacesDb {
  protected:
+  void SetUp() override {
+    PlacesDb::SetUp();
+    options.policy.lease = seconds(60);  // a lapse would change the order of the keys
+  }
+
   // Runs a relay until it hands out `killer` (true), or `last` has been delivered (false).
   bool dies_of(const std::string& killer, const std::string& last) {
     const std::unique_ptr<Consumer> relay = make_consumer(services(), options);
@@ -36,6 +43,10 @@ class CrashGuardDb : public PlacesDb {
       run("INSERT INTO drom_lease VALUES ('" + note[0].to_text() + "', " + note[1].to_text() +
           ", '', " + note[2].to_text() + ", " + Syntax::of(database->dialect()).never() + ")");
   }
+  async<> freeze(milliseconds after, milliseconds length) {
+    co_await clock->sleep(after);
+    std::this_thread::sleep_for(length);
+  }
   int64_t notes() { return number(std::string("SELECT count(*)") + kNotes); }
 
   static constexpr const char* kNotes = " FROM drom_lease WHERE resource LIKE '%:started'";
@@ -63,6 +74,15 @@ TEST_P(CrashGuardDb, ASuspectStartsOnlyWhenTheProcessHasLivedForAWhile) {
   const SteadyTime started = services().clock.steady();
   ASSERT_TRUE(dies_of("1", "2"));
   EXPECT_GE(services().clock.steady() - started, milliseconds(500));
+}
+
+TEST_P(CrashGuardDb, ALeaseThatLapsesWhileASuspectWaitsLeavesItsCount) {
+  send(1, 1);
+  for (int crashes = 0; crashes < 5; ++crashes) ASSERT_TRUE(dies_of("1", "none"));
+  options.policy.lease = milliseconds(300);
+  harness.spawn(freeze(milliseconds(700), milliseconds(700)));  // in its wait of one second
+  ASSERT_TRUE(dies_of("1", "none"));
+  EXPECT_EQ(number(std::string("SELECT token") + kNotes), 5);
 }
 
 TEST_P(CrashGuardDb, UnderFailurePolicyBlockTheKillerIsParked) {

@@ -287,7 +287,7 @@ class RelayDriver final : public Consumer, public HoldAware {
       const bool admitted = co_await r_.crashes.admit(batch, gives_way);
       if (admitted) co_await r_.crashes.begin(batch);
       if (admitted && !r_.stopped && work_.leased()) co_return;
-      co_await r_.crashes.end(std::move(deliveries));
+      co_await r_.crashes.withdraw(std::move(deliveries));
     }
     batch.clear();
     if (r_.driver) r_.step(std::move(back));
