@@ -49,12 +49,18 @@ std::string all_buckets() {
 // Every change of owner raises the bucket's token, which fences the former owner.
 std::string claim_statement(const Syntax& syntax) {
   const bool postgres = syntax.postgres();
+  // After an outage, each owner has locked its own expired buckets and would wait for the other's.
+  const char* const taken =
+      postgres ? "o.bucket <> ALL (ARRAY(SELECT bucket FROM drom_lease WHERE resource = $1{text} "
+                 "AND bucket >= 0 AND owner <> $2{text} AND ({past} OR $5{integer} = 1) "
+                 "ORDER BY bucket LIMIT $4{bigint} FOR UPDATE SKIP LOCKED))"
+               : "((NOT {past} AND $5{integer} = 0) OR o.owner = $2{text})";
   const std::string text =
       R"(INSERT INTO drom_lease AS l (resource, bucket, owner, token, expires_at)
 SELECT $1{text}, f.b, $2{text},
   (SELECT coalesce(max(x.token), 0) + 1 FROM drom_lease AS x WHERE x.resource = $1{text}), {expires}
 FROM (SELECT b FROM {all} WHERE NOT EXISTS (SELECT 1 FROM drom_lease AS o
-        WHERE o.resource = $1{text} AND o.bucket = b AND ((NOT {o_past} AND $5{integer} = 0) OR o.owner = $2{text}))
+        WHERE o.resource = $1{text} AND o.bucket = b AND {taken})
       ORDER BY b LIMIT $4{bigint}) AS f
 WHERE true
 ON CONFLICT (resource, bucket) DO UPDATE SET owner = excluded.owner,
@@ -65,7 +71,7 @@ RETURNING bucket, token)";
       text, {{"all", postgres ? "generate_series(0, " + std::to_string(kLeaseBuckets - 1) + ") AS b"
                               : "(SELECT value AS b FROM json_each(" + all_buckets() + "))"},
              {"expires", syntax.after_ms("$3")},
-             {"o_past", syntax.is_past("o.expires_at")},
+             {"taken", syntax.fill(taken, {{"past", syntax.is_past("expires_at")}})},
              {"l_past", syntax.is_past("l.expires_at")},
              {"greatest", postgres ? "greatest" : "max"}});
 }

@@ -68,6 +68,21 @@ TEST_P(SqlLeases, ExpiredOwnersAreForgottenWithoutWaitingForOneThatReturns) {
   EXPECT_EQ(run("SELECT owner FROM drom_lease WHERE bucket = -1").rows.size(), 1U);
 }
 
+TEST_P(SqlLeases, AClaimDoesNotWaitForAnOwnerThatRenewsItsExpiredBuckets) {
+  for (const char* const owner : {"a", "b", "gone"}) update(owner, {{}, 2});
+  run("UPDATE drom_lease SET expires_at = '2000-01-01'");
+  auto other = harness.run(database->begin());
+  ASSERT_TRUE(harness.run(
+      (*other)->execute("UPDATE drom_lease SET expires_at = '2999-01-01' WHERE owner = 'b'", {})));
+  // Elsewhere a renewal commits before its owner claims.
+  const bool postgres = Syntax::of(GetParam()).postgres();
+  if (!postgres) ASSERT_TRUE(harness.run((*other)->commit()));
+  std::set<int> buckets;
+  for (const Holding& one : update("a", {{}, 3}).held) buckets.insert(one.bucket);
+  EXPECT_EQ(buckets, (std::set<int>{0, 1, 4, 5, 6}));
+  if (postgres) ASSERT_TRUE(harness.run((*other)->commit()));
+}
+
 TEST_P(SqlLeases, LiveHoldersAreNamedByTheirProcess) {
   update("gone", {});
   run("UPDATE drom_lease SET expires_at = '2000-01-01'");

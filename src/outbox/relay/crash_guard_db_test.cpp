@@ -45,7 +45,7 @@ class CrashGuardDb : public PlacesDb {
   }
   async<> freeze(milliseconds after, milliseconds length) {
     co_await clock->sleep(after);
-    std::this_thread::sleep_for(length);
+    std::this_thread::sleep_for(length);  // lint: allow(sleep) a frozen process
   }
   int64_t notes() { return number(std::string("SELECT count(*)") + kNotes); }
 
