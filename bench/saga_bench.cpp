@@ -1,6 +1,7 @@
 // Sagas a second, one at a time: a start with its inbox key, then three transacted steps, the last of
 // which writes an outbox row. The bare loop runs the same statements in the same four commits.
 // Promise: 60 %.
+// Items a second in sagas of 1,000 items against sagas of 100, done and then compensated. Promise: 90 %.
 #include "bare/stores.hpp"
 #include "drom/dsl/saga.hpp"
 #include "outbox/table/sql.hpp"
@@ -48,17 +49,16 @@ double run_bare(BareDatabase& db, saga::Store& store, size_t sagas) {
     record.address = {"bare", "order", record.id};
     record.definition = definition;
     record.inputs.resize(3, payload);
-    record.machine(policy).advance();
+    record.machine(policy).begin();
     const Command work{"INSERT INTO saga_work VALUES ($1)", {record.id}};
     for (const Command& first : {Command{inbox, {record.id}}, work, work,
                                  bare({event, {record.id, {}, {}, payload, {}, "{}", {}, {}}})}) {
-      if (record.version > 0) record.machine(policy).succeeded();
+      if (record.version > 0) record.machine(policy).succeeded(record.view().due().at(0));
       commits.push_back({first});
       const std::optional<sql::Command> merged = store.merged_write(record, record.version > 0);
       for (const sql::Command& write : merged ? std::vector{*merged} : store.writes(record))
         commits.back().push_back(bare(write));
-      record.stored = record.state.entries;
-      ++record.version;
+      record.mark_saved();
     }
   }
   const auto start = std::chrono::steady_clock::now();
@@ -75,6 +75,18 @@ double run_engine(Engine& engine, saga::Store& store, size_t sagas) {
     check(!done.failed(), "a saga", done.failed() ? done.error->what : "");
   }
   return static_cast<double>(sagas) / seconds_since(start);
+}
+
+double run_items(Engine& engine, saga::Store& store, size_t items, size_t sagas) {
+  const auto start = std::chrono::steady_clock::now();
+  for (size_t i = 0; i < sagas; ++i) {
+    Exchange order(Message{List(items, std::string(kPayload, 'x')), {}});
+    order.message.headers.set("id", store.new_id());
+    order.variables.set("items", order.message.body);
+    const Exchange done = engine.send_now("direct:items", std::move(order));
+    check(done.message.headers.text("SagaStatus") == "compensated", "a saga of items");
+  }
+  return static_cast<double>(items * sagas) / seconds_since(start);
 }
 
 void drop_tables(BareDatabase& db) {
@@ -105,22 +117,33 @@ bool bench(const StorePlace& place) {
       });
     });
   });
+  named_saga(routes.from("direct:items"), "items", header("id"), [](SagaSteps& saga) {
+    saga.split(variable("items"), [](SagaSteps& item) {
+      const std::string write = "sql:INSERT INTO saga_work VALUES (:#id)";
+      item.step("book", write).transacted().compensation(write);
+    });
+    saga.reject("the way back is measured too");
+  });
   engine.add(routes.take());
   check(engine.build(), "the route", engine.diagnostics().render());
   check(engine.start_now().ok(), "start");
   saga::Store store(*engine.registry().find<sql::Database>("db"), engine.clock());
   const size_t sagas = scaled(300);
-  Race race;
+  Race race, items;
   for (size_t round = 0; round < rounds(); ++round) {
     race.bare.push_back(run_bare(*db, store, sagas));
     race.engine.push_back(run_engine(engine, store, sagas));
+    items.bare.push_back(run_items(engine, store, 100, 10));
+    items.engine.push_back(run_items(engine, store, 1000, 1));
   }
   engine.stop_now();
   for (const std::string rows : {"drom_saga WHERE status = 'completed'", "outbox_saga"})
     check(db->number("SELECT count(*) FROM " + rows) == static_cast<int64_t>(2 * rounds() * sagas),
           "rows are missing", rows);
   drop_tables(*db);
-  return race.report("saga " + place.name, "sagas/s", 0.6);
+  const bool linear =
+      items.report("saga of 1,000 items against 100, " + place.name, "items/s", 0.9);
+  return race.report("saga " + place.name, "sagas/s", 0.6) && linear;
 }
 
 }  // namespace

@@ -80,7 +80,8 @@ foreach(subject ${subjects})
 endforeach()
 add_dependencies(quick_tests drom_exe)
 add_test(NAME print_jobs COMMAND drom_exe test ${PROJECT_SOURCE_DIR}/examples/print_jobs)
-set_tests_properties(print_jobs PROPERTIES LABELS system)
+add_test(NAME booking_routes COMMAND drom_exe test ${PROJECT_SOURCE_DIR}/examples/booking)
+set_tests_properties(print_jobs booking_routes PROPERTIES LABELS system)
 
 # Programs, command lines, route files and stored data of release 0.1.0, where a copy lies beside the repository.
 add_test(NAME compatibility COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/run.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})

@@ -163,12 +163,27 @@ export interface StoredMessage {
   cut: boolean;
 }
 
+export interface ItemEvent {
+  at: number | null;
+  what: string;
+  step: string;
+  detail: string;
+  actor: string;
+  failed: boolean;
+  /** The rest is about the step of a saga. */
+  attempts: number;
+  compensationAttempts: number;
+  completionAttempts: number;
+  decision: string;
+  signal: string;
+}
+
 /** GET item?store=ID&id=ID */
 export interface Detail {
   item: Item;
   messages: StoredMessage[];
   originals: StoredMessage[];
-  events: { at: number | null; what: string; step: string; detail: string; actor: string; failed: boolean }[];
+  events: ItemEvent[];
   eventsBefore: number;
   more: Record<string, string>;
 }

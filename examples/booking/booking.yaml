@@ -1,78 +1,164 @@
-# Books a trip as a saga: flight, hotel, payment. If one fails, the reservations are cancelled.
+# Books a trip as a durable saga: a seat for each leg and a room, an approval only above 1000, a
+# reminder after a day, and an end at the customer's deadline. It survives kill -9 at any point.
 #   drom run examples/booking/booking.yaml
-#   curl -i localhost:8080/trips -H 'Content-Type: application/json' -d '{"customer": "ada", "card": "visa"}'
-#   curl localhost:8080/reservations
+#   curl -i localhost:8080/trips -H 'Content-Type: application/json' \
+#        -d '{"id": "t1", "legs": ["LIS", "BER"], "total": 1500, "deadline": "3d"}'
+#   curl -X POST localhost:8080/trips/t1/approved
+#   curl localhost:8080/trips/t1
+#   drom saga show trip/t1 --url data/agency.db
 #
-# The card "offline" makes the payment fail, and three failures in a row open the breaker. A customer's
-# fourth request within an hour gets 429. The sagas are in memory: a crash leaves reservations standing.
+# The leg "FULL" is sold out, and "card": "stolen" is declined. `drom test examples/booking` tries each path.
 
 - beans:
     - name: agency
       type: drom.sqlite
       properties:
         file: "{{data:./data}}/agency.db"
-        init: CREATE TABLE IF NOT EXISTS reservations (trip TEXT, kind TEXT, state TEXT, PRIMARY KEY (trip, kind))
+        init: CREATE TABLE IF NOT EXISTS reservations (trip TEXT, what TEXT, state TEXT)
+    - name: sagas
+      type: drom.sqlSagaService
 
 - route:
     id: book
     from:
-      uri: platform-http:/trips?httpMethodRestrict=POST
-      steps:
-        - unmarshal: { json: {} }
-        - throttle:
-            constant: 3
-            timePeriodMillis: 1h
-            correlationExpression: { simple: "${body[customer]}" }
-            rejectExecution: true
-        - saga: { timeout: 5m }
-        - split:
-            constant: flight,hotel
-            stopOnException: true
-            steps:
-              - to: direct:reserve
-        - circuitBreaker:
-            id: payments
-            resilience4jConfiguration:
-              slidingWindowSize: 3
-              failureRateThreshold: 100
-              waitDurationInOpenState: 5m
-              throwExceptionWhenHalfOpenOrOpenState: true
-            steps:
-              - to: direct:charge
-        - setBody:
-            json: { trip: "${header.Long-Running-Action}" }
-
-- route:
-    id: reserve
-    from:
-      uri: direct:reserve
+      uri: direct:book
       steps:
         - saga:
-            propagation: MANDATORY
-            compensation: direct:cancel
+            name: trip
+            correlation: { simple: "${body[id]}" }
+            deadline: { simple: "${body[deadline]}" }
+            timeout: 14d
             option:
-              - { key: kind, simple: "${body}" }
-        - to: "sql:INSERT INTO reservations VALUES (:#${header.Long-Running-Action}, :#${body}, 'booked')"
+              - { key: trip, simple: "${body[id]}" }
+            result:
+              json:
+                seats: "${exchangeProperty.SagaResults[seat]}"
+                receipt: "${exchangeProperty.SagaResults[charge]}"
+            steps:
+              - multicast:
+                  parallelProcessing: true
+                  steps:
+                    - split:
+                        simple: "${body[legs]}"
+                        steps:
+                          - sagaStep: { name: seat, transacted: true, action: "direct:seat", compensation: "direct:free-seat" }
+                    - sagaStep:
+                        name: room
+                        transacted: true
+                        action: "sql:INSERT INTO reservations VALUES (:#trip, 'room', 'booked')"
+                        compensation: "sql:UPDATE reservations SET state = 'cancelled' WHERE trip = :#trip AND what = 'room'"
+              - choice:
+                  when:
+                    - simple: "${body[total]} > 1000"
+                      steps:
+                        - sagaWait:
+                            name: approval
+                            reminder:
+                              - { name: remind, after: 1d, action: "direct:remind" }
+                            event:
+                              - name: approved
+                              - name: declined
+                                steps:
+                                  - sagaReject: "not approved: ${variable.declined}"
+              - sagaStep: { name: charge, action: "direct:charge", compensation: "direct:refund" }
 
-# Safe to repeat. If it overtakes the reservation, its row makes the late INSERT fail.
 - route:
-    id: cancel
+    id: seat
     from:
-      uri: direct:cancel
+      uri: direct:seat
       steps:
-        - to: "sql:REPLACE INTO reservations VALUES (:#${header.Long-Running-Action}, :#kind, 'cancelled')"
+        - validate: { simple: "${body} != 'FULL'" }
+        - to: "sql:INSERT INTO reservations VALUES (:#trip, :#${body}, 'booked')"
+        - setBody: { simple: "${body} 12A" }
 
-# Stands in for a payment provider.
+- route:
+    id: free-seat
+    from:
+      uri: direct:free-seat
+      steps:
+        - to: "sql:UPDATE reservations SET state = 'cancelled' WHERE trip = :#trip AND what = :#${body}"
+
+# These three stand in for a mail server and a payment provider.
+- route:
+    id: remind
+    from:
+      uri: direct:remind
+      steps:
+        - log: "trip ${header.trip} for ${body[total]} still needs an approval"
+
 - route:
     id: charge
     from:
       uri: direct:charge
       steps:
-        - saga: { propagation: MANDATORY, compensation: "log:refund?showHeaders=true" }
         - filter:
-            simple: "${body[card]} == 'offline'"
+            simple: "${body[card]} == 'stolen'"
             steps:
-              - throwException: { exceptionType: not_connected, message: the payment provider is down }
+              - throwException: { exceptionType: rejected, message: the card is declined }
+        - setBody: { simple: "paid ${body[total]}" }
+
+- route:
+    id: refund
+    from:
+      uri: direct:refund
+      steps:
+        - log: "trip ${header.trip} is refunded, if it was charged"
+
+# The status code is 202 while the saga is open.
+- route:
+    id: status
+    from:
+      uri: direct:status
+      steps:
+        - to: "saga:status?name=trip&correlation=${header.id}"
+        - setBody:
+            json:
+              status: "${header.SagaStatus}"
+              step: "${header.SagaStep}"
+              rejection: "${header.SagaRejection}"
+              result: "${body}"
+        - choice:
+            when:
+              - simple: "${header.SagaStatus} == 'unknown'"
+                steps:
+                  - setHeader: { name: CamelHttpResponseCode, constant: 404 }
+              - simple: "${header.SagaStatus} !in 'completed,compensated,abandoned'"
+                steps:
+                  - setHeader: { name: CamelHttpResponseCode, constant: 202 }
+
+- route:
+    id: post-trip
+    from:
+      uri: platform-http:/trips?httpMethodRestrict=POST
+      steps:
+        - unmarshal: { json: {} }
+        - setProperty: { name: trip, simple: "${body[id]}" }
+        - to: direct:book
+        - removeHeaders: { pattern: "*" }
+        - setHeader: { name: id, exchangeProperty: trip }
+        - to: direct:status
+
+- route:
+    id: get-trip
+    from:
+      uri: platform-http:/trips/{id}?httpMethodRestrict=GET
+      steps:
+        - to: direct:status
+
+# A real service gives these two a `login`.
+- route:
+    id: approve
+    from:
+      uri: platform-http:/trips/{id}/approved?httpMethodRestrict=POST
+      steps:
+        - to: "saga:signal?name=trip&event=approved&correlation=${header.id}&failIfLate=true"
+
+- route:
+    id: decline
+    from:
+      uri: platform-http:/trips/{id}/declined?httpMethodRestrict=POST
+      steps:
+        - to: "saga:signal?name=trip&event=declined&correlation=${header.id}&failIfLate=true"
 
 - route:
     id: reservations

@@ -105,7 +105,12 @@ Value Presenter::detail(const std::string& store, const work::Detail& detail,
                            {"step", text(event.step)},
                            {"detail", text(event.detail)},
                            {"actor", valid_utf8(event.actor)},
-                           {"failed", event.failed}}));
+                           {"failed", event.failed},
+                           {"attempts", event.attempts[0]},
+                           {"compensationAttempts", event.attempts[1]},
+                           {"completionAttempts", event.attempts[2]},
+                           {"decision", text(event.decision)},
+                           {"signal", text(event.signal)}}));
   Object more;
   for (const auto& [name, value] : detail.more) more.set(valid_utf8(name), text(value.to_text()));
   return json({{"item", item(store, detail.item)},

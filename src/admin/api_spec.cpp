@@ -54,7 +54,8 @@ constexpr Shape kShapes[] = {
      "item:Item, messages:[StoredMessage], originals:[StoredMessage], events:[Event], "
      "eventsBefore:int, more:map"},
     {"StoredMessage", "body:payload, encoding:text|base64, headers:map, bytes:int, cut:bool"},
-    {"Event", "at:time, what, step, detail, actor, failed:bool"},
+    {"Event",
+     "at:time, what, step, detail, actor, failed:bool, attempts:int, compensationAttempts:int, completionAttempts:int, decision, signal"},
     {"DeadLetters", "groups:[Group], problems:[text]"},
     {"Group", "store, phase:Phase, cause, count:int, capped:bool, example:Item"},
     {"JobOrder",

@@ -2,6 +2,7 @@
 
 #include "base/value_wire.hpp"
 #include "spi/claim_shelf.hpp"
+#include "spi/saga_service.hpp"
 #include "spi/storable.hpp"
 #include "spi/trace_context.hpp"
 
@@ -105,6 +106,7 @@ Result<std::string> store_message(const Exchange& exchange) {
   properties.erase(kCaught);
   properties.erase(kClaims);
   properties.erase(kTrace);
+  for (const std::string_view name : kSagaProperties) properties.erase(name);
   if (std::string trace = stored_trace(exchange); !trace.empty())
     properties.set(kTrace, std::move(trace));
   if (exchange.caught) properties.set(kCaught, store_error(*exchange.caught));

@@ -1,85 +1,133 @@
+// The calls of a saga: which are due, what their failure means, and the way back.
 #include "machines/saga_machine.hpp"
+
+#include <algorithm>
 
 namespace drom::saga {
 namespace {
+
+constexpr milliseconds kAtOnce{0};
 
 bool given_up(const Entry& entry) {
   return entry.mark == Mark::undo_failed || entry.mark == Mark::failed;
 }
 
+int64_t& tries(Entry& entry, Call call) { return entry.tries.at(static_cast<size_t>(call)); }
+
 }  // namespace
 
-std::string_view name_of(Call call) {
-  if (call == Call::action) return "do";
-  return call == Call::compensation ? "undo" : "complete";
+Entry& Machine::edit(size_t step) {
+  if (step < s_.saved) s_.changed.insert(step);
+  return s_.entries[step];
 }
 
-std::optional<Due> Machine::next() const {
-  if (s_.status == Status::running && !s_.entries.empty() && rules_[s_.entries.size() - 1].acts)
-    return Due{Call::action, s_.entries.size() - 1};
-  const bool back = s_.status == Status::compensating;
-  if (!back && s_.status != Status::completing) return std::nullopt;
-  for (size_t i = s_.entries.size(); i-- > 0;) {
-    const Mark mark = s_.entries[i].mark;
-    if (mark == Mark::undo_failed && policy_.stops) break;
-    if (mark <= Mark::done && (back ? rules_[i].undoes : rules_[i].completes))
-      return Due{back ? Call::compensation : Call::completion, i};
-  }
-  return std::nullopt;
+bool Machine::forward() const {
+  return undecided(s_.status) || (s_.status == Status::completion_failed && !s_.open.empty());
 }
 
-bool Machine::past_return() const {
-  for (size_t i = 0; i < s_.entries.size(); ++i)
-    if (rules_[i].forward_only && s_.entries[i].mark != Mark::intended) return true;
-  return false;
+bool Machine::is_due(size_t step) const {
+  const std::optional<milliseconds>& alarm = s_.entries[step].alarm;
+  return alarm && *alarm <= now_ && !parked(s_.status);
+}
+
+std::vector<Due> Machine::due() const {
+  Call call = s_.status == Status::compensating ? Call::compensation : Call::completion;
+  if (forward()) call = Call::action;
+  std::vector<Due> out;
+  for (const size_t step : s_.open)
+    if (is_due(step) && (call != Call::action || rule_of(step).acts)) out.push_back({call, step});
+  return out;
+}
+
+// An action of a parallel branch can end after the saga has turned back.
+bool Machine::expects(Due due) const {
+  if (due.call != Call::action) return s_.open.contains(due.step);
+  const Entry& entry = s_.entries[due.step];
+  return entry.mark == Mark::intended &&
+         (forward() || (s_.status == Status::compensating && entry.tries[1] == 0));
 }
 
 bool Machine::can_cancel() const {
-  if (s_.entries.empty()) return undecided(s_.status);
-  if (past_return()) return false;
   // The outcome of a remote forward-only step is unknown. Once it is parked, an operator decides.
-  const Rule& rule = rules_[s_.entries.size() - 1];
-  if (rule.forward_only && !rule.local) return s_.status == Status::completion_failed;
-  return undecided(s_.status) ||
-         (s_.status == Status::completion_failed && s_.entries.back().mark == Mark::intended);
+  return forward() && !s_.past_return && std::ranges::none_of(s_.open, [this](size_t step) {
+           return rule_of(step).forward_only && !rule_of(step).local && !parked(s_.status);
+         });
 }
 
-bool Machine::must_succeed() const {
-  if (s_.status != Status::running) return true;
-  const Rule& rule = rules_[s_.entries.size() - 1];
-  return past_return() || (rule.forward_only && !rule.local);
+bool Machine::must_succeed(Due due) const {
+  const Rule& rule = rule_of(due.step);
+  if (due.call != Call::action) return true;
+  return rule.kind == Kind::step && (s_.past_return || (rule.forward_only && !rule.local));
 }
 
-void Machine::advance() {
-  while (s_.entries.size() < rules_.size()) {
-    const Rule& rule = rules_[s_.entries.size()];
-    const bool waits = rule.signals > 0;
-    s_.entries.push_back({.mark = rule.acts || waits ? Mark::intended : Mark::done});
-    s_.status = waits ? Status::waiting : Status::running;
-    s_.pause = waits ? rule.timeout : milliseconds(0);
-    if (rule.acts || waits) return;
+void Machine::restore() {
+  s_.open.clear();
+  s_.forks.clear();
+  s_.past_return = false;
+  if (s_.status == Status::compensating || s_.status == Status::completing) {
+    point_below(kNone);
+    return;
   }
-  turn(Status::completing);
-}
-
-void Machine::succeeded() {
-  if (undecided(s_.status)) {
-    s_.entries.back() = {.mark = Mark::done};
-    return advance();
+  if (!undecided(s_.status) && s_.status != Status::completion_failed) return;
+  std::set<std::pair<size_t, size_t>> live;
+  for (size_t i = 0; i < s_.entries.size(); ++i) {
+    const Entry& entry = s_.entries[i];
+    const Rule& rule = rule_of(i);
+    s_.past_return = s_.past_return || (rule.forward_only && entry.mark != Mark::intended);
+    if (const auto fork = s_.forks.find(entry.parent); fork != s_.forks.end())
+      fork->second.begun = std::max(fork->second.begun, entry.part + 1);
+    if (entry.mark != Mark::intended) continue;
+    if (!entry.pending && (rule.kind == Kind::parallel || rule.kind == Kind::split)) {
+      s_.forks[i] = {};
+      continue;
+    }
+    s_.open.insert(i);
+    for (const Entry* at = &entry; at->parent != kNone; at = &s_.entries[at->parent])
+      if (s_.forks.contains(at->parent) && live.emplace(at->parent, at->part).second)
+        ++s_.forks[at->parent].live;
   }
-  const Due due = *next();
-  s_.entries[due.step].mark = due.call == Call::compensation ? Mark::undone : Mark::completed;
-  s_.entries[due.step].crashes = 0;
-  turn(s_.status);
 }
 
-void Machine::failed(const Failure& failure, uint64_t dice) {
-  const Due due = *next();
-  Entry& entry = s_.entries[due.step];
-  if (failure.counts) ++entry.attempts;
+// A saga is parked only when no other branch has a call to make.
+void Machine::settle() {
+  if (s_.open.empty()) return;
+  bool runs = false, stuck = false;
+  std::optional<milliseconds> first;
+  for (const size_t step : s_.open) {
+    const Entry& entry = s_.entries[step];
+    if (entry.pending || rule_of(step).kind == Kind::step) (entry.alarm ? runs : stuck) = true;
+    if (entry.alarm) first = std::min(*entry.alarm, first.value_or(*entry.alarm));
+  }
+  s_.pause = first ? std::optional(std::max(*first - now_, kAtOnce)) : std::nullopt;
+  if (!forward()) return;
+  s_.status = runs ? Status::running : Status::waiting;
+  if (runs || !stuck) return;
+  s_.status = Status::completion_failed;
+  s_.pause.reset();
+}
+
+void Machine::succeeded(Due due) {
+  if (due.call == Call::action && !forward()) {
+    edit(due.step).mark = Mark::done;
+    return;
+  }
+  if (due.call != Call::action || rule_of(due.step).acts) ++tries(edit(due.step), due.call);
+  if (due.call == Call::action) return go_on(due.step);
+  Entry& entry = edit(due.step);
+  entry.mark = due.call == Call::compensation ? Mark::undone : Mark::completed;
   entry.crashes = 0;
-  if (due.call == Call::action) return action_failed(failure, dice);
-  if (!spent(entry, failure)) return pause(entry, failure, dice);
+  turn(s_.status, due.step);
+}
+
+void Machine::failed(Due due, const Failure& failure, uint64_t dice) {
+  Entry& entry = edit(due.step);
+  if (due.call != Call::action || forward()) {
+    ++tries(entry, due.call);
+    if (failure.counts) ++entry.attempts;
+  }
+  entry.crashes = 0;
+  if (due.call == Call::action) return action_failed(due.step, failure, dice);
+  if (!spent(entry, failure)) return pause(due, failure, dice);
   give_up(due);
 }
 
@@ -88,75 +136,117 @@ bool Machine::spent(const Entry& entry, const Failure& failure) const {
 }
 
 void Machine::give_up(Due due) {
-  if (due.call == Call::action) return rest(Status::completion_failed);
-  s_.entries[due.step].mark = due.call == Call::compensation ? Mark::undo_failed : Mark::failed;
-  turn(s_.status);
+  Entry& entry = edit(due.step);
+  if (due.call != Call::action) {
+    entry.mark = due.call == Call::compensation ? Mark::undo_failed : Mark::failed;
+    return turn(s_.status, due.step);
+  }
+  if (rule_of(due.step).kind == Kind::reminder) {
+    entry.mark = Mark::refused;
+    return go_on(due.step);
+  }
+  entry.alarm.reset();
+  settle();
 }
 
-void Machine::action_failed(const Failure& failure, uint64_t dice) {
-  Entry& entry = s_.entries.back();
-  const Rule& rule = rules_[s_.entries.size() - 1];
+void Machine::action_failed(size_t step, const Failure& failure, uint64_t dice) {
+  Entry& entry = edit(step);
+  const Rule& rule = rule_of(step);
+  const Due due{Call::action, step};
   // A compensation is safer than trust in the target's keys, where there can be one.
   const bool settled = rule.forward_only && failure.settled;
   entry.doubt = !rule.local && !settled && (entry.doubt || !failure.no_effect);
   const bool unsettled = rule.forward_only && !rule.local && (failure.temporary || entry.doubt);
-  if (past_return() || unsettled) {
-    if (!spent(entry, failure)) return pause(entry, failure, dice);
-    return rest(Status::completion_failed);
-  }
-  if (failure.temporary && rule.attempts_max > 1 && entry.attempts < rule.attempts_max)
-    return pause(entry, failure, dice);
+  if (forward() && rule.kind == Kind::step && (s_.past_return || unsettled))
+    return spent(entry, failure) ? give_up(due) : pause(due, failure, dice);
+  if (forward() && failure.temporary && rule.attempts_max > 1 && entry.attempts < rule.attempts_max)
+    return pause(due, failure, dice);
+  if (rule.kind == Kind::reminder) return give_up(due);
   if (!entry.doubt && (rule.local || rule.single_call || rule.forward_only))
     entry.mark = Mark::refused;
-  entry.attempts = 0;
-  turn(Status::compensating);
+  if (forward()) return turn_back(step);
+  turn(s_.status, *s_.open.begin() + 1);
 }
 
-void Machine::wait_expired() {
-  if (rules_[s_.entries.size() - 1].goes_on || !cancel()) succeeded();
+void Machine::undecidable(size_t step) {
+  if (!can_cancel()) return give_up({Call::action, step});
+  edit(step).mark = Mark::refused;
+  turn_back(step);
+}
+
+void Machine::rejected(size_t step) {
+  if (!can_cancel()) return give_up({Call::action, step});
+  close(step, Mark::rejected);
+  turn_back(step);
 }
 
 void Machine::interrupted() {
-  const std::optional<Due> due = next();
-  if (!due) return;
-  s_.entries[due->step].crashes = 0;
-  if (due->call == Call::action) s_.entries.back().doubt = true;
+  for (const Due due : this->due()) {
+    Entry& entry = edit(due.step);
+    ++tries(entry, due.call);
+    entry.crashes = 0;
+    entry.doubt = entry.doubt || due.call == Call::action;
+  }
 }
 
 AfterCrashes Machine::crashed() {
-  const std::optional<Due> due = next();
-  if (!due) return AfterCrashes::run;
-  const int64_t crashes = s_.entries[due->step].crashes + 1;
+  std::vector<std::pair<Due, int64_t>> calls;
+  for (const Due due : this->due()) calls.emplace_back(due, s_.entries[due.step].crashes + 1);
   interrupted();
-  const AfterCrashes verdict = judge_crashes(crashes);
-  if (verdict == AfterCrashes::set_aside) {
-    give_up(*due);
-  } else {
-    s_.entries[due->step].crashes = crashes;
+  int64_t most = 0;
+  for (const auto& [due, crashes] : calls) {
+    most = std::max(most, crashes);
+    if (judge_crashes(crashes) == AfterCrashes::set_aside) {
+      give_up(due);
+    } else {
+      edit(due.step).crashes = crashes;
+    }
   }
-  return verdict;
+  return calls.empty() ? AfterCrashes::run : judge_crashes(most);
 }
 
 bool Machine::cancel() {
   if (!can_cancel()) return false;
-  if (!s_.entries.empty() && s_.entries.back().mark == Mark::intended) {
-    s_.entries.back().attempts = s_.entries.back().crashes = 0;
+  turn_back(kNone);
+  return true;
+}
+
+void Machine::turn_back(size_t culprit) {
+  for (const size_t step : s_.open) {
+    const Rule& rule = rule_of(step);
+    const bool stored = step < s_.saved;
+    const bool under_way = stored && claimed_ && step != culprit && rule.acts && is_due(step);
+    Entry& entry = edit(step);
+    if (under_way) ++tries(entry, Call::action);
+    entry.attempts = entry.crashes = 0;
+    entry.alarm = kAtOnce;
+    if (entry.mark != Mark::intended || !rule.acts) continue;
     // A local action that is under way fails at the version check.
-    if (rules_[s_.entries.size() - 1].local) s_.entries.back().mark = Mark::refused;
+    if (rule.local || !stored) entry.mark = Mark::refused;
+    if (rule.kind == Kind::reminder) entry.mark = Mark::skipped;
   }
   turn(Status::compensating);
-  return true;
 }
 
 bool Machine::retry() {
   if (!parked(s_.status)) return false;
-  const bool back = s_.status == Status::compensation_failed;
-  for (Entry& entry : s_.entries)
-    if (given_up(entry)) entry = {.mark = Mark::done};
-  const bool acts = !back && s_.entries.back().mark == Mark::intended;
-  if (acts) s_.entries.back().attempts = 0;
-  const Status forward = acts ? Status::running : Status::completing;
-  turn(back ? Status::compensating : forward);
+  if (forward()) {
+    for (const size_t step : s_.open) {
+      const Entry& entry = s_.entries[step];
+      if (entry.alarm || (!entry.pending && rule_of(step).kind != Kind::step)) continue;
+      edit(step).attempts = 0;
+      edit(step).alarm = kAtOnce;
+    }
+    settle();
+    return true;
+  }
+  for (size_t step = 0; step < s_.entries.size(); ++step) {
+    if (!given_up(s_.entries[step])) continue;
+    Entry& entry = edit(step);
+    entry.mark = Mark::done;
+    entry.attempts = entry.crashes = 0;
+  }
+  turn(s_.status == Status::compensation_failed ? Status::compensating : Status::completing);
   return true;
 }
 
@@ -166,27 +256,52 @@ bool Machine::abandon() {
   return true;
 }
 
-// The backoff does not grow during an outage, so the saga goes on soon after its end.
-void Machine::pause(const Entry& entry, const Failure& failure, uint64_t dice) {
+// The backoff does not grow during an outage, so the saga goes on soon after its end. It does for a
+// saga with several open entries, which no site holds back.
+void Machine::pause(Due due, const Failure& failure, uint64_t dice) {
+  Entry& entry = edit(due.step);
   const Backoff& backoff = policy_.backoff;
-  s_.pause = failure.delay.value_or(
-      backoff.capped(failure.retry_after).value_or(milliseconds(0)) +
+  milliseconds delay = failure.delay.value_or(
+      backoff.capped(failure.retry_after).value_or(kAtOnce) +
       backoff.delay(failure.counts ? static_cast<int>(entry.attempts) : 1, dice));
+  const auto failures = static_cast<int>(std::min<int64_t>(tries(entry, due.call), 64));
+  if (!failure.counts && s_.open.size() > 1) delay = std::max(delay, backoff.delay(failures, dice));
+  entry.alarm = now_ + delay;
+  settle();
 }
 
-void Machine::turn(Status status) {
+// Goes on with the last entry before `below` that has such a call.
+void Machine::turn(Status status, size_t below) {
+  const bool stops =
+      policy_.stops && below < s_.entries.size() && s_.entries[below].mark == Mark::undo_failed;
   s_.status = status;
-  s_.pause = milliseconds(0);
-  if (next()) return;
+  s_.forks.clear();
+  s_.pause = kAtOnce;
+  if (!stops && point_below(below)) {
+    if (const size_t step = *s_.open.begin(); s_.entries[step].alarm != kAtOnce)
+      edit(step).alarm = kAtOnce;
+    return;
+  }
   const bool back = status == Status::compensating;
   if (std::ranges::any_of(s_.entries, given_up))
     return rest(back ? Status::compensation_failed : Status::completion_failed);
   rest(back ? Status::compensated : Status::completed);
 }
 
+bool Machine::point_below(size_t below) {
+  const bool back = s_.status == Status::compensating;
+  s_.open.clear();
+  for (size_t i = std::min(below, s_.entries.size()); i-- > 0 && s_.open.empty();)
+    if (s_.entries[i].mark <= Mark::done && (back ? rule_of(i).undoes : rule_of(i).completes))
+      s_.open.insert(i);
+  return !s_.open.empty();
+}
+
 void Machine::rest(Status status) {
   s_.status = status;
   s_.pause = std::nullopt;
+  s_.open.clear();
+  s_.forks.clear();
 }
 
 }  // namespace drom::saga

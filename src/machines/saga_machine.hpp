@@ -1,70 +1,14 @@
-// The decisions of one durable saga. A driver does what next() says, reports the result, and commits
-// the state before it asks again. So every intent is stored before its call. No I/O; one thread.
+// The decisions of one durable saga. A driver does what due(), pending() and expired() say, reports
+// the results, and commits the state before it begins a new call. So every intent and decision is
+// stored before the calls that follow from it. No I/O; one thread.
 #pragma once
 
-#include <span>
-#include <string_view>
-#include <vector>
+#include <deque>
 
-#include "machines/backoff.hpp"
 #include "machines/crash_verdict.hpp"
+#include "machines/saga_state.hpp"
 
 namespace drom::saga {
-
-enum class Status : uint8_t {
-  running,
-  waiting,
-  completing,
-  compensating,
-  completion_failed,
-  compensation_failed,
-  completed,
-  compensated,
-  abandoned
-};
-enum class Mark : uint8_t { intended, done, refused, undone, undo_failed, completed, failed };
-
-// The stored names, in the order of the enumerations.
-inline constexpr std::string_view kStatuses[] = {
-    "running",      "waiting",           "completing",
-    "compensating", "completion_failed", "compensation_failed",
-    "completed",    "compensated",       "abandoned"};
-inline constexpr std::string_view kMarks[] = {"intended",    "done",      "refused", "undone",
-                                              "undo_failed", "completed", "failed"};
-inline std::string_view name_of(Status status) { return kStatuses[static_cast<size_t>(status)]; }
-inline std::string_view name_of(Mark mark) { return kMarks[static_cast<size_t>(mark)]; }
-inline bool undecided(Status status) { return status <= Status::waiting; }
-inline bool ended(Status status) { return status >= Status::completed; }
-inline bool parked(Status status) { return status >= Status::completion_failed && !ended(status); }
-
-// What the definition says about a step.
-struct Rule {
-  bool acts = false;
-  bool undoes = false;
-  bool completes = false;
-  bool local = false;  // its calls commit with the state
-  bool single_call = false;
-  bool forward_only = false;
-  int64_t attempts_max = 1;
-  int64_t signals = 0;  // above 0: the step waits for so many
-  std::optional<milliseconds> timeout = {};
-  bool goes_on = false;  // after the timeout
-};
-
-// A step that has begun.
-struct Entry {
-  Mark mark = Mark::intended;
-  int64_t attempts = 0;  // failed ones, of the call that is due
-  bool doubt = false;    // an earlier attempt of the action can have worked
-  int64_t crashes = 0;   // consecutive starts of that call whose process has died
-  friend bool operator==(const Entry&, const Entry&) = default;
-};
-
-struct State {
-  Status status = Status::running;
-  std::vector<Entry> entries;
-  std::optional<milliseconds> pause = milliseconds(0);  // until next() is due; nullopt: no alarm
-};
 
 struct Policy {
   int64_t attempts_max = 20;
@@ -83,34 +27,53 @@ struct Failure {
   std::optional<milliseconds> delay = {};
 };
 
-enum class Call : uint8_t { action, compensation, completion };
 struct Due {
   Call call;
-  size_t step;
+  size_t step;  // an entry
+  friend auto operator<=>(const Due&, const Due&) = default;
 };
-// The end of the call's idempotency key.
-std::string_view name_of(Call call);
 
-// A view that changes `state`. There is a rule for each entry.
+// A view that changes `state`.
 class Machine {
  public:
-  Machine(std::span<const Rule> rules, const Policy& policy, State& state)
-      : rules_(rules), policy_(policy), s_(state) {}
+  // `now` is the age of the saga. `claimed`: a runner is making the calls that are due.
+  Machine(std::span<const Rule> rules, const Policy& policy, State& state, milliseconds now,
+          bool claimed)
+      : rules_(rules), policy_(policy), s_(state), now_(now), claimed_(claimed) {}
 
-  std::optional<Due> next() const;
+  // Several only in parallel branches. Compensations and completions go one by one.
+  std::vector<Due> due() const;
+  // An entry that needs chose(), split_into(), arm(), rejected(), succeeded() or undecidable().
+  std::optional<size_t> pending() const;
+  std::vector<size_t> awaited() const;    // the entries that wait for signals
+  std::optional<size_t> expired() const;  // a wait whose time is up
+  // False once the result of a call that was due no longer matters.
+  bool expects(Due due) const;
   bool can_cancel() const;
-  // True if the call of next() has no way back, so that an outage of its target is waited out.
-  bool must_succeed() const;
+  // True if the call has no way back, so that an outage of its target is waited out.
+  bool must_succeed(Due due) const;
 
-  // Begins the step after the last entry, or completes the saga if there is none.
-  void advance();
-  // The call of next() has worked, or the signals of the wait are there.
-  void succeeded();
-  void failed(const Failure& failure, uint64_t dice);
-  void wait_expired();
-  // The runner has stopped or lost its database, perhaps in the call of next().
+  void begin();
+  // For entries that were read from a table.
+  void restore();
+  // Brings status and pause up to the present time.
+  void settle();
+  // Ends a saga of blocks, whose entries are all done.
+  void complete() { turn(Status::completing); }
+
+  // The call has worked, or the signals of the wait are there.
+  void succeeded(Due due);
+  void failed(Due due, const Failure& failure, uint64_t dice);
+  void wait_expired(size_t step);
+  void chose(size_t step, size_t branch);  // kNone: no branch
+  void split_into(size_t step, size_t items);
+  void arm(size_t step, std::optional<milliseconds> timeout);
+  void rejected(size_t step);
+  void undecidable(size_t step);
+  // The runner has stopped or lost its database, perhaps in the calls that are due.
   void interrupted();
-  // The runner has died, perhaps of that call. With `set_aside` the call is given up.
+  // The runner has died, perhaps of these calls. Returns the worst verdict; with `set_aside` a call
+  // is given up.
   AfterCrashes crashed();
 
   // These return false, and change nothing, if the status does not allow them.
@@ -119,17 +82,42 @@ class Machine {
   bool abandon();
 
  private:
-  bool past_return() const;
+  // Where a branch goes on; kNone as its rule: it has ended.
+  struct Cursor {
+    size_t rule, parent, part, from;
+  };
+  using Work = std::deque<Cursor>;
+
+  const Rule& rule_of(size_t step) const { return rules_[s_.entries[step].rule]; }
+  Entry& edit(size_t step);
+  bool forward() const;
+  bool is_due(size_t step) const;
+
+  // The way forward: saga_paths.cpp.
+  Cursor after(size_t step, size_t from) const;
+  void walk(Work work);
+  void enter(const Cursor& at, Work& work);
+  void leave(const Cursor& at, Work& work);
+  void fork(size_t step, Work& work);
+  void begin_wait(size_t step, std::optional<milliseconds> timeout, Work& work);
+  void close(size_t step, Mark mark);
+  void take(size_t step, size_t branch);
+  void go_on(size_t step);
+
   bool spent(const Entry& entry, const Failure& failure) const;
   void give_up(Due due);
-  void action_failed(const Failure& failure, uint64_t dice);
-  void pause(const Entry& entry, const Failure& failure, uint64_t dice);
-  void turn(Status status);
+  void action_failed(size_t step, const Failure& failure, uint64_t dice);
+  void pause(Due due, const Failure& failure, uint64_t dice);
+  void turn_back(size_t culprit);
+  void turn(Status status, size_t below = kNone);
+  bool point_below(size_t below);
   void rest(Status status);
 
   std::span<const Rule> rules_;
   const Policy& policy_;
   State& s_;
+  milliseconds now_;
+  bool claimed_;
 };
 
 }  // namespace drom::saga

@@ -67,8 +67,8 @@ class BlockSaga final : public Saga {
     if (done->back().affected > 0) co_return Result<void>();
     const Result<Record> saga = co_await node_.store.load(id_, nullptr);
     if (!saga) co_return saga.error();
-    if (std::ssize(saga->stored) >= node_.options.steps_max)
-      co_return saga_error("the saga has " + std::to_string(saga->stored.size()) + " steps",
+    if (std::ssize(saga->inputs) >= node_.options.steps_max)
+      co_return saga_error("the saga has " + std::to_string(saga->inputs.size()) + " steps",
                            "raise maxSteps of the saga service");
     co_return too_late("begin",
                        undecided(saga->state.status) ? Status::compensating : saga->state.status);
@@ -87,7 +87,7 @@ class BlockSaga final : public Saga {
       if (node_.time_out(record)) return true;
       if (back && by.failed()) record.error = by.error->what;
       if (back) return record.machine(node_.options.policy).cancel();
-      record.machine(node_.options.policy).advance();
+      record.machine(node_.options.policy).complete();
       return true;
     };
     Result<Status> status = co_await decide(node_, id_, decision, by);
@@ -207,7 +207,7 @@ async<Result<Status>> decide(Node& node, std::string id, Decision decision, cons
   const Result<void> committed = co_await own.commit();
   if (!committed) co_return committed.error();
   co_await Run::follow(run, by);
-  co_return run->record.state.status;
+  co_return run->committed.status;
 }
 
 std::shared_ptr<SagaService> block_service(std::shared_ptr<Node> node) {

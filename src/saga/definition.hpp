@@ -14,6 +14,8 @@ inline constexpr std::array kRoles{"action", "compensation", "completion"};  // 
 struct StepText {
   std::string name;
   std::array<std::string, 3> targets = {};  // by Call; empty: none
+  // In the form of expressions.hpp. A choice has one for each branch, and null for `otherwise`.
+  List expressions = {};
   const std::string& target(Call call) const { return targets.at(static_cast<size_t>(call)); }
 };
 
@@ -24,11 +26,24 @@ struct Definition {
   Result<void> read(std::string_view text);
   std::string text() const;
   bool waits() const;
+  size_t find(std::string_view name) const;  // kNone: there is no such step
+  size_t splits_around(size_t rule) const;
 
   std::string hash;  // empty for saga blocks, whose steps join one by one
   std::vector<StepText> steps;
   std::vector<Rule> rules;
+  // Plain steps and waits in a row. Entry and rule then have the same index, and releases that know
+  // no branches can run the saga.
+  bool straight = true;
 };
 using DefinitionPtr = std::shared_ptr<const Definition>;
+
+// False if `text` is none of the `names` of an enumeration.
+template <class Enum>
+bool read_name(std::span<const std::string_view> names, const Value& text, Enum& out) {
+  const auto found = std::ranges::find(names, text.raw());
+  if (found != names.end()) out = static_cast<Enum>(found - names.begin());
+  return found != names.end();
+}
 
 }  // namespace drom::saga

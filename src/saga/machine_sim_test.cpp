@@ -53,12 +53,13 @@ class Simulation {
         forward = forward || rule.forward_only;
         rule.undoes = !forward;
       }
-      rules_.push_back(rule);
+      add_rule(rules_, rule);
     }
     steps_.resize(rules_.size());
     if (dice_.chance(15))
       killer_ = {static_cast<Call>(dice_.next() % 3), dice_.next() % rules_.size()};
-    machine(row_.state).advance();
+    machine(row_.state).begin();
+    row_.state.mark_saved();
   }
 
   // Returns the broken rule, or "".
@@ -78,7 +79,7 @@ class Simulation {
  private:
   struct Row {
     State state;
-    int64_t version = 0, saved_at = 0;
+    int64_t version = 0;
     bool claimed = false;
   };
   struct Node {
@@ -95,7 +96,12 @@ class Simulation {
     bool signalled = false, stands = false, set_aside = false;
   };
 
-  Machine machine(State& state) const { return {rules_, policy_, state}; }
+  Machine machine(State& state) const { return {rules_, policy_, state, milliseconds(now), true}; }
+  // The call that is next, also during its backoff.
+  std::optional<Due> next_call(State state) const {
+    const std::vector<Due> due = Machine(rules_, policy_, state, milliseconds::max(), true).due();
+    return due.empty() ? std::nullopt : std::optional(due.front());
+  }
   bool stormy() const { return now < 120; }
   bool fault(int percent) { return stormy() && dice_.chance(percent); }
   void require(bool holds, const char* rule) {
@@ -133,10 +139,13 @@ class Simulation {
     if (!state.pause && !signalled) return;
     node.row = row_;
     node.unsaved = state.status != Status::waiting;
-    if (node.unsaved) node.row->state.pause = milliseconds(0);  // a backoff has passed
+    if (node.unsaved) {  // a backoff has passed
+      node.row->state.entries[*state.open.begin()].alarm = milliseconds(0);
+      machine(node.row->state).settle();
+    }
     if (!row_.claimed) return;
     if (bug_ == Bug::crash_not_counted) return machine(node.row->state).interrupted();
-    const std::optional<Due> due = machine(node.row->state).next();
+    const std::optional<Due> due = next_call(node.row->state);
     const AfterCrashes verdict = machine(node.row->state).crashed();
     if (bug_ == Bug::crash_leaves_no_doubt)
       node.row->state.entries.back().doubt = state.entries.back().doubt;
@@ -147,7 +156,7 @@ class Simulation {
 
   void work(Node& node) {
     State& state = node.row->state;
-    const std::optional<Due> due = machine(state).next();
+    const std::optional<Due> due = next_call(state);
     if (node.unsaved) {
       if (bug_ == Bug::intent_after_call && due && !rules_[due->step].local)
         apply(request_for(*due));
@@ -172,13 +181,13 @@ class Simulation {
 
   bool wait(Row& row) {
     const size_t step = row.state.entries.size() - 1;
-    const int64_t since = bug_ == Bug::old_alarm_obeyed ? 0 : row.saved_at;
+    if (bug_ == Bug::old_alarm_obeyed) row.state.entries[step].alarm = rules_[step].timeout;
     if (steps_[step].signalled || (bug_ == Bug::signal_taken_twice && steps_[0].signalled)) {
-      machine(row.state).succeeded();
+      machine(row.state).succeeded({Call::action, step});
       return true;
     }
-    if (!row.state.pause || now < since + row.state.pause->count()) return false;
-    machine(row.state).wait_expired();
+    if (!machine(row.state).expired()) return false;
+    machine(row.state).wait_expired(step);
     return true;
   }
 
@@ -202,12 +211,12 @@ class Simulation {
       failure.no_effect = bug_ == Bug::failed_step_left_out;
     } else if (rules_[due.step].local || apply(request_for(due))) {
       if (rules_[due.step].local) node.local = due;
-      return machine(state).succeeded();
+      return machine(state).succeeded(due);
     } else {
       failure = {.no_effect = true, .settled = true};
     }
     if (!barred) ++steps_[due.step].failures.at(static_cast<size_t>(due.call));
-    machine(state).failed(failure, dice_.next());
+    machine(state).failed(due, failure, dice_.next());
     if (bug_ == Bug::shared_counter && due.call == Call::action)
       state.entries[due.step].attempts = steps_[due.step].failures[0];
   }
@@ -244,11 +253,14 @@ class Simulation {
     if (next.version != row_.version && !forced) return false;
     if (bug_ == Bug::alarm_lost && next.state.status == Status::waiting) next.state.pause.reset();
     check_change(next.state);
-    const std::optional<Due> was = machine(row_.state).next(), is = machine(next.state).next();
+    for (size_t i = row_.state.entries.size(); i < next.state.entries.size(); ++i)
+      began_[i] = saved_at_;
+    saved_at_ = now;
+    const std::optional<Due> was = next_call(row_.state), is = next_call(next.state);
     const bool same_call = was && is && was->call == is->call && was->step == is->step;
     claims_ = next.claimed ? (same_call ? claims_ : 0) + 1 : 0;
+    next.state.mark_saved();
     next.version = row_.version + 1;
-    next.saved_at = now;
     row_ = next;
     return true;
   }
@@ -262,7 +274,7 @@ class Simulation {
     completing_ = completing_ || next.status == Status::completing;
     const size_t step = row_.state.entries.size() - 1;
     if (row_.state.status == Status::waiting && !back && !steps_[step].signalled)
-      require(rules_[step].timeout && now >= row_.saved_at + rules_[step].timeout->count(),
+      require(rules_[step].timeout && now >= began_[step] + rules_[step].timeout->count(),
               "a wait has ended early");
     const bool endless = next.status == Status::waiting && !rules_[next.entries.size() - 1].timeout;
     require(next.pause.has_value() != (endless || ended(next.status) || parked(next.status)),
@@ -291,7 +303,9 @@ class Simulation {
   std::array<Node, 3> nodes_{};
   std::vector<Request> late_;
   std::map<std::string, bool> answers_;
+  std::map<size_t, int64_t> began_;  // by step: the earliest time at which it can have begun
   std::optional<Due> killer_;
+  int64_t saved_at_ = 0;
   int64_t kills_ = 0, claims_ = 0;  // claims: consecutive ones of the call that is due
   bool back_ = false, completing_ = false;
   std::string broken_;

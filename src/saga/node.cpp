@@ -29,11 +29,12 @@ void Node::look_at(SteadyTime time) {
 
 void Node::committed(Record& record) {
   const State& state = record.state;
-  if (!record.timeout.empty()) {
+  if (!record.news.empty()) {
     const bool back = state.status == Status::compensating || state.status == Status::compensated;
-    shard.log.write(back ? LogLevel::warn : LogLevel::info, record.address.name,
+    const bool trouble = back && !record.news.starts_with(kRejected);
+    shard.log.write(trouble ? LogLevel::warn : LogLevel::info, record.address.name,
                     "saga " + record.title() + (back ? " is compensated: " : " goes on: ") +
-                        std::exchange(record.timeout, ""));
+                        std::exchange(record.news, ""));
   }
   if (state.pause && record.runner.empty()) look_at(shard.clock.steady() + *state.pause);
   if (record.deadline) look_at(*record.deadline);
@@ -50,18 +51,29 @@ bool Node::time_out(Record& record) {
   if (!record.deadline || shard.clock.steady() < *record.deadline) return false;
   if (!record.machine(options.policy).cancel()) return false;
   ++counts.timeouts;
-  record.error = record.timeout = "the timeout of the saga has passed";
+  record.error = record.news = "the timeout of the saga has passed";
   return true;
 }
 
 Result<void> Node::can_run(const Record& record) {
-  if (ownership.owns(record)) return targets.check(*record.definition);
+  if (ownership.owns(record)) return can_run(*record.definition);
   return Error(ErrorKind::config, "these routes do not define '" + record.address.name + "'",
                "give each program on a database its own serviceName");
 }
 
+Result<void> Node::can_run(const Definition& definition) {
+  const Result<void> found = targets.check(definition);
+  return found ? expressions.check(definition) : found;
+}
+
 Site& Node::site_of(const Record& record) {
-  return sites[{record.address.name, record.step(), std::string(name_of(record.state.status))}];
+  return sites[{record.address.name, std::string(rule_name(record.step())),
+                std::string(name_of(record.state.status))}];
+}
+
+Site& Node::site_of(const Record& record, Due due) {
+  return sites[{record.address.name, std::string(rule_name(record.text(due.step).name)),
+                std::string(name_of(record.state.status))}];
 }
 
 Place::Place(Node& node, Site& site) : node_(node.weak_from_this()), site_(site) { site.enter(); }

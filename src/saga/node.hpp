@@ -7,7 +7,9 @@
 
 #include "durable/bucket_owner.hpp"
 #include "machines/saga_site.hpp"
+#include "saga/expressions.hpp"
 #include "saga/ownership.hpp"
+#include "saga/resting.hpp"
 #include "saga/store.hpp"
 #include "saga/targets.hpp"
 #include "spi/background_work.hpp"
@@ -22,7 +24,7 @@ inline constexpr const char* kStoppedRunner = "stopped";
 
 inline std::string resource_of(const std::string& service) { return "saga:" + service; }
 
-// The columns name, step and status of the sagas whose next call is the same.
+// The columns name, step (without its items) and status of the sagas whose next call is the same.
 using SiteKey = std::array<std::string, 3>;
 
 struct Options {
@@ -46,7 +48,9 @@ struct Node : std::enable_shared_from_this<Node> {
   bool time_out(Record& record);
   // Fails with `config` for a saga of another program, or one whose targets these routes lack.
   Result<void> can_run(const Record& record);
-  Site& site_of(const Record& record);
+  Result<void> can_run(const Definition& definition);
+  Site& site_of(const Record& record);  // the one that its row names
+  Site& site_of(const Record& record, Due due);
 
   Options options;
   Shard shard;
@@ -54,7 +58,9 @@ struct Node : std::enable_shared_from_this<Node> {
   RunServices& engine;
   Store store;
   Targets targets;
+  Expressions expressions;
   Ownership ownership;
+  Resting resting;
   durable::BucketOwner owner;  // has the heartbeat, which all programs and versions read
   SuspectTurn& suspects;
   std::map<SiteKey, Site> sites;

@@ -1,5 +1,6 @@
 #include "saga/operate.hpp"
 
+#include "saga/path.hpp"
 #include "sql/storable_error.hpp"
 
 namespace drom::saga {
@@ -67,19 +68,24 @@ async<Result<sql::Rows>> count(Store& store) {
 }
 
 async<Result<sql::Rows>> list(Store& store, Filter filter) {
+  // replace() finds a text in all dialects, and no character of it is a wildcard.
   return select(
       store,
       store.command(
           "SELECT id, name, correlation, status, step, created_at, last_error FROM drom_saga "
           "WHERE name = coalesce($1{text}, name) AND (status = $2{text} OR ($2{text} IS NULL AND ended_at IS NULL)) "
+          "AND ($4{text} IS NULL OR step = $4{text} OR substr(step, 1, length($5{text})) = $5{text}) "
+          "AND ($6{text} IS NULL OR replace(last_error, $6{text}, '') <> last_error) "
+          "AND ($7{bigint} IS NULL OR created_at < {now} - $7{bigint}) "
           "ORDER BY created_at, id LIMIT $3{bigint}",
-          {or_null(filter.name), or_null(filter.status), filter.limit}));
+          {or_null(filter.name), or_null(filter.status), filter.limit, or_null(filter.step),
+           filter.step + "[", or_null(filter.error), or_null(filter.older_than)}));
 }
 
 async<Result<Value>> show(Store& store, std::string which) {
   Result<Object> out = co_await head_of(store, which);
   if (!out) co_return out.error();
-  const Result<Record> record = co_await store.load(out->find("id")->to_text(), nullptr);
+  const Result<Record> record = co_await store.load(out->find("id")->to_text(), nullptr, false);
   if (!record) co_return record.error();
   static constexpr std::pair<const char*, const char*> kParts[] = {
       {"steps",
@@ -100,13 +106,22 @@ async<Result<Value>> show(Store& store, std::string which) {
     out->set(part.first, std::move(items));
   }
   List& steps = out->find("steps")->list();
-  for (size_t i = 0; i < std::min(steps.size(), record->stored.size()); ++i) {
-    Object calls;
-    for (const Call call : {Call::action, Call::compensation, Call::completion})
-      if (const std::string& target = record->definition->steps[i].target(call); !target.empty())
-        calls.set(record->key({call, i}), target);
-    steps[i].object().set("calls", std::move(calls));
+  for (size_t i = 0; i < std::min(steps.size(), record->state.entries.size()); ++i) {
+    Object calls, tries;
+    for (size_t call = 0; call < kRoles.size(); ++call) {
+      const std::string& target = record->text(i).targets.at(call);
+      if (target.empty()) continue;
+      calls.set(record->key({static_cast<Call>(call), i}), target);
+      tries.set(kRoles.at(call), attempts_of(*record, i).at(call));
+    }
+    Object& step = steps[i].object();
+    step.set("calls", std::move(calls));
+    step.set("kind", name_of(record->rule(i).kind));
+    step.set("attempts_made", std::move(tries));
+    step.set("decision", or_null(decision_of(*record, i)));
+    step.set("ended_by", signals_of(*record, i));
   }
+  out->set("path", path_of(*record));
   co_return Value(std::move(*out));
 }
 

@@ -8,6 +8,8 @@ namespace drom::saga {
 
 struct Filter {
   std::string name, status;  // empty: any name, any open status
+  std::string step, error;   // empty: any; a step without its items, and a part of last_error
+  std::optional<milliseconds> older_than;
   int limit = 100;
 };
 

@@ -1,9 +1,9 @@
 #include "saga/plan.hpp"
 
 #include "saga/call_target.hpp"
-#include "saga/named.hpp"
 #include "saga/node.hpp"
-#include "saga/unnamed.hpp"
+#include "saga/plan_specs.hpp"
+#include "saga/signals.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/final_unit.hpp"
 #include "spi/places.hpp"
@@ -13,61 +13,24 @@
 namespace drom::saga {
 namespace {
 
-constexpr const char* kExample =
-    "- saga:\n    name: order\n    correlation: {header: order}\n    steps:\n"
-    "      - sagaStep: {name: charge, action: \"mock:charge\", compensation: \"mock:refund\"}\n"
-    "      - sagaWait: {name: packed, timeout: 30m}\n";
+constexpr int64_t kParallelDefault = 20, kParallelMax = 1000;
+constexpr size_t kItemDigits = std::string_view("[9999]").size();
 
-ConfigSpec step_spec() {
-  using enum OptionType;
-  ConfigSpec spec;
-  spec.name = "sagaStep";
-  spec.title = "Saga step";
-  spec.doc =
-      "One action of a saga, with its compensation. The action is an endpoint, or `steps`. A saga "
-      "that has a name stores its input, and goes on here after a crash; any other runs in memory.";
-  spec.options = {
-      option(
-          "name", text,
-          "Names the step in the tables and in idempotency keys; required in a saga with a name."),
-      option("action", text, "The endpoint that does the work."),
-      option("compensation", text, "The endpoint that undoes the action."),
-      option("completion", text, "The endpoint that is called when the whole saga has succeeded."),
-      option("transacted", boolean,
-             "Commits the SQL and outbox rows of each call with the state of the saga.", "false"),
-      option(
-          "singleCall", boolean,
-          "The action has no effect but one call, so a certain refusal needs no compensation. By "
-          "default true if `action` is not a route."),
-      option("forwardOnly", boolean,
-             "The action cannot be undone; after it the saga only goes forward.", "false"),
-      bounded(
-          option("maxAttempts", integer,
-                 "Attempts of the action at temporary errors. By default 1, and with `transacted` "
-                 "the maxRetryAttempts of the service."),
-          1, INT32_MAX)};
-  spec.steps = StepsRule::optional;
-  spec.example = kExample;
-  return spec;
+ConfigSpec spec_of(const ConfigSpec& step, const StepSpec& clause) {
+  const auto found = std::ranges::find(step.clauses, clause.name, &ConfigSpec::name);
+  return found == step.clauses.end() ? ConfigSpec() : *found;
 }
 
-ConfigSpec wait_spec() {
-  using enum OptionType;
-  ConfigSpec spec;
-  spec.name = "sagaWait";
-  spec.title = "Saga wait";
-  spec.doc = "Lets a saga that has a name wait in its database, for saga:signal or for a time.";
-  spec.options = {
-      required_option("name", text,
-                      "The event of the signal, and the variable that gets its body."),
-      bounded(option("count", integer, "How many signals with different messageId it takes.", "1"),
-              1, kSignalsMax),
-      bounded(option("timeout", duration, "How long it waits; by default without limit."), 1,
-              kTimeoutMax.count()),
-      enum_option("onTimeout", {"compensate", "continue"}, "What the saga does at the timeout.",
-                  "compensate")};
-  spec.example = kExample;
-  return spec;
+// NOLINTBEGIN(misc-no-recursion): as deep as the route file
+
+// Positions change with a deployment, so a branch is known by the first name in it.
+std::string first_name(const StepSpec& block) {
+  for (const std::vector<StepSpec>* const nodes : {&block.steps, &block.clauses})
+    for (const StepSpec& node : *nodes)
+      if (std::string name = node.find("name") ? std::string(node.text("name")) : first_name(node);
+          !name.empty())
+        return name;
+  return {};
 }
 
 class Reader {
@@ -79,19 +42,12 @@ class Reader {
     check(config);
     if (config.has("compensation") || config.has("completion"))
       add_calls("saga", saga, config, {}, {});
-    for (const StepSpec& step : saga.steps) {
-      if (is_disabled(step, context_)) continue;
-      if (step.name == "sagaStep") {
-        add_step(step, clause_config(step_spec(), step, context_));
-      } else if (step.name == "sagaWait") {
-        add_wait(clause_config(wait_spec(), step, context_));
-      } else {
-        refuse(step.where, "a saga with a name cannot go on at '" + step.name + "' after a crash",
-               "put it in the `steps` of a sagaStep");
-      }
-    }
+    read_steps(saga.steps, {});
     if (config.text("completionMode") == "MANUAL") add({kCompleteEvent}, {.signals = 1}, config);
     if (steps_.steps.empty()) refuse(config.where(), "the saga has no steps", "add a sagaStep");
+    if (config.has("result"))
+      add({"saga.result", {}, {expression("result", saga, config, "result", Use::value)}},
+          {.kind = Kind::result}, config);
     steps_.hash = std::to_string(durable::stable_hash(steps_.text()));
     plan_.definition = std::make_shared<Definition>(std::move(steps_));
     node_.ownership.add(name_);
@@ -102,6 +58,16 @@ class Reader {
   }
 
  private:
+  struct Branch {
+    size_t parent = kNone, index = 0;
+    Rule rule(Kind kind) const { return {.kind = kind, .parent = parent, .branch = index}; }
+  };
+  // Whether a forwardOnly step lies on the ways to here.
+  struct Forward {
+    bool all = false, any = false;
+    void join(const Forward& other) { *this = {all && other.all, any || other.any}; }
+  };
+
   void refuse(const Location& where, std::string what, std::string hint) {
     context_.diagnostics().error("E0505", where, std::move(what), std::move(hint));
   }
@@ -119,26 +85,54 @@ class Reader {
              "remove propagation, joinId and joinRoutes; messages reach it by saga:signal");
   }
 
-  void add_step(const StepSpec& spec, const Config& config) {
-    const std::string& name = config.text("name");
-    Rule rule{.local = config.flag("transacted"), .forward_only = config.flag("forwardOnly")};
+  void read_steps(const std::vector<StepSpec>& steps, Branch in) {
+    for (const StepSpec& step : steps) read_step(step, in);
+  }
+
+  void read_step(const StepSpec& step, Branch in) {
+    if (is_disabled(step, context_)) return;
+    if (step.name == "sagaStep")
+      return add_step(step, clause_config(step_spec(), step, context_), in);
+    if (step.name == "sagaWait")
+      return add_wait(step, clause_config(wait_spec(), step, context_), in);
+    if (step.name == "sagaReject")
+      return add_reject(step, clause_config(reject_spec(), step, context_), in);
+    if (step.name == "choice" || step.name == "filter") return add_choice(step, in);
+    if (step.name == "multicast" || step.name == "split") return add_fork(step, in);
+    if (step.name == "pipeline" || step.name == "step") return read_steps(step.steps, in);
+    refuse(
+        step.where, "a saga with a name cannot go on at '" + step.name + "' after a crash",
+        "put it in the `steps` of a sagaStep; around these can be choice, filter, multicast and split");
+  }
+
+  void add_step(const StepSpec& spec, const Config& config, Branch in) {
+    Rule rule = in.rule(Kind::step);
+    rule.local = config.flag("transacted");
+    rule.forward_only = config.flag("forwardOnly");
     rule.single_call = config.has("singleCall")
                            ? config.flag("singleCall")
                            : config.has("action") && !node_.targets.is_route(config.text("action"));
     if (rule.local) rule.attempts_max = node_.options.policy.attempts_max;
     if (config.has("maxAttempts")) rule.attempts_max = config.integer("maxAttempts");
-    forward_ = forward_ || rule.forward_only;
+    if (rule.forward_only && !forward_.all && parallel_)
+      refuse(config.where("forwardOnly"),
+             "a parallel branch could fail while this step cannot be undone",
+             "move the step behind the parallel steps, or a forwardOnly step before them");
+    if (rule.forward_only) forward_ = {true, true};
     for (const std::string unused : {"compensation", "maxAttempts"})
-      if (forward_ && config.has(unused))
+      if (forward_.all && config.has(unused))
         refuse(config.where(unused), "'" + unused + "' has no effect from a forwardOnly step on",
                "remove it, or move the step before the forwardOnly step");
-    if (config.has("action") && !spec.steps.empty())
+    add_calls(config.text("name"), spec, config, action(spec, config, rule), rule);
+  }
+
+  std::string action(const StepSpec& spec, const Config& config, const Rule& rule) {
+    const std::string& name = config.text("name");
+    if (spec.steps.empty()) return endpoint(name, "action", spec, config, rule);
+    if (config.has("action"))
       refuse(config.where("action"), "the step has both `action` and `steps`", "keep one of them");
     const auto steps = [&] { return context_.build_pipeline(spec.steps); };
-    std::string action = spec.steps.empty() ? endpoint(name, "action", spec, config, rule)
-                                            : target(name + "/action", "", spec.steps[0].where,
-                                                     rule, steps, spec.steps);
-    add_calls(name, spec, config, std::move(action), rule);
+    return target(name + "/action", "", spec.steps[0].where, rule, steps, spec.steps);
   }
 
   void add_calls(const std::string& name, const StepSpec& spec, const Config& config,
@@ -149,36 +143,243 @@ class Reader {
         rule, config);
   }
 
-  void add_wait(const Config& config) {
-    Rule rule{.signals = config.integer("count"),
-              .goes_on = config.text("onTimeout") == "continue"};
+  void add_wait(const StepSpec& spec, const Config& config, Branch in) {
+    const auto has = [&](std::string_view name) {
+      return std::ranges::any_of(spec.clauses, [&](const StepSpec& clause) {
+        return clause.name == name && !is_disabled(clause, context_);
+      });
+    };
+    Rule rule = in.rule(Kind::wait);
+    rule.signals = has("event") ? 0 : config.integer("count");
+    rule.goes_on = config.text("onTimeout") == "continue" || has("otherwise");
     if (config.has("timeout")) rule.timeout = config.duration("timeout");
-    if (config.given("onTimeout") && !rule.timeout)
-      refuse(config.where("onTimeout"), "'onTimeout' has no effect without a timeout",
-             "set `timeout`");
-    if (forward_ && rule.timeout && !rule.goes_on)
-      refuse(config.where("timeout"), "a saga cannot be compensated after a forwardOnly step",
-             "set `onTimeout: continue`");
-    const std::string& name = config.text("name");
+    const bool ends = rule.timeout || config.has("deadline");
+    if (!ends && (config.given("onTimeout") || has("otherwise")))
+      refuse(config.where("onTimeout"),
+             std::string(has("otherwise") ? "'otherwise'" : "'onTimeout'") +
+                 " has no effect without a timeout",
+             "set `timeout` or `deadline`");
+    if (has("otherwise") && config.given("onTimeout") && config.text("onTimeout") != "continue")
+      refuse(config.where("onTimeout"), "the wait has both `otherwise` and `onTimeout: compensate`",
+             "to compensate after these steps, end them with sagaReject");
+    if (has("event") && config.given("count"))
+      refuse(config.where("count"), "a wait for several events takes one signal", "remove `count`");
+    if (ends && !rule.goes_on) turns_back(config.where("timeout"), "set `onTimeout: continue`");
+    StepText text{config.text("name")};
+    if (config.has("deadline"))
+      text.expressions = {
+          expression(text.name + "/deadline", spec, config, "deadline", Use::value)};
     // It has no spans: nothing runs while a saga waits.
-    const Places::Inside shown(
-        context_,
-        {.id = name + "/wait", .name = "sagaWait", .label = name, .where = config.where()});
-    add({name}, rule, config);
+    const Places::Inside shown(context_, {.id = text.name + "/wait",
+                                          .name = "sagaWait",
+                                          .label = text.name,
+                                          .where = config.where()});
+    Branch branch{add(std::move(text), rule, config)};
+    const Forward before = forward_;
+    Forward after = before;
+    after.all = before.all || (has("event") && (has("otherwise") || !rule.goes_on));
+    for (const StepSpec& clause : spec.clauses) {
+      if (is_disabled(clause, context_)) continue;
+      const Config own = clause_config(spec_of(wait_spec(), clause), clause, context_);
+      const Places::Branch label(context_, branch_of(clause));
+      forward_ = before;
+      if (clause.name == "reminder") {
+        add_reminder(clause, own, branch, rule);
+      } else {
+        Rule event = branch.rule(Kind::event);
+        event.signals = 1;
+        if (clause.name == "event") add({own.text("name")}, event, own);
+        read_steps(clause.steps, branch);
+        after.join(forward_);
+      }
+      ++branch.index;
+    }
+    forward_ = after;
   }
 
-  void add(StepText step, const Rule& rule, const Config& config) {
-    if (step.name.empty()) {
+  void add_reminder(const StepSpec& spec, const Config& config, Branch in, const Rule& wait) {
+    Rule rule = in.rule(Kind::reminder);
+    rule.local = config.flag("transacted");
+    rule.attempts_max = config.has("maxAttempts") ? config.integer("maxAttempts")
+                                                  : node_.options.policy.attempts_max;
+    if (config.has("after")) rule.timeout = config.duration("after");
+    if (config.has("every")) {
+      rule.every = config.duration("every");
+      rule.count = config.integer("count");
+    } else if (!rule.timeout || config.given("count")) {
+      refuse(config.where("count"), "the reminder does not say when it is due",
+             "set `after` for one reminder, or `every` for several");
+    }
+    if (wait.timeout && rule.timeout.value_or(rule.every) >= *wait.timeout)
+      refuse(config.where("after"), "the wait times out before this reminder is due",
+             "make the reminder earlier, or the timeout longer");
+    if (!config.has("action") && spec.steps.empty())
+      refuse(config.where(), "the reminder does nothing", "give it `action` or `steps`");
+    add({config.text("name"), {action(spec, config, rule)}}, rule, config);
+  }
+
+  void add_reject(const StepSpec& spec, const Config& config, Branch in) {
+    turns_back(spec.where, "move the sagaReject before that step");
+    const std::string name =
+        config.has("name") ? config.text("name") : name_of_block(spec, "reject");
+    const Places::Inside shown(
+        context_,
+        {.id = name, .name = spec.name, .label = label_of(spec, "reason"), .where = spec.where});
+    add({name, {}, {expression(name + "/reason", spec, config, "reason", Use::value)}},
+        in.rule(Kind::reject), config);
+  }
+
+  void turns_back(const Location& where, std::string hint) {
+    turns_back_.push_back(where);
+    if (forward_.any)
+      refuse(where, "a saga cannot be compensated after a forwardOnly step", std::move(hint));
+  }
+
+  void add_choice(const StepSpec& spec, Branch in) {
+    const ConfigSpec known = context_.registry().step_spec(spec.name);
+    const Config config = block_config(known, spec, {"expression"});
+    StepText text{name_of_block(spec, spec.name)};
+    std::vector<const StepSpec*> branches;
+    const StepSpec* otherwise = nullptr;
+    const auto when = [&](const StepSpec& branch, const Config& own) {
+      branches.push_back(&branch);
+      text.expressions.push_back(
+          expression("when " + first_name(branch), branch, own, "expression", Use::condition));
+    };
+    if (spec.name == "filter") when(spec, config);
+    for (const StepSpec& clause : spec.clauses) {
+      if (is_disabled(clause, context_)) continue;
+      if (clause.name == "otherwise")
+        otherwise = &clause;
+      else
+        when(clause, clause_config(spec_of(known, clause), clause, context_));
+    }
+    if (branches.empty())
+      context_.diagnostics().error("E0503", spec.where, "choice has no branch",
+                                   "add `when:` with a condition and steps");
+    if (otherwise) {
+      branches.push_back(otherwise);
+      text.expressions.emplace_back();
+    }
+    const Places::Inside shown(
+        context_,
+        {.id = text.name, .name = spec.name, .label = label_of(spec), .where = spec.where});
+    Branch branch{add(std::move(text), in.rule(Kind::choice), config)};
+    const Forward before = forward_;
+    Forward after{before.all || otherwise, before.any};
+    for (const StepSpec* const steps : branches) {
+      const Places::Branch label(context_, steps == &spec ? "" : branch_of(*steps));
+      forward_ = before;
+      read_steps(steps->steps, branch);
+      after.join(forward_);
+      ++branch.index;
+    }
+    forward_ = after;
+  }
+
+  void add_fork(const StepSpec& spec, Branch in) {
+    const bool split = spec.name == "split";
+    const Config config = block_config(
+        context_.registry().step_spec(spec.name), spec,
+        {"expression", "parallelProcessing", "maxDegreeOfParallelism", "stopOnException"});
+    Rule rule = in.rule(split ? Kind::split : Kind::parallel);
+    rule.count = width_of(spec, config);
+    StepText text{name_of_block(spec, spec.name)};
+    if (split)
+      text.expressions = {
+          expression("split " + first_name(spec), spec, config, "expression", Use::list)};
+    const Places::Inside shown(
+        context_,
+        {.id = text.name, .name = spec.name, .label = label_of(spec), .where = spec.where});
+    Branch branch{add(std::move(text), rule, config)};
+    const bool outer = std::exchange(parallel_, parallel_ || rule.count > 1);
+    const Forward before = forward_;
+    const size_t earlier_turns = turns_back_.size();
+    for (const StepSpec& step : spec.steps) {
+      const Places::Branch label(context_,
+                                 split ? "" : "branch " + std::to_string(branch.index + 1));
+      read_step(step, branch);
+      if (!split) branch.index = steps_.rules[branch.parent].branches.size();
+    }
+    parallel_ = outer;
+    if (steps_.rules[branch.parent].branches.empty() && !context_.diagnostics().has_errors())
+      refuse(spec.where, "'" + spec.name + "' has no steps", "add a sagaStep");
+    if (!split) return;
+    if (forward_.any && !before.any && turns_back_.size() > earlier_turns)
+      refuse(turns_back_[earlier_turns],
+             "a saga cannot be compensated after the forwardOnly step of an earlier item",
+             "move the forwardOnly step to a second split");
+    forward_.all = before.all;  // the list can be empty
+  }
+
+  int64_t width_of(const StepSpec& spec, const Config& config) {
+    const int64_t given = config.integer("maxDegreeOfParallelism");
+    const bool parallel = config.flag("parallelProcessing");
+    if (given > (parallel ? kParallelMax : 1))
+      refuse(config.where("maxDegreeOfParallelism"),
+             parallel ? "a saga runs at most 1,000 branches of a step at once"
+                      : "'maxDegreeOfParallelism' has no effect without parallelProcessing",
+             parallel ? "lower it" : "set parallelProcessing, or remove it");
+    if (config.given("stopOnException") && !config.flag("stopOnException"))
+      refuse(config.where("stopOnException"), "a branch that fails always turns its saga back",
+             "use doTry inside the sagaStep for an error that does not matter");
+    for (const StepSpec& clause : spec.clauses) refuse_in_block(clause.where, clause.name, spec);
+    if (!parallel) return 1;
+    return given > 0 ? given : kParallelDefault;
+  }
+
+  Config block_config(const ConfigSpec& known, const StepSpec& spec,
+                      const std::set<std::string>& allowed) {
+    Config config = clause_config(known, spec, context_);
+    for (const OptionSpec& option : known.options)
+      if (config.given(option.name) && !allowed.contains(option.name))
+        refuse_in_block(config.where(option.name), option.name, spec);
+    return config;
+  }
+
+  void refuse_in_block(const Location& where, const std::string& option, const StepSpec& block) {
+    refuse(where, "'" + block.name + "' has no '" + option + "' in a saga with a name",
+           "remove it; later steps find each result in ${exchangeProperty.SagaResults[STEP]}");
+  }
+
+  std::string name_of_block(const StepSpec& spec, const std::string& kind) {
+    return spec.find("id") ? std::string(spec.text("id")) : kind + std::to_string(++numbers_[kind]);
+  }
+
+  Value expression(std::string place, const StepSpec& spec, const Config& config,
+                   const char* option, Use use) {
+    const OptionText* const written = spec.find(option);
+    if (!written || !config.expression(option)) return {};
+    if (const int64_t same = ++numbers_["/" + place]; same > 1) place += " " + std::to_string(same);
+    StepSpec alone;
+    alone.options.emplace_back(*written).name = "expression";
+    return node_.expressions.add(name_ + "/" + place, *written, label_of(alone), use,
+                                 config.expression(option));
+  }
+
+  // Returns the index of the rule.
+  size_t add(StepText step, const Rule& rule, const Config& config) {
+    const std::string name = step.name;
+    if (name.empty()) {
       context_.diagnostics().error("E0202", config.where(), "a step of a stored saga needs 'name'",
                                    "the saga finds the step by it after a crash or an upgrade");
-      return steps_.add(std::move(step), rule);
-    }
-    if (!is_name(step.name))
-      refuse(config.where("name"), "'" + step.name + "' cannot name a step", kNameHint);
-    if (std::ranges::count(steps_.steps, step.name, &StepText::name) > 0)
-      refuse(config.where("name"), "two steps of the saga have the name '" + step.name + "'",
+    } else if (!is_name(name)) {
+      refuse(where_named(config, rule), "'" + name + "' cannot name a step", kNameHint);
+    } else if (steps_.find(name) != kNone) {
+      refuse(where_named(config, rule), "two steps of the saga have the name '" + name + "'",
              "names make the idempotency keys; choose another");
+    }
     steps_.add(std::move(step), rule);
+    const size_t index = steps_.rules.size() - 1;
+    if (rule.signals > 0 && is_name(name) &&
+        name.size() + kItemDigits * steps_.splits_around(index) > kNameMax)
+      refuse(config.where("name"), "the event '" + name + "' is too long for a split",
+             "leave 6 of its 64 characters for the number of each item");
+    return index;
+  }
+
+  static Location where_named(const Config& config, const Rule& rule) {
+    return rule.kind <= Kind::reminder ? config.where("name") : config.where();
   }
 
   std::string endpoint(const std::string& step, const std::string& role, const StepSpec& spec,
@@ -217,25 +418,13 @@ class Reader {
   BuildContext& context_;
   Definition steps_;
   Plan plan_;
-  bool forward_ = false;
+  Forward forward_;
+  bool parallel_ = false;
+  std::vector<Location> turns_back_;  // the steps that can compensate the saga by themselves
+  std::map<std::string, int64_t> numbers_;
 };
 
-Step misplaced(const StepSpec& spec, const Config&, BuildContext& context) {
-  // The children of a saga with a wrong option come here too.
-  if (!context.diagnostics().has_errors())
-    context.diagnostics().error(
-        "E0505", spec.where, "'" + spec.name + "' is not in a saga with a name",
-        "put it directly in the `steps` of a saga with `name` and `correlation`");
-  return Step();
-}
-
-Step make_saga_step(const StepSpec& spec, const Config& config, BuildContext& context) {
-  if (in_unnamed_saga(context)) return make_unnamed_step(spec, config, context);
-  if (!context.diagnostics().has_errors())
-    context.diagnostics().error("E0505", spec.where, "'sagaStep' is no step of a saga here",
-                                "put it in the `steps` of a saga; directly, if that has a name");
-  return Step();
-}
+// NOLINTEND(misc-no-recursion)
 
 }  // namespace
 
@@ -243,12 +432,6 @@ Plan make_plan(Node& node, const StepSpec& saga, const Config& config, BuildCont
   const Deliveries::At stored(context, {.block = StepPosition::Block::saga});
   RouteGraph::current(context).alias = config.text("name");
   return Reader(node, config.text("name"), context).read(saga, config);
-}
-
-void register_plan_steps(Registry& registry) {
-  registry.add(
-      StepInfo{"sagaStep", step_spec, make_saga_step, {.has_span = true, .in_history = true}});
-  registry.add(StepInfo{"sagaWait", wait_spec, misplaced});
 }
 
 }  // namespace drom::saga

@@ -1,4 +1,4 @@
-// Reads the steps sagaStep and sagaWait of a named saga into a definition. Load time.
+// Reads the steps of a named saga, with their branches, into a definition. Load time.
 #pragma once
 
 #include "drom/spi/build_context.hpp"
@@ -8,8 +8,6 @@ namespace drom::saga {
 
 struct Node;
 
-inline constexpr int64_t kSignalsMax = 1000;  // for one wait
-
 struct Plan {
   DefinitionPtr definition;
   std::vector<std::unique_ptr<AsyncProcessor>> calls;  // the node's targets point to these
@@ -17,7 +15,5 @@ struct Plan {
 
 // Gives the node the definition and its targets. Problems go to context.diagnostics().
 Plan make_plan(Node& node, const StepSpec& saga, const Config& config, BuildContext& context);
-
-void register_plan_steps(Registry& registry);
 
 }  // namespace drom::saga

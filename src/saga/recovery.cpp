@@ -26,9 +26,10 @@ constexpr const char* kNext =
 constexpr const char* kSignalled = R"(SELECT s.id, s.version, NULL, NULL, s.name, s.step, s.status
 FROM (SELECT * FROM drom_saga_event WHERE {owned}) AS e
 JOIN drom_saga AS s ON s.name = e.name AND s.correlation = e.correlation AND s.service = e.service
-WHERE e.service = $1{text} AND s.ended_at IS NULL AND s.status = 'waiting' AND s.step = e.event
-GROUP BY s.id, s.version, s.name, s.step, s.status, s.signals
-HAVING count(*) >= s.signals LIMIT $2{bigint})";
+JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.step = e.event AND t.state = 'intended'
+WHERE e.service = $1{text} AND s.ended_at IS NULL AND s.signals > 0 AND s.runner IS NULL
+GROUP BY s.id, s.version, s.name, s.step, s.status, s.signals, e.event, t.doubt
+HAVING count(*) >= s.signals AND count(*) >= t.doubt LIMIT $2{bigint})";
 constexpr const char* kCensus =
     "SELECT name, status, count(*), {now} - min(created_at), {now} - min(wake_at) FROM drom_saga "
     "WHERE service = $1{text} AND ended_at IS NULL GROUP BY name, status";
@@ -48,10 +49,10 @@ Result<void> check_waits(const Node& node, const Record& saga) {
   for (size_t i = 0; i < saga.definition->steps.size(); ++i) {
     const Rule& rule = saga.definition->rules[i];
     const std::string& name = saga.definition->steps[i].name;
-    if (rule.signals == 0 || rule.goes_on || node.events.contains({saga.address.name, name}))
-      continue;
-    if (current == node.named.end() ||
-        std::ranges::count(current->second->steps, name, &StepText::name) == 0)
+    const bool event = rule.kind == Kind::event;
+    const bool goes_on = event ? saga.definition->rules[rule.parent].goes_on : rule.goes_on;
+    if (rule.signals == 0 || goes_on || node.events.contains({saga.address.name, name})) continue;
+    if (current == node.named.end() || current->second->find(name) == kNone)
       return Error(ErrorKind::config,
                    "its step '" + name + "' waits for a signal that these routes do not send",
                    "keep that saga:signal, with retired=true, until these sagas have ended");
@@ -82,6 +83,7 @@ Recovery::Recovery(Node& node)
           node.store.syntax(), kDue,
           {{"mine", node.store.syntax().in_ids("bucket", "$3")},
            {"alive", durable::is_alive(node.store.syntax(), "$5", "s.runner")}})),
+      definitions_(node),
       closing_(node.shard.clock.make_alarm()),
       loop_(node.shard.clock, node.shard.log,
             {.round = [this] { return round(); },
@@ -94,8 +96,7 @@ async<Result<void>> Recovery::open() {
   node_.ownership.resolve();
   Result<void> done = co_await durable::prepare(node_.store.database(), tables(),
                                                 node_.options.create_tables, "drom saga init");
-  for (const auto& named : node_.named)
-    if (done) done = co_await node_.store.define(named.second);
+  if (done) done = co_await definitions_.keep();
   if (done) done = co_await check_open_sagas();
   if (done) done = co_await node_.owner.open();
   if (!share_)
@@ -116,14 +117,14 @@ async<Result<void>> Recovery::check_open_sagas() {
     const std::string name = row[1].to_text();
     Result<Record> saga = Record();
     const bool may_own = node_.ownership.may_own(name, row[3].raw().empty());
-    if (may_own) saga = co_await node_.store.load(row[0].to_text(), nullptr);
+    if (may_own) saga = co_await node_.store.load(row[0].to_text(), nullptr, false);
     if (!may_own || (saga && !node_.ownership.owns(*saga))) {
       // A saga of blocks is in the row of each of its steps.
       int64_t& count = foreign[name];
       count = row[3].raw().empty() ? std::max(count, integer(row[2])) : count + integer(row[2]);
       continue;
     }
-    Result<void> fit = saga ? node_.targets.check(*saga->definition) : saga.error();
+    Result<void> fit = saga ? node_.can_run(*saga->definition) : saga.error();
     if (fit) fit = check_waits(node_, *saga);
     if (fit) continue;
     if (fit.error().kind == ErrorKind::config && !saga)
@@ -202,7 +203,9 @@ sql::Command Recovery::select_due() const {
   for (const auto& [key, site] : node_.sites) {
     if (site.admits(node_.options.recoveries_max, now) || ++count > kClosedSitesMax) continue;
     closed += " OR (name = " + bind_text(syntax, key[0], params);
-    closed += " AND coalesce(step, '') = " + bind_text(syntax, key[1], params);
+    closed += " AND (coalesce(step, '') = " + bind_text(syntax, key[1], params);
+    closed += " OR substr(coalesce(step, ''), 1, " + std::to_string(key[1].size() + 1) + ") = ";
+    closed += bind_text(syntax, key[1] + "[", params) + ")";
     closed += " AND status = " + bind_text(syntax, key[2], params) + ")";
     look_when_open(node_, site);
   }
@@ -248,7 +251,8 @@ bool Recovery::resume(const List& row) {
   const bool timed_out = row[3].to_int().value_or(1) <= 0;
   Site& site =
       node_.sites[timed_out ? SiteKey()
-                            : SiteKey{row[4].to_text(), row[5].to_text(), row[6].to_text()}];
+                            : SiteKey{row[4].to_text(), std::string(rule_name(row[5].raw())),
+                                      row[6].to_text()}];
   if (!site.admits(node_.options.recoveries_max, now)) {
     look_when_open(node_, site);
     return false;
@@ -264,7 +268,7 @@ bool Recovery::resume(const List& row) {
   suspects_.erase(saga);
   Record record;
   record.id = saga.first;
-  auto run = std::make_unique<Run>(node_, std::move(record));
+  auto run = std::make_shared<Run>(node_, std::move(record));
   run->place = std::make_unique<Place>(node_, site);
   run->turn = std::move(turn);
   running_.insert(saga);
@@ -272,7 +276,7 @@ bool Recovery::resume(const List& row) {
   return true;
 }
 
-async<> Recovery::drive(Version saga, std::unique_ptr<Run> run) {
+async<> Recovery::drive(Version saga, std::shared_ptr<Run> run) {
   const Result<void> driven = co_await run->drive(saga.second);
   running_.erase(saga);
   if (run->turn_from) {
@@ -295,6 +299,7 @@ async<> Recovery::drive(Version saga, std::unique_ptr<Run> run) {
 async<Result<void>> Recovery::chores() {
   Store& store = node_.store;
   const SteadyTime begin = node_.shard.clock.steady();
+  node_.resting.forget_old(begin);
   const sql::Command select = of_owned(
       node_, store.command(kSignalled, {node_.options.service, limit()}), Ownership::Rows::named);
   const Result<sql::Rows> signalled = co_await store.query(select);
@@ -307,7 +312,8 @@ async<Result<void>> Recovery::chores() {
   // These statements read all open sagas, so they get a twentieth of the time at most.
   chores_at_ = begin + std::max<nanoseconds>(node_.options.lease / 2,
                                              20 * (node_.shard.clock.steady() - begin));
-  if (!share_->holds(0)) co_return Result<void>();
+  const Result<void> tended = co_await definitions_.tend(share_->holds(0));
+  if (!tended || !share_->holds(0)) co_return tended;
   const sql::Command drop = of_owned(
       node_,
       store.command(kDropSignals, {node_.options.service, node_.options.keep_signals.count()}),

@@ -6,7 +6,7 @@
 
 #include "observe/samples.hpp"
 #include "rt/periodic_task.hpp"
-#include "saga/node.hpp"
+#include "saga/definition_rows.hpp"
 
 namespace drom::saga {
 
@@ -38,13 +38,14 @@ class Recovery {
   int64_t limit() const;
   // False if its site has no place for it.
   bool resume(const List& row);
-  async<> drive(Version saga, std::unique_ptr<Run> run);
+  async<> drive(Version saga, std::shared_ptr<Run> run);
 
   Node& node_;
   std::string due_sql_;
   // Shares the due work among the processes that own the same sagas. A bucket of `node_.owner` can
   // belong to another program.
   std::optional<durable::BucketOwner> share_;
+  DefinitionRows definitions_;
   std::unique_ptr<Alarm> closing_;
   PeriodicTask loop_;
   TaskGroup tasks_;

@@ -30,14 +30,17 @@ WHERE id = $1{text} AND version = $12{bigint})";
 // The random stamp shows that the first statement has won, without a round trip in between.
 constexpr const char* kWon = "FROM drom_saga WHERE id = $1{text} AND stamp = $2{bigint}";
 constexpr const char* kAddStep =
-    "INSERT INTO drom_saga_step (saga_id, seq, step, state, input, changed_at) "
-    "SELECT id, $3{bigint}, $4{text}, $5{text}, $6{bytea}, {now} {won}";
+    "INSERT INTO drom_saga_step (saga_id, seq, state, attempts, doubt, error, targets, input, step, "
+    "changed_at) SELECT id, $3{bigint}, $4{text}, $5{bigint}, $6{bigint}, $7{text}, $8{text}, "
+    "$9{bytea}, $10{text}, {now} {won}";
 constexpr const char* kChangeStep =
     "UPDATE drom_saga_step SET state = $4{text}, attempts = $5{bigint}, doubt = $6{bigint}, "
-    "error = coalesce($7{text}, error), changed_at = {now} "
+    "error = coalesce($7{text}, error), targets = nullif(coalesce($8{text}, targets), ''), "
+    "input = coalesce($9{bytea}, input), changed_at = {now} "
     "WHERE saga_id = $1{text} AND seq = $3{bigint} AND EXISTS (SELECT 1 {won})";
 constexpr const char* kEraseInputs =
-    "UPDATE drom_saga_step SET input = NULL WHERE saga_id = $1{text} AND EXISTS (SELECT 1 {won})";
+    "UPDATE drom_saga_step SET input = NULL WHERE saga_id = $1{text} AND state <> 'result' AND "
+    "EXISTS (SELECT 1 {won})";
 constexpr const char* kEraseEvents =
     "DELETE FROM drom_saga_event WHERE service = $3{text} AND name = $4{text} AND "
     "correlation = $5{text} AND EXISTS (SELECT 1 {won})";
@@ -57,14 +60,16 @@ enum MergedPart : uint8_t {
 };
 constexpr const char* kChangePart =
     ", changed AS (UPDATE drom_saga_step SET state = #{text}, attempts = #{bigint}, doubt = #{bigint}, "
-    "error = coalesce(#{text}, error), changed_at = {now}{erase} "
+    "error = coalesce(#{text}, error), targets = nullif(coalesce(#{text}, targets), ''), "
+    "input = coalesce(#{bytea}, {old_input}), changed_at = {now} "
     "WHERE saga_id = $1{text} AND seq = #{bigint}{if_won})";
 constexpr const char* kAddPart =
-    ", added AS (INSERT INTO drom_saga_step (saga_id, seq, step, state, input, changed_at) "
-    "SELECT id, #{bigint}, #{text}, #{text}, #{bytea}, {now} FROM head)";
+    ", added AS (INSERT INTO drom_saga_step (saga_id, state, attempts, doubt, error, targets, input, "
+    "seq, step, changed_at) SELECT id, #{text}, #{bigint}, #{bigint}, #{text}, #{text}, #{bytea}, "
+    "#{bigint}, #{text}, {now} FROM head)";
 constexpr const char* kErasePart =
-    ", erased AS (UPDATE drom_saga_step SET input = NULL "
-    "WHERE saga_id = $1{text} AND seq <> #{bigint} AND input IS NOT NULL{if_won})";
+    ", erased AS (UPDATE drom_saga_step SET input = NULL WHERE saga_id = $1{text} AND "
+    "seq <> #{bigint} AND input IS NOT NULL AND state <> 'result'{if_won})";
 constexpr const char* kEventsPart =
     ", events AS (DELETE FROM drom_saga_event "
     "WHERE service = #{text} AND name = #{text} AND correlation = #{text}{if_won})";
@@ -81,7 +86,7 @@ std::string merged_text(unsigned parts, size_t head_parameters) {
                               {{"insert", "INSERT INTO"},
                                {"unless_known", " ON CONFLICT DO NOTHING"},
                                {"still_due", kStillDue},
-                               {"erase", part(kEnds, ", input = NULL")},
+                               {"old_input", part(kEnds, "NULL", "input")},
                                {"if_won", part(kMustWin, "", " AND EXISTS (SELECT 1 FROM head)")}});
   for (size_t at = out.find('#'); at != std::string::npos; at = out.find('#', at))
     out.replace(at, 1, "$" + std::to_string(++head_parameters));
@@ -90,66 +95,82 @@ std::string merged_text(unsigned parts, size_t head_parameters) {
 
 // One statement, so that the row and its steps are of one version.
 constexpr const char* kLoad = R"(SELECT s.service, s.name, s.correlation, s.definition, s.status,
-  s.version, s.runner, s.wake_at - {now}, s.deadline_at - {now}, s.options, s.last_error,
-  t.state, t.attempts, t.doubt, t.targets, t.input, s.steps
+  s.version, s.runner, s.wake_at - {now}, s.deadline_at - {now},
+  CASE WHEN t.seq = 0 THEN s.options END, CASE WHEN t.seq = 0 THEN s.last_error END,
+  t.state, t.attempts, t.doubt, t.targets, CASE WHEN $2{bigint} = 1 THEN t.input END, s.steps,
+  {now} - s.created_at
 FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0
 WHERE s.id = $1{text} ORDER BY t.seq)";
 
-template <class Enum>
-bool read_name(std::span<const std::string_view> names, const Value& text, Enum& out) {
-  const auto found = std::ranges::find(names, text.raw());
-  if (found != names.end()) out = static_cast<Enum>(found - names.begin());
-  return found != names.end();
+// The column `doubt` also holds the crashes. Older versions read any value but 0 as a doubt. For one
+// of several open waits it holds the number of signals, which recovery compares in SQL.
+int64_t doubt_column(const Record& record, size_t step) {
+  const Entry& entry = record.state.entries[step];
+  if (!record.definition->straight && record.rule(step).signals > 1)
+    return record.rule(step).signals;
+  return 2 * entry.crashes + (entry.doubt ? 1 : 0);
 }
 
-// The column `doubt` also holds the crashes. Older versions read any value but 0 as a doubt.
-int64_t doubt_column(const Entry& entry) { return 2 * entry.crashes + (entry.doubt ? 1 : 0); }
-
-bool has_failed(const Record& record, size_t step) {
-  return record.step_error && record.step_error->first == step;
+// Null leaves a stored input as it is.
+Value input_column(const Record& record, size_t step) {
+  const Entry& entry = record.state.entries[step];
+  const bool is_new = step >= record.state.saved || record.new_inputs.contains(step);
+  const bool decided = record.rule(step).kind == Kind::choice && !entry.pending && step > 0;
+  const bool erased = ended(record.state.status) && entry.mark != Mark::result;
+  return is_new && !decided && !erased ? record.inputs[step] : Value();
 }
 
-Value step_error(const Record& record, size_t step) {
-  return has_failed(record, step) ? Value(sql::storable_error(record.step_error->second)) : Value();
+// state, attempts, doubt, error, targets, input
+List step_columns(const Record& record, size_t step) {
+  const Entry& entry = record.state.entries[step];
+  const auto error = record.step_errors.find(step);
+  Value notes = record.notes(step);
+  if (notes.is_null() && step < record.state.saved && !record.is_block())
+    notes = "";  // erases them
+  return {name_of(entry.mark),
+          entry.attempts,
+          doubt_column(record, step),
+          error == record.step_errors.end() ? Value() : Value(sql::storable_error(error->second)),
+          notes,
+          input_column(record, step)};
+}
+
+std::set<size_t> changed_steps(const Record& record) {
+  std::set<size_t> out = record.state.changed;
+  for (const auto& [step, error] : record.step_errors)
+    if (step < record.state.saved) out.insert(step);
+  return out;
+}
+
+void read_times(const Value& pause, const Value& deadline, const Value& age, SteadyTime now,
+                Record& out) {
+  out.state.pause = milliseconds(std::max<int64_t>(integer(pause), 0));
+  if (pause.is_null()) out.state.pause.reset();
+  out.deadline = now + milliseconds(integer(deadline));
+  if (deadline.is_null()) out.deadline.reset();
+  out.now = milliseconds(std::max<int64_t>(integer(age), 0));
+  out.born = now - out.now;
+}
+
+// The row of a straight saga has the only alarm of its step.
+void restore_alarm(Record& record) {
+  if (!record.definition->straight || record.state.open.empty()) return;
+  const size_t step = *record.state.open.begin();
+  const Rule& rule = record.rule(step);
+  const bool rings = record.state.pause && (rule.kind != Kind::wait || rule.timeout);
+  record.state.entries[step].alarm =
+      rings ? std::optional(record.now + *record.state.pause) : std::nullopt;
 }
 
 void before_save(Record& record) {
-  const Policy policy;
-  if (!record.machine(policy).can_cancel()) record.deadline.reset();
-  if (record.state.status == Status::waiting || record.state.pause != milliseconds(0))
+  const Machine machine = record.view();
+  if (!machine.can_cancel()) record.deadline.reset();
+  if (record.state.pause != milliseconds(0) ||
+      (record.state.status == Status::waiting && machine.due().empty()))
     record.runner.clear();
 }
 
-void after_save(Record& record) {
-  ++record.version;
-  record.stored = record.state.entries;
-  record.step_error.reset();
-}
-
 }  // namespace
-
-std::string Record::step() const {
-  State copy = state;
-  const Policy policy;
-  const std::optional<Due> due = Machine(definition->rules, policy, copy).next();
-  const std::vector<Entry>& entries = state.entries;
-  if (due) return definition->steps[due->step].name;
-  if (ended(state.status) || entries.empty()) return {};
-  for (size_t i = entries.size(); i-- > 0;)
-    if (entries[i].mark == Mark::undo_failed || entries[i].mark == Mark::failed)
-      return definition->steps[i].name;
-  return definition->steps[entries.size() - 1].name;
-}
-
-std::string Record::title() const {
-  return is_block() ? id : id + " (" + address.name + "/" + address.correlation + ")";
-}
-
-std::string Record::key(Due due) const {
-  // One block can join several times.
-  return id + "/" + (is_block() ? std::to_string(due.step) : definition->steps[due.step].name) +
-         "/" + std::string(name_of(due.call));
-}
 
 Store::Store(sql::Database& database, Clock& clock)
     : database_(database), syntax_(sql::Syntax::of(database.dialect())), clock_(clock) {}
@@ -161,6 +182,8 @@ sql::Command Store::command(const char* text, List params) {
                              {{"insert", syntax_.mysql() ? "INSERT IGNORE INTO" : "INSERT INTO"},
                               {"unless_known", syntax_.mysql() ? "" : " ON CONFLICT DO NOTHING"},
                               {"still_due", ""},
+                              {"expired", syntax_.is_past("expires_at")},
+                              {"expires", syntax_.after_ms("$2")},
                               {"won", kWon}});
   return {sql, std::move(params)};
 }
@@ -178,16 +201,6 @@ async<Result<std::vector<sql::Rows>>> Store::run(std::vector<sql::Command> comma
   co_return co_await sql::execute_all(carrier, database_, std::move(commands));
 }
 
-async<Result<void>> Store::define(DefinitionPtr definition) {
-  const sql::Command insert = command(
-      "{insert} drom_saga_definition (hash, steps) VALUES ($1{text}, $2{text}){unless_known}",
-      {definition->hash, definition->text()});
-  const Result<sql::Rows> done = co_await query(insert);
-  if (!done) co_return done.error();
-  definitions_[definition->hash] = definition;
-  co_return Result<void>();
-}
-
 async<Result<DefinitionPtr>> Store::definition(std::string hash, UnitOfWork* unit) {
   if (definitions_.contains(hash)) co_return definitions_[hash];
   const sql::Command select =
@@ -203,18 +216,19 @@ async<Result<DefinitionPtr>> Store::definition(std::string hash, UnitOfWork* uni
 
 async<Result<Store::Summary>> Store::find(const Address& address, UnitOfWork* unit) {
   const sql::Command select = command(
-      "SELECT id, status, last_error FROM drom_saga "
+      "SELECT id, definition, CASE WHEN runner IS NULL THEN signals ELSE 0 END FROM drom_saga "
       "WHERE service = $1{text} AND name = $2{text} AND correlation = $3{text}",
       {address.service, address.name, address.correlation});
   const Result<sql::Rows> found = co_await query(select, unit);
   if (!found) co_return found.error();
   Summary out;
-  for (const List& row : found->rows) out = {row[0].to_text(), row[1].to_text(), row[2].to_text()};
+  for (const List& row : found->rows)
+    out = {row[0].to_text(), row[1].to_text(), integer(row[2]) > 0};
   co_return out;
 }
 
-async<Result<Record>> Store::load(std::string id, UnitOfWork* unit) {
-  const sql::Command select = command(kLoad, {id});
+async<Result<Record>> Store::load(std::string id, UnitOfWork* unit, bool with_messages) {
+  const sql::Command select = command(kLoad, {id, with_messages ? 1 : 0});
   const Result<sql::Rows> found = co_await query(select, unit);
   if (!found) co_return found.error();
   if (found->rows.empty()) co_return Error(ErrorKind::rejected, "there is no saga " + id);
@@ -225,57 +239,77 @@ async<Result<Record>> Store::load(std::string id, UnitOfWork* unit) {
   bool whole = read_name(kStatuses, head[4], out.state.status);
   out.version = integer(head[5]);
   out.runner = head[6].to_text();
-  out.state.pause = milliseconds(std::max<int64_t>(integer(head[7]), 0));
-  if (head[7].is_null()) out.state.pause.reset();
-  if (!head[8].is_null()) out.deadline = clock_.steady() + milliseconds(integer(head[8]));
+  read_times(head[7], head[8], head[17], clock_.steady(), out);
   out.options = head[9];
   out.error = head[10].to_text();
   const auto blocks = std::make_shared<Definition>();
-  for (const List& row : found->rows) {
-    if (row[11].is_null()) break;
-    Entry entry{.attempts = integer(row[12]),
-                .doubt = integer(row[13]) % 2 != 0,
-                .crashes = integer(row[13]) / 2};
-    whole = whole && read_name(kMarks, row[11], entry.mark) &&
-            (row[14].is_null() || blocks->read(row[14].raw()));
-    out.stored.push_back(entry);
-    out.inputs.push_back(row[15]);
-  }
-  out.state.entries = out.stored;
   Result<DefinitionPtr> steps = DefinitionPtr(blocks);
   if (!head[3].raw().empty()) steps = co_await definition(head[3].to_text(), unit);
   if (!steps) co_return steps.error();
   out.definition = *steps;
-  if (!whole || out.stored.empty() || out.stored.size() > out.definition->steps.size() ||
-      std::ssize(out.stored) != integer(head[16]))
+  for (const List& row : found->rows) {
+    if (row[11].is_null() || !whole) break;
+    Entry& entry = out.state.entries.emplace_back(Entry{.attempts = integer(row[12])});
+    whole = read_name(kMarks, row[11], entry.mark) &&
+            (!out.is_block() || row[14].is_null() || blocks->read(row[14].raw())) &&
+            out.read_notes(row[14]);
+    out.inputs.push_back(row[15]);
+    if (!whole || out.definition->rules[entry.rule].signals > 0) continue;
+    entry.doubt = integer(row[13]) % 2 != 0;
+    entry.crashes = integer(row[13]) / 2;
+  }
+  if (!whole || out.inputs.empty() || std::ssize(out.inputs) != integer(head[16]))
     co_return Error(ErrorKind::config, "its rows are damaged, or a later version has written them");
+  out.state.mark_saved();
+  const Policy policy;
+  out.machine(policy).restore();
+  restore_alarm(out);
   co_return out;
 }
 
-async<Result<Record>> Store::lock(std::string id, UnitOfWork& unit) {
+async<Result<bool>> Store::refresh(Record& record) {
+  const sql::Command select = command(
+      "SELECT wake_at - {now}, deadline_at - {now}, {now} - created_at FROM drom_saga "
+      "WHERE id = $1{text} AND version = $2{bigint}",
+      {record.id, record.version});
+  const Result<sql::Rows> found = co_await query(select);
+  if (!found) co_return found.error();
+  for (const List& row : found->rows) read_times(row[0], row[1], row[2], clock_.steady(), record);
+  co_return !found->rows.empty();
+}
+
+async<Result<void>> Store::lock_row(std::string id, UnitOfWork& unit) {
   const sql::Command touch = command("UPDATE drom_saga SET stamp = 0 WHERE id = $1{text}", {id});
   const Result<sql::Rows> locked = co_await query(touch, &unit);
+  if (!locked) co_return locked.error();
+  co_return Result<void>();
+}
+
+async<Result<Record>> Store::lock(std::string id, UnitOfWork& unit) {
+  const Result<void> locked = co_await lock_row(id, unit);
   if (!locked) co_return locked.error();
   co_return co_await load(id, &unit);
 }
 
 sql::Command Store::write_head(const Record& record, int64_t stamp) {
-  State state = record.state;
-  std::optional<milliseconds> left;
+  const State& state = record.state;
+  std::optional<milliseconds> left, pause = state.pause;
   if (record.version == 0 && record.deadline) {
     left = std::chrono::ceil<milliseconds>(*record.deadline - clock_.steady());
-    state.pause = std::min(*left, state.pause.value_or(*left));
+    pause = std::min(*left, pause.value_or(*left));
   }
-  const bool waits = state.status == Status::waiting;
+  int64_t signals = 0;  // the fewest that can end a wait
+  for (const size_t step : record.view().awaited())
+    if (signals == 0 || record.rule(step).signals < signals) signals = record.rule(step).signals;
   List params{record.id,
               stamp,
               name_of(state.status),
               or_null(record.step()),
               std::ssize(state.entries),
-              waits ? record.definition->rules[state.entries.size() - 1].signals : 0,
+              signals,
               or_null(record.runner),
               or_null(sql::storable_error(record.error)),
-              or_null(state.pause),
+              or_null(pause),
               ended(state.status) ? Value(0) : Value()};
   if (record.version > 0) {
     params.insert(params.end(), {Value(record.deadline ? 1 : 0), Value(record.version)});
@@ -292,18 +326,15 @@ std::vector<sql::Command> Store::writes(const Record& record) {
   const int64_t stamp = new_stamp();
   std::vector<sql::Command> out;
   out.push_back(write_head(record, stamp));
-  for (size_t i = 0; i < record.state.entries.size(); ++i) {
-    const Entry& entry = record.state.entries[i];
-    const auto seq = static_cast<int64_t>(i);
-    if (i >= record.stored.size()) {
-      out.push_back(command(kAddStep, {record.id, stamp, seq, record.definition->steps[i].name,
-                                       name_of(entry.mark), record.inputs[i]}));
-    } else if (has_failed(record, i) || entry != record.stored[i]) {
-      out.push_back(
-          command(kChangeStep, {record.id, stamp, seq, name_of(entry.mark), entry.attempts,
-                                doubt_column(entry), step_error(record, i)}));
-    }
-  }
+  const auto write = [&](const char* text, size_t step) {
+    List params{record.id, stamp, static_cast<int64_t>(step)};
+    std::ranges::move(step_columns(record, step), std::back_inserter(params));
+    if (text == kAddStep) params.emplace_back(record.name(step));
+    out.push_back(command(text, std::move(params)));
+  };
+  for (const size_t step : changed_steps(record)) write(kChangeStep, step);
+  for (size_t step = record.state.saved; step < record.state.entries.size(); ++step)
+    write(kAddStep, step);
   if (!ended(record.state.status)) return out;
   out.push_back(command(kEraseInputs, {record.id, stamp}));
   const Address& at = record.address;
@@ -315,33 +346,28 @@ std::vector<sql::Command> Store::writes(const Record& record) {
 std::optional<sql::Command> Store::merged_write(const Record& record, bool must_win) {
   if (!syntax_.postgres()) return std::nullopt;
   const std::vector<Entry>& entries = record.state.entries;
-  const size_t known = record.stored.size();
+  const size_t known = record.state.saved;
   const bool ends = ended(record.state.status);
-  if (entries.size() < known || entries.size() > known + (ends ? 0 : 1)) return std::nullopt;
-  std::optional<size_t> changed;
-  for (size_t i = 0; i < known; ++i) {
-    if (!has_failed(record, i) && entries[i] == record.stored[i]) continue;
-    if (changed) return std::nullopt;
-    changed = i;
-  }
+  const std::set<size_t> changed = changed_steps(record);
+  if (changed.size() > 1 || entries.size() > known + (ends ? 0 : 1)) return std::nullopt;
   sql::Command out = write_head(record, new_stamp());
   const size_t head_parameters = out.params.size();
   unsigned parts = 0;
-  const auto add = [&](MergedPart part, std::initializer_list<Value> values) {
+  const auto add = [&](MergedPart part, List values) {
     parts |= part;
-    out.params.insert(out.params.end(), values);
+    std::ranges::move(values, std::back_inserter(out.params));
   };
   if (must_win) add(kMustWin, {});
   if (record.version == 0) add(kNew, {});
-  const int64_t seq = changed ? static_cast<int64_t>(*changed) : std::ssize(entries);
-  if (changed) {
-    const Entry& entry = entries[*changed];
-    add(kChanges, {name_of(entry.mark), entry.attempts, doubt_column(entry),
-                   step_error(record, *changed), seq});
+  const auto seq = static_cast<int64_t>(changed.empty() ? entries.size() : *changed.begin());
+  if (!changed.empty()) {
+    add(kChanges, step_columns(record, *changed.begin()));
+    out.params.emplace_back(seq);
   }
-  if (entries.size() > known)
-    add(kAdds, {static_cast<int64_t>(known), record.definition->steps[known].name,
-                name_of(entries[known].mark), record.inputs[known]});
+  if (entries.size() > known) {
+    add(kAdds, step_columns(record, known));
+    add(kAdds, {static_cast<int64_t>(known), record.name(known)});
+  }
   if (ends) add(kEnds, {Value(seq)});
   const Address& at = record.address;
   if (ends && record.definition->waits()) add(kHasEvents, {at.service, at.name, at.correlation});
@@ -362,7 +388,7 @@ async<Result<bool>> Store::save(Record& record, UnitOfWork* unit) {
     if (!done) co_return done.error();
     if (done->front().affected == 0) co_return false;
   }
-  after_save(record);
+  record.mark_saved();
   co_return true;
 }
 
@@ -374,7 +400,7 @@ bool Store::save_with_commit(Record& record, UnitOfWork& unit) {
     if (!rows && rows.error().type == kDivisionByZero) rows.error().type = kConflict;
   };
   if (!merged || !sql::run_with_commit(unit, database_, *merged, done)) return false;
-  after_save(record);
+  record.mark_saved();
   return true;
 }
 

@@ -6,37 +6,10 @@
 
 #include "drom/rt/clock.hpp"
 #include "drom/rt/random.hpp"
-#include "saga/definition.hpp"
+#include "saga/record.hpp"
 #include "saga/tables.hpp"
 
 namespace drom::saga {
-
-struct Address {
-  std::string service, name, correlation;
-};
-
-struct Record {
-  Machine machine(const Policy& policy) { return {definition->rules, policy, state}; }
-  bool is_block() const { return definition->hash.empty(); }
-  std::string key(Due due) const;  // the idempotency key
-  std::string step() const;        // the one that is due, awaited or given up
-  // For the log: the id, and what an operator knows the saga by.
-  std::string title() const;
-
-  std::string id;
-  Address address;
-  DefinitionPtr definition;
-  State state;
-  std::vector<Entry> stored;  // the entries in the table
-  List inputs;                // a stored message for each entry
-  Value options;              // a stored message of headers
-  int64_t version = 0;        // 0: not stored
-  std::string runner;         // the process that makes the next call; empty: none
-  std::optional<SteadyTime> deadline;
-  std::string error;
-  std::optional<std::pair<size_t, std::string>> step_error;  // to be saved
-  std::string timeout;                                       // to be logged after the commit
-};
 
 class Store {
  public:
@@ -46,21 +19,26 @@ class Store {
   const sql::Syntax& syntax() const { return syntax_; }
   std::string new_id() { return rng_.uuid(); }
   int64_t new_stamp() { return static_cast<int64_t>(rng_.next() >> 1); }
-  // `text` is a literal with the words of durable::statement(), and {insert} ... {unless_known}.
+  // `text` is a literal with the words of durable::statement(), {insert} ... {unless_known}, and for drom_lease {expired} and {expires}, which is $2 ms from now.
   sql::Command command(const char* text, List params);
   async<Result<sql::Rows>> query(sql::Command command, UnitOfWork* unit = nullptr);
   async<Result<std::vector<sql::Rows>>> run(std::vector<sql::Command> commands, UnitOfWork* unit);
 
-  async<Result<void>> define(DefinitionPtr definition);
+  void remember(const DefinitionPtr& definition) { definitions_[definition->hash] = definition; }
   async<Result<DefinitionPtr>> definition(std::string hash, UnitOfWork* unit);
 
   struct Summary {
-    std::string id, status, error;  // all empty: there is no such saga
+    std::string id, definition;  // empty: there is no such saga
+    bool listens = false;        // it waits for a signal, and has no runner that would find it
   };
   async<Result<Summary>> find(const Address& address, UnitOfWork* unit);
   // Errors: `rejected` for an unknown id, `config` for rows that this version cannot read.
-  async<Result<Record>> load(std::string id, UnitOfWork* unit);
-  // As load(), and nobody else can write the saga until the unit ends.
+  async<Result<Record>> load(std::string id, UnitOfWork* unit, bool with_messages = true);
+  // Reads the times of a saga again. False: its row has another version, or is gone.
+  async<Result<bool>> refresh(Record& record);
+  // Nobody else can write the saga until the unit ends.
+  async<Result<void>> lock_row(std::string id, UnitOfWork& unit);
+  // Both.
   async<Result<Record>> lock(std::string id, UnitOfWork& unit);
   // False: another writer was first, or a new saga's correlation exists. Nothing was written.
   async<Result<bool>> save(Record& record, UnitOfWork* unit);

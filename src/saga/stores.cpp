@@ -148,7 +148,7 @@ class SagaWork final : public work::StoredWork {
     if (!record && unit.rollback_only()) co_return record.error();
     if (!record) co_return "cannot " + verb + " " + saga.item.id + ": " + record.error().message();
     const bool moved = !parked(record->state.status) || record->step() != step_of(saga);
-    if ((verb == "discard" || verb == "edit") && !record->stored.empty() && moved)
+    if ((verb == "discard" || verb == "edit") && !record->inputs.empty() && moved)
       co_return "cannot " + verb + " " + saga.item.id + ", which has moved on meanwhile";
     const std::string note = note_of(order);
     Result<void> done = decide_repair(*record, verb, note);

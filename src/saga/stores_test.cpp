@@ -145,6 +145,30 @@ TEST_F(RunningSaga, SaysWhichCallHangsAndThenWhichSignalIsMissing) {
   EXPECT_EQ(history(), "place done, charge compensated, packed begun,  compensateann, ");
 }
 
+TEST_F(RunningSaga, SaysWhichWayItHasTakenAndForWhichEventsItWaits) {
+  database("SELECT 1", "{name: sagas, type: drom.sqlSagaService}");
+  route("order", "seda:order",
+        "saga: {name: order, correlation: {constant: '42'}, steps: ["
+        "sagaStep: {name: charge, maxAttempts: 5, action: 'mock:charge'}, "
+        "filter: {simple: '${body} > 1', steps: [sagaWait: {name: answer, event: [{name: good}, "
+        "{name: bad}], reminder: [{name: nudge, after: 1d, action: 'mock:nudge'}]}]}]}");
+  route("good", "seda:good", "to: 'saga:signal?name=order&event=good&correlation=42&messageId=m7'");
+  start();
+  mock("charge").fail_next(2, Error(ErrorKind::not_connected, "down"));
+  send("seda:order", "2");
+  pass(milliseconds(60'000));
+  EXPECT_EQ(order().wait.text,
+            "the signal 'good' or the signal 'bad', or its next reminder or timeout");
+  EXPECT_EQ(history(),
+            "charge done, filter1 done, answer waits, good waits, bad waits, nudge[0] planned, ");
+  send("seda:good", "");
+  pass(milliseconds(100));
+  const std::vector<work::Event> events = value(store("saga").show(order().id)).events;
+  EXPECT_EQ(events.at(0).attempts[0], 3);
+  EXPECT_EQ(events.at(1).decision + ", " + events.at(2).decision + ", " + events.at(3).signal,
+            "when ${body} > 1, good, signal m7");
+}
+
 TEST_F(RunningSaga, SaysWhenAFailedCallComesAgain) {
   begin("throwException: {exceptionType: transient, message: frozen}", "stop: {}");
   const work::Item item = order();

@@ -1,9 +1,11 @@
 #include "saga/work_view.hpp"
 
 #include <algorithm>
+#include <ranges>
 
 #include "durable/shown_form.hpp"
 #include "saga/node.hpp"
+#include "saga/path.hpp"
 
 namespace drom::saga {
 
@@ -120,6 +122,7 @@ std::string error_of(const SagaRow& row, Phase phase) {
 
 std::string_view outcome_of(std::string_view mark) {
   if (mark == "intended") return "begun";
+  if (mark == "result") return "kept";
   if (mark == "undone") return "compensated";
   if (mark == "undo_failed") return "compensation failed";
   return mark == "failed" ? "completion failed" : mark;
@@ -137,7 +140,39 @@ work::Event step_event(const List& row) {
   if (out.detail.empty()) return out;
   if (mark == "intended") out.what = "failed";
   if (integer(row[3]) > 1) out.detail = row[3].to_text() + " failed attempts: " + out.detail;
-  if (!out.failed) out.detail = "earlier: " + out.detail;
+  if (!out.failed && mark != "rejected") out.detail = "earlier: " + out.detail;
+  return out;
+}
+
+void add_path(const Record& record, size_t step, work::Event& event) {
+  event.attempts = attempts_of(record, step);
+  event.decision = decision_of(record, step);
+  const Kind kind = record.rule(step).kind;
+  if (record.state.open.contains(step) && undecided(record.state.status) && event.what == "begun") {
+    if (kind == Kind::wait || kind == Kind::event) event.what = "waits";
+    if (kind == Kind::reminder && event.attempts[0] == 0) event.what = "planned";
+  }
+  const List signals = signals_of(record, step);
+  if (signals.size() > 1) event.signal = std::to_string(signals.size()) + " signals";
+  if (signals.size() != 1) return;
+  const Value* const id = signals[0].as_object()->find("message_id");
+  event.signal = "signal" + (id && !id->raw().empty() ? " " + id->to_text() : "");
+}
+
+// For a saga that waits in several places, or for one of several events.
+std::string signals_awaited(const Record& record) {
+  std::string out;
+  size_t shown = 0, last_wait = kNone;
+  for (const size_t step : record.view().awaited()) {
+    if (++shown > 5) return out + " and more";
+    const size_t wait =
+        record.rule(step).kind == Kind::event ? record.state.entries[step].parent : step;
+    if (!out.empty()) out += wait == last_wait ? " or " : " and ";
+    last_wait = wait;
+    const int64_t count = record.rule(step).signals;
+    out += (count == 1 ? "the signal '" : std::to_string(count) + " signals '") +
+           record.name(step) + "'";
+  }
   return out;
 }
 
@@ -201,7 +236,8 @@ async<Result<WorkView::Saga>> WorkView::describe(const List& row) {
   if (phase == Phase::running) out.more.set("process", head.runner);
   if (const auto deadline = head.deadline()) out.more.set("deadline", Value(*deadline).to_text());
   if (phase == Phase::done) out.more.set("ended", Value(moment_of(row[10])).to_text());
-  if (!out.step) co_return out;
+  const bool several = head.step.find(", ") != std::string::npos && !out.hash.empty();
+  if (!out.step && !several) co_return out;
 
   const auto block = std::make_shared<Definition>();
   Result<DefinitionPtr> steps = DefinitionPtr(block);
@@ -209,10 +245,36 @@ async<Result<WorkView::Saga>> WorkView::describe(const List& row) {
   // A saga whose definition cannot be read is listed all the same, so that it can be abandoned.
   if (!steps && steps.error().kind != ErrorKind::config) co_return steps.error();
   if (!steps || (out.hash.empty() && !block->read(row[21].raw()))) co_return out;
-  const size_t index = out.hash.empty() ? 0 : static_cast<size_t>(*out.step);
+  const size_t index = out.hash.empty() ? 0 : (*steps)->find(rule_name(head.step));
   if (index < (*steps)->steps.size())
     out.item.wait.target = targets_((*steps)->steps[index].target(head.call()));
+  if ((*steps)->straight || (!several && phase != Phase::open)) co_return out;
+  const Result<void> added = co_await add_branches(out);
+  if (!added) co_return added.error();
   co_return out;
+}
+
+// The row of a saga does not say for which events it waits, nor which of its branches is in trouble.
+async<Result<void>> WorkView::add_branches(Saga& saga) {
+  const Result<Record> record = co_await store_.load(saga.item.id, nullptr, false);
+  if (!record && record.error().retryable()) co_return record.error();
+  if (!record || !undecided(record->state.status)) co_return Result<void>();
+  const std::vector<size_t> steps = record->current();
+  const size_t first = *std::ranges::max_element(
+      steps, {}, [&](size_t step) { return record->state.entries[step].tries[0]; });
+  saga.step = static_cast<int64_t>(first);
+  saga.item.attempts = record->state.entries[first].attempts;
+  work::Wait& wait = saga.item.wait;
+  wait.target = targets_(record->text(first).target(Call::action));
+  std::string calls;
+  for (const size_t step : steps | std::views::take(5))
+    if (record->rule(step).acts)
+      calls += (calls.empty() ? "" : ", ") + ("step '" + record->name(step) + "'");
+  const std::string signals = signals_awaited(*record);
+  wait.text = calls + (calls.empty() || signals.empty() ? "" : ", and ") + signals;
+  if (saga.item.phase == Phase::open && wait.until && calls.empty())
+    wait.text += ", or its next reminder or timeout";
+  co_return Result<void>();
 }
 
 async<Result<Value>> WorkView::input(const Saga& saga, UnitOfWork* unit) {
@@ -243,6 +305,8 @@ async<Result<void>> WorkView::add_steps(const Saga& saga, work::Detail& detail) 
   Result<std::vector<List>> rows = co_await trip.read(store_.database());
   if (!rows) co_return rows.error();
   std::ranges::reverse(*rows);
+  // A saga that cannot be read is shown without its path.
+  const Result<Record> record = co_await store_.load(id, nullptr, false);
   std::vector<work::Event> others;
   for (const List& row : *rows) {
     if (row[0].is_null()) {
@@ -251,8 +315,12 @@ async<Result<void>> WorkView::add_steps(const Saga& saga, work::Detail& detail) 
       others.push_back(order_event(row));
     } else {
       detail.events.push_back(step_event(row));
-      if (row[0].to_int() == saga.step && saga.item.phase == Phase::open)
+      if (row[0].to_int() == saga.step && saga.item.phase == Phase::open &&
+          !detail.events.back().failed)
         detail.events.back().what = "waits";
+      if (const auto step = static_cast<size_t>(integer(row[0]));
+          record && step < record->state.entries.size())
+        add_path(*record, step, detail.events.back());
     }
   }
   std::ranges::sort(others, {}, &work::Event::at);

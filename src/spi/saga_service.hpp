@@ -10,6 +10,10 @@ namespace drom {
 
 // Tells other systems the id. The engine never reads it.
 inline constexpr std::string_view kSagaHeader = "Long-Running-Action";
+// Properties in the steps of a named saga. The saga has these values, so no store keeps a copy.
+inline constexpr std::string_view kSagaInput = "SagaInput", kSagaInputHeaders = "SagaInputHeaders",
+                                  kSagaResults = "SagaResults";
+inline constexpr std::string_view kSagaProperties[] = {kSagaInput, kSagaInputHeaders, kSagaResults};
 
 // One saga step of a route. Owned by the plan.
 struct SagaStep {

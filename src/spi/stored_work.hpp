@@ -108,6 +108,10 @@ struct Event {
   std::string detail{};  // an error, or an operator's reason
   std::string actor{};
   bool failed = false;
+  // Of a saga's step:
+  std::array<int64_t, 3> attempts{};  // of its action, compensation and completion
+  std::string decision{};             // the branch that it has taken
+  std::string signal{};               // the one that has ended its wait
 };
 
 struct Detail {

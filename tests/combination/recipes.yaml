@@ -390,6 +390,37 @@ blocks:
     routes: |
       - beans:
           - { name: sagas, type: drom.sqlSagaService, properties: { maxRetryAttempts: 3, maxRetryDelay: 4s } }
+  branching_saga:
+    is: [saga, named_saga, cannot_wait]
+    steps: |
+      - saga:
+          name: trip
+          correlation: { simple: "${body}${header.siteBranch}${header.siteRound}" }
+          steps:
+            - sagaStep: { name: reserve, compensation: "model:undo" }
+            - multicast:
+                parallelProcessing: true
+                steps:
+                  - sagaWait:
+                      name: answer
+                      deadline: { constant: 100ms }
+                      reminder: [{ name: remind, after: 50ms, steps: [log: waiting] }]
+                      event: [{ name: denied, steps: [{ sagaReject: denied }] }]
+                      otherwise: { steps: [] }
+                  - split:
+                      json: ["${body}"]
+                      steps:
+                        - filter:
+                            constant: true
+                            steps:
+                              - sagaStep:
+                                  name: call
+                                  maxAttempts: 2
+                                  steps:
+                                    - INNER
+    routes: |
+      - beans:
+          - { name: sagas, type: drom.sqlSagaService, properties: { maxRetryAttempts: 3, maxRetryDelay: 4s } }
 
 # Each leaves the body as it was.
 steps:

@@ -1,5 +1,5 @@
 // What is said of a stored item wherever it appears.
-import type { Detail, Item } from "../api_types";
+import type { Detail, Item, ItemEvent } from "../api_types";
 import { link } from "../core/address";
 import { capital, clock, dateTime, number, relative } from "../core/format";
 import { Icon } from "./icons";
@@ -46,18 +46,43 @@ export function Waiting({ item: { wait, store } }: { item: Item }) {
   );
 }
 
-/** The steps of a saga in the order in which they began, each with its latest event. */
+const TONES: Record<string, string> = {
+  begun: "info",
+  waits: "info",
+  planned: "plain",
+  compensated: "plain",
+  rejected: "bad",
+};
+
+/** The branch that a step has taken, the signal that has counted, and each call that took several attempts. */
+function facts(event: ItemEvent): string {
+  const tries = (count: number, of: string): string => (count > 1 ? `${number(count)} attempts${of}` : "");
+  return [
+    event.decision,
+    event.signal,
+    tries(event.attempts, ""),
+    tries(event.compensationAttempts, " to compensate"),
+    tries(event.completionAttempts, " to complete"),
+  ]
+    .filter(Boolean)
+    .join(", ");
+}
+
+/** The path of a saga: its steps in the order in which they began, each with its latest event. */
 export function SagaSteps({ detail }: { detail: Detail }) {
-  const latest = [...new Map(detail.events.filter(({ step }) => step).map((event) => [event.step, event])).values()];
+  const own = detail.events.filter(({ step, what }) => step && what !== "signal");
+  const latest = [...new Map(own.map((event) => [event.step, event])).values()].filter(
+    ({ what }) => what !== "skipped",
+  );
   const shown = latest.slice(-12);
   if (!shown.length) return null;
   return (
     <ol class="steps" aria-label="Steps">
       {(shown.length < latest.length || detail.eventsBefore > 0) && <li class="plain">…</li>}
-      {shown.map(({ step, what, failed }) => (
-        <li key={step} class={failed ? "bad" : what === "begun" ? "info" : what === "compensated" ? "plain" : "good"}>
-          <b>{step}</b>
-          <small>{what}</small>
+      {shown.map((event) => (
+        <li key={event.step} class={event.failed ? "bad" : (TONES[event.what] ?? "good")}>
+          <b>{event.step}</b>
+          <small>{[event.what, facts(event)].filter(Boolean).join(": ")}</small>
         </li>
       ))}
     </ol>
@@ -82,7 +107,7 @@ export function Events({ detail, failures }: { detail: Detail; failures: boolean
               <td class={event.failed ? "tight error" : "tight"}>{event.what}</td>
               <td class="text">
                 {event.actor && <b>{event.actor} </b>}
-                {event.detail}
+                {[facts(event), event.detail].filter(Boolean).join("; ")}
               </td>
             </tr>
           ))}

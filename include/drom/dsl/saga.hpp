@@ -2,7 +2,8 @@
 //
 //   named_saga(routes.from("direct:order"), "order", header("order"), [](SagaSteps& saga) {
 //     saga.step("charge", "direct:charge").compensation("direct:refund");
-//     saga.wait("packed").timeout(30min);
+//     saga.wait("packed").timeout(30min).reminder("nudge", 10min, "direct:nudge");
+//     saga.when(simple("${body[total]} > 1000"), [](SagaSteps& large) { large.reject("too large"); });
 //     saga.step("ship", [](Steps& steps) { steps.process(ship); }).forward_only();
 //   });
 #pragma once
@@ -13,6 +14,7 @@ namespace drom {
 
 class SagaSteps {
  public:
+  using Block = std::function<void(SagaSteps&)>;
   explicit SagaSteps(Steps& steps) : steps_(steps) {}
 
   SagaSteps& step(const std::string& name, const std::string& action, Here here = Here::current()) {
@@ -20,16 +22,74 @@ class SagaSteps {
   }
   SagaSteps& step(const std::string& name, const Steps::Block& action,
                   Here here = Here::current()) {
-    steps_.then("sagaStep", {{"name", name}}, action, here);
+    next().then("sagaStep", {{"name", name}}, action, here);
     return *this;
   }
   // Waits for saga:signal with this event.
   SagaSteps& wait(const std::string& event, Here here = Here::current()) {
-    steps_.then("sagaWait", {{"name", event}}, {}, here);
+    next().then("sagaWait", {{"name", event}}, {}, here);
     return *this;
   }
   SagaSteps& sleep(const std::string& name, milliseconds time, Here here = Here::current()) {
     return wait(name, here).timeout(time).with("onTimeout", "continue");
+  }
+
+  // Compensates the saga. `reason` can hold ${...}.
+  SagaSteps& reject(const std::string& reason, Here here = Here::current()) {
+    next().then("sagaReject", {{"reason", reason}}, {}, here);
+    return *this;
+  }
+
+  // Begins a choice; else_when() and otherwise() add its further branches.
+  SagaSteps& when(const Expr& condition, const Block& body, Here here = Here::current()) {
+    choice_ = &steps_.add("choice", here);
+    return else_when(condition, body, here);
+  }
+  SagaSteps& else_when(const Expr& condition, const Block& body, Here here = Here::current()) {
+    DROM_ASSERT(choice_);
+    Choice(*choice_).when(condition, steps_of(body), here);
+    return *this;
+  }
+  // After when(), or after wait() for its timeout.
+  SagaSteps& otherwise(const Block& body, Here here = Here::current()) {
+    steps_.clause("otherwise", {}, steps_of(body), here);
+    return *this;
+  }
+  // Runs each step of `body` beside the others, and joins them. sequence() makes several steps one.
+  SagaSteps& parallel(const Block& body, Here here = Here::current()) {
+    next().multicast(steps_of(body), here).parallel();
+    return *this;
+  }
+  SagaSteps& sequence(const Block& body, Here here = Here::current()) {
+    next().pipeline(steps_of(body), here);
+    return *this;
+  }
+  // Runs `body` for each item of the list, `at_once` of them at a time.
+  SagaSteps& split(const Expr& list, const Block& body, int at_once = 1,
+                   Here here = Here::current()) {
+    next().split(list, steps_of(body), here);
+    if (at_once != 1) steps_.parallel(at_once);
+    return *this;
+  }
+
+  // These follow wait(). With event() it ends at the first of these events.
+  SagaSteps& event(const std::string& name, const Block& body = {}, Here here = Here::current()) {
+    steps_.clause("event", {{"name", name}}, steps_of(body), here);
+    return *this;
+  }
+  SagaSteps& reminder(const std::string& name, milliseconds after, const std::string& action,
+                      Here here = Here::current()) {
+    return reminder({{"name", name}, {"after", std::to_string(after.count())}, {"action", action}},
+                    {}, here);
+  }
+  // With any options: {{"name", "nudge"}, {"every", "1d"}}.
+  SagaSteps& reminder(Named options, const Steps::Block& action = {}, Here here = Here::current()) {
+    steps_.clause("reminder", options, action, here);
+    return *this;
+  }
+  SagaSteps& deadline(Expr time) {
+    steps_.with("deadline", std::move(time));
+    return *this;
   }
 
   // These set an option of the most recently added step.
@@ -44,10 +104,22 @@ class SagaSteps {
   }
 
  private:
+  Steps& next() {
+    choice_ = nullptr;
+    return steps_;
+  }
+  static Steps::Block steps_of(const Block& body) {
+    return [&body](Steps& steps) {
+      SagaSteps inner(steps);
+      if (body) body(inner);
+    };
+  }
+
   Steps& steps_;
+  StepSpec* choice_ = nullptr;  // the latest step, if it is a choice
 };
 
-// Adds the saga to `route`. timeout() and clause() of the result set its timeout and options.
+// Adds the saga to `route`. timeout(), clause() and with("deadline" or "result", expression) of the result set its options.
 inline Steps named_saga(Steps route, std::string name, const Expr& correlation,
                         const std::function<void(SagaSteps&)>& body, Here here = Here::current()) {
   const auto fill = [&body](Steps& steps) {

@@ -34,13 +34,6 @@ Result<std::optional<milliseconds>> parse_age(const char* option, const std::str
                "write it like 30s, 10m, 12h or 7d");
 }
 
-// Accepts an age, or a timestamp, which is converted to an age.
-Result<std::optional<milliseconds>> parse_older(const std::string& text, const Clock& clock) {
-  const Result<WallTime> moment = parse_iso8601(text);
-  if (!moment) return parse_age("--older-than", text);
-  return std::optional(std::chrono::floor<milliseconds>(clock.wall() - *moment));
-}
-
 // Without the ids, which add_ids() looks up.
 Result<outbox::Selection> selection_of(const OutboxOptions& options, const Clock& clock) {
   outbox::Selection out;
@@ -215,6 +208,12 @@ int change(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& 
 }
 
 }  // namespace
+
+Result<std::optional<milliseconds>> parse_older(const std::string& text, const Clock& clock) {
+  const Result<WallTime> moment = parse_iso8601(text);
+  if (!moment) return parse_age("--older-than", text);
+  return std::optional(std::chrono::floor<milliseconds>(clock.wall() - *moment));
+}
 
 int with_session(const OutboxOptions& options, Work work) {
   Result<OutboxTarget> target = outbox_target(options.place);

@@ -31,6 +31,9 @@ struct OutboxOptions {
   std::vector<std::string> ids;
 };
 
+// Accepts an age, or a timestamp, which is converted to an age.
+Result<std::optional<milliseconds>> parse_older(const std::string& text, const Clock& clock);
+
 using Work = int (*)(DatabaseSession&, OutboxTarget&, const OutboxOptions&);
 // Opens the database and finds the table first.
 int with_session(const OutboxOptions& options, Work work);

@@ -3,6 +3,7 @@
 
 #include "app/cli/database_session.hpp"
 #include "app/cli/outbox_print.hpp"
+#include "app/cli/outbox_work.hpp"
 #include "base/moment.hpp"
 #include "drom/base/json.hpp"
 #include "observe/spd_log.hpp"
@@ -13,11 +14,15 @@ namespace drom::cli {
 namespace {
 
 struct Arguments {
-  std::string url, id, reason, dialect = "sqlite";
+  std::string url, id, reason, older_than, dialect = "sqlite";
   saga::Filter filter;
   bool json = false, all = false, apply = false, watch = false;
   double watch_s = 0;
   int times = 0;
+
+  bool filtered() const {
+    return !(filter.name + filter.status + filter.step + filter.error + older_than).empty();
+  }
 };
 using SagaWork = std::function<Result<void>(DatabaseSession&, saga::Store&, const Arguments&)>;
 
@@ -83,17 +88,19 @@ SagaWork repair_sagas(const std::string& verb) {
 
 // The sagas are listed first, so one that is parked again meanwhile is not retried twice.
 Result<void> retry_sagas(DatabaseSession& session, saga::Store& store, const Arguments& given) {
-  if (!given.all) return repair_sagas("retry")(session, store, given);
+  if (!given.id.empty()) return repair_sagas("retry")(session, store, given);
   std::vector<std::string> ids;
   Arguments one = given;
   one.filter.limit = INT32_MAX;
   for (const auto status : {saga::Status::compensation_failed, saga::Status::completion_failed}) {
+    if (!given.filter.status.empty() && given.filter.status != name_of(status)) continue;
     one.filter.status = name_of(status);
     const Result<sql::Rows> parked = session.run(saga::list(store, one.filter));
     if (!parked) return parked.error();
     for (const List& row : parked->rows) ids.push_back(row[0].to_text());
   }
-  if (ids.empty()) std::puts("no saga is parked");
+  if (ids.empty())
+    std::puts(given.filtered() ? "no saga is parked that fits the filter" : "no saga is parked");
   for (const std::string& id : ids) {
     one.id = id;
     if (Result<void> done = repair_sagas("retry")(session, store, one); !done) return done;
@@ -101,10 +108,16 @@ Result<void> retry_sagas(DatabaseSession& session, saga::Store& store, const Arg
   return {};
 }
 
-int with_store(const Arguments& given, const SagaWork& work) {
+int with_store(Arguments given, const SagaWork& work) {
   int exit_code = kOk;
   const auto session = DatabaseSession::open(given.url, given.apply, exit_code);
   if (!session) return exit_code;
+  const Result<std::optional<milliseconds>> age = parse_older(given.older_than, session->clock());
+  if (!age) {
+    complain(age.error());
+    return kUsage;
+  }
+  given.filter.older_than = *age;
   saga::Store store(session->database(), session->clock());
   Result<void> done = session->run(
       durable::prepare(session->database(), saga::tables(), given.apply, "drom saga init"));
@@ -146,6 +159,19 @@ void add_saga(CLI::App& app, int& exit_code) {
     return verb;
   };
 
+  const auto add_filter = [&](CLI::App* verb, std::span<const std::string_view> statuses) {
+    return std::array{
+        verb->add_option("--name", given->filter.name, "Sagas of this name"),
+        verb->add_option("--status", given->filter.status, "Sagas with this status")
+            ->check(CLI::IsMember(std::vector<std::string>(statuses.begin(), statuses.end()))),
+        verb->add_option("--step", given->filter.step, "Sagas at this step, with any item"),
+        verb->add_option("--error", given->filter.error,
+                         "Sagas whose last error has this text in it"),
+        verb->add_option("--older-than", given->older_than,
+                         "Sagas begun longer ago than this (30s, 12h, 7d), or before this moment")
+            ->type_name("DURATION")};
+  };
+
   CLI::App* verb = add("init", "Prints the SQL of the tables, or creates them", "--apply", nullptr);
   verb->add_option("--dialect", given->dialect, "Which SQL to print without --url")
       ->check(CLI::IsMember({"sqlite", "postgres", "mysql"}));
@@ -165,22 +191,22 @@ void add_saga(CLI::App& app, int& exit_code) {
   verb = add("list", "Lists sagas, oldest first; without --status the open ones",
              "--status compensation_failed", list_sagas);
   verb->add_flag("--json", given->json, "One JSON object per line");
-  verb->add_option("--name", given->filter.name, "Sagas of this name");
-  verb->add_option("--status", given->filter.status, "Sagas with this status")
-      ->check(CLI::IsMember(
-          std::vector<std::string>(std::begin(saga::kStatuses), std::end(saga::kStatuses))));
+  add_filter(verb, saga::kStatuses);
   verb->add_option("--limit", given->filter.limit, "At most this many")
       ->check(CLI::Range(1, 100000))
       ->capture_default_str();
 
-  add_for_one("show", "Shows a saga with its steps, signals and history, as JSON", show_saga);
-  verb = add("retry", "Takes up the steps of a parked saga again", "order/42", retry_sagas);
+  add_for_one("show", "Shows a saga with its path, steps, signals and history, as JSON", show_saga);
+  verb = add("retry", "Takes up a parked saga again, or all that fit a filter",
+             "--step charge --error 503", retry_sagas);
   CLI::Option* const one = verb->add_option("saga", given->id, "Its id, or NAME/CORRELATION");
-  CLI::Option* const all = verb->add_flag("--all", given->all, "All parked sagas")->excludes(one);
-  verb->add_option("--name", given->filter.name, "With --all: those of this name")->needs(all);
+  verb->add_flag("--all", given->all, "All parked sagas")->excludes(one);
+  const std::array parked{name_of(saga::Status::completion_failed),
+                          name_of(saga::Status::compensation_failed)};
+  for (CLI::Option* const option : add_filter(verb, parked)) option->excludes(one);
   verb->add_option("--reason", given->reason, "Kept in its history");
   verb->parse_complete_callback([given] {
-    if (!given->all && given->id.empty()) throw CLI::RequiredError("saga");
+    if (!given->all && !given->filtered() && given->id.empty()) throw CLI::RequiredError("saga");
   });
   for (const auto& [name, doc] : {std::pair("compensate", "Turns an undecided saga back"),
                                   std::pair("abandon", "Ends a saga without further calls")})

@@ -1,7 +1,10 @@
 #include "connectors/saga/correlated.hpp"
 
+#include <ranges>
+
 #include "saga/named.hpp"
 #include "saga/node.hpp"
+#include "saga/signals.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -10,8 +13,8 @@ namespace {
 struct Target {
   saga::Node* node;
   std::string action, name;
-  std::string event;  // empty: compensate
-  ExpressionPtr correlation, message_id;
+  std::string event;  // empty: compensate, or status
+  ExpressionPtr correlation, message_id, item;
   bool retired, fails_if_late, fails_if_unmatched;
 };
 
@@ -25,7 +28,9 @@ class CorrelatedProducer final : public Producer {
       saga::Signal signal{to_.name, "", to_.event, "", to_.fails_if_late, to_.fails_if_unmatched};
       Result<void> done = read(to_.correlation, "correlation", exchange, scope, signal.correlation);
       if (done) done = read(to_.message_id, "messageId", exchange, scope, signal.message_id);
-      const auto send = to_.event.empty() ? saga::compensate : saga::signal;
+      if (done) done = add_item(exchange, scope, signal.event);
+      auto send = to_.event.empty() ? saga::compensate : saga::signal;
+      if (to_.action == "status") send = saga::ask_status;
       if (done) done = co_await send(*to_.node, signal, exchange);
       if (!done) exchange.fail(std::move(done.error()));
     }
@@ -39,6 +44,20 @@ class CorrelatedProducer final : public Producer {
     if (!value) return value.error();
     out = value->to_text();
     return saga::check_key(out, what + " of saga:" + to_.action);
+  }
+
+  Result<void> add_item(const Exchange& exchange, const Scope& scope, std::string& event) const {
+    std::string item;
+    Result<void> done = read(to_.item, "item", exchange, scope, item);
+    for (const auto number : std::views::split(item, ',')) {
+      const int64_t index = Value(std::string(number.begin(), number.end())).to_int().value_or(-1);
+      event += "[" + std::to_string(index) + "]";
+      if (done && (index < 0 || event.size() > saga::kNameMax))
+        return Error(
+            ErrorKind::data, "the item of saga:signal is '" + item + "'",
+            "give the CamelSplitIndex of the item; in nested splits, one for each, as in 2,0");
+    }
+    return done;
   }
 
   Target to_;
@@ -62,6 +81,11 @@ class CorrelatedEndpoint final : public Endpoint {
     const saga::Definition& saga = *found->second;
     for (size_t i = 0; i < saga.steps.size(); ++i) {
       if (saga.steps[i].name != to_.event || saga.rules[i].signals == 0) continue;
+      if (const bool in_split = saga.splits_around(i) > 0; in_split != (to_.item != nullptr))
+        return Error(
+            ErrorKind::config,
+            "the wait for '" + to_.event + (in_split ? "' is" : "' is not") + " in a split",
+            in_split ? "set item to the CamelSplitIndex that the signal is for" : "remove item");
       if (saga.rules[i].signals == 1 || to_.message_id) return {};
       return Error(ErrorKind::config, "the wait '" + to_.event + "' takes several signals",
                    "set messageId, which tells them from duplicates");
@@ -70,7 +94,7 @@ class CorrelatedEndpoint final : public Endpoint {
         ErrorKind::config, "the saga '" + to_.name + "' does not wait for '" + to_.event + "'",
         to_.action == "complete"
             ? "give it completionMode MANUAL"
-            : "use the name of a sagaWait; if only older sagas wait for it, set retired=true");
+            : "use the name of a sagaWait, or of an `event` if it has several; if only older sagas wait for it, set retired=true");
   }
 
  private:
@@ -99,6 +123,10 @@ Result<std::unique_ptr<Endpoint>> make_correlated_endpoint(const Config& config,
   if (action == "compensate" && (config.given("failIfLate") || config.given("failIfUnmatched")))
     return Error(ErrorKind::config, "failIfLate and failIfUnmatched are for signals",
                  "saga:compensate fails without a saga, and sets the header SagaStatus");
+  if ((action != "signal" && config.has("item")) ||
+      (action == "status" && (config.given("failIfLate") || config.has("messageId"))))
+    return Error(ErrorKind::config, "saga:" + action + " has an option of saga:signal",
+                 "remove item, messageId or failIfLate");
   const Result<saga::Node*> node = saga::durable_service(config, context);
   if (!node) return node.error();
   Target target{.node = *node,
@@ -107,6 +135,7 @@ Result<std::unique_ptr<Endpoint>> make_correlated_endpoint(const Config& config,
                 .event = action == "complete" ? saga::kCompleteEvent : config.text("event"),
                 .correlation = template_of(config, "correlation", context),
                 .message_id = template_of(config, "messageId", context),
+                .item = template_of(config, "item", context),
                 .retired = config.flag("retired"),
                 .fails_if_late = config.flag("failIfLate"),
                 .fails_if_unmatched = config.flag("failIfUnmatched")};

@@ -55,21 +55,23 @@ ConfigSpec endpoint_spec() {
   spec.name = "saga";
   spec.title = "Saga";
   spec.doc =
-      "Ends the saga that the message is part of. A saga with completionMode MANUAL needs it. With `name` and `correlation` it ends or signals a named saga.";
+      "Ends the saga that the message is part of. A saga with completionMode MANUAL needs it. With `name` and `correlation` it ends or signals a named saga, or asks for its status and result.";
   spec.syntax = "saga:action";
   spec.produces = true;
   spec.options = {
       {.name = "action",
        .type = OptionType::enumeration,
-       .doc = "How the saga ends, or a signal for a sagaWait.",
+       .doc = "How the saga ends, a signal for a sagaWait, or the question for its status.",
        .example = "complete",
-       .values = {"complete", "compensate", "signal"},
+       .values = {"complete", "compensate", "signal", "status"},
        .required = true,
        .path = true},
       {.name = "name", .doc = "The name of the saga."},
       {.name = "correlation", .doc = "The correlation of the saga; can hold ${...}."},
-      {.name = "event", .doc = "The name of the sagaWait that gets the signal."},
+      {.name = "event",
+       .doc = "The name of the sagaWait, or of its `event`, that gets the signal."},
       {.name = "messageId", .doc = "Tells the signals for one wait apart; can hold ${...}."},
+      {.name = "item", .doc = "For a wait in a split: the index of the item; can hold ${...}."},
       {.name = "retired",
        .type = OptionType::boolean,
        .doc = "Allows a name or event that only the sagas of an older definition have.",
@@ -81,7 +83,7 @@ ConfigSpec endpoint_spec() {
       {.name = "failIfUnmatched",
        .type = OptionType::boolean,
        .doc =
-           "Fails as `transient` if there is no such saga, instead of keeping the signal for it.",
+           "Fails as `transient` if there is no such saga, instead of keeping the signal for it or answering `unknown`.",
        .fallback = "false"},
       {.name = "sagaService",
        .type = OptionType::reference,
@@ -93,9 +95,10 @@ ConfigSpec endpoint_spec() {
 }
 
 Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildContext& context) {
-  for (const char* option : {"name", "correlation", "event", "messageId", "retired", "sagaService",
-                             "failIfLate", "failIfUnmatched"})
-    if (config.given(option) || config.text("action") == "signal")
+  for (const char* option : {"name", "correlation", "event", "messageId", "item", "retired",
+                             "sagaService", "failIfLate", "failIfUnmatched"})
+    if (config.given(option) || config.text("action") == "signal" ||
+        config.text("action") == "status")
       return make_correlated_endpoint(config, context);
   return std::unique_ptr<Endpoint>(
       std::make_unique<SagaEndpoint>(config.text("action"), context.registry()));

@@ -8,7 +8,7 @@
 #include "eip/steps/saga/memory_saga_service.hpp"
 #include "saga/call_target.hpp"
 #include "saga/named.hpp"
-#include "saga/plan.hpp"
+#include "saga/plan_specs.hpp"
 #include "saga/service.hpp"
 #include "saga/unnamed.hpp"
 #include "spi/left_to_caller.hpp"
@@ -217,7 +217,14 @@ ConfigSpec saga_spec() {
       {.name = "correlation",
        .type = expression,
        .doc =
-           "The key of a named saga. Signals find it by this key, and duplicates start nothing."}};
+           "The key of a named saga. Signals find it by this key, and duplicates start nothing."},
+      {.name = "deadline",
+       .type = expression,
+       .doc =
+           "The timeout of a named saga as a duration or a point in time. With `timeout` the earlier one counts, and this one can be missing."},
+      {.name = "result",
+       .type = expression,
+       .doc = "The body that a named saga completes with. It is kept for saga:status."}};
   spec.steps = StepsRule::optional;
   spec.clauses = {option_spec()};
   spec.example =
@@ -246,6 +253,10 @@ void check_combination(const Parts& parts, const Config& config, Diagnostics& pr
   if (config.has("correlation"))
     problems.error("E0503", config.where("correlation"), "correlation needs a saga with a name",
                    "set `name` to store a saga of sagaSteps; a saga in memory has no correlation");
+  for (const std::string name : {"deadline", "result"})
+    if (config.has(name))
+      problems.error("E0503", config.where(name), name + " needs a saga with a name",
+                     "set `name` and `correlation` to store a saga of sagaSteps");
   if ((parts.join_id == nullptr) != parts.join_routes.empty())
     problems.error("E0503", config.where(), "joinId and joinRoutes need each other",
                    "list the routes whose sagas a message may join");

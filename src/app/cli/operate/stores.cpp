@@ -31,6 +31,10 @@ void print_events(const Answer& detail) {
     std::string line = event["at"].missing() ? "" : time_text(event["at"].number()) + "  ";
     if (!event["step"].text().empty()) line += event["step"].text() + ": ";
     line += event["what"].text();
+    for (const char* const fact : {"decision", "signal"})
+      if (!event[fact].text().empty()) line += " (" + event[fact].text() + ")";
+    if (event["attempts"].number() > 1)
+      line += " (" + counted(event["attempts"].number(), "attempt") + ")";
     if (!event["actor"].text().empty()) line += " by " + event["actor"].text();
     if (!event["detail"].text().empty()) line += ": " + event["detail"].text();
     say("  " + line);

@@ -309,6 +309,66 @@ class Sqlite(unittest.TestCase):
         self.assertEqual(self.paths(), "a b a gift")
         self.assertEqual((old.terminate(), new.terminate()), (0, 0))
 
+    def test_branches_go_on_after_a_kill_with_their_keys_and_are_shown(self):
+        steps = ("split: {tokenize: ',', parallelProcessing: true, steps: [" + A + "]}",
+                 "sagaWait: {name: answer, event: [{name: stop}, {name: go, steps: [" + B + "]}]}")
+        node = self.node(*steps, more=SIGNAL, settings="lease: 500ms")
+        self.hang_always = {"y"}
+        self.pool.submit(node.request, "POST", "/start?n=1", "x,y,z", {"Content-Type": "text/plain"})
+        until(lambda: self.db.count("drom_saga_step WHERE step LIKE 'a[%' AND state = 'done'") >= 2 and len(self.calls) == 3, node.log)
+        node.kill()
+        self.hang_always, self.answers = set(), {"b": 500, "una": 500}
+        node = self.node(*steps, more=SIGNAL, settings="lease: 500ms")
+        self.reaches("waiting")
+        self.post(node, "/signal?n=1", "m7")
+        self.reaches("compensation_failed")
+        for misses in (("--step", "b"), ("--error", "5_0"), ("--older-than", "1h"), ("--status", "completion_failed")):
+            self.assertIn("no saga is parked", self.cli("retry", *misses))
+        self.answers.clear()
+        self.cli("retry", "--step", "a", "--error", "500", "--older-than", "0ms")
+        self.reaches("compensated")
+        keys = [call["idempotency-key"].strip('"').partition("/")[2] for _, call in self.calls]
+        self.assertEqual(sorted(keys[:3]) + keys[3:6], ["a/0/do", "a/1/do", "a/2/do", "a/1/do", "b/do", "b/undo"])
+        self.assertEqual(keys[-3:], ["a/2/undo", "a/1/undo", "a/0/undo"])
+        saga = json.loads(self.cli("show", "order/1"))
+        self.assertEqual(saga["path"], ["split1: 3 items", "a[0]", "a[1]", "a[2]", "answer: go", "b"])
+        shown = {step["step"]: step for step in saga["steps"]}
+        self.assertEqual(shown["a[1]"]["attempts_made"], {"action": 2, "compensation": keys.count("a/1/undo")})
+        self.assertEqual([(one["event"], one["message_id"]) for one in shown["go"]["ended_by"]], [("go", "m7")])
+        self.assertEqual(self.db.count(f"drom_saga_step WHERE saga_id = '{saga['id']}' AND input IS NOT NULL"), 0)
+
+    def test_a_saga_keeps_its_conditions_until_its_definition_is_purged(self):
+        def choice(condition):
+            when = "{simple: '${exchangeProperty.SagaInput} " + condition + "', steps: [" + A + "]}"
+            return "choice: {when: [" + when + "], otherwise: {steps: [" + B + "]}}"
+
+        settings = "lease: 300ms, retention: 1ms"
+        self.db.rows("DELETE FROM drom_saga_definition")
+        old = self.node(WAIT, choice("> 1000"), choice("> {{limit:1}}").replace("name: ", "name: x"),
+                        more=SIGNAL, settings=settings)
+        self.post(old, "/start?n=old", "700")
+        old.kill()
+        later = [step.replace("name: ", "name: x") for step in (A, B)]
+        with self.assertRaisesRegex(AssertionError, "(?s)code 78.*needs the expression of 'order/when xa'"):
+            self.node(WAIT, A, B, *later, more=SIGNAL, settings=settings)
+        new = self.node(WAIT, choice("> 500"), choice("> {{limit:2}}").replace("name: ", "name: x"),
+                        more=SIGNAL, settings=settings)
+        until(lambda: self.db.count("drom_saga_definition") == 2, new.log)  # that of the refused start goes
+        for path in ("/signal?n=old", "/signal?n=new", "/start?n=new"):
+            self.post(new, path, "700")
+        until(lambda: self.db.count("drom_saga_definition") == 1, new.log)
+        self.assertEqual(self.paths(), "b a a a")
+
+    def test_a_signal_that_a_crash_has_left_unnoticed_ends_its_wait(self):
+        steps = ["multicast: {parallelProcessing: true, steps: [sagaWait: {name: go, count: 2}, sagaWait: {name: other}]}"]
+        node = self.node(*steps, more=SIGNAL, settings="lease: 300ms")
+        self.post(node, "/start?n=unseen")
+        self.post(node, "/signal?n=unseen", "1")
+        self.db.rows("INSERT INTO drom_saga_event SELECT service, name, correlation, event, '2', body, created_at "
+                     "FROM drom_saga_event WHERE correlation = 'unseen'")
+        until(lambda: self.db.rows("SELECT step FROM drom_saga") == [["other"]], node.log)
+        self.cli("abandon", "order/unseen")
+
     def test_an_old_node_leaves_new_sagas_to_a_new_one(self):
         old = self.node(WAIT, more=SIGNAL)
         new = self.node(WAIT, B, more=SIGNAL, settings="lease: 500ms")
@@ -398,6 +458,16 @@ class Validate(unittest.TestCase):
                 (A, SIGNAL, "does not wait for 'go'"), (WAIT, SIGNAL.replace("=order", "=odrer"), "no saga has the name"),
                 ("sagaWait: {name: go, count: 2}", SIGNAL.replace("&messageId=${body}", ""), "set messageId"),
                 ("sagaStep: {name: a, transacted: true, action: 'file:out'}", "", "can lose its send"),
+                ("multicast: {parallelProcessing: true, steps: [" + forward + WAIT + "]}", "", "a parallel branch could fail"),
+                ("filter: {header: x, steps: [" + forward + "]}, sagaReject: no", "", "cannot be compensated"),
+                ("split: {header: x, steps: [sagaReject: no, " + forward + "]}", "", "of an earlier item"),
+                ("split: {header: x, aggregationStrategy: UseLatest, steps: [" + A + "]}", "", "has no 'aggregationStrategy'"),
+                ("split: {header: x, steps: [" + WAIT + "]}", SIGNAL, "set item"), ("split: {header: x}", "", "has no steps"),
+                ("sagaWait: {name: go, event: [{name: a}]}", SIGNAL, "does not wait for 'go'"),
+                ("sagaWait: {name: go, reminder: [{name: r, action: URL/r}]}", "", "does not say when"),
+                ("sagaWait: {name: go, timeout: 1h, reminder: [{name: r, after: 1d, action: URL/r}]}", "", "times out before"),
+                ("sagaWait: {name: go, otherwise: {steps: []}}", "", "no effect without a timeout"),
+                ("sagaStep: {name: a, steps: [sagaReject: no]}", "", "not inside a sagaStep"),
                 (A, "      - " + WAIT, "is not in a saga with a name")]:
             with self.subTest(finding), data_folder() as data:
                 text = (ROUTES + more).replace("STEPS", steps).replace("URL/", "mock:").replace(", SETTINGS", "")

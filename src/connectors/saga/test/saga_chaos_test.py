@@ -62,6 +62,41 @@ ROUTES = """
             - sagaStep: {name: b, action: "{{target}}/b/do", compensation: "{{target}}/b/undo"}
             - sagaStep: {name: c, action: "{{target}}/c/do", forwardOnly: true}
             - sagaStep: {name: confirm, transacted: true, action: "sql:insert into journal values (:#n, 'confirm')"}
+- from: {uri: "direct:agreed", steps: [to: "saga:signal?name=trip&event=agreed&correlation=${header.n}"]}
+- from: {uri: "direct:denied", steps: [transacted: {}, to: "saga:signal?name=trip&event=denied&correlation=${header.n}"]}
+- from:
+    uri: direct:trip
+    steps:
+      - saga:
+          name: trip
+          correlation: {header: n}
+          option: [{key: n, header: n}]
+          steps:
+            - multicast:
+                parallelProcessing: true
+                steps:
+                  - split:
+                      simple: "${list(x,y,z)}"
+                      parallelProcessing: true
+                      maxDegreeOfParallelism: 2
+                      steps:
+                        - sagaStep: {name: leg, action: "{{target}}/${body}/do", compensation: "{{target}}/${body}/undo", maxAttempts: 2}
+                  - sagaStep: {name: reserve, transacted: true, action: "sql:insert into journal values (:#n, 'reserve')",
+                               compensation: "sql:insert into journal values (:#n, 'release')"}
+                  - sagaWait:
+                      name: answer
+                      deadline: {constant: 1500}
+                      reminder: [{name: remind, every: 40ms, count: 2, action: "{{target}}/remind"}]
+                      event:
+                        - {name: agreed, steps: [sagaStep: {name: e, action: "{{target}}/e/do", compensation: "{{target}}/e/undo"}]}
+                        - {name: denied, steps: [sagaReject: denied]}
+                      otherwise: {steps: [sagaStep: {name: t, action: "{{target}}/t/do", compensation: "{{target}}/t/undo"}]}
+            - choice:
+                when:
+                  - simple: "${random(2)} == 0"
+                    steps: [sagaStep: {name: l, action: "{{target}}/l/do", compensation: "{{target}}/l/undo"}]
+                otherwise: {steps: [sagaStep: {name: r, action: "{{target}}/r/do", compensation: "{{target}}/r/undo"}]}
+            - sagaStep: {name: confirm, transacted: true, action: "sql:insert into journal values (:#n, 'confirm')"}
 - route:
     id: block
     from:
@@ -77,6 +112,9 @@ PLANTS = {
     "no-transaction": ("transacted: true, ", ""),
     "no-compensation": (', compensation: "{{target}}/b/undo"', ""),
     "no-correlation": ("correlation: {header: n}", 'correlation: {simple: "${exchangeId}"}\n          timeout: 1s'),
+    "no-item-compensation": (', compensation: "{{target}}/${body}/undo"', ""),
+    "no-branch-compensation": (', compensation: "{{target}}/e/undo"', ""),
+    "no-rejection": ("[sagaReject: denied]", "[]"),
     "early-ack": ("- toD:", '- to: {uri: "{{target}}/ack", variableSend: job, variableReceive: x}\n      - toD:'),
 }
 
@@ -89,9 +127,24 @@ class History:
     journal: dict  # correlation -> rows of the local steps
 
 
+# The steps of a whole trip: the event or the timeout, one side of the choice, and the items.
+TRIPS = {"elxyz", "erxyz", "ltxyz", "rtxyz"}
+
+
+def check_trip(remote):
+    steps = [effect[0] for effect in remote if not effect.startswith("remind")]
+    if {"e", "t"} <= set(steps) or {"l", "r"} <= set(steps):
+        yield "two branches"
+    chosen = [at for at, effect in enumerate(remote) if effect in ("l/do", "r/do")]
+    if chosen and not {"x/do", "y/do", "z/do"} <= set(remote[:chosen[0]]):
+        yield "before the join"
+    if len(set(remote)) < len(remote):
+        yield "twice"
+
+
 def check(history):
     """Yields a rule and a subject for each violation."""
-    orders = {correlation for name, correlation, _ in history.sagas.values() if name == "order"}
+    orders = {correlation for name, correlation, _ in history.sagas.values() if name != "block"}
     yield from (("lost", order) for order in history.orders - orders)
     yield from (("invented", order) for order in (orders - history.orders) | (set(history.journal) - orders))
     yield from (("effect without saga", saga) for saga in set(history.effects) - set(history.sagas))
@@ -100,6 +153,13 @@ def check(history):
         subject = f"{name} {correlation} {status} {remote} {local}"
         whole = (["a/do", "b/do", "c/do"], ["confirm", "reserve"]) if name == "order" else (["a/do", "b/do"], [])
         undone = [effect[0] for effect in remote if effect.endswith("undo")]
+        if name == "trip":
+            yield from ((rule, subject) for rule in check_trip(remote))
+            # Reminders need no compensation, and branches have no order among themselves.
+            remote = sorted(effect for effect in remote if not effect.startswith("remind"))
+            undone.sort(reverse=True)
+            steps = "".join(effect[0] for effect in remote)
+            whole = (remote if steps in TRIPS and not undone else None, ["confirm", "reserve"])
         if len(set(remote + local)) < len(remote + local):
             yield "twice", subject
         if undone != sorted(undone, reverse=True):
@@ -114,9 +174,10 @@ def check(history):
 
 
 def check_the_checker():
-    good = History({"1", "2"}, {"x": ["order", "1", "completed"], "y": ["order", "2", "compensated"]},
-                   {"x": ["a/do", "b/do", "c/do"], "y": ["a/do", "b/undo", "a/undo"]},
-                   {"1": ["reserve", "confirm"], "2": ["reserve", "release"]})
+    good = History({"1", "2", "4"}, {"x": ["order", "1", "completed"], "y": ["order", "2", "compensated"], "t": ["trip", "4", "completed"]},
+                   {"x": ["a/do", "b/do", "c/do"], "y": ["a/do", "b/undo", "a/undo"],
+                    "t": ["y/do", "remind/0", "x/do", "e/do", "z/do", "l/do"]},
+                   {"1": ["reserve", "confirm"], "2": ["reserve", "release"], "4": ["reserve", "confirm"]})
     assert not list(check(good))
     for rule, damage in [("lost", lambda h: h.orders.add("3")), ("invented", lambda h: h.orders.remove("1")),
                          ("effect without saga", lambda h: h.effects.update(z=["a/do"])),
@@ -124,6 +185,8 @@ def check_the_checker():
                          ("twice", lambda h: h.journal["2"].append("release")),
                          ("order", lambda h: h.effects["y"].reverse()), ("not whole", lambda h: h.journal["1"].pop()),
                          ("not whole", lambda h: h.effects["x"].append("b/undo")),
+                         ("two branches", lambda h: h.effects["t"].append("r/do")), ("before the join", lambda h: h.effects["t"].reverse()),
+                         ("not whole", lambda h: h.effects["t"].remove("e/do")), ("twice", lambda h: h.effects["t"].append("remind/0")),
                          ("half-way", lambda h: h.sagas.update(y=["order", "2", "compensating"])),
                          ("effect left", lambda h: h.effects["y"].pop()), ("effect left", lambda h: h.journal["2"].pop())]:
         bad = copy.deepcopy(good)
@@ -154,7 +217,7 @@ class World:
             if path != "ack":
                 return self.call(path, headers), ""
             kind, _, order = headers["body"].partition(" ")
-            if kind in ("start", "inbox"):
+            if kind in ("start", "inbox", "trip"):
                 self.orders.add(order)
             if self.dice.random() > 0.1:
                 self.jobs.pop(headers["body"], None)
@@ -165,7 +228,8 @@ class World:
         due = [job for job, at in self.jobs.items() if at <= now]
         if not due and self.stormy:
             self.made += 1
-            kinds = self.dice.choice(["start packed", "inbox packed", "start inbox packed", "start packed cancel", "block"])
+            kinds = self.dice.choice(["start packed", "inbox packed", "start inbox packed", "start packed cancel", "block",
+                                     "trip agreed", "trip agreed denied", "trip"])
             due = [f"{kind} {self.made}" for kind in kinds.split()]
             self.jobs.update(dict.fromkeys(due, now))
         if not due:
@@ -185,9 +249,9 @@ class World:
         self.repeats += key in self.answers
         if key not in self.answers:
             effects = self.effects.setdefault(saga, [])
-            refused = path.endswith("/do") and (f"{path[0]}/undo" in effects or self.dice.random() < 0.1)
+            refused = path.endswith("/do") and (f"{path[0]}/undo" in effects or self.dice.random() < 0.06)
             self.answers[key] = 422 if refused else 200
-            effects += [] if refused else [path]
+            effects += [] if refused else ["remind/" + key.split("/")[2] if path == "remind" else path]
         return 504 if fault < 0.12 else self.answers[key]
 
 
@@ -271,7 +335,7 @@ class Campaign:
         for order, what in self.database.rows("SELECT n, what FROM journal"):
             journal.setdefault(order, []).append(what)
         found = list(check(History(self.world.orders, sagas, self.world.effects, journal)))
-        counts = collections.Counter(self.faults + [status for _, _, status in sagas.values()])
+        counts = collections.Counter(self.faults + [f"{name}s {status}" for name, _, status in sagas.values()])
         print(f"{self.database.store}, seed {self.options.seed}:", *(f"{n} {what}," for what, n in counts.items()),
               f"{self.world.repeats} repeated calls, {len(found)} violations", *found[:5], flush=True)
         assert sagas, "no saga has run"

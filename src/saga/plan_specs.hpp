@@ -1,0 +1,17 @@
+// The options of the steps that make a named saga. Load time.
+#pragma once
+
+#include "drom/spi/registry.hpp"
+
+namespace drom::saga {
+
+inline constexpr int64_t kSignalsMax = 1000;  // for one wait
+inline constexpr int64_t kRemindersMax = 1000;
+
+ConfigSpec step_spec();
+ConfigSpec wait_spec();
+ConfigSpec reject_spec();
+
+void register_plan_steps(Registry& registry);
+
+}  // namespace drom::saga

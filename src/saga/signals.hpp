@@ -1,0 +1,35 @@
+// The messages that reach a named saga by its correlation: signals, an order to compensate, and the
+// question for its status. Event loop thread only.
+#pragma once
+
+#include "drom/model/exchange.hpp"
+#include "drom/rt/async.hpp"
+
+namespace drom::saga {
+
+struct Node;
+
+// The signal that ends a saga with completionMode MANUAL.
+inline constexpr const char* kCompleteEvent = "complete";
+
+struct Signal {
+  std::string name, correlation, event, message_id;
+  bool fails_if_late = false, fails_if_unmatched = false;
+};
+// These join the transaction of the exchange. The header SagaSignal says what became of a signal.
+async<Result<void>> signal(Node& node, Signal signal, Exchange& exchange);
+async<Result<void>> compensate(Node& node, Signal signal, Exchange& exchange);
+// Sets the headers of report(), and as the body the result of a completed saga, else null.
+async<Result<void>> ask_status(Node& node, Signal signal, Exchange& exchange);
+
+struct Standing {
+  std::string id, status, step, error, rejection;
+  Value result = {};
+};
+// All empty if there is no such saga.
+async<Result<Standing>> standing_of(Node& node, std::string name, std::string correlation,
+                                    UnitOfWork* unit);
+void report(Exchange& exchange, const Standing& saga);
+bool turned_back(std::string_view status);
+
+}  // namespace drom::saga
