@@ -4,6 +4,7 @@
 // Items a second in sagas of 1,000 items against sagas of 100, done and then compensated. Promise: 90 %.
 #include "bare/stores.hpp"
 #include "drom/dsl/saga.hpp"
+#include "observe/spd_log.hpp"
 #include "outbox/table/sql.hpp"
 #include "saga/store.hpp"
 #include "sql/inbox/sql_idempotent_repository.hpp"
@@ -102,7 +103,9 @@ bool bench(const StorePlace& place) {
   db->script("CREATE TABLE saga_work (id varchar(36))");
   db->script(inbox_ddl(db->dialect(), "drom_inbox"));
   fill_outbox(*db, "outbox_saga", 0);
-  Engine engine;
+  EngineOptions options;
+  options.log = make_log(LogLevel::warn, LogFormat::text);
+  Engine engine(options);
   register_builtin(engine.registry());
   Routes routes;
   routes.bean("db", place.bean_type, {{place.option, place.value}});

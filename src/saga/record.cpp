@@ -84,6 +84,7 @@ std::vector<size_t> Record::current() const {
 }
 
 std::string Record::step() const {
+  if (state.open.size() == 1) return name(*state.open.begin());
   const std::vector<size_t> steps = current();
   std::set<size_t> rules;
   std::string out;

@@ -100,8 +100,9 @@ async<> Run::call_beside(std::shared_ptr<Run> run, Due due) {
 async<Result<void>> Run::drive(int64_t orphaned) {
   if (!record.definition) more_ = co_await take(orphaned);
   while (goes_on()) {
-    Gate::Permit permit = co_await gate_->acquire();
-    if (goes_on()) more_ = co_await update();
+    if (!gate_->try_enter()) co_await gate_->enter(milliseconds::max());
+    Gate::Permit permit(gate_);
+    if (goes_on() && needs_update()) more_ = co_await update();
     if (!goes_on()) break;
     const std::vector<Due> calls = calls_to_begin();
     if (calls_.empty()) break;
@@ -226,22 +227,25 @@ bool Run::time_out() {
   return unsaved_ = true;
 }
 
+bool Run::needs_update() {
+  tick();
+  time_out();
+  const Machine now = record.view();
+  return unsaved_ || now.pending() || now.expired() || !now.awaited().empty();
+}
+
 // A signal looks for its saga after its own commit, and a saga for signals after each of its own. So
 // one of the two finds the other.
 async<Result<bool>> Run::update() {
-  for (;;) {
-    tick();
-    time_out();
+  do {
     UnitOfWork unit;
-    Result<void> done;
-    const Machine now = record.view();
-    if (now.expired() || !now.awaited().empty()) done = co_await end_waits(unit);
-    if (!done) co_return done.error();
-    if (!unsaved_ && !record.view().pending()) co_return true;
-    Result<bool> saved = co_await commit(locked_ ? &unit : nullptr);
-    locked_ = false;
+    const Result<bool> locked = co_await end_waits(unit);
+    if (!locked) co_return locked;
+    if (!unsaved_ && !record.view().pending()) break;
+    Result<bool> saved = co_await commit(*locked ? &unit : nullptr);
     if (!saved || !*saved) co_return saved;
-  }
+  } while (needs_update());
+  co_return true;
 }
 
 // False if the site of the next call is full. The saga then waits in its table.

@@ -56,6 +56,7 @@ class Run : public std::enable_shared_from_this<Run> {
   async<Result<bool>> update();
   async<Result<bool>> commit(UnitOfWork* unit);
   async<Result<bool>> reload(int64_t version);
+  bool needs_update();
   bool recover();
   bool time_out();
   bool move_place();
@@ -63,7 +64,7 @@ class Run : public std::enable_shared_from_this<Run> {
   milliseconds time_to_next_look() const;
 
   // run_waits.cpp
-  async<Result<void>> end_waits(UnitOfWork& unit);
+  async<Result<bool>> end_waits(UnitOfWork& unit);  // true: it has locked the saga in `unit`
   async<Result<std::vector<size_t>>> signalled_waits(UnitOfWork* unit);
   async<Result<void>> take_signals(size_t step, UnitOfWork* unit);
   Result<void> expire(size_t step);
@@ -85,7 +86,6 @@ class Run : public std::enable_shared_from_this<Run> {
   std::shared_ptr<Gate> gate_;  // whoever changes the record holds it until the commit
   Result<bool> more_ = true;
   bool unsaved_ = false;                // the record has changes, or its alarm has rung
-  bool locked_ = false;                 // by end_waits(), in its unit
   std::set<Due> calls_;                 // under way
   std::optional<SteadyTime> patience_;  // with actions that are under way after a turn back
   std::optional<Exchange> last_action_;

@@ -87,7 +87,8 @@ async<> Run::call(Due due) {
   const std::string& name = *node_.names.insert(record.address.name).first;
   const std::string& step_name = *node_.names.insert(step.name).first;
   std::optional<Gate::Permit> permit;
-  if (local) permit.emplace(co_await gate_->acquire());
+  if (local && gate_->try_enter()) permit.emplace(gate_);
+  if (local && !permit) permit.emplace(co_await gate_->acquire());
   if (!is_wanted(due)) co_return;
   const auto calls = std::make_shared<CallRecord>();
   Result<Exchange> input = input_of(due);

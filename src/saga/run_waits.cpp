@@ -19,25 +19,23 @@ ORDER BY created_at, message_id LIMIT $5{bigint})";
 // A signal that was accepted must not lose against the timeout. In a straight saga it raises the
 // version. With branches that would end the calls of the runner, so the timeout takes the lock that
 // signals take.
-async<Result<void>> Run::end_waits(UnitOfWork& unit) {
+async<Result<bool>> Run::end_waits(UnitOfWork& unit) {
   const std::optional<size_t> expired = record.view().expired();
-  locked_ = expired && !record.definition->straight;
-  if (locked_) {
-    const Result<void> locked = co_await node_.store.lock_row(record.id, unit);
-    if (!locked) co_return locked;
-  }
-  UnitOfWork* const inside = locked_ ? &unit : nullptr;
+  UnitOfWork* const inside = expired && !record.definition->straight ? &unit : nullptr;
+  Result<void> done;
+  if (inside) done = co_await node_.store.lock_row(record.id, unit);
+  if (!done) co_return done.error();
   const Result<std::vector<size_t>> waits = co_await signalled_waits(inside);
   if (!waits) co_return waits.error();
-  for (const size_t step : *waits) {
-    // An earlier event can have ended the wait.
-    if (!undecided(record.state.status) || !record.state.open.contains(step)) continue;
-    const Result<void> taken = co_await take_signals(step, inside);
-    if (!taken) co_return taken;
-  }
-  if (!expired || !undecided(record.state.status) || !record.state.open.contains(*expired))
-    co_return Result<void>();
-  co_return expire(*expired);
+  // An earlier event can have ended a wait.
+  const auto lasts = [this](size_t step) {
+    return undecided(record.state.status) && record.state.open.contains(step);
+  };
+  for (const size_t step : *waits)
+    if (done && lasts(step)) done = co_await take_signals(step, inside);
+  if (done && expired && lasts(*expired)) done = expire(*expired);
+  if (!done) co_return done.error();
+  co_return inside != nullptr;
 }
 
 // Those that may have their signals, in the order of arrival.

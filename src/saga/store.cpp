@@ -33,6 +33,13 @@ constexpr const char* kAddStep =
     "INSERT INTO drom_saga_step (saga_id, seq, state, attempts, doubt, error, targets, input, step, "
     "changed_at) SELECT id, $3{bigint}, $4{text}, $5{bigint}, $6{bigint}, $7{text}, $8{text}, "
     "$9{bytea}, $10{text}, {now} {won}";
+// Most steps of a straight saga need no more.
+constexpr const char* kAddPlainStep =
+    "INSERT INTO drom_saga_step (saga_id, seq, step, state, input, changed_at) "
+    "SELECT id, $3{bigint}, $4{text}, $5{text}, $6{bytea}, {now} {won}";
+constexpr const char* kChangePlainStep =
+    "UPDATE drom_saga_step SET state = 'done', attempts = 0, doubt = 0, targets = NULL, changed_at = {now} "
+    "WHERE saga_id = $1{text} AND seq = $3{bigint} AND EXISTS (SELECT 1 {won})";
 constexpr const char* kChangeStep =
     "UPDATE drom_saga_step SET state = $4{text}, attempts = $5{bigint}, doubt = $6{bigint}, "
     "error = coalesce($7{text}, error), targets = nullif(coalesce($8{text}, targets), ''), "
@@ -325,6 +332,7 @@ sql::Command Store::write_head(const Record& record, int64_t stamp) {
 std::vector<sql::Command> Store::writes(const Record& record) {
   const int64_t stamp = new_stamp();
   std::vector<sql::Command> out;
+  out.reserve(4);
   out.push_back(write_head(record, stamp));
   const auto write = [&](const char* text, size_t step) {
     List params{record.id, stamp, static_cast<int64_t>(step)};
@@ -332,9 +340,28 @@ std::vector<sql::Command> Store::writes(const Record& record) {
     if (text == kAddStep) params.emplace_back(record.name(step));
     out.push_back(command(text, std::move(params)));
   };
-  for (const size_t step : changed_steps(record)) write(kChangeStep, step);
-  for (size_t step = record.state.saved; step < record.state.entries.size(); ++step)
-    write(kAddStep, step);
+  const auto is_plain = [&](size_t step, Mark mark, int64_t tries) {
+    const Entry& entry = record.state.entries[step];
+    return record.definition->straight && record.rule(step).acts && entry.mark == mark &&
+           entry.tries == std::array<int64_t, 3>{tries, 0, 0} && record.step_errors.empty() &&
+           record.new_inputs.empty();
+  };
+  for (const size_t step : changed_steps(record)) {
+    if (is_plain(step, Mark::done, 1)) {
+      out.push_back(command(kChangePlainStep, {record.id, stamp, static_cast<int64_t>(step)}));
+    } else {
+      write(kChangeStep, step);
+    }
+  }
+  for (size_t step = record.state.saved; step < record.state.entries.size(); ++step) {
+    if (is_plain(step, Mark::intended, 0)) {
+      out.push_back(command(kAddPlainStep,
+                            {record.id, stamp, static_cast<int64_t>(step), record.text(step).name,
+                             name_of(Mark::intended), record.inputs[step]}));
+    } else {
+      write(kAddStep, step);
+    }
+  }
   if (!ended(record.state.status)) return out;
   out.push_back(command(kEraseInputs, {record.id, stamp}));
   const Address& at = record.address;
