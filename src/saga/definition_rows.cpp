@@ -61,7 +61,12 @@ async<Result<void>> DefinitionRows::tend(bool purges) {
   if (now >= keep_at_) done = co_await keep();
   if (!done || !purges || now < purge_at_ || node_.options.retention.count() == 0) co_return done;
   purge_at_ = now + term() / 4;
-  co_return co_await purge();
+  // It needs a grant that nothing else does, so its failure stops nothing.
+  const Result<void> purged = co_await purge();
+  if (!purged)
+    node_.shard.log.warn(node_.options.service,
+                         "unused definitions stay: " + purged.error().message());
+  co_return done;
 }
 
 async<Result<void>> DefinitionRows::purge() {

@@ -1,5 +1,6 @@
 #include "saga/messages.hpp"
 
+#include "config/secrets.hpp"
 #include "durable/stored_message.hpp"
 #include "durable/tables.hpp"
 #include "spi/saga_service.hpp"
@@ -264,10 +265,11 @@ Result<void> Messages::read_all() {
   const Result<Exchange> first = durable::restore_message(record_.inputs[0].raw());
   if (!first) return first.error();
   cache_.first_body = first->message.body;
-  Object headers;
+  Object headers;  // no log masks a secret in here
   headers.ignore_case();
   for (const Headers::Entry& entry : first->message.headers)
-    if (!headers.find(entry.first)) headers.append(entry.first, entry.second);
+    if (!is_secret_name(entry.first) && !headers.find(entry.first))
+      headers.append(entry.first, entry.second);
   cache_.first_headers = std::move(headers);
   cache_.levels.clear();
   for (size_t step = 0; step < record_.state.entries.size(); ++step) {

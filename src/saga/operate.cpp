@@ -74,12 +74,14 @@ async<Result<sql::Rows>> list(Store& store, Filter filter) {
       store.command(
           "SELECT id, name, correlation, status, step, created_at, last_error FROM drom_saga "
           "WHERE name = coalesce($1{text}, name) AND (status = $2{text} OR ($2{text} IS NULL AND ended_at IS NULL)) "
-          "AND ($4{text} IS NULL OR step = $4{text} OR substr(step, 1, length($5{text})) = $5{text}) "
+          "AND ($4{text} IS NULL OR step = $4{text} OR substr(step, 1, length($5{text})) = $5{text} "
+          "OR step LIKE $8{text} OR step LIKE $9{text} OR step LIKE $10{text}) "
           "AND ($6{text} IS NULL OR replace(last_error, $6{text}, '') <> last_error) "
           "AND ($7{bigint} IS NULL OR created_at < {now} - $7{bigint}) "
           "ORDER BY created_at, id LIMIT $3{bigint}",
           {or_null(filter.name), or_null(filter.status), filter.limit, or_null(filter.step),
-           filter.step + "[", or_null(filter.error), or_null(filter.older_than)}));
+           filter.step + "[", or_null(filter.error), or_null(filter.older_than),
+           filter.step + ", %", "%, " + filter.step + ", %", "%, " + filter.step}));
 }
 
 async<Result<Value>> show(Store& store, std::string which) {

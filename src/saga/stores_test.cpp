@@ -157,8 +157,7 @@ TEST_F(RunningSaga, SaysWhichWayItHasTakenAndForWhichEventsItWaits) {
   mock("charge").fail_next(2, Error(ErrorKind::not_connected, "down"));
   send("seda:order", "2");
   pass(milliseconds(60'000));
-  EXPECT_EQ(order().wait.text,
-            "the signal 'good' or the signal 'bad', or its next reminder or timeout");
+  EXPECT_EQ(order().wait.text, "the signal 'good' or the signal 'bad'");
   EXPECT_EQ(history(),
             "charge done, filter1 done, answer waits, good waits, bad waits, nudge[0] planned, ");
   send("seda:good", "");

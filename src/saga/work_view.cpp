@@ -249,13 +249,13 @@ async<Result<WorkView::Saga>> WorkView::describe(const List& row) {
   if (index < (*steps)->steps.size())
     out.item.wait.target = targets_((*steps)->steps[index].target(head.call()));
   if ((*steps)->straight || (!several && phase != Phase::open)) co_return out;
-  const Result<void> added = co_await add_branches(out);
+  const Result<void> added = co_await add_branches(out, head.deadline());
   if (!added) co_return added.error();
   co_return out;
 }
 
 // The row of a saga does not say for which events it waits, nor which of its branches is in trouble.
-async<Result<void>> WorkView::add_branches(Saga& saga) {
+async<Result<void>> WorkView::add_branches(Saga& saga, std::optional<WallTime> deadline) {
   const Result<Record> record = co_await store_.load(saga.item.id, nullptr, false);
   if (!record && record.error().retryable()) co_return record.error();
   if (!record || !undecided(record->state.status)) co_return Result<void>();
@@ -272,8 +272,15 @@ async<Result<void>> WorkView::add_branches(Saga& saga) {
       calls += (calls.empty() ? "" : ", ") + ("step '" + record->name(step) + "'");
   const std::string signals = signals_awaited(*record);
   wait.text = calls + (calls.empty() || signals.empty() ? "" : ", and ") + signals;
-  if (saga.item.phase == Phase::open && wait.until && calls.empty())
-    wait.text += ", or its next reminder or timeout";
+  if (saga.item.phase != Phase::open || !calls.empty()) co_return Result<void>();
+  // The alarm of the row can be that of a reminder.
+  wait.until = deadline;
+  for (const size_t step : steps)
+    if (const auto& alarm = record->state.entries[step].alarm) {
+      const WallTime end = *saga.item.created + *alarm;
+      wait.until = std::min(end, wait.until.value_or(end));
+    }
+  if (wait.until) wait.text += ", or its timeout";
   co_return Result<void>();
 }
 

@@ -119,7 +119,8 @@ class SagaSteps {
   StepSpec* choice_ = nullptr;  // the latest step, if it is a choice
 };
 
-// Adds the saga to `route`. timeout(), clause() and with("deadline" or "result", expression) of the result set its options.
+// Adds the saga to `route`. Its timeout, options, deadline and result are set on what this returns:
+// timeout(), clause("option", ...), with("deadline", expression), with("result", expression).
 inline Steps named_saga(Steps route, std::string name, const Expr& correlation,
                         const std::function<void(SagaSteps&)>& body, Here here = Here::current()) {
   const auto fill = [&body](Steps& steps) {

@@ -364,6 +364,7 @@ class Sqlite(unittest.TestCase):
         node = self.node(*steps, more=SIGNAL, settings="lease: 300ms")
         self.post(node, "/start?n=unseen")
         self.post(node, "/signal?n=unseen", "1")
+        self.assertEqual(["unseen" in self.cli("list", "--step", step) for step in ("go", "other", "o")], [True, True, False])
         self.db.rows("INSERT INTO drom_saga_event SELECT service, name, correlation, event, '2', body, created_at "
                      "FROM drom_saga_event WHERE correlation = 'unseen'")
         until(lambda: self.db.rows("SELECT step FROM drom_saga") == [["other"]], node.log)

@@ -72,6 +72,32 @@ inline: |
                         steps: [sagaWait: { name: ok }, sagaStep: { name: use, steps: [setBody: { simple: "${body}${variable.ok}" }] }]
               - sagaStep: { name: ship, forwardOnly: true, steps: [setBody: { simple: "${exchangeProperty.SagaResults[use]}" }, to: "mock:ship"] }
               - split: { header: more, steps: [sagaStep: { name: never, action: "mock:never" }] }
+  - from:
+      uri: direct:outer
+      steps:
+        - setHeader: { name: apiKey, constant: hidden }
+        - transacted: {}
+        - saga:
+            name: outer
+            correlation: { constant: one }
+            steps:
+              - sagaStep: { name: first, steps: [setVariable: { name: all, simple: "${body}" }, setBody: { simple: "${exchangeProperty.SagaInputHeaders[apiKey]}" }, to: "mock:key"] }
+              - split:
+                  variable: all
+                  steps:
+                    - sagaStep:
+                        name: item
+                        compensation: mock:unitem
+                        steps:
+                          - removeVariable: { name: all }
+                          - saga:
+                              name: inner
+                              propagation: REQUIRES_NEW
+                              correlation: { simple: "${body}" }
+                              steps:
+                                - filter: { simple: "${exchangeProperty.SagaInput} == 'bad'", steps: [sagaReject: bad] }
+                                - sagaStep: { name: use, action: "mock:use" }
+  - from: { uri: "direct:many", steps: [setBody: { simple: "${range(0,10001)}" }, to: "direct:outer"] }
   - from: { uri: "direct:item", steps: [to: "saga:signal?name=each&event=ok&correlation=one&item=${header.item}"] }
   - from: { uri: "direct:signal", steps: [toD: "saga:signal?name=both&event=${header.event}&correlation=one&messageId=m${body}"] }
   - from: { uri: "direct:status", steps: [toD: "saga:status?name=${body}&correlation=one"] }
@@ -167,6 +193,20 @@ tests:
       - send: { to: "direct:item", headers: { item: "0,0" }, body: 1 }
       - { send: { to: "direct:status", body: each }, expect: { headers: { SagaStatus: completion_failed, SagaStep: split3 } } }
     expect: { mocks: { ship: { bodies: [[[a1, b2], [c3]]] } } }
+  - name: the list is fixed when the split begins, and an inner saga of an item can fail the outer one
+    do:
+      - send: { to: "direct:outer", body: [a, b, bad, c] }
+      - { send: { to: "direct:status", body: outer }, expect: { headers: { SagaStatus: compensated } } }
+    expect: { mocks: { use: { bodies: [a, b] }, unitem: { bodies: [bad, b, a] }, key: { bodies: [null] } } }
+  - name: a list above the limit starts no item
+    do:
+      - send: { to: "direct:many" }
+    expect: { log: [the list has 10001 items], mocks: { use: { count: 0 } } }
+  - name: a signal that is there wins against a deadline that has passed
+    do:
+      - send: { to: "direct:signal", headers: { event: "yes" }, body: early }
+      - { send: { to: "direct:both", body: 0, headers: { until: "2001-01-01" } }, expect: { headers: { SagaStatus: completed } } }
+    expect: { mocks: { escalate: { count: 0 }, joined: { bodies: [0 yes early] } } }
   - name: there is no status without a saga
     do:
       - { send: { to: "direct:status", body: both }, expect: { body: null, headers: { SagaStatus: unknown } } }
