@@ -1,4 +1,4 @@
-routes: short-trip.yaml
+routes: short_trip.yaml
 tests:
   - name: a payment that fails cancels hotel and flight
     mocks: { pay: { failNext: 1, error: rejected } }
