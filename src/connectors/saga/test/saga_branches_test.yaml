@@ -1,6 +1,6 @@
 inline: |
   - beans:
-      - { name: db, type: drom.sqlite, properties: { file: ":memory:" } }
+      - { name: db, type: drom.sqlite, properties: { file: ":memory:", init: "CREATE TABLE sent (what TEXT)" } }
       - { name: sagas, type: drom.sqlSagaService, properties: { maxRetryAttempts: 2, lease: 1h } }
   - from:
       uri: direct:items
@@ -97,6 +97,30 @@ inline: |
                               steps:
                                 - filter: { simple: "${exchangeProperty.SagaInput} == 'bad'", steps: [sagaReject: bad] }
                                 - sagaStep: { name: use, action: "mock:use" }
+  - from:
+      uri: direct:confirmed
+      steps:
+        - saga:
+            name: confirmed
+            correlation: { constant: one }
+            steps:
+              - split:
+                  id: legs
+                  simple: "${body}"
+                  steps: [sagaStep: { name: leg, completion: "direct:confirm", steps: [setBody: { simple: "held ${body}" }] }]
+              - sagaWait:
+                  name: pause
+                  timeout: 1d
+                  onTimeout: continue
+                  reminder:
+                    - name: nudge
+                      every: 10h
+                      transacted: true
+                      maxAttempts: 2
+                      steps: [to: "sql:INSERT INTO sent VALUES ('nudge')", to: "direct:check"]
+  - from: { uri: "direct:check", steps: [validate: { simple: "${exchangeProperty.SagaKey} endsWith '/1/do'" }] }
+  - from: { uri: "direct:confirm", steps: [setBody: { simple: "${body}:${exchangeProperty.SagaResults[leg]}" }, to: "mock:confirm"] }
+  - from: { uri: "direct:sent", steps: [to: "sql:SELECT count(*) FROM sent?outputType=SelectOne"] }
   - from: { uri: "direct:many", steps: [setBody: { simple: "${range(0,10001)}" }, to: "direct:outer"] }
   - from: { uri: "direct:item", steps: [to: "saga:signal?name=each&event=ok&correlation=one&item=${header.item}"] }
   - from: { uri: "direct:signal", steps: [toD: "saga:signal?name=both&event=${header.event}&correlation=one&messageId=m${body}"] }
@@ -207,6 +231,16 @@ tests:
       - send: { to: "direct:signal", headers: { event: "yes" }, body: early }
       - { send: { to: "direct:both", body: 0, headers: { until: "2001-01-01" } }, expect: { headers: { SagaStatus: completed } } }
     expect: { mocks: { escalate: { count: 0 }, joined: { bodies: [0 yes early] } } }
+  - name: a transacted reminder that fails is rolled back, and each item has its completion
+    do:
+      - send: { to: "direct:confirmed", body: [a, b] }
+      - advance: 25h
+      - { send: { to: "direct:sent" }, expect: { body: 1 } }
+    expect: { mocks: { confirm: { bodies: ["b:held b", "a:held a"] } } }
+  - name: a block is known by its id
+    do:
+      - send: { to: "direct:confirmed", body: 7 }
+    expect: { log: ["has failed at legs: the value to split is integer"] }
   - name: there is no status without a saga
     do:
       - { send: { to: "direct:status", body: both }, expect: { body: null, headers: { SagaStatus: unknown } } }
