@@ -93,6 +93,7 @@ include(cmake/DromConsole.cmake)
 drom_layer(app COLD . WITHOUT ^main ^cli/)
 drom_plugins()
 drom_program()
+include(cmake/DromTemplates.cmake)
 include(cmake/DromEndpoints.cmake)
 
 if(PROJECT_IS_TOP_LEVEL OR DROM_TESTS)

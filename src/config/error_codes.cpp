@@ -182,6 +182,19 @@ constexpr ErrorCode kCodes[] = {
      "A `drom.history.*` property has a value that it cannot have."},
     {"E0621", "the history has no data source",
      "The history is on, and there is no data source, or several and `drom.history.dataSource` names none of them."},
+    {"E0701", "a server is not reached",
+     "From `drom doctor`: no connection, or no answer in time."},
+    {"E0702", "a login or a right is refused",
+     "From `drom doctor`: the user of a server, or of this machine, lacks a right."},
+    {"E0703", "something is missing",
+     "From `drom doctor`: a table, column, topic, queue or folder does not exist, or a statement does not fit the database."},
+    {"E0704", "a setting of a server does not fit",
+     "From `drom doctor`: for example `wal_level`, a replication slot, a pooler, or a queue with other arguments."},
+    {"E0705", "a certificate is not valid",
+     "From `drom doctor`: it is refused or has expired; a warning 14 days before."},
+    {"E0706", "clocks or time zones differ", "A warning from `drom doctor`."},
+    {"E0707", "a port cannot be opened",
+     "From `drom doctor`: another process has it, or this user or machine cannot have it."},
 };
 
 }  // namespace

@@ -80,13 +80,15 @@ void add_queue_options(ConfigSpec& spec) {
 }
 
 Result<QueueOptions> read_queue_options(std::string name, const Config& config,
-                                        const Registry& registry) {
+                                        BuildContext& context) {
   const Result<sql::Database*> database =
-      sql::find_data_source(registry, config.text("dataSource"));
+      sql::find_data_source(context.registry(), config.text("dataSource"));
   if (!database) return database.error();
   if (name.empty() || name.size() > kNameMax || name.find('@') != std::string::npos)
     return Error(ErrorKind::config, "'" + name + "' cannot be stored as a name",
                  "use 1 to 150 bytes without @");
+  add_tables_check(context, **database, group_tables(), config.flag("createTable"),
+                   "drom groups init", "groups and timers", config.where());
   return QueueOptions{*database, std::move(name), config.duration("lease"),
                       config.flag("createTable")};
 }

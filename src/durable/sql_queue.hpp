@@ -27,7 +27,7 @@ inline std::string queue_resource(const std::string& name) { return "due:" + nam
 // dataSource, lease and createTable.
 void add_queue_options(ConfigSpec& spec);
 Result<QueueOptions> read_queue_options(std::string name, const Config& config,
-                                        const Registry& registry);
+                                        BuildContext& context);
 
 class QueueWriter {
  public:

@@ -1,5 +1,6 @@
 #include "durable/tables.hpp"
 
+#include "sql/checkup/checkup.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "sql/leases.hpp"
 
@@ -94,6 +95,19 @@ async<Result<void>> prepare(sql::Database& database, std::vector<Table> tables, 
     if (!ready) co_return ready;
   }
   co_return Result<void>();
+}
+
+void add_tables_check(BuildContext& context, sql::Database& database,
+                      const std::vector<Table>& tables, bool create, const std::string& command,
+                      std::string subject, const Location& where) {
+  const std::string cure = "set createTable=true, or create it with `" + command + "`";
+  std::vector<sql::TableNeed> needs = {{"drom_lease", create, cure}};
+  for (const Table& table : tables) {
+    needs.push_back({table.name, create, cure});
+    for (const std::string& column : table.columns)
+      needs.back().columns.push_back(column.substr(0, column.find(' ')));
+  }
+  sql::add_table_check(context, database, std::move(subject), where, std::move(needs));
 }
 
 }  // namespace drom::durable

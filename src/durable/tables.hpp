@@ -6,6 +6,11 @@
 #include "sql/column.hpp"
 #include "sql/dialect/syntax.hpp"
 
+namespace drom {
+class BuildContext;
+struct Location;
+}  // namespace drom
+
 namespace drom::durable {
 
 // SQL for the database's time. Unlike Syntax::now_ms, it advances inside a transaction. It is
@@ -41,6 +46,11 @@ std::string ddl(const sql::Syntax& syntax, const std::vector<Table>& tables);
 // ones. Safe in several processes at once. Hints name `command`, which prints the definitions.
 async<Result<void>> prepare(sql::Database& database, std::vector<Table> tables, bool create,
                             std::string command);
+
+// What prepare() needs, for `drom doctor`.
+void add_tables_check(BuildContext& context, sql::Database& database,
+                      const std::vector<Table>& tables, bool create, const std::string& command,
+                      std::string subject, const Location& where);
 
 using sql::integer;
 inline Value blob(std::string bytes) { return Bytes(std::move(bytes)); }

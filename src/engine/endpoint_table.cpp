@@ -11,6 +11,7 @@
 #include "engine/prepare/beans.hpp"
 #include "engine/stand_ins.hpp"
 #include "engine/uri.hpp"
+#include "spi/checkup.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/observed_producer.hpp"
 #include "spi/placement.hpp"
@@ -53,7 +54,7 @@ PolicyChoice written_policy(const OptionText& uri, const std::vector<OptionText>
 }
 
 // "1" is a valid name, host, port and number.
-std::string with_sample_data(std::string_view text) {
+std::string with_sample_data(std::string_view text, std::string_view sample = "1") {
   std::string out;
   size_t depth = 0;
   for (size_t at = 0; at < text.size(); ++at) {
@@ -63,7 +64,7 @@ std::string with_sample_data(std::string_view text) {
     } else if (text.substr(at).starts_with("${")) {
       depth = 1;
       ++at;
-      out += '1';
+      out += sample;
     } else {
       out += text[at];
     }
@@ -192,6 +193,7 @@ Producer* EndpointTable::producer(const std::string& uri, const std::vector<Opti
         catalog::direction_hint(context_.registry(), catalog::Kind::target, uri, made.error()));
     return nullptr;
   }
+  add_check(context_, *target, EndpointUse::target, where);
   ProducerEntry entry;
   entry.producer =
       std::make_unique<TimedProducer>(std::move(*made), counters_.sends(target->uri()));
@@ -295,6 +297,28 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
   return out;
 }
 
+// The server of a computed target can be checked if only the path has data of the message.
+void EndpointTable::add_computed_check(const OptionText& uri,
+                                       const std::vector<OptionText>& parameters) {
+  Checkup* const checkup = Checkup::of(context_);
+  if (!checkup) return;
+  Diagnostics ignored;
+  const EngineContext::Visit visit(context_, {.diagnostics = &ignored});
+  const std::string sample = with_sample_data(
+      resolve_placeholders(uri.text, context_.properties(), {}, ignored).value_or(""),
+      kComputedName);
+  const auto computed = [](const OptionText& one) { return one.text.find("${") != one.text.npos; };
+  // The query of a URL names no server.
+  const bool in_options = std::ranges::any_of(parameters, computed) ||
+                          (!sample.starts_with("http") &&
+                           sample.find(kComputedName, sample.find('?')) != std::string::npos);
+  std::unique_ptr<Endpoint> made =
+      in_options ? nullptr : make_endpoint(sample, parameters, uri.where);
+  if (!made) return checkup->add_skipped(uri.text, "the message chooses the target");
+  const bool fixed = sample.find(kComputedName) == std::string::npos;
+  checkup->add(*made, fixed ? EndpointUse::target : EndpointUse::computed, uri.where);
+}
+
 // `toD: nats:${header.queue}` would fail at the first message.
 void EndpointTable::check_dynamic_scheme(const StepSpec& spec) {
   const OptionText* const uri = spec.find("uri");
@@ -303,6 +327,7 @@ void EndpointTable::check_dynamic_scheme(const StepSpec& spec) {
     check_computed_send(split_uri(uri->text).scheme,
                         written_policy(*uri, spec.parameters, context_.properties()), uri->where,
                         context_);
+  if (uri && traits.only_sends && traits.computes_uri) add_computed_check(*uri, spec.parameters);
   if (!uri || uri->text.find("${") == std::string::npos) return;
   const std::string scheme = split_uri(uri->text).scheme;
   if (scheme.find_first_of("{$") != std::string::npos) return;

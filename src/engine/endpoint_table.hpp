@@ -58,6 +58,7 @@ class EndpointTable {
 
   bool leaves_process(const Endpoint& endpoint) const;
   void observe(DynamicTarget& target, Endpoint& endpoint);
+  void add_computed_check(const OptionText& uri, const std::vector<OptionText>& parameters);
   void warn_of_stub(const std::string& scheme, const Location& where);
   std::unique_ptr<Endpoint> make_endpoint(const std::string& uri,
                                           const std::vector<OptionText>& parameters,

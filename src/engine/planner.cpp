@@ -19,6 +19,7 @@
 #include "expr/host.hpp"
 #include "spi/arrival.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/checkup.hpp"
 #include "spi/deliveries.hpp"
 #include "spi/history_choices.hpp"
 #include "spi/placement.hpp"
@@ -170,6 +171,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
     if (consumer) {
       out.consumer = std::move(*consumer);
       place_source(out, context_);
+      add_check(context_, *source, EndpointUse::source, from.where("uri"));
     } else {
       problems.error("E0403", from.where("uri"), consumer.error().what,
                      catalog::direction_hint(context_.registry(), catalog::Kind::source, out.uri,

@@ -8,6 +8,7 @@
 #include "history/writer.hpp"
 #include "observe/all_shards.hpp"
 #include "spi/step_support.hpp"
+#include "sql/checkup/checkup.hpp"
 
 namespace drom::history {
 namespace {
@@ -70,6 +71,10 @@ void prepare(Engine& engine) {
   const Settings settings = read_settings(home);
   sql::Driver* const database = settings.is_on() ? history_database(settings, home) : nullptr;
   if (!database || !home.will_start() || home.diagnostics().has_errors()) return;
+  sql::add_table_check(home, *database, "history", Location(),
+                       {{.name = "drom_history", .rights = {"SELECT", "INSERT", "DELETE"}},
+                        {.name = "drom_history_key", .rights = {"SELECT", "INSERT", "DELETE"}},
+                        {kPartTable}});
   const auto writer = std::make_shared<Writer>(*database, settings.limits, home.shard());
   Recording::of(home).writer = writer;
   // The hook runs before those of the data sources, and after the other shards have stopped.

@@ -1,6 +1,7 @@
 #include "otel/otel.hpp"
 
 #include "engine/context.hpp"
+#include "net/http/client/client_checkup.hpp"
 #include "observe/all_shards.hpp"
 #include "otel/metric_exporter.hpp"
 #include "otel/span_exporter.hpp"
@@ -76,6 +77,19 @@ Exporters& exporters_of(BuildContext& context) {
 }
 
 }  // namespace
+
+void add_collector_checks(BuildContext& context) {
+  const Settings settings = read_settings(context.properties(), context.env().instance());
+  for (const std::optional<Destination>& destination : {settings.traces, settings.metrics}) {
+    if (!destination) continue;
+    http::ClientOptions options;
+    options.target = destination->url.target;
+    options.tls = destination->tls;
+    Check check = http::client_check(context, options);
+    check.subject.insert(0, "OpenTelemetry collector ");
+    add_check(context, std::move(check));
+  }
+}
 
 void export_from(Engine& engine) {
   BuildContext& home = engine.context();

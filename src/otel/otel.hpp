@@ -6,6 +6,5 @@
 namespace drom::otel {
 
 // After the build and before the start. Does nothing without an endpoint; a wrong setting only warns.
-void export_from(Engine& engine);
-
+\1  // For `drom doctor`.\nvoid add_collector_checks(BuildContext& context);\n
 }  // namespace drom::otel

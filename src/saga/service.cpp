@@ -3,6 +3,7 @@
 #include "saga/blocks.hpp"
 #include "saga/recovery.hpp"
 #include "saga/stores.hpp"
+#include "saga/tables.hpp"
 #include "spi/step_support.hpp"
 #include "spi/template_bean.hpp"
 #include "sql/data_source.hpp"
@@ -109,6 +110,8 @@ Result<void> make_service(const std::string& name, const Config& config, BuildCo
               const std::shared_ptr<Node> alive = known.lock();
               return alive ? alive->targets.shown(key) : key;
             });
+  durable::add_tables_check(context, **database, tables(), node->options.create_tables,
+                            "drom saga init", "saga service " + name, config.where());
   context.on_start(name, [name, recovery, &context] {
     // A hook that is added here runs after the producers have opened.
     context.on_start(name, [recovery] { return recovery->start(); });

@@ -4,6 +4,7 @@
 #include "rt/virtual_time.hpp"
 #include "spi/placement.hpp"
 #include "spi/rehearsal.hpp"
+#include "sql/checkup/checkup.hpp"
 #include "sql/driver.hpp"
 #include "sql/send_keeper.hpp"
 #include "sql/sql.hpp"
@@ -112,7 +113,8 @@ ConfigSpec sqlite_spec() {
 
 std::string init_of(const Config& config, BuildContext& context, const std::string& file) {
   const Rehearsal* const rehearsal = Rehearsal::of(context);
-  const bool runs = context.will_start() && (!rehearsal || rehearsal->initializes(file));
+  const bool runs =
+      context.will_start() && !Checkup::of(context) && (!rehearsal || rehearsal->initializes(file));
   return runs ? config.text("init") : "";
 }
 
@@ -126,6 +128,10 @@ SqliteOptions common_options(const std::string& name, const std::string& file, c
   options.confined = Rehearsal::of(context) && Rehearsal::of(context)->confines();
   options.init = init_of(config, context, file);
   options.creates = context.will_start();
+  if (Checkup::of(context)) {
+    options.file = sqlite_copy_of(file, name, context);
+    options.confined = true;
+  }
   if (const auto& passed = VirtualTime::of(context.io()).passed_ms)
     options.clock = std::make_shared<SqliteClock>(passed);
   return options;
@@ -329,6 +335,7 @@ void read_server_options(const std::string& name, const Config& config, BuildCon
 void bind_database(const std::string& name, std::shared_ptr<Database> database,
                    const Config& config, BuildContext& context) {
   context.registry().bind<Database>(name, database);
+  add_source_check(context, *database, config);
   Placement& placement = Placement::of(context);
   constexpr size_t kPerShard = 5;  // with fewer connections, nested transactions starve
   if (database->dialect() == Dialect::sqlite)

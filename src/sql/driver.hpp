@@ -80,6 +80,7 @@ class Driver : public Database {
   // Takes no connection before the first statement.
   virtual Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation level) = 0;
   virtual boost::asio::execution_context& shard() const = 0;
+  virtual bool behind_pooler() const { return false; }  // known after open()
   // Before open(), if several shards use the data source: each takes a part of the pool.
   virtual void take_share(const Seat& /*seat*/, ShardShare /*share*/) {}
 

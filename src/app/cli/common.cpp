@@ -186,7 +186,7 @@ int read_inputs(const FileOptions& options, Inputs& out) {
 }
 
 std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine_options,
-                                int& exit_code) {
+                                int& exit_code, const Loading& loading) {
   Inputs inputs;
   exit_code = read_inputs(options, inputs);
   if (exit_code != kOk) return nullptr;
@@ -204,6 +204,7 @@ std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine
     if (engine_options.log->enabled(level)) engine_options.log->write(level, "drom", note.text);
   }
   auto app = std::make_unique<App>(std::move(engine_options));
+  if (loading.prepare) loading.prepare(*app);
   bool fine = !problems.has_errors();
   print_problems(problems);
   for (const std::string& file : files) {
@@ -212,11 +213,11 @@ std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine
   }
   // Build even after an invalid file, so that all errors are reported at once.
   const bool built = app->build();
-  print_problems(app->engine().diagnostics());
+  if (!loading.keeps_errors) print_problems(app->engine().diagnostics());
   warn_of_unused(inputs.defines, properties->loaded(), files);
   if (fine && built) return app;
   exit_code = kConfig;
-  return nullptr;
+  return loading.keeps_errors ? std::move(app) : nullptr;
 }
 
 }  // namespace drom::cli

@@ -48,10 +48,15 @@ void add_file_options(CLI::App& verb, FileOptions& options, bool logging);
 // Adds --threads N|auto; `threads` gets the value of EngineOptions::threads.
 void add_threads_option(CLI::App& verb, size_t& threads, const std::string& help);
 
-// An App with the files' routes added, not yet built. Null: the errors have been printed and
-// `exit_code` says how to end.
+struct Loading {
+  std::function<void(App&)> prepare;  // called before the first file; can be null
+  // The App is also returned with errors, and the caller prints the engine's diagnostics.
+  bool keeps_errors = false;
+};
+// An App with the files' routes built. Null: the errors have been printed and `exit_code` says how
+// to end.
 std::unique_ptr<App> load_files(const FileOptions& options, EngineOptions engine_options,
-                                int& exit_code);
+                                int& exit_code, const Loading& loading = {});
 
 // Prints diagnostics on standard error, warnings too.
 void print_problems(const Diagnostics& diagnostics);
@@ -71,6 +76,8 @@ int read_inputs(const FileOptions& options, Inputs& out);
 // Each verb adds itself to the command line; the code to exit with is stored in `exit_code` when
 // the verb was called.
 void add_run(CLI::App& app, int& exit_code);
+void add_init(CLI::App& app, int& exit_code);
+void add_doctor(CLI::App& app, int& exit_code);
 void add_validate(CLI::App& app, int& exit_code);
 void add_test(CLI::App& app, int& exit_code);
 void add_prove(CLI::App& app, int& exit_code);

@@ -56,8 +56,10 @@ int run_program(int argc, char** argv) {
   app.require_subcommand(1);
   app.footer(
       "Examples:\n"
+      "  drom init outbox orders              start a project\n"
       "  drom run routes.yaml                 run routes\n"
       "  drom validate routes/                check files\n"
+      "  drom doctor routes/                  check the servers that they name\n"
       "  drom prove tests/                    crash the routes at every step\n"
       "  drom status                          what is stuck, and why\n"
       "  drom trace 42                        what happened to this message\n"
@@ -65,8 +67,10 @@ int run_program(int argc, char** argv) {
       "  drom outbox status --name orders --url shop.db");
   app.set_version_flag("--version", kVersion);
   int exit_code = kOk;
+  add_init(app, exit_code);
   add_run(app, exit_code);
   add_validate(app, exit_code);
+  add_doctor(app, exit_code);
   add_test(app, exit_code);
   add_prove(app, exit_code);
   add_eval(app, exit_code);

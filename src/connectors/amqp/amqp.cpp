@@ -12,6 +12,7 @@ namespace jms {
 namespace {
 
 class AmqpEndpoint final : public Endpoint,
+                           public Examined,
                            public Modelled,
                            public NamedSource,
                            public EndpointSpans {
@@ -61,6 +62,8 @@ class AmqpEndpoint final : public Endpoint,
     }
     return jms::make_consumer(options_, context_);
   }
+
+  Check check(EndpointUse use) override { return amqp_check(context_.shard(), options_, use); }
 
   Result<std::unique_ptr<Producer>> make_producer() override {
     const Result<void> plain = refuse_steering(

@@ -215,6 +215,7 @@ Result<Options> read_options(const Config& config, const BuildContext& context) 
 }
 
 class ServiceBusEndpoint final : public Endpoint,
+                                 public Examined,
                                  public Modelled,
                                  public NamedSource,
                                  public EndpointSpans {
@@ -252,13 +253,14 @@ class ServiceBusEndpoint final : public Endpoint,
     if (is_topic() && options_.config.text("subscriptionName").empty())
       return wrong("the topic '" + options_.path + "' as a source needs a subscription",
                    "give subscriptionName");
-    Options options = options_;
-    options.path = source_path();
-    options.uri = source();
-    if (options.sub_queue) options.sessions = false;  // dead letters have no sessions
+    Options options = source_options();
     if (options.sessions && options.concurrent > kSessionsMax)
       return wrong("a route receives at most 200 sessions at once", "lower maxConcurrentCalls");
     return servicebus::make_consumer(std::move(options), context_);
+  }
+
+  Check check(EndpointUse use) override {
+    return entity_check(use == EndpointUse::source ? source_options() : options_, context_, use);
   }
 
   Result<std::unique_ptr<Producer>> make_producer() override {
@@ -277,6 +279,13 @@ class ServiceBusEndpoint final : public Endpoint,
 
  private:
   bool is_topic() const { return options_.config.text("serviceBusType") == "topic"; }
+  Options source_options() const {
+    Options out = options_;
+    out.path = source_path();
+    out.uri = source();
+    if (out.sub_queue) out.sessions = false;  // dead letters have no sessions
+    return out;
+  }
   std::string source_path() const {
     std::string out = options_.path;
     if (is_topic()) out += "/Subscriptions/" + options_.config.text("subscriptionName");

@@ -4,6 +4,7 @@
 #include "connectors/cron/cron_consumer.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/poll_schedule.hpp"
+#include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
 
 namespace drom {
@@ -157,7 +158,19 @@ ConfigSpec quartz_spec() {
   return spec;
 }
 
-Result<std::unique_ptr<Endpoint>> complete(cron::Trigger trigger, const char* schedule,
+// Camel's default is the zone of the machine.
+async<> examine_zone(std::string option, WallTime now, Findings& out) {
+  const std::time_t seconds =
+      std::chrono::floor<std::chrono::seconds>(now).time_since_epoch().count();
+  std::tm local{};
+  if (::localtime_r(&seconds, &local) && local.tm_gmtoff != 0)
+    out.warning(ailment::kClock,
+                "the schedule is in UTC, but this machine's time is " + std::string(local.tm_zone),
+                "set " + option + " to the zone that is meant, also if that is UTC");
+  co_return;
+}
+
+\1cron::Trigger trigger, const char* schedule,
                                            const char* zone, const Config& config,
                                            BuildContext& context) {
   if (config.has(schedule)) {
@@ -165,6 +178,10 @@ Result<std::unique_ptr<Endpoint>> complete(cron::Trigger trigger, const char* sc
     if (!parsed) return parsed.error();
     warn_of_ignored_step(*parsed, config.where(schedule), context.diagnostics());
     trigger.schedule = std::move(*parsed);
+    if (!config.given(zone))
+      add_check(context,
+                {"", std::bind_front(examine_zone, std::string(zone), context.clock().wall()),
+                 trigger.uri, config.where()});
   }
   trigger.catch_up = trigger.catch_up && config.flag("catchUp");
   trigger.lease = config.duration("leaseDuration");
@@ -176,6 +193,8 @@ Result<std::unique_ptr<Endpoint>> complete(cron::Trigger trigger, const char* sc
       return Error(ErrorKind::config, "the name of the schedule is longer than 200 bytes",
                    "shorten it");
     trigger.database = *database;
+    sql::add_table_check(context, **database, trigger.uri, config.where(),
+                         {{.name = "drom_lease", .rights = {"SELECT", "INSERT", "UPDATE"}}});
   }
   return std::unique_ptr<Endpoint>(std::make_unique<CronEndpoint>(std::move(trigger), context));
 }

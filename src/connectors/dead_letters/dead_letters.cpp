@@ -74,7 +74,7 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
                  "write the URI out in `deadLetterUri` or `to`");
   if (known == stores.all.end() || config.has("dataSource")) {
     Result<durable::QueueOptions> queue =
-        durable::read_queue_options(uri, config, context.registry());
+        durable::\1);
     if (!queue) return queue.error();
     queue->consumers = 1;
     const auto [at, is_new] = stores.all.try_emplace(uri, Store{*queue});

@@ -5,6 +5,7 @@
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/checkup.hpp"
 #include "spi/conduct.hpp"
 #include "spi/rehearsal.hpp"
 #include "spi/route_graph.hpp"
@@ -12,7 +13,13 @@
 namespace drom {
 namespace {
 
-class FileEndpoint final : public Endpoint, public OnDemand {
+async<> examine_folder(std::string path, bool writes, bool creates, Findings& out) {
+  check_folder(path, writes, creates, out);
+  if (out.problems.empty()) out.ok(writes ? "can write there" : "can read there");
+  co_return;
+}
+
+class FileEndpoint final : public Endpoint, public Examined, public OnDemand {
  public:
   FileEndpoint(file::ConsumerOptions consumer, file::ProducerOptions producer,
                std::shared_ptr<Lane> lane, file::Services services, BuildContext& context)
@@ -32,6 +39,11 @@ class FileEndpoint final : public Endpoint, public OnDemand {
   }
   Result<std::unique_ptr<Consumer>> make_poller() override {
     return file::make_poller(consumer_, services_);
+  }
+  Check check(EndpointUse use) override {
+    if (use == EndpointUse::computed) return {};
+    const bool reads = use == EndpointUse::source ? only_reads() : producer_.reads;
+    return {.run = std::bind_front(examine_folder, consumer_.path, !reads, consumer_.auto_create)};
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     if (producer_.reads) return file::make_reader(producer_, lane_);

@@ -11,6 +11,7 @@ namespace drom::grpc {
 namespace {
 
 class GrpcEndpoint final : public Endpoint,
+                           public Examined,
                            public Modelled,
                            public OnDemand,
                            public NamedSource,
@@ -59,6 +60,8 @@ class GrpcEndpoint final : public Endpoint,
     return Error(ErrorKind::config, "a gRPC server cannot be polled",
                  "call a service with `to` or `enrich`, and serve one with `from`");
   }
+
+  Check check(EndpointUse use) override { return transport_check(context_.shard(), options_, use); }
 
   Result<std::unique_ptr<Producer>> make_producer() override {
     Options options = options_;

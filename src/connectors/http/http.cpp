@@ -8,6 +8,7 @@
 #include "drom/spi/build_context.hpp"
 #include "model/header_nature.hpp"
 #include "model/typed_body.hpp"
+#include "net/http/client/client_checkup.hpp"
 #include "net/http/client/sent_request.hpp"
 #include "net/http/client/status_error.hpp"
 #include "net/http/wire/decoded_stream.hpp"
@@ -401,7 +402,7 @@ class HttpProducer final : public Producer,
   bool told_of_credential_ = false;
 };
 
-class HttpEndpoint final : public Endpoint, public EndpointSpans {
+class HttpEndpoint final : public Endpoint, public Examined, public EndpointSpans {
  public:
   HttpEndpoint(BuildContext& context, ProducerOptions options)
       : context_(context), options_(std::move(options)) {}
@@ -409,6 +410,9 @@ class HttpEndpoint final : public Endpoint, public EndpointSpans {
   SpanFacts fixed_facts(SpanLevel) const override { return client_facts(options_.client.target); }
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
     SentRequest::note(exchange, options_.url, notes);
+  }
+  Check check(EndpointUse) override {
+    return client_check(context_, options_.client, options_.oauth);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     HttpClient& client = HttpClient::of(context_);

@@ -1,5 +1,6 @@
 #include "connectors/kafka/kafka.hpp"
 
+#include "connectors/kafka/kafka_checkup.hpp"
 #include "connectors/kafka/kafka_endpoint.hpp"
 #include "connectors/kafka/kafka_login.hpp"
 #include "connectors/kafka/kafka_message.hpp"
@@ -55,6 +56,7 @@ void place_transactions(const Config& config, const ConnectionFactory* factory,
 }
 
 class KafkaEndpoint final : public Endpoint,
+                            public Examined,
                             public Modelled,
                             public NamedSource,
                             public EndpointSpans {
@@ -118,6 +120,11 @@ class KafkaEndpoint final : public Endpoint,
     return kafka::make_consumer(context_.shard(), *options, std::move(*settings),
                                 shared_.transactions, shared_.board,
                                 RouteGraph::current(context_).downstream);
+  }
+  Check check(EndpointUse use) override {
+    const Result<Options> options =
+        read_options(config_, factory_, use == EndpointUse::source ? Role::source : Role::target);
+    return options ? kafka_check(context_.shard(), *options, use) : Check();
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     return with_call_ids(make_sender(), context_, {.endpoint = uri_, .message_ids = false});

@@ -2,6 +2,7 @@
 
 #include "connectors/outbox/kept_sends.hpp"
 #include "connectors/outbox/options.hpp"
+#include "connectors/outbox/outbox_checkup.hpp"
 #include "drom/spi/registry.hpp"
 #include "outbox/operate/stores.hpp"
 #include "outbox/relay/distributor.hpp"
@@ -33,6 +34,7 @@ outbox::KnownOutbox known_outbox(const OutboxOptions& options) {
 }
 
 class OutboxEndpoint final : public Endpoint,
+                             public Examined,
                              public StoredSource,
                              public NamedSource,
                              public EndpointSpans {
@@ -84,6 +86,9 @@ class OutboxEndpoint final : public Endpoint,
     auto relay = named ? outbox::make_subscriber(services_, options_, reader->second)
                        : outbox::make_consumer(services_, options_);
     return outbox::failing_once(std::move(relay), uri(), context_);
+  }
+  Check check(EndpointUse use) override {
+    return outbox::outbox_check(context_, services_, options_, use);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     if (options_.foreign)

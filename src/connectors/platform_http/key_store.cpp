@@ -1,6 +1,7 @@
 #include "connectors/platform_http/key_store.hpp"
 
 #include "spi/step_support.hpp"
+#include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
 #include "sql/dialect/syntax.hpp"
 #include "sql/driver.hpp"
@@ -118,6 +119,8 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   const auto store = std::make_shared<KeyStore>(**database, options, context.shard());
   context.registry().bind(name, store);
   const std::string title = "idempotency keys " + name;
+  sql::add_table_check(context, **database, title, config.where(),
+                       {{options.table, options.create_table}});
   context.on_start(title, [store] { return store->open(); });
   context.on_stop(title, [store] { return store->close(); });
   if (retention.count() > 0)

@@ -4,6 +4,7 @@
 #include "base/lazy_library.hpp"
 #include "connectors/platform_http/login.hpp"
 #include "login/token.hpp"
+#include "net/http/client/client_checkup.hpp"
 #include "rt/files/text_file.hpp"
 #include "spi/step_support.hpp"
 
@@ -194,6 +195,8 @@ Result<login::KeySourceOptions> key_source_options(const Config& config, BuildCo
   first.target = out.url.target;
   if (ready && context.will_start()) ready = HttpClient::of(context).prepare(first);
   if (!ready) return std::move(ready.error());
+  if (Checkup::of(context))
+    add_check(context, client_check(context, first, nullptr, config.where()));
   return out;
 }
 

@@ -282,6 +282,23 @@ Result<void> Connection::declare(const Topology& topology) {
   return {};
 }
 
+Result<void> Connection::confirm_declared(const Topology& topology, const std::string& queue,
+                                          bool compares) {
+  const std::string& exchange = topology.exchange;
+  if (queue.empty())
+    amqp_exchange_declare(state_, kChannel, bytes(exchange), bytes(topology.exchange_type), 1, 0, 0,
+                          0, amqp_table_t{});
+  else
+    amqp_queue_declare(state_, kChannel, bytes(queue), 1, 0, 0, 0, amqp_table_t{});
+  Result<void> found = check(amqp_get_rpc_reply(state_),
+                             uri_ + ": asking for '" + (queue.empty() ? exchange : queue) + "'");
+  // What is deleted automatically could be gone by now, and the declaration would create it.
+  if (!found || !compares || topology.auto_delete || topology.exchange_auto_delete) return found;
+  return queue.empty() ? declare_exchange(exchange, topology.exchange_type, topology,
+                                          topology.exchange_arguments)
+                       : declare_queue(queue, topology, topology.queue_arguments);
+}
+
 Result<void> Connection::declare_lasting_queue(const std::string& name) {
   const Topology lasting;
   return declare_queue(name, lasting, Headers());

@@ -30,6 +30,9 @@ class Connection {
   Connection& operator=(const Connection&) = delete;
 
   Result<void> declare(const Topology& topology);
+  // Whether the queue exists, or the exchange if `queue` is empty; with `compares`, also whether it
+  // has the settings of `topology`. Creates nothing.
+  Result<void> confirm_declared(const Topology& topology, const std::string& queue, bool compares);
   Result<void> declare_lasting_queue(const std::string& name);
   // Redeclares the dead letter queue in case it was deleted; without it the broker drops rejected
   // messages. A failure makes this connection unusable.

@@ -1,5 +1,6 @@
 #include "connectors/rabbitmq/rabbitmq.hpp"
 
+#include "connectors/rabbitmq/checkup.hpp"
 #include "connectors/rabbitmq/ends.hpp"
 #include "drom/spi/build_context.hpp"
 #include "spi/attempt_header.hpp"
@@ -13,6 +14,7 @@ namespace drom {
 namespace {
 
 class RabbitEndpoint final : public Endpoint,
+                             public Examined,
                              public Modelled,
                              public NamedSource,
                              public EndpointSpans {
@@ -64,6 +66,9 @@ class RabbitEndpoint final : public Endpoint,
       return rabbitmq::no_stream(uri());
     place_member();
     return rabbitmq::make_consumer(options_, context_);
+  }
+  Check check(EndpointUse use) override {
+    return rabbitmq::rabbitmq_check(context_.io(), options_, use);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     return with_call_ids(rabbitmq::make_producer(options_, context_), context_,

@@ -4,8 +4,10 @@
 
 #include "base/lazy_library.hpp"
 #include "base/to_number.hpp"
+#include "connectors/redis/checkup.hpp"
 #include "connectors/redis/protocol.hpp"
 #include "net/stream/tls.hpp"
+#include "spi/checkup.hpp"
 #include "spi/endpoint_support.hpp"
 
 namespace drom::redis {
@@ -309,6 +311,7 @@ Result<Access> read_access(const Config& config, BuildContext& context) {
   out.name = first->empty() ? out.server.addresses.front().place() : *first;
   if (config.given("master")) out.name += "/" + out.server.master;
   if (config.given("database")) out.name += "/" + std::to_string(out.server.database);
+  if (Checkup::of(context)) add_server_check(out, config.where(), context);
   return out;
 }
 

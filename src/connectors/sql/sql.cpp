@@ -13,6 +13,7 @@
 #include "spi/conduct.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/span_names.hpp"
+#include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
 
 namespace drom {
@@ -23,12 +24,13 @@ using sqlc::SqlServices;
 using sqlc::SqlText;
 
 class SqlEndpoint final : public Endpoint,
+                          public Examined,
                           public OnDemand,
                           public StoredSource,
                           public EndpointSpans {
  public:
-  SqlEndpoint(SqlServices services, SqlOptions options)
-      : services_(services), options_(std::move(options)) {}
+  SqlEndpoint(BuildContext& context, SqlServices services, SqlOptions options)
+      : context_(context), services_(services), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
   Result<std::unique_ptr<Consumer>> make_consumer() override {
     return sqlc::make_consumer(services_, options_);
@@ -38,6 +40,17 @@ class SqlEndpoint final : public Endpoint,
   }
   Result<std::unique_ptr<Consumer>> make_poller() override {
     return sqlc::make_poller(services_, options_);
+  }
+  Check check(EndpointUse use) override {
+    if (use == EndpointUse::computed) return {};
+    std::vector<sql::Command> statements;
+    for (const std::optional<SqlText>& text :
+         {std::optional(options_.query), options_.on_consume, options_.on_consume_failed,
+          options_.on_batch_complete})
+      if (text) statements.push_back({text->fixed, List(text->parameters.size())});
+    sql::Database& database = services_.database;
+    return sql::database_check(database,
+                               sql::statement_check(context_, database, std::move(statements)));
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     return sqlc::make_producer(services_, options_);
@@ -49,6 +62,7 @@ class SqlEndpoint final : public Endpoint,
   }
 
  private:
+  BuildContext& context_;
   SqlServices services_;
   SqlOptions options_;
 };
@@ -269,7 +283,8 @@ Result<std::unique_ptr<Endpoint>> make_sql(const Config& config, BuildContext& c
   options.expected_update_count = config.integer("expectedUpdateCount");
   options.break_batch = config.flag("breakBatchOnConsumeFail");
   SqlServices services{context.shard(), **database};
-  return std::unique_ptr<Endpoint>(std::make_unique<SqlEndpoint>(services, std::move(options)));
+  return std::unique_ptr<Endpoint>(
+      std::make_unique<SqlEndpoint>(context, services, std::move(options)));
 }
 
 }  // namespace

@@ -1,6 +1,7 @@
 #include "connectors/sql/sql_claim_store.hpp"
 
 #include "drom/rt/body_stream.hpp"
+#include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
 #include "sql/dialect/syntax.hpp"
 
@@ -127,6 +128,9 @@ Result<void> make_store(const std::string& name, const Config& config, BuildCont
     return Error(ErrorKind::config, "'" + config.text("table") + "' cannot be the name of a table",
                  "use letters, digits and underscores");
   const ClaimTable table{config.text("table"), config.flag("createTable")};
+  sql::add_table_check(
+      context, **database, "claim store " + name, config.where(),
+      {{.name = table.name, .creates = table.creates, .rights = {"SELECT", "INSERT", "DELETE"}}});
   bind_claim_store(name, make_claim_store(**database, table), config, context);
   return {};
 }

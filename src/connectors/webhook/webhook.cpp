@@ -6,6 +6,7 @@
 #include "login/webhook_signature.hpp"
 #include "model/typed_body.hpp"
 #include "net/http/client/client.hpp"
+#include "net/http/client/client_checkup.hpp"
 #include "net/http/client/sent_request.hpp"
 #include "net/http/client/status_error.hpp"
 #include "net/http/wire/http_text.hpp"
@@ -182,7 +183,7 @@ class WebhookProducer final : public Producer, public Receiver, public Foreseein
   WebhookOptions options_;
 };
 
-class WebhookEndpoint final : public Endpoint, public EndpointSpans {
+class WebhookEndpoint final : public Endpoint, public Examined, public EndpointSpans {
  public:
   WebhookEndpoint(BuildContext& context, WebhookOptions options)
       : context_(context), options_(std::move(options)) {}
@@ -191,6 +192,7 @@ class WebhookEndpoint final : public Endpoint, public EndpointSpans {
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
     SentRequest::note(exchange, options_.url, notes);
   }
+  Check check(EndpointUse) override { return client_check(context_, options_.client); }
   Result<std::unique_ptr<Producer>> make_producer() override {
     HttpClient& client = HttpClient::of(context_);
     Result<void> prepared = client.prepare(options_.client);

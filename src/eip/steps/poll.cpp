@@ -7,6 +7,7 @@
 #include "eip/steps/poll/polled_sources.hpp"
 #include "model/polled_row.hpp"
 #include "spi/call_id.hpp"
+#include "spi/checkup.hpp"
 #include "spi/trail.hpp"
 
 namespace drom {
@@ -174,6 +175,7 @@ std::shared_ptr<PolledSource> fixed_source(const std::string& uri, const StepSpe
   Endpoint* const endpoint = context.endpoint(uri, spec.parameters, where);
   if (!endpoint) return nullptr;
   const PolledSources::Found source = PolledSources::of(context).fixed(*endpoint);
+  if (source) add_check(context, *endpoint, EndpointUse::source, where);
   if (source) return *source;
   context.diagnostics().error("E0403", where, source.error().what, source.error().hint);
   return nullptr;

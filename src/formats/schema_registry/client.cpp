@@ -8,6 +8,7 @@
 #include "config/option_value.hpp"
 #include "drom/base/json.hpp"
 #include "formats/schema_registry/schema_id.hpp"
+#include "net/http/client/client_checkup.hpp"
 #include "net/http/client/status_error.hpp"
 #include "net/http/wire/url.hpp"
 #include "observe/samples.hpp"
@@ -146,6 +147,7 @@ Result<Client> Client::make(const Config& config, BuildContext& context) {
     Result<Server> server = out.server(url, config);
     if (!server) return server.error();
     while (server->base.ends_with('/')) server->base.pop_back();
+    add_check(context, http::client_check(context, server->options, nullptr, config.where()));
     out.servers_.push_back(std::move(*server));
   }
   if (out.servers_.empty())

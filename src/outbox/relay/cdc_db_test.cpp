@@ -324,7 +324,10 @@ TEST_P(CdcModeDb, ASlotOfAnotherPluginIsNotTouched) {
 INSTANTIATE_TEST_SUITE_P(Modes, CdcModeDb, ::testing::Values(Mode::cdc), mode_name);
 
 TEST(CdcSlot, ServersThatCannotTellAreRefusedWithTheCure) {
-  const auto refusal = [](List facts) { return check_cdc_server(facts); };
+  const auto refusal = [](List facts) {
+    const std::vector<Error> all = cdc_server_problems(facts);
+    return all.empty() ? Result<void>() : all.front();
+  };
   EXPECT_TRUE(refusal({"logical", "db", false, true, "me", int64_t{150018}}).ok());
   const Result<void> level = refusal({"replica", "db", false, true, "me", int64_t{150018}});
   ASSERT_FALSE(level.ok());

@@ -35,25 +35,36 @@ constexpr const char* kPublication =
 
 }  // namespace
 
-Result<void> check_cdc_server(const List& row) {
+std::vector<Error> cdc_server_problems(const List& row) {
+  std::vector<Error> out;
   if (row[0].raw() != "logical")
-    return Error(
+    out.emplace_back(
         ErrorKind::config,
         "mode=cdc needs wal_level=logical, and this server has wal_level=" + row[0].to_text(),
         "ALTER SYSTEM SET wal_level = logical and restart the server, or use mode=log, "
         "which needs neither");
   if (row[5].to_int().value_or(0) < 140'000)
-    return Error(ErrorKind::config, "mode=cdc needs PostgreSQL 14 or later",
-                 "use mode=log, which works from 13 on");
+    out.emplace_back(ErrorKind::config, "mode=cdc needs PostgreSQL 14 or later",
+                     "use mode=log, which works from 13 on");
   if (is_set(row[2]))
-    return Error(ErrorKind::config, "mode=cdc needs the primary, and this server is a standby",
-                 "connect to the primary (target_session_attrs=read-write)");
+    out.emplace_back(ErrorKind::config, "mode=cdc needs the primary, and this server is a standby",
+                     "connect to the primary (target_session_attrs=read-write)");
   if (!is_set(row[3]))
-    return Error(
+    out.emplace_back(
         ErrorKind::config,
         "mode=cdc needs the right to replicate, which user " + row[4].to_text() + " does not have",
         "ALTER ROLE " + row[4].to_text() + " REPLICATION");
-  return {};
+  return out;
+}
+
+async<Result<List>> read_cdc_server(sql::Database& database) {
+  Result<sql::Rows> server = co_await database.execute(kServer, List());
+  if (!server) co_return std::move(server.error());
+  co_return std::move(server->rows.at(0));
+}
+
+std::string default_slot(const List& facts, const std::string& table) {
+  return slot_text("drom_" + facts[1].to_text() + "_" + table);
 }
 
 std::string publication_name(std::string_view table) {
@@ -88,11 +99,17 @@ std::string publication_held_sql() {
 
 async<Result<void>> prepare_cdc(sql::Database& database, std::string table, std::string publication,
                                 std::string* slot, bool create) {
-  Result<sql::Rows> server = co_await database.execute(kServer, List());
-  if (!server) co_return std::move(server.error());
-  const List& facts = server->rows.at(0);
-  if (Result<void> good = check_cdc_server(facts); !good) co_return good;
-  if (slot->empty()) *slot = slot_text("drom_" + facts[1].to_text() + "_" + table);
+  const Result<List> facts = co_await read_cdc_server(database);
+  if (!facts) co_return facts.error();
+  const std::vector<Error> problems = cdc_server_problems(*facts);
+  if (!problems.empty()) co_return problems.front();
+  if (slot->empty()) *slot = default_slot(*facts, table);
+  co_return co_await prepare_publication(database, std::move(table), std::move(publication),
+                                         create);
+}
+
+async<Result<void>> prepare_publication(sql::Database& database, std::string table,
+                                        std::string publication, bool create) {
   for (int attempt = 0;; ++attempt) {
     List params;
     params.push_back(publication);

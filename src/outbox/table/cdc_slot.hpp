@@ -32,9 +32,13 @@ async<Result<void>> prepare_cdc(sql::Database& database, std::string table, std:
 // table, and from PostgreSQL 18 on also if there is no publication.
 std::string publication_held_sql();
 
-// Checks `facts`: wal_level, database, whether it is a standby, whether the user can replicate, the
-// user, the version as a number.
-Result<void> check_cdc_server(const List& facts);
+// The parts of prepare_cdc(). `facts` are wal_level, database, whether it is a standby, whether the
+// user can replicate, the user, and the version as a number.
+async<Result<List>> read_cdc_server(sql::Database& database);
+std::vector<Error> cdc_server_problems(const List& facts);
+std::string default_slot(const List& facts, const std::string& table);
+async<Result<void>> prepare_publication(sql::Database& database, std::string table,
+                                        std::string publication, bool create);
 
 struct SlotState {
   bool lost = false;       // the server has removed log data that the slot needs

@@ -6,6 +6,7 @@
 #include "drom/rt/unit_of_work.hpp"
 #include "drom/spi/build_context.hpp"
 #include "spi/stored_keys.hpp"
+#include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
 #include "sql/dialect/syntax.hpp"
 #include "sql/inbox/inbox_janitor.hpp"
@@ -239,6 +240,11 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   // Not on first use: that is inside a transaction, which would have to wait for itself.
   const bool creates =
       config.flag(config.has("createTableIfNotExists") ? "createTableIfNotExists" : "createTable");
+  sql::add_table_check(context, **database, "inbox " + name, config.where(),
+                       {{.name = table,
+                         .creates = creates,
+                         .rights = {"SELECT", "INSERT", "DELETE"},
+                         .columns = {"consumer", "message_id"}}});
   if (creates)
     context.on_start("inbox " + name,
                      [source = *database, table] { return prepare_inbox(*source, table); });

@@ -88,6 +88,7 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
     co_await PooledDriver::wait(std::move(channel), timeout);
   }
 
+  bool behind_pooler() const override { return core_->pooled; }
   async<Result<std::unique_ptr<ReplicationStream>>> replicate() override {
     const std::shared_ptr<PgCore> core = core_;
     if (!core->opened) co_return not_open(name());

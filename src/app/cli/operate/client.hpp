@@ -18,6 +18,8 @@ class Client {
   virtual ~Client() = default;
   Result<Answer> get(const std::string& path, Query query = {});
   Result<Answer> post(const std::string& path, Object order);
+  // A page of the management port outside the API, such as "/health/live".
+  Result<admin::ApiReply> probe(const std::string& path) { return send({.path = path}); }
   virtual Engine& engine() = 0;
   void pause(milliseconds duration) { engine().run_now(engine().clock().sleep(duration)); }
 

@@ -41,6 +41,7 @@ struct Options {
 };
 
 int show_processes(const Options& options);
+int show_health(const Where& where, bool ready);
 
 int show_status(Client& client, const Options& options);
 int show_trace(Client& client, const Options& options);

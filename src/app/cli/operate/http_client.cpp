@@ -43,13 +43,14 @@ class PortClient final : public Client {
       if (!tls) return tls.error();
       way_.tls = *tls;
     }
-    base_ = url->path + (url->path.ends_with('/') ? "" : "/") + "api/v1/";
+    base_ = url->path + (url->path.ends_with('/') ? "" : "/");
     return {};
   }
 
   http::WireRequest wire_form(const admin::ApiRequest& request) const {
     http::WireRequest out;
-    out.head = request.method + " " + base_ + request.path;
+    out.head = request.method + " " + base_ +
+               (request.path.starts_with('/') ? request.path.substr(1) : "api/v1/" + request.path);
     char separator = '?';
     for (const auto& [name, value] : request.query)
       out.head += std::exchange(separator, '&') + name + "=" + http::encode_query(value);

@@ -115,7 +115,26 @@ int ask_all_of_files(const Options& given, Command command) {
   return ask_all(options, command);
 }
 
+void add_health(CLI::App& app, int& exit_code) {
+  auto* const verb =
+      app.add_subcommand("health", "Asks a running process whether it lives or is ready");
+  const auto given = std::make_shared<std::pair<Where, bool>>();
+  verb->add_flag("--ready", given->second, "Asks /health/ready instead of /health/live");
+  verb->add_option("--url", given->first.url, "Its management port")->type_name("URL");
+  verb->add_option("--process", given->first.process, "A process of this user")
+      ->type_name("NAME|PID")
+      ->excludes("--url");
+  verb->add_option("--ca-file", given->first.ca_file, "The authority of the port's certificate")
+      ->type_name("FILE");
+  verb->footer(
+      "Without a process of this user, it asks the port DROM_MANAGEMENT_PORT of this machine.\n\n"
+      "Examples:\n  drom health\n  drom health --ready --url http://localhost:9876\n\n"
+      "Exit codes: 0 up, 1 down or not reached, 64 wrong call.");
+  verb->callback([given, &exit_code] { exit_code = show_health(given->first, given->second); });
+}
+
 void add_overviews(CLI::App& app, int& exit_code) {
+  add_health(app, exit_code);
   const Verb ps(app, "ps", "Lists the processes of this user that have a management port", "");
   ps.app->callback([given = ps.options, &exit_code] { exit_code = show_processes(*given); });
 

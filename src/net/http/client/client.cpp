@@ -117,6 +117,12 @@ async<Result<std::unique_ptr<Connection>>> HttpClient::connect(std::shared_ptr<H
   co_return std::move(connected.error());
 }
 
+async<Result<std::unique_ptr<Connection>>> HttpClient::connect_only(const ClientOptions& options) {
+  const Result<std::shared_ptr<Host>> found = host(options);
+  if (!found) co_return found.error();
+  co_return co_await connect(*found, options.connect_timeout);
+}
+
 async<Result<Response>> HttpClient::send(const ClientOptions& options, const WireRequest& request,
                                          milliseconds total) {
   const Counted waiting(outside_.answers);

@@ -50,6 +50,8 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   // reading that stream does not count against the budget.
   async<Result<Response>> send(const ClientOptions& options, const WireRequest& request,
                                milliseconds budget = milliseconds::max());
+  // A new connection outside the pool.
+  async<Result<std::unique_ptr<Connection>>> connect_only(const ClientOptions& options);
   // Waits. False: the engine is stopping, and there is no time for another attempt.
   async<bool> pause(milliseconds duration);
   // Returns an unused connection to the pool.

@@ -51,6 +51,7 @@ class Connection {
   // Connects within `timeout`. Errors: not_connected, denied (a certificate, a proxy that refuses),
   // and those of connect_socket(). `way` must outlive the connection.
   async<Result<void>> connect(const Way& way, Clock& clock, milliseconds timeout);
+  const Wire& wire() const { return *wire_; }
   // Errors: timeout, transient (connection lost), rejected (malformed or too large). `request` must
   // outlive the call. `timeout` covers the whole exchange, or each chunk of a streamed body;
   // `total` is the overall limit. A complete response ends the exchange even if the request was not

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "drom/spi/build_context.hpp"
+#include "net/http/server/server_checkup.hpp"
 #include "net/http/server/session.hpp"
 #include "net/http/server/tally.hpp"
 #include "observe/listening.hpp"
@@ -51,6 +52,7 @@ Result<HttpServer*> HttpServer::of(BuildContext& context) {
     made->group_ = made->seat_.crew->common<ServerGroup>("", std::make_shared<ServerGroup>);
     const Placement::Building everywhere(context, Placement::Kind::engine, "http server");
     listening.hooks.insert("http server");
+    add_check(context, server_check(*settings, context.log()));
     context.on_start("http server", [made, &listening] { return start_server(made, listening); });
     context.on_stop("http server", [made] { return stop_server(made); });
     return made;

@@ -1,0 +1,124 @@
+#include <CLI/CLI.hpp>
+#include <cstdio>
+#include <filesystem>
+
+#include "app/cli/common.hpp"
+#include "app/cli/project_templates.hpp"
+#include "app/words.hpp"
+#include "dsl/schema.hpp"
+
+namespace drom::cli {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr int kCannotCreate = 73;
+constexpr std::string_view kSchemaOfExamples = "../../docs/reference/routes.schema.json";
+constexpr const char* kSchemaFile = "drom.schema.json";
+constexpr const char* kIgnoreFile = ".gitignore";
+
+using ProjectFiles = std::map<std::string, std::string>;
+
+std::string template_list() {
+  std::string out;
+  for (const ProjectTemplate& one : project_templates())
+    out += "  " + std::string(one.name) + std::string(10 - one.name.size(), ' ') +
+           std::string(one.about) + "\n";
+  return out;
+}
+
+ProjectFiles files_of(const ProjectTemplate& chosen) {
+  ProjectFiles out;
+  for (const TemplateFile& file : chosen.files) {
+    std::string& text = out[std::string(file.name)] = file.text;
+    const size_t at = text.find(kSchemaOfExamples);
+    if (at == std::string::npos) continue;
+    text.replace(at, kSchemaOfExamples.size(), kSchemaFile);
+    if (out.contains(kSchemaFile)) continue;
+    Registry registry;
+    register_builtin(registry);
+    out[kSchemaFile] = route_file_schema(registry);
+  }
+  return out;
+}
+
+int refuse_project(const std::string& what, const char* hint) {
+  std::fprintf(stderr, "error: %s\nhint: %s\n", what.c_str(), hint);
+  return kCannotCreate;
+}
+
+// "x" fails if the name exists, also as a link.
+bool write_new(const fs::path& path, const std::string& text, std::vector<fs::path>& written) {
+  std::FILE* const file = std::fopen(path.c_str(), "wx");
+  if (!file) return false;
+  written.push_back(path);
+  const bool whole = std::fwrite(text.data(), 1, text.size(), file) == text.size();
+  return std::fclose(file) == 0 && whole;
+}
+
+int write_project(ProjectFiles& files, const fs::path& folder) {
+  std::error_code ec;
+  const auto exists = [&](const std::string& name) {
+    return fs::exists(fs::symlink_status(folder / name, ec));
+  };
+  if (!exists(kIgnoreFile)) files[kIgnoreFile] = "/data/\n/build/\n";
+  std::string taken;
+  for (const auto& [name, text] : files)
+    if (exists(name)) taken += (taken.empty() ? "" : ", ") + name;
+  if (!taken.empty())
+    return refuse_project("'" + folder.string() + "' already has " + taken,
+                          "nothing was written; choose a new folder, or move these files away");
+  const char* const other_folder = "nothing was written; choose a folder that you can write in";
+  fs::create_directories(folder, ec);
+  if (ec)
+    return refuse_project("cannot create '" + folder.string() + "': " + ec.message(), other_folder);
+  std::vector<fs::path> written;
+  for (const auto& [name, text] : files) {
+    if (write_new(folder / name, text, written)) continue;
+    const std::error_code why(errno, std::generic_category());
+    for (const fs::path& path : written) fs::remove(path, ec);
+    return refuse_project("cannot write '" + (folder / name).string() + "': " + why.message(),
+                          other_folder);
+  }
+  return kOk;
+}
+
+int init_project(const std::string& name, const std::string& folder) {
+  const std::span<const ProjectTemplate> all = project_templates();
+  const auto chosen = std::ranges::find(all, name, &ProjectTemplate::name);
+  if (chosen == all.end() || folder.empty()) {
+    const std::string what = name.empty()          ? "TEMPLATE and DIR are required"
+                             : chosen == all.end() ? "there is no template '" + name + "'"
+                                                   : "DIR is required";
+    std::fprintf(stderr, "error: %s\nhint: write `drom init TEMPLATE DIR`, with one of:\n%s",
+                 what.c_str(), template_list().c_str());
+    return kUsage;
+  }
+  ProjectFiles files = files_of(*chosen);
+  if (const int failed = write_project(files, folder); failed != kOk) return failed;
+  for (const auto& [file, text] : files)
+    std::printf("wrote %s\n", (fs::path(folder) / file).c_str());
+  std::printf("\nREADME.md explains the project. Next:\n  cd %s\n%s", shell_word(folder).c_str(),
+              files.contains("CMakeLists.txt")
+                  ? "  cmake -B build && cmake --build build\n  ctest --test-dir build\n"
+                  : "  drom test .\n  drom run . --dev --console\n");
+  return kOk;
+}
+
+}  // namespace
+
+void add_init(CLI::App& app, int& exit_code) {
+  auto* verb = app.add_subcommand("init", "Writes a new project that runs at once, with its test");
+  auto given = std::make_shared<std::pair<std::string, std::string>>();
+  verb->add_option("template", given->first, "One of those below")->type_name("TEMPLATE");
+  verb->add_option("folder", given->second, "Created if it is missing; no file in it is replaced")
+      ->type_name("DIR");
+  verb->footer("Templates:\n" + template_list() +
+               "\nExamples:\n"
+               "  drom init outbox orders\n"
+               "  drom init saga .\n\n"
+               "Exit codes: 0 written, 64 wrong call, 73 nothing was written.");
+  verb->callback([given, &exit_code] { exit_code = init_project(given->first, given->second); });
+}
+
+}  // namespace drom::cli

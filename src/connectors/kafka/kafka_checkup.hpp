@@ -1,0 +1,12 @@
+// What `drom doctor` checks of Kafka: the login, the addresses that the brokers advertise, the
+// topics and the right to the group. It joins no group and creates no topic.
+#pragma once
+
+#include "connectors/kafka/kafka_options.hpp"
+#include "spi/checkup.hpp"
+
+namespace drom::kafka {
+
+Check kafka_check(const Shard& shard, const Options& options, EndpointUse use);
+
+}  // namespace drom::kafka

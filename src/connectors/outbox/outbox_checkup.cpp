@@ -1,0 +1,142 @@
+#include "connectors/outbox/outbox_checkup.hpp"
+
+#include "outbox/table/cdc_slot.hpp"
+#include "outbox/table/check.hpp"
+#include "outbox/table/log_sql.hpp"
+#include "outbox/table/subscribers.hpp"
+#include "sql/checkup/checkup.hpp"
+#include "sql/checkup/rights.hpp"
+#include "sql/column.hpp"
+
+namespace drom::outbox {
+namespace {
+
+using Rights = std::vector<std::string>;
+
+std::vector<sql::TableNeed> tables_of(const OutboxOptions& options, bool reads) {
+  const bool log = options.mode != Mode::claim;
+  std::string cure = "set createTable=true, or create it with `drom outbox init --name " +
+                     options.uri.substr(options.uri.find(':') + 1);
+  if (log) cure += options.mode == Mode::log ? " --mode log" : " --mode cdc";
+  if (!options.subscriber.empty()) cure += " --subscriber " + options.subscriber;
+  std::vector<sql::TableNeed> out;
+  const auto need = [&](std::string name, Rights rights) {
+    out.push_back({std::move(name), options.create_table, cure + "`", std::move(rights)});
+  };
+  const Rights all = sql::TableNeed().rights;
+  if (options.foreign) {
+    out.push_back({options.table,
+                   false,
+                   "the application that writes its rows creates it; check the option `table`",
+                   {"SELECT", options.sent == SentPolicy::mark ? "UPDATE" : "DELETE"}});
+    need("drom_trouble", all);
+  } else if (!reads) {
+    need(options.table, log ? Rights{"SELECT"} : Rights{"SELECT", "INSERT"});
+  } else {
+    need(options.table, log ? all : Rights{"SELECT", "UPDATE", "DELETE"});
+  }
+  need("drom_lease", reads ? all : Rights());
+  if (reads && !options.subscriber.empty())
+    need(subscriber_table(options.table, options.subscriber), all);
+  if (log) need(log_table(options.table), reads ? Rights{"SELECT"} : Rights{"SELECT", "INSERT"});
+  if (!log || !reads) return out;
+  need(log_table(options.table) + "_mark", {"SELECT", "INSERT", "TRUNCATE"});
+  for (int slot = 0; slot < kLogSlots; ++slot)
+    need(log_table(options.table) + "_" + std::to_string(slot), {"SELECT", "TRUNCATE"});
+  return out;
+}
+
+async<> check_columns(sql::Database& database, const OutboxOptions& options, Findings& out) {
+  const Result<TableShape> shape =
+      co_await prepare_shape(database, shape_of(options), options.sent, false);
+  if (shape) {
+    const std::vector<Error> warnings = co_await table_warnings(database, *shape);
+    for (const Error& warning : warnings)
+      out.warning(ailment::kSetting, warning.what, warning.hint);
+  } else if (!shape.error().what.ends_with(" does not exist")) {  // the check of the tables knows
+    out.error(ailment::kMissing, shape.error().what, shape.error().hint);
+  }
+}
+
+async<> check_slot(sql::Database& database, const std::string& name, Findings& out) {
+  const Result<std::optional<SlotState>> state = co_await slot_state(database, name);
+  const std::string slot = "the replication slot " + name;
+  if (!state) {
+    out.skip(slot + ": " + state.error().what);
+  } else if (!*state) {
+    const List room = co_await sql::first_row(
+        database,
+        "SELECT current_setting('max_replication_slots')::integer - count(*) FROM "
+        "pg_replication_slots");
+    if (!room.empty() && sql::integer(room[0]) <= 0)
+      out.error(
+          ailment::kSetting, "the server has no room for " + slot,
+          "raise max_replication_slots and restart the server, or drop a slot without a reader");
+  } else if ((*state)->foreign) {
+    out.error(ailment::kSetting, slot + " is of another database or plugin",
+              "choose another name with `slot`");
+  } else if ((*state)->lost) {
+    out.warning(ailment::kSetting, slot + " is lost: the server has removed log that it needs",
+                "the relay makes it anew; raise max_slot_wal_keep_size to avoid this");
+  } else {
+    out.ok(slot + " retains " + std::to_string((*state)->lag >> 20) + " MiB");
+  }
+}
+
+async<> check_cdc(sql::Database& database, const OutboxOptions& options, Findings& out) {
+  const Result<List> facts = co_await read_cdc_server(database);
+  if (!facts) co_return out.skip("mode=cdc: " + facts.error().what);
+  const std::vector<Error> problems = cdc_server_problems(*facts);
+  for (const Error& problem : problems) out.error(ailment::kSetting, problem.what, problem.hint);
+  const std::string slot =
+      options.cdc.slot.empty() ? default_slot(*facts, options.table) : options.cdc.slot;
+  co_await check_slot(database, slot, out);
+  const Result<void> published =
+      co_await prepare_publication(database, options.table, options.cdc.publication, false);
+  if (!published && options.create_table && published.error().what.ends_with(" does not exist")) {
+    const List may =
+        co_await sql::first_row(database,
+                                "SELECT has_database_privilege(current_database(), 'CREATE'), "
+                                "quote_ident(current_database()), quote_ident(current_user)");
+    if (!may.empty() && !may[0].to_bool().value_or(true))
+      out.error(ailment::kRights,
+                "the start creates publication " + options.cdc.publication + ", but " +
+                    may[2].to_text() + " may not",
+                "GRANT CREATE ON DATABASE " + may[1].to_text() + " TO " + may[2].to_text());
+  } else if (!published) {
+    out.error(ailment::kMissing, published.error().what, published.error().hint);
+  }
+  if (!problems.empty()) co_return;
+  const Result<std::unique_ptr<sql::ReplicationStream>> stream = co_await database.replicate();
+  if (stream)
+    out.ok("can stream the write-ahead log");
+  else
+    out.error(ailment::kSetting, "no session for replication: " + stream.error().what,
+              "connect to the server itself and not to a pooler; check max_wal_senders");
+}
+
+async<> examine_outbox(BuildContext& context, OutboxServices services, OutboxOptions options,
+                       bool reads, Findings& out) {
+  sql::Database& database = services.database;
+  const auto relay = services.modes->find({&database, options.table});
+  if (!reads && !options.mode_given && relay != services.modes->end()) options.mode = relay->second;
+  const auto tables = sql::table_check(context, database, tables_of(options, reads));
+  co_await tables(out);
+  if (out.problems.empty()) co_await check_columns(database, options, out);
+  if (options.mode == Mode::cdc && (reads || options.tableless))
+    co_await check_cdc(database, options, out);
+}
+
+}  // namespace
+
+Check outbox_check(BuildContext& context, const OutboxServices& services,
+                   const OutboxOptions& options, EndpointUse use) {
+  if (use == EndpointUse::computed) return {};
+  const bool reads = use == EndpointUse::source;
+  // Now, for the statements that are checked earlier. A writer's mode is only known later.
+  sql::promise_tables(context, services.database, tables_of(options, reads));
+  return sql::database_check(services.database, std::bind_front(examine_outbox, std::ref(context),
+                                                                services, options, reads));
+}
+
+}  // namespace drom::outbox

@@ -1,0 +1,11 @@
+// What `drom doctor` checks of an HTTP server: its port and its certificate.
+#pragma once
+
+#include "net/http/server/server.hpp"
+#include "spi/checkup.hpp"
+
+namespace drom::http {
+
+Check server_check(const ServerSettings& settings, Log& log);
+
+}  // namespace drom::http

@@ -1,0 +1,38 @@
+// What `drom doctor` checks of a data source, of the tables of stores, and of the statements of
+// routes. Nothing is written. In place of an SQLite file, the checks get a database in memory with
+// the same schema. Event loop thread.
+#pragma once
+
+#include "drom/sql/database.hpp"
+#include "spi/checkup.hpp"
+
+namespace drom::sql {
+
+// A check that runs after that of the data source, if this has opened.
+Check database_check(const Database& database, std::function<async<>(Findings&)> run,
+                     std::string subject = {}, Location where = {});
+void add_source_check(BuildContext& context, Database& database, const Config& config);
+// Returns what the data source opens in place of `file`.
+std::string sqlite_copy_of(const std::string& file, const std::string& name, BuildContext& context);
+
+struct TableNeed {
+  std::string name;
+  bool creates = true;  // the start creates it if it is missing
+  std::string cure = "set createTable=true";
+  std::vector<std::string> rights = {"SELECT", "INSERT", "UPDATE", "DELETE"};
+  std::vector<std::string> columns = {};
+};
+// Tells the checks of statements which tables the start creates.
+void promise_tables(BuildContext& context, Database& database,
+                    const std::vector<TableNeed>& tables);
+std::function<async<>(Findings&)> table_check(BuildContext& context, Database& database,
+                                              std::vector<TableNeed> tables);
+// Does nothing without a Checkup.
+void add_table_check(BuildContext& context, Database& database, std::string subject,
+                     const Location& where, std::vector<TableNeed> tables);
+
+// Lets the database plan statements, with NULL for each of their parameters.
+std::function<async<>(Findings&)> statement_check(BuildContext& context, Database& database,
+                                                  std::vector<Command> statements);
+
+}  // namespace drom::sql

@@ -1,0 +1,36 @@
+// Asks a database server what the user may do, without doing it. Event loop thread.
+#pragma once
+
+#include <map>
+
+#include "sql/checkup/checkup.hpp"
+#include "sql/dialect/catalog.hpp"
+
+namespace drom::sql {
+
+// What the start of the routes will create.
+struct Promised {
+  static Promised& of(BuildContext& context, const std::string& data_source);
+  // True if a store creates this table, or `init` has its name.
+  bool has_table(std::string_view name) const;
+  bool init_has(std::string_view word) const;
+
+  std::string file;  // of SQLite; empty: in memory
+  std::string init;
+  std::set<std::string> tables;
+};
+
+// The first row of a query; empty if it fails.
+async<List> first_row(Database& database, std::string query, List params = {});
+// EXPLAIN in a transaction that is rolled back: MySQL can run functions while it plans.
+async<Result<Rows>> explain_only(Database& database, Command statement);
+// The user, as a GRANT names it.
+async<std::string> grantee(Database& database);
+
+// Each reports what is missing, with its GRANT. `why` says what would be created.
+async<bool> check_may_create(Database& database, std::string table, std::string why, Findings& out);
+async<> check_rights(Database& database, CatalogTable table, std::vector<std::string> rights,
+                     Findings& out);
+async<> check_sequence(Database& database, std::string sequence, Findings& out);
+
+}  // namespace drom::sql

@@ -1,0 +1,105 @@
+#include "sql/checkup/rights.hpp"
+
+namespace drom::sql {
+namespace {
+
+// EXPLAIN before another first word, such as ANALYZE, could run the statement.
+bool can_be_explained(std::string_view text) {
+  while (true) {
+    text.remove_prefix(std::min(text.find_first_not_of(" \t\r\n"), text.size()));
+    const std::string_view end = text.starts_with("--")    ? "\n"
+                                 : text.starts_with("/* ") ? "*/"
+                                                           : "";
+    if (end.empty() || text.find(end) == std::string_view::npos) break;
+    text.remove_prefix(text.find(end) + end.size());
+  }
+  const std::string_view verb = text.substr(0, text.find_first_of(" \t\r\n(*"));
+  return std::ranges::any_of(
+      std::array{"SELECT", "INSERT", "UPDATE", "DELETE", "WITH", "REPLACE", "MERGE", "VALUES"},
+      [&](const char* known) { return iequals(verb, known); });
+}
+
+// What follows `marker`, without quotes and without the schema or table before a dot.
+std::string name_after(std::string_view text, std::string_view marker) {
+  const size_t at = text.find(marker);
+  if (at == std::string_view::npos) return "";
+  text.remove_prefix(at + marker.size());
+  std::string name(text.substr(0, text.find_first_of(" (\n")));
+  std::erase_if(name, [](char c) { return c == '"' || c == '\'' || c == '`'; });
+  return name.substr(name.rfind('.') + 1);
+}
+
+bool is_promised(const Error& error, Dialect dialect, const Promised& promised) {
+  const auto named = [&](std::string_view marker) { return name_after(error.what, marker); };
+  if (dialect == Dialect::sqlite) return promised.has_table(named("no such table: "));
+  if (error.type == "42P01") return promised.has_table(named("relation "));
+  if (error.type == "42S02") return promised.has_table(named("Table "));
+  if (error.type == "42703" || error.type == "42S22")
+    return promised.init_has("ADD") && promised.init_has(named("column "));
+  if (error.type == "42704") return promised.init_has(named("type "));
+  return promised.init_has(named("function ")) || promised.init_has(named("FUNCTION "));
+}
+
+// False for an error that the NULLs in place of the parameters can cause.
+bool is_of_the_statement(const Error& error, Dialect dialect) {
+  if (dialect == Dialect::sqlite) return error.type == "SQLITE_ERROR";
+  return error.type.starts_with("42") || error.type == "3F000" || error.type == "21S01";
+}
+
+async<> check_sequences(Database& database, const Rows& plan, Findings& out) {
+  constexpr std::string_view kCall = "nextval('";
+  for (const List& row : plan.rows) {
+    const std::string line = row.at(0).to_text();
+    for (size_t at = line.find(kCall); at != std::string::npos; at = line.find(kCall, at)) {
+      at += kCall.size();
+      const size_t end = line.find('\'', at);
+      // That of an identity column has no cast, and needs no right.
+      if (end != std::string::npos && line.compare(end, 11, "'::regclass") == 0)
+        co_await check_sequence(database, line.substr(at, end - at), out);
+    }
+  }
+}
+
+async<> report_refusal(Database& database, const Error& error, Findings& out) {
+  if (error.type != "42501" && error.what.find("command denied") == std::string::npos) {
+    out.error(ailment::kMissing, error.what, "correct the statement, or migrate the database");
+    co_return;
+  }
+  const std::string user = co_await grantee(database);
+  const std::string schema = name_after(error.what, "for schema ");
+  const std::string table = name_after(error.what, "for table ");
+  std::string cure = "GRANT what the statement needs ON " + (table.empty() ? "its tables" : table);
+  if (!schema.empty()) cure = "GRANT USAGE ON SCHEMA " + schema;
+  out.error(ailment::kRights, error.what, cure + " TO " + user);
+}
+
+async<> examine_statements(Database& database, const Promised& promised,
+                           std::vector<Command> statements, Findings& out) {
+  const Dialect dialect = database.dialect();
+  for (const Command& statement : statements) {
+    if (!can_be_explained(statement.sql)) {
+      out.skip("the database cannot check this kind of statement without running it");
+      continue;
+    }
+    const Result<Rows> plan = co_await explain_only(database, statement);
+    if (plan && dialect == Dialect::postgres) co_await check_sequences(database, *plan, out);
+    if (plan) continue;
+    if (is_promised(plan.error(), dialect, promised))
+      out.skip("it needs what the start creates");
+    else if (is_of_the_statement(plan.error(), dialect))
+      co_await report_refusal(database, plan.error(), out);
+    else
+      out.skip(plan.error().what);
+  }
+  if (out.problems.empty() && out.skipped.empty()) out.ok("fits the database");
+}
+
+}  // namespace
+
+std::function<async<>(Findings&)> statement_check(BuildContext& context, Database& database,
+                                                  std::vector<Command> statements) {
+  return std::bind_front(examine_statements, std::ref(database),
+                         std::cref(Promised::of(context, database.name())), std::move(statements));
+}
+
+}  // namespace drom::sql

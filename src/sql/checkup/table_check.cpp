@@ -1,0 +1,71 @@
+#include "sql/checkup/rights.hpp"
+
+namespace drom::sql {
+namespace {
+
+async<> examine_missing(Database& database, const std::vector<TableNeed>& tables, Findings& out) {
+  std::string created;
+  for (const TableNeed& table : tables) {
+    if (table.creates)
+      created += (created.empty() ? "" : ", ") + table.name;
+    else
+      out.error(
+          ailment::kMissing,
+          "table " + table.name + " does not exist" +
+              (database.dialect() == Dialect::mysql ? ", or the user has no right on it" : ""),
+          table.cure);
+  }
+  if (created.empty()) co_return;
+  const TableNeed& first = *std::ranges::find_if(tables, &TableNeed::creates);
+  const std::string why = "the start creates " + created;
+  const bool may = co_await check_may_create(database, first.name, why, out);
+  if (may) out.ok(why);
+}
+
+async<> examine_tables(Database& database, const Promised& promised, std::vector<TableNeed> tables,
+                       Findings& out) {
+  std::vector<TableNeed> missing;
+  std::string there;
+  for (TableNeed& table : tables) {
+    const Result<CatalogTable> found = co_await read_catalog(database, table.name);
+    if (!found) {
+      out.error(ailment::kRights, found.error().what, found.error().hint);
+    } else if (found->sql_name.empty()) {
+      table.creates = table.creates || promised.has_table(table.name);
+      missing.push_back(table);
+    } else {
+      there += (there.empty() ? "" : ", ") + table.name;
+      for (const std::string& column : table.columns)
+        if (!found->find(column))
+          out.error(ailment::kMissing, "table " + table.name + " has no column " + column,
+                    "another program has a table of this name: rename it, or use another schema");
+      co_await check_rights(database, *found, table.rights, out);
+    }
+  }
+  if (!there.empty() && out.problems.empty()) out.ok("can use " + there);
+  co_await examine_missing(database, missing, out);
+}
+
+}  // namespace
+
+void promise_tables(BuildContext& context, Database& database,
+                    const std::vector<TableNeed>& tables) {
+  for (const TableNeed& table : tables)
+    if (table.creates) Promised::of(context, database.name()).tables.insert(table.name);
+}
+
+std::function<async<>(Findings&)> table_check(BuildContext& context, Database& database,
+                                              std::vector<TableNeed> tables) {
+  return std::bind_front(examine_tables, std::ref(database),
+                         std::cref(Promised::of(context, database.name())), std::move(tables));
+}
+
+void add_table_check(BuildContext& context, Database& database, std::string subject,
+                     const Location& where, std::vector<TableNeed> tables) {
+  if (!Checkup::of(context)) return;
+  promise_tables(context, database, tables);
+  add_check(context, database_check(database, table_check(context, database, std::move(tables)),
+                                    std::move(subject), where));
+}
+
+}  // namespace drom::sql
