@@ -1,13 +1,9 @@
+# yaml-language-server: $schema=../../docs/reference/routes.schema.json
 # Books a trip as a durable saga: a seat for each leg and a room, an approval only above 1000, a
 # reminder after a day, and an end at the customer's deadline. It survives kill -9 at any point.
-#   drom run examples/booking/booking.yaml
-#   curl -i localhost:8080/trips -H 'Content-Type: application/json' \
-#        -d '{"id": "t1", "legs": ["LIS", "BER"], "total": 1500, "deadline": "3d"}'
-#   curl -X POST localhost:8080/trips/t1/approved
-#   curl localhost:8080/trips/t1
-#   drom saga show trip/t1 --url data/agency.db
+#   drom run . -D port=8080 -D data=./data
 #
-# The leg "FULL" is sold out, and "card": "stolen" is declined. `drom test examples/booking` tries each path.
+# The leg "FULL" is sold out, and "card": "stolen" is declined. `drom test .` tries each path.
 
 - beans:
     - name: agency
@@ -78,7 +74,7 @@
       steps:
         - to: "sql:UPDATE reservations SET state = 'cancelled' WHERE trip = :#trip AND what = :#${body}"
 
-# These three stand in for a mail server and a payment provider.
+# These three are stubs of a mail server and a payment provider.
 - route:
     id: remind
     from:

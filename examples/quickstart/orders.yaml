@@ -1,5 +1,6 @@
+# yaml-language-server: $schema=../../docs/reference/routes.schema.json
 # Orders come in over HTTP, are stored together with an event, and are shipped exactly once.
-#   drom run examples/quickstart/orders.yaml -D port=8080 -D data=./data
+#   drom run . -D port=8080 -D data=./data
 
 - beans:
     - name: shop                      # one SQLite file; PostgreSQL: type: drom.postgres, url: postgresql://...

@@ -1,6 +1,6 @@
 routes: orders.yaml
-properties: { data: "{{test.dir}}", drom.http.host: 127.0.0.1 }
-accept:
+properties: { data: "{{test.dir}}", drom.http.host: 127.0.0.1, drom.http.port: 0 }
+accept:  # README.md has the cure
   - { fault: doubled, at: INSERT INTO orders, because: "a client that repeats its POST orders again, unless the route has idempotencyKeys" }
 tests:
   - name: an order is shipped

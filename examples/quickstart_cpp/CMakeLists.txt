@@ -2,7 +2,12 @@
 cmake_minimum_required(VERSION 3.25)
 project(quickstart_cpp LANGUAGES CXX)
 set(CMAKE_CXX_STANDARD 20)
+set(CMAKE_EXPORT_COMPILE_COMMANDS ON)  # clangd finds build/compile_commands.json by itself
 
 find_package(dromedary REQUIRED)
 add_executable(quickstart_cpp main.cpp)
 target_link_libraries(quickstart_cpp PRIVATE drom::drom)
+
+enable_testing()
+add_test(NAME orders COMMAND sh ${CMAKE_CURRENT_SOURCE_DIR}/orders_test.sh $<TARGET_FILE:quickstart_cpp>)
+set_tests_properties(orders PROPERTIES TIMEOUT 120)

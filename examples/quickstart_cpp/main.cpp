@@ -1,4 +1,5 @@
-// examples/quickstart/orders.yaml in C++: the same routes, the same promises.
+// Orders come in over HTTP, are stored together with an event, and are shipped exactly once.
+// These are the routes of the YAML quickstart (`drom init outbox DIR`) in C++.
 //   quickstart_cpp -D port=8080 -D data=./data
 #include <drom/drom.hpp>
 

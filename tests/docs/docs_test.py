@@ -7,6 +7,7 @@ import json
 import os
 import re
 import shutil
+import socket
 import sqlite3
 import subprocess
 import sys
@@ -27,6 +28,7 @@ TESTS = Path(__file__).resolve().parent
 OUTSIDE = re.compile(r"https?://|(?:amqp|azure-servicebus|ibmmq|kafka|rabbitmq|redis|webhook):|drom.postgres")
 COMMAND = re.compile(r"^    (?:\$ )?(drom .*)", re.MULTILINE)
 CURL = re.compile(r"^    \$ (curl .*)\n    (.*)", re.MULTILINE)
+EXCHANGE_ID = re.compile(r"drom-[0-9a-f]+-\d+")
 ORDERS = "CREATE TABLE orders (id INTEGER PRIMARY KEY, customer TEXT NOT NULL)"
 WRITER = """
 - from:
@@ -41,10 +43,15 @@ def drom(*arguments, **options):
     return subprocess.run([PROGRAM, *arguments], capture_output=True, text=True, errors="replace", timeout=60, **options)
 
 
+def free_port():
+    with socket.create_server(("127.0.0.1", 0)) as probe:
+        return probe.getsockname()[1]
+
+
 @contextmanager
-def serving(*command, cwd=None):
+def serving(*command, cwd=None, port=0):
     """Runs a program with routes of platform-http; its address."""
-    running = subprocess.Popen([*command, "-D", "drom.http.host=127.0.0.1", "-D", "drom.http.port=0"], cwd=cwd,
+    running = subprocess.Popen([*command, "-D", "drom.http.host=127.0.0.1", "-D", f"drom.http.port={port}"], cwd=cwd,
                                stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True)
     try:
         told = (re.search(r"listening on (http://\S+)", line) for line in running.stderr)
@@ -56,10 +63,14 @@ def serving(*command, cwd=None):
 
 def converse(test, page, url):
     """Asks by curl what the page asks there. The answers are those of the page, those without `-d` sooner or later."""
-    for command, shown in CURL.findall(page.read_text()):
+    asked = CURL.findall(page.read_text())
+    test.assertTrue(asked)
+    for command, shown in asked:
         command = command.replace("localhost:8080", url)
         deadline = time.monotonic() + 30
         while (answered := subprocess.check_output(["bash", "-c", command], text=True)) != shown:
+            if EXCHANGE_ID.sub("", answered) == EXCHANGE_ID.sub("", shown):
+                break
             test.assertTrue(" -d " not in command and time.monotonic() < deadline, f"{command}\n{answered}")
 
 
@@ -170,6 +181,13 @@ class Docs(unittest.TestCase):
     def test_the_quickstart_answers_as_the_readme_says(self):
         with serving(PROGRAM, "run", ROOT / "examples/quickstart/orders.yaml", "-D", f"data={self.shown}") as url:
             converse(self, ROOT / "README.md", url)
+
+    def test_the_templates_answer_as_their_readmes_say(self):
+        for name in "quickstart", "webhooks", "booking", "rest_api":
+            with self.subTest(name):
+                folder = shutil.copytree(ROOT / "examples" / name, self.shown / "templates" / name, ignore=shutil.ignore_patterns("data"))
+                with serving(PROGRAM, "run", ".", cwd=folder, port=free_port()) as url:
+                    converse(self, folder / "README.md", url)
 
     def test_the_logins_answer_as_their_page_says(self):
         page = ROOT / "docs/guide/login.md"
