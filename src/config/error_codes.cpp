@@ -11,7 +11,7 @@ constexpr ErrorCode kCodes[] = {
      "The text breaks the rules of YAML; mostly the indentation is wrong, or a text with `: ` in "
      "it lacks quotes."},
     {"E0102", "not UTF-8 text",
-     "The file is UTF-16, holds bytes that are no UTF-8, NUL or control characters, or has the "
+     "The file is UTF-16, holds bytes that are not UTF-8, NUL or control characters, or has the "
      "line ends of old Macs. Save it as plain UTF-8."},
     {"E0103", "no space in the indentation",
      "YAML is indented with plain spaces only, not with tabs or no-break spaces."},
@@ -28,7 +28,8 @@ constexpr ErrorCode kCodes[] = {
      "A route file is one list; only resources with a `kind` can be separated by `---`."},
     // Options and placeholders.
     {"E0201", "unknown option",
-     "The node or the component has no option of this name; options are case-sensitive."},
+     "The step, connector or other element has no option of this name; options are "
+     "case-sensitive."},
     {"E0202", "option missing", "A required option is not given, or is empty."},
     {"E0203", "wrong type",
      "The value cannot be read as what the option takes: a number, true or false, a duration "
@@ -38,10 +39,10 @@ constexpr ErrorCode kCodes[] = {
     {"E0205", "not one of the values",
      "The option takes one of a few values; upper and lower case are the same."},
     {"E0206", "option given twice",
-     "The same option stands twice, such as in the URI and in `parameters`, or a step has two "
+     "The same option is given twice, such as in the URI and in `parameters`, or a step has two "
      "expressions."},
     {"E0207", "expression cannot be read",
-     "The text is no valid expression of its language; the column says where."},
+     "The text is not a valid expression of its language; the column says where."},
     {"E0209", "placeholder without value",
      "`{{name}}` is defined neither by `-D name=value` nor in application.properties nor in the "
      "environment, and has no default."},
@@ -49,7 +50,7 @@ constexpr ErrorCode kCodes[] = {
      "`{{` without `}}`, properties that lead back to themselves, or `{{!name}}` of a property "
      "that is neither true nor false; or the provider of a vault failed."},
     {"E0211", "application.properties cannot be read",
-     "The file is no UTF-8 text, or one of its lines is no property."},
+     "The file is not UTF-8 text, or one of its lines is not a property."},
     {"E0212", "wrong property",
      "A property of the engine itself, such as `drom.management.port`, has a value that cannot be "
      "read, or a name that it does not know."},
@@ -57,11 +58,11 @@ constexpr ErrorCode kCodes[] = {
      "`resource:file:name` or `resource:classpath:name` in the place of an expression's text names "
      "no text file."},
     {"E0214", "year of the week",
-     "A warning: `YYYY` in a date is the year that the week belongs to, on some days of December "
-     "and January another one than `yyyy`."},
+     "A warning: `YYYY` in a date is the year that the week belongs to, which on some days of "
+     "December and January differs from `yyyy`."},
     {"E0215", "looks like a misspelt option",
-     "A warning: parameters that are no options of `http:` become the query of its URL, and this "
-     "one is nearly the name of an option."},
+     "A warning: parameters that are not options of `http:` become the query of its URL, and "
+     "this one is nearly the name of an option."},
     {"E0216", "JSON or XML from pieces of text",
      "A warning: a `simple` text that looks like JSON has an expression between quotes. A quote in "
      "its value ends the text there; the language `json` escapes values. XML from `simple` is not "
@@ -75,18 +76,18 @@ constexpr ErrorCode kCodes[] = {
      "The top level of a route file is a list of `route`, `from`, `routeConfiguration`, "
      "`onException`, `errorHandler` and `beans`."},
     {"E0303", "known in Camel, not supported yet",
-     "Camel has it, Dromedary has it not; the hint says what to use instead. [camel.md](camel.md) "
-     "lists all names."},
+     "Camel has it, but Dromedary does not; the hint says what to use instead. "
+     "[camel.md](camel.md) lists all names."},
     {"E0304", "steps beside from",
      "The old form of Camel before 3.15: `steps` belongs inside of `from`."},
     {"E0305", "route without from", "A route needs a source: `from` with `uri` and `steps`."},
     {"E0306", "wrong form",
-     "A map, a list or a text stands where another of the three is expected."},
+     "A map, a list or a text is given where another of the three is expected."},
     {"E0307", "expression missing or unknown",
-     "Where an expression is expected stands none, more than one, or one of an unknown language."},
+     "An expression is missing, there is more than one, or its language is unknown."},
     {"E0308", "wrong place",
      "The name is known but belongs elsewhere; mostly the indentation is wrong."},
-    {"E0309", "no steps", "The node needs `steps`."},
+    {"E0309", "no steps", "The element needs `steps`."},
     {"E0310", "not one step", "Each item of a list of steps is a map with one name, the step's."},
     {"E0311", "old spelling",
      "A warning: names with hyphens (`set-body`) are Camel's old spelling of `setBody`."},
@@ -95,7 +96,7 @@ constexpr ErrorCode kCodes[] = {
     {"E0313", "bean name used twice",
      "Two beans of the same name: routes could not tell which is meant."},
     {"E0315", "second restConfiguration",
-     "What all `rest` services share is said once, in one of the files."},
+     "What all `rest` services share is declared once, in one of the files."},
     {"E0316", "operation without target",
      "Each operation of `rest` needs `to`, the endpoint that answers, or `steps`, not both."},
     {"E0317", "parameter that is not in the path",
@@ -107,8 +108,8 @@ constexpr ErrorCode kCodes[] = {
      "no route that starts from `direct:` and the operationId."},
     // Errors from building the routes.
     {"E0401", "unknown component",
-     "The part of the URI before the first `:` names no component of this build, nor one of "
-     "Camel."},
+     "The part of the URI before the first `:` names no connector of this build and no component "
+     "of Camel."},
     {"E0402", "endpoint cannot be made",
      "The options of the endpoint contradict each other, or its path is wrong."},
     {"E0403", "wrong direction",
@@ -120,7 +121,7 @@ constexpr ErrorCode kCodes[] = {
     {"E0407", "endpoint without partner",
      "Nobody serves the name, such as a `direct:` that no route starts from."},
     {"E0408", "unknown bean type",
-     "`type` names no bean type of this build and no Java class that stands for one."},
+     "`type` names no bean type of this build and no Java class that maps to one."},
     {"E0409", "bean cannot be made",
      "The bean refused its properties, or what they name is not there."},
     {"E0411", "unknown routeConfiguration", "`routeConfigurationId` names no routeConfiguration."},
@@ -135,12 +136,12 @@ constexpr ErrorCode kCodes[] = {
     {"E0430", "expression in the arguments of a program",
      "`exec` passes `args` as they are written. A message reaches the program only as its input."},
     {"E0501", "template cannot be read",
-     "A text with `${...}` in it is no valid simple expression."},
+     "A text with `${...}` in it is not a valid simple expression."},
     {"E0502", "unknown reference",
      "The name is that of no registered bean, function, repository or strategy."},
     {"E0503", "step incomplete", "The step lacks a part without which it would do nothing."},
     {"E0504", "dynamic scheme",
-     "The scheme of a dynamic endpoint must stand in the route, not in the message."},
+     "The scheme of a dynamic endpoint must be written in the route, not taken from the message."},
     {"E0505", "wrong value", "The value is of the right type, but the step cannot use it."},
     {"E0506", "not for batches",
      "A step inside `transacted` with `batch` has effects outside of the transaction."},
@@ -151,7 +152,7 @@ constexpr ErrorCode kCodes[] = {
     {"E0509", "code from a message",
      "The path of this endpoint is code, such as SQL; `toD` would let a message write in it."},
     {"E0510", "header that steers nothing",
-     "By this header a route of Camel says where or how a message is sent; here options of the "
+     "In Camel this header chooses where or how a message is sent; here the options of the "
      "endpoint do."},
     {"E0511", "option without the effect that it seems to have",
      "The option is known, but does not do here what it looks like. The warning says what does."},
@@ -160,12 +161,13 @@ constexpr ErrorCode kCodes[] = {
     {"E0513", "send behind an inbox is not stored",
      "The send follows the commit of the key, so its failure or a crash loses it."},
     {"E0520", "text that looks like a parameter",
-     "What stands in the quotes of a statement is text, also `:#name`; a variable of MySQL is null "
-     "until it is set."},
+     "Everything inside the quotes of a statement is text, also `:#name`; a variable of MySQL is "
+     "null until it is set."},
     {"E0550", "format is not checked",
-     "From draft 2019-09 on, and without `$schema`, the keyword `format` of a JSON Schema is only a note."},
+     "From draft 2019-09 on, and without `$schema`, the keyword `format` of a JSON Schema is "
+     "only an annotation."},
     {"E0551", "unknown keyword or format in a JSON Schema",
-     "JSON Schema takes it for a note, so it rejects no message."},
+     "JSON Schema treats it as an annotation, so it rejects no message."},
     {"E0570", "redelivery around a resilience policy",
      "Each redelivery runs all attempts of the policy again, which multiplies the load on a failing target."},
     {"E0600", "keys of a login are fetched without TLS",

@@ -18,7 +18,8 @@ constexpr Page kPages[] = {
      "The name, case-sensitive.", "total"},
     {"header", "Header", "The value of a header, or null.", "The name, in any case.", "tenant"},
     {"json", "JSON Template",
-     "An object or list, written as YAML, whose strings are `simple` templates. Values keep their type and cannot add fields. The document stands directly under `json`.",
+     "An object or list, written as YAML, whose strings are `simple` templates. Values keep "
+     "their type and cannot add fields. The document goes directly under `json`.",
      "", "{ to: \"${body[email]}\", urgent: false }"},
     {"jsonpath", "JSONPath",
      "Selects parts of a JSON document, with the syntax of Jayway JsonPath and RFC 9535.",

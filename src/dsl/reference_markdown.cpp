@@ -61,7 +61,7 @@ void append_body(std::string& out, const ReferenceEntry& entry, const ConfigSpec
     append_options(out, spec.options);
   }
   if (!spec.inline_expression.empty()) {
-    out += "\nThe expression may stand inline, by its language:";
+    out += "\nThe expression can be written inline, by its language:";
     for (const std::string& language : entry.languages) out += " " + code(language);
     out += ".\n";
   }
@@ -69,7 +69,7 @@ void append_body(std::string& out, const ReferenceEntry& entry, const ConfigSpec
   if (spec.steps != StepsRule::none) out += "\n`steps` holds a list of steps.\n";
   for (const ConfigSpec& clause : spec.clauses) {
     out += "\n" + level + " " + clause.name + "\n\n" + clause.doc +
-           (clause.repeat ? " May stand several times, as a list.\n" : "\n");
+           (clause.repeat ? " Can be repeated, as a list.\n" : "\n");
     append_body(out, entry, clause, level + "#");
   }
 }
@@ -89,10 +89,10 @@ std::string reference_markdown(const ReferenceEntry& entry) {
   if (entry.kind == ReferenceKind::component) {
     out += "\nSyntax: `" + spec.syntax + "`, " + direction(spec) + ".\n";
     if (spec.free_parameters || !spec.free_prefixes.empty())
-      out += "\nOther parameters are taken, too, as said above.\n";
+      out += "\nIt also accepts the other parameters that are described above.\n";
   }
   if (entry.kind == ReferenceKind::bean)
-    out += "\nA bean of type `" + spec.name + "`; the options stand under `properties`.\n";
+    out += "\nA bean of type `" + spec.name + "`; its options go under `properties`.\n";
   if (!entry.aliases.empty()) {
     out += "\nAlso known as";
     for (size_t i = 0; i < entry.aliases.size(); ++i)

@@ -74,7 +74,7 @@ void add_body(Page& page, const ReferenceEntry& entry, const ConfigSpec& spec, s
     for (const OptionSpec& option : spec.options) add_option(page, option, indentation + 2);
   }
   if (!spec.inline_expression.empty()) {
-    std::string languages = "The expression may stand inline, by its language:";
+    std::string languages = "The expression can be written inline, by its language:";
     for (const std::string& language : entry.languages) languages += " " + language;
     page.paragraph(languages, indentation + 2);
   }

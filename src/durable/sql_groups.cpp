@@ -297,7 +297,8 @@ ConfigSpec manager_spec() {
   spec.name = "drom.transactionManager";
   spec.title = "Transaction manager";
   spec.doc =
-      "Stands for Spring's DataSourceTransactionManager in files written for Camel. It does nothing.";
+      "Replaces Spring's DataSourceTransactionManager in files written for Camel. It does "
+      "nothing.";
   spec.options = {inert_option("dataSource", OptionType::text,
                                "a transaction belongs to the data source of its steps")};
   spec.example = "- beans:\n    - name: manager\n      type: drom.transactionManager\n";

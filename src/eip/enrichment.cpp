@@ -75,7 +75,7 @@ void add_enrich_options(ConfigSpec& spec) {
            "Puts the resulting body into this variable and its headers into `header:VARIABLE.NAME`, and keeps the message."},
       {.name = "ignoreInvalidEndpoint",
        .type = OptionType::boolean,
-       .doc = "Goes on unchanged if the URI is no endpoint.",
+       .doc = "Goes on unchanged if the URI is not a valid endpoint.",
        .fallback = "false"}};
   add_merge_clause(spec, MergeOf::reply);
   add_component_tuning(spec);

@@ -90,8 +90,8 @@ void FanOut::add_options(ConfigSpec& spec, Parts parts) {
         .doc = "A registered C++ function that changes the message of each " + part + " first."},
        switch_option("shareUnitOfWork",
                      "When an error handler has dealt with the error of one " + part +
-                         ", the message behind the step ends as well, and useOriginalMessage "
-                         "brings back the whole."),
+                         ", the enclosing message ends as well, and useOriginalMessage restores "
+                         "the message from before the step."),
        switch_option("streaming",
                      branches ? "Has no effect: replies are always merged in order."
                               : "Reads a file or an HTTP stream part by part, in constant memory. "

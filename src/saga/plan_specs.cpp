@@ -102,10 +102,9 @@ ConfigSpec step_spec() {
       option("completion", text, "The endpoint that is called when the whole saga has succeeded."),
       option("transacted", boolean,
              "Commits the SQL and outbox rows of each call with the state of the saga.", "false"),
-      option(
-          "singleCall", boolean,
-          "The action has no effect but one call, so a certain refusal needs no compensation. By "
-          "default true if `action` is not a route."),
+      option("singleCall", boolean,
+             "The action has no effect but one call, so a definite refusal of that call needs no "
+             "compensation. By default true if `action` is not a route."),
       option("forwardOnly", boolean,
              "The action cannot be undone; after it the saga only goes forward.", "false"),
       bounded(
@@ -148,7 +147,8 @@ ConfigSpec reject_spec() {
   spec.name = "sagaReject";
   spec.title = "Saga reject";
   spec.doc =
-      "Compensates a saga that has a name, for a business reason. The header SagaRejection tells it to whoever started the saga or asks for its status.";
+      "Compensates a saga that has a name, for a business reason. The header SagaRejection gives "
+      "the reason to whoever started the saga or asks for its status.";
   spec.options = {required_option("reason", expression, "Why; a text can hold ${...}."),
                   option("name", text, "Names the step in the tables.")};
   spec.scalar = "reason";

@@ -36,10 +36,10 @@ ConfigSpec service_spec() {
       enum_option("onCompensationFailure", {"continue", "stop"},
                   "Whether earlier steps are compensated after a compensation is given up.",
                   "continue"),
-      option(
-          "undoneStatusCodes", list,
-          "Answers to a compensation that mean: nothing to undo. 1 to 16 are those of gRPC. Not for routes.",
-          "404,410,5"),
+      option("undoneStatusCodes", list,
+             "Statuses by which the target of a compensation says that there is nothing to undo. 1 "
+             "to 16 are those of gRPC. Not for routes.",
+             "404,410,5"),
       bounded(option("lease", duration, "How long the sagas of a dead process wait for another.",
                      "10s"),
               300, day),
@@ -58,7 +58,8 @@ ConfigSpec service_spec() {
           0, kTimeoutMax.count()),
       bounded(
           option("retention", duration,
-                 "How long an ended saga is kept and turns duplicates away; 0: for ever.", "30d"),
+                 "How long an ended saga is kept, so that duplicates start nothing; 0: for ever.",
+                 "30d"),
           0, kTimeoutMax.count())};
   spec.example =
       "- beans:\n    - name: db\n      type: drom.sqlite\n      properties: {file: shop.db}\n"

@@ -26,7 +26,8 @@ std::vector<OptionSpec> common_bean_options() {
        .maximum = 3'600'000},
       {.name = "statements",
        .type = OptionType::integer,
-       .doc = "Prepared statements that each connection keeps, the least recently used goes first.",
+       .doc = "How many prepared statements each connection keeps; the least recently used is "
+              "dropped first.",
        .fallback = "256",
        .minimum = 1,
        .maximum = 100'000},
@@ -36,8 +37,8 @@ std::vector<OptionSpec> common_bean_options() {
        .example = "CREATE TABLE IF NOT EXISTS orders (id INTEGER PRIMARY KEY, item TEXT NOT NULL)"},
       {.name = "outbox",
        .doc = "Name of an outbox that keeps the sends of transactions on this data source: they "
-              "commit with the transaction, and a relay that comes with it sends them. Without it "
-              "they run after the commit, and a crash in between loses them.",
+              "commit with the transaction, and a built-in relay sends them. Without it they run "
+              "after the commit, and a crash in between loses them.",
        .example = "sends"},
   };
 }
@@ -59,7 +60,7 @@ std::vector<OptionSpec> server_bean_options() {
        .maximum = 3'600'000},
       {.name = "statementTimeout",
        .type = OptionType::duration,
-       .doc = "When the server gives up a statement.",
+       .doc = "The time after which the server cancels a statement.",
        .fallback = "60s",
        .minimum = 1,
        .maximum = 86'400'000},
@@ -82,8 +83,8 @@ ConfigSpec sqlite_spec() {
        .required = true},
       {.name = "synchronous",
        .type = OptionType::enumeration,
-       .doc = "How hard a commit is pressed to disk; below FULL a power loss may undo the last "
-              "commits.",
+       .doc = "How thoroughly a commit is flushed to disk; below FULL a power loss may undo the "
+              "last commits.",
        .fallback = "FULL",
        .values = {"OFF", "NORMAL", "FULL", "EXTRA"}},
       {.name = "busyTimeout",

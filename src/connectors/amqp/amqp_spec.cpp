@@ -62,14 +62,13 @@ void add_source_options(ConfigSpec& spec) {
           bounded(option("maxConcurrentConsumers", integer,
                          "From: replaces concurrentConsumers if it is larger."),
                   0, 10'000),
-          bounded(
-              option(
-                  "prefetch", integer,
-                  "From: how many messages can be unsettled (default 1000, or as in brokerUrl)."),
-              1, 100'000),
-          enum_option(
-              "acknowledgementModeName", modes,
-              "From: SESSION_TRANSACTED means transacted; in every mode a message is settled after its route."),
+          bounded(option("prefetch", integer,
+                         "From: how many messages can be unacknowledged (default 1000, or as in "
+                         "brokerUrl)."),
+                  1, 100'000),
+          enum_option("acknowledgementModeName", modes,
+                      "From: SESSION_TRANSACTED means transacted; in every mode a message is "
+                      "acknowledged after its route."),
           option("selector", text, "From: a JMS selector, which the broker applies.", "",
                  "region = 'eu'"),
           option("subscriptionName", text,
@@ -206,7 +205,7 @@ void add_java_options(ConfigSpec& spec) {
           "useSingleConnection",
           "messageIdEnabled",
           "messageTimestampEnabled"});
-  ignore(spec, "the engine reconnects, logs and stops in its own way",
+  ignore(spec, "the engine handles reconnects, logging and shutdown",
          {"recoveryInterval", "acceptMessagesWhileStopping", "errorHandlerLoggingLevel",
           "errorHandlerLogStackTrace"});
   add(spec,
@@ -258,7 +257,9 @@ ConfigSpec endpoint_spec() {
           option("connectionFactory", reference, "The drom.amqp bean; by default the only one."),
           option(
               "transacted", boolean,
-              "From: a message is taken, and what its route sends to this broker is sent, in one transaction. To: true sends in a transaction; false sends at once, outside of all."),
+              "From: a message is taken, and what its route sends to this broker is sent, in one "
+              "transaction. To: true sends in a transaction; false sends at once, outside any "
+              "transaction."),
           option("testConnectionOnStartup", boolean,
                  "Whether an unreachable broker stops the start.", "false"),
       });

@@ -71,12 +71,11 @@ std::vector<OptionSpec> endpoint_options() {
           "enableDeadLettering", boolean,
           "From: a failed message becomes a dead letter at once, instead of being abandoned; not during an outage of the route's target.",
           "false"),
-      bounded(
-          option(
-              "requeueDelay", duration,
-              "From: how long a message is held before it is abandoned, if its error can pass; doubles with each delivery, up to 1m.",
-              "1s"),
-          0, 60'000),
+      bounded(option("requeueDelay", duration,
+                     "From: how long a message is held before it is abandoned, if its error is "
+                     "temporary; doubles with each delivery, up to 1m.",
+                     "1s"),
+              0, 60'000),
       bounded(
           option("sessionIdleTimeout", duration,
                  "From: how long an empty session is kept before the next one is taken.", "200ms"),

@@ -148,7 +148,7 @@ ConfigSpec controlbus_spec() {
        .required = true,
        .path = true},
       {.name = "routeId",
-       .doc = "The id of the route, or `current` for the sending route. Only stats can do without.",
+       .doc = "The id of the route, or `current` for the sending route. Optional only for stats.",
        .example = "orders"},
       {.name = "action",
        .type = OptionType::enumeration,

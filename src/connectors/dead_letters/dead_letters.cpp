@@ -101,7 +101,9 @@ ConfigSpec letters_spec() {
   spec.syntax = "dead-letters:name";
   spec.produces = true;
   spec.options = {{.name = "name",
-                   .doc = "Names the letters in the table. Each program needs its own.",
+                   .doc =
+                       "The name under which the dead letters are stored. Each program needs its "
+                       "own.",
                    .example = "orders",
                    .required = true,
                    .path = true}};

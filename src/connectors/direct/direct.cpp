@@ -178,8 +178,8 @@ ConfigSpec direct_spec() {
       "Calls another route of the same engine, at once and on the same message: a function call "
       "between routes. The called route runs in the caller's unit of work, with its own error "
       "handler, and the message it leaves behind is the reply. A stop inside it and an error that "
-      "it has handled end the caller as well: what checks a message in a route of its own can hold "
-      "it.";
+      "it has handled end the caller as well: a route that checks a message can stop it for its "
+      "caller.";
   spec.syntax = "direct:name";
   spec.consumes = spec.produces = true;
   spec.options = {
@@ -200,8 +200,8 @@ ConfigSpec direct_spec() {
        .minimum = 0},
       {.name = "failIfNoConsumers",
        .type = OptionType::boolean,
-       .doc = "Whether a name that no route starts with is an error; else such messages pass by "
-              "unchanged.",
+       .doc = "Whether a name that no route starts with is an error; otherwise the message "
+              "continues unchanged.",
        .fallback = "true"},
       nothing_to_bridge(),
   };

@@ -53,12 +53,12 @@ void add_common(std::vector<OptionSpec>& out) {
       expression("fileName",
                  "Producer: the name of the file, a text or a simple expression. Without it the "
                  "name that a file source has given, or that a step has set as the header "
-                 "CamelFileName; without those the id of the exchange. What others send chooses no "
-                 "file unless it stands in this expression. Consumer: only this file is read.",
+                 "CamelFileName; without those the id of the exchange. Received data chooses the "
+                 "file only if this expression names it. Consumer: only this file is read.",
                  "order-${header.orderId}.json"));
   out.push_back(
       text("doneFileName",
-           "Consumer: a file is read only when this file stands beside it. Producer: this "
+           "Consumer: a file is read only when this file exists beside it. Producer: this "
            "empty file is written last. A fixed name, or one with ${file:name} or "
            "${file:name.noext}.",
            "${file:name}.done"));
@@ -66,10 +66,10 @@ void add_common(std::vector<OptionSpec>& out) {
       "charset",
       "Character set of the files: utf-8, iso-8859-1, windows-1252, utf-16le and others. "
       "Consumer: the body is the text; a file that is not in this set fails. A byte order "
-      "mark overrules it. Without both an XML declaration decides, and texts without any UTF-8 "
-      "letter are read as windows-1252; binary files stay bytes. Producer: texts are written "
-      "in it, by default as their XML declaration says, or in UTF-8. A file that "
-      "is passed on unchanged, to a producer without charset, keeps its bytes.",
+      "mark overrides it. With neither, an XML declaration decides, and texts without any UTF-8 "
+      "letter are read as windows-1252; binary files stay bytes. Producer: texts are written in "
+      "it, by default as their XML declaration says, or in UTF-8. A file that is passed on "
+      "unchanged, to a producer without charset, keeps its bytes.",
       "iso-8859-1"));
 }
 
@@ -79,12 +79,12 @@ void add_polling(std::vector<OptionSpec>& out) {
       "startingDirectoryMustExist",
       "With autoCreate=false: whether a missing directory stops the start, instead of being waited for."));
   out.push_back(number("maxMessagesPerPoll", OptionType::integer,
-                       "How many files are taken per look, in their order; 0 means all.", "0",
+                       "How many files are taken per poll, in their order; 0 means all.", "0",
                        "100"));
   out.push_back(
       {.name = "sortBy",
        .doc =
-           "Order of the files of one look: file:name, file:onlyname, file:ext, file:modified or "
+           "Order of the files of one poll: file:name, file:onlyname, file:ext, file:modified or "
            "file:length, with reverse: and ignoreCase: before it; several are separated by ;.",
        .fallback = "file:name",
        .example = "reverse:file:modified"});
@@ -120,7 +120,7 @@ void add_filters(std::vector<OptionSpec>& out) {
   out.push_back(list("antExclude",
                      "Ant patterns for the name with folders, of files to leave alone.", "old/**"));
   out.push_back(
-      flag("antFilterCaseSensitive", "Whether the Ant patterns see upper and lower case.", "true"));
+      flag("antFilterCaseSensitive", "Whether the Ant patterns are case-sensitive.", "true"));
   out.push_back(flag("includeHiddenFiles",
                      "Whether files and folders whose name starts with a dot are read too."));
   out.push_back(flag("includeHiddenDirs", "The same for folders alone.", ""));
@@ -168,20 +168,20 @@ void add_outcome(std::vector<OptionSpec>& out) {
 void add_locking(std::vector<OptionSpec>& out) {
   out.push_back({.name = "readLock",
                  .type = OptionType::enumeration,
-                 .doc = "How to make sure that nobody else has the file: markerFile holds "
-                        "NAME.camelLock beside it, changed waits until size and time stand still, "
-                        "rename tries to rename it, none does nothing.",
+                 .doc = "How to make sure that no other program is using the file: markerFile "
+                        "holds NAME.camelLock beside it, changed waits until size and time stop "
+                        "changing, rename tries to rename it, none does nothing.",
                  .fallback = "markerFile",
                  .values = {"markerFile", "changed", "rename", "none"}});
   out.push_back(number("readLockCheckInterval", OptionType::duration,
-                       "With readLock=changed: how long size and time must stand still.", "1000",
+                       "With readLock=changed: how long size and time must stay unchanged.", "1000",
                        "5s"));
   out.push_back(number("readLockMinAge", OptionType::duration,
                        "With readLock=changed: the file must be at least this old.", "0", "10s"));
   out.push_back(number("readLockMinLength", OptionType::size,
                        "With readLock=changed: the file must be at least this large.", "1", "0"));
   out.push_back(flag("readLockDeleteOrphanLockFiles",
-                     "Whether markers that no living process holds are deleted at the start.",
+                     "Whether markers that no running process holds are deleted at the start.",
                      "true"));
 }
 
@@ -193,7 +193,7 @@ void add_content(std::vector<OptionSpec>& out) {
   out.push_back(flag("idempotent", "Whether a file that was handled once is not read again."));
   out.push_back(
       expression("idempotentKey",
-                 "What makes a file the same; without it the absolute path. Fixed when the "
+                 "The key that identifies a file; without it the absolute path. Fixed when the "
                  "file is taken, whatever the route does to the headers.",
                  "${file:name}-${file:modified}"));
   out.push_back({.name = "idempotentRepository",
@@ -292,10 +292,11 @@ ConfigSpec file_spec() {
       "Reads files from a directory, or writes files into it. Reading: each file is one exchange, "
       "its content the body (bytes), its name and attributes in the headers CamelFileName, "
       "CamelFileNameOnly, CamelFileLength, CamelFileLastModified, CamelFileAbsolutePath and "
-      "others; it moves away only when the route has ended well, so a crash means that it is read "
-      "again. Writing: the file appears under its name complete and on the disk, or not at all. "
-      "Names stay below the directory, and symbolic links below it are not followed. From file: to "
-      "file: a file keeps its name and its folders; one that exists there is replaced (fileExist).";
+      "others; it is moved only after the route has succeeded, so it is read again after a "
+      "crash. Writing: the file appears under its name complete and on the disk, or not at all. "
+      "Names stay below the directory, and symbolic links below it are not followed. From file: "
+      "to file: a file keeps its name and its folders; one that exists there is replaced "
+      "(fileExist).";
   spec.syntax = "file:directoryName";
   spec.consumes = spec.produces = true;
   add_common(spec.options);

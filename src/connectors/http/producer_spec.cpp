@@ -29,16 +29,16 @@ OptionSpec method_option() {
 
 OptionSpec pattern_option() {
   OptionSpec out = option("exchangePattern", OptionType::enumeration,
-                          "InOnly: nobody wants the answer, and inside a transaction the request "
-                          "waits for the commit, as with `pattern: InOnly` at the step. By default "
-                          "it is sent at once.");
+                          "InOnly: the answer is not needed, and inside a transaction the "
+                          "request waits for the commit, as with `pattern: InOnly` at the step. "
+                          "By default it is sent at once.");
   out.values = {"InOnly", "InOut"};
   return out;
 }
 
 OptionSpec auth_method_option() {
   OptionSpec out = option("authMethod", OptionType::enumeration,
-                          "How to identify to the server: authUsername and authPassword, or "
+                          "How to authenticate to the server: authUsername and authPassword, or "
                           "authBearerToken.");
   out.values = {"Basic", "Bearer"};
   return out;
@@ -94,7 +94,7 @@ Options answer_options() {
       number("maxRedirects", "How many redirects of one request are followed.", "5", 1, 50),
       response_max,
       option("contentDecoding", OptionType::boolean,
-             "Asks for packed answers and unpacks them (gzip, deflate, br). Without it "
+             "Asks for compressed answers and decompresses them (gzip, deflate, br). Without it "
              "none are asked for, and a body stays as it came.",
              "true"),
       number("maxDecodingRatio",
@@ -107,8 +107,8 @@ Options answer_options() {
       option("ignoreResponseBody", OptionType::boolean, "Drops the body of the answer.", "false"),
       option("disableStreamCache", OptionType::boolean,
              "Passes the body of a good answer on while it arrives, as a stream that can be read "
-             "once: by platform-http, http and file. A step that looks at it gets it read into "
-             "memory, up to 10 MB. responseTimeout then is for each part of it.",
+             "once: by platform-http, http and file. For a step that needs the body it is read "
+             "into memory, up to 10 MB. responseTimeout then is for each part of it.",
              "false"),
   };
 }
@@ -124,18 +124,17 @@ Options time_options() {
            "may take.",
            "10s"),
       wait("connectionRequestTimeout", "How long to wait for a free connection.", "10s"),
-      wait("soTimeout", "Stands for responseTimeout if that is not given.", ""),
+      wait("soTimeout", "The default of responseTimeout.", ""),
       wait("responseTimeout",
            "How long sending and the whole answer may take, per attempt; for files and streams, "
            "each part of them.",
            "30s"),
       total,
       wait("connectionTimeToLive", "How long an unused connection is kept.", "60s"),
-      number("connectionsPerRoute", "How many connections to one host there may be.", "20", 1,
-             10'000),
+      number("connectionsPerRoute", "The most connections to one host.", "20", 1, 10'000),
       number("maxTotalConnections",
-             "How many connections to all hosts of the engine there may be for this endpoint to "
-             "open another one.",
+             "This endpoint opens no further connection while the engine has this many to all "
+             "hosts.",
              "200", 1, 100'000),
   };
 }
@@ -144,21 +143,21 @@ Options retry_options() {
   return {
       number("maxRetries",
              "How often a request is sent again when the connection failed, no answer came in "
-             "time, or the answer was 408, 425, 429, 502, 503 or 504. Only what may be done twice "
-             "is: GET, HEAD, PUT, DELETE, OPTIONS, and every method with idempotencyKey. What "
-             "could not connect is tried again whatever it is.",
+             "time, or the answer was 408, 425, 429, 502, 503 or 504. Only idempotent requests "
+             "are retried: GET, HEAD, PUT, DELETE, OPTIONS, and every method with "
+             "idempotencyKey. A request that could not connect is retried with any method.",
              "0", 0, 100),
       wait("retryDelay",
-           "The wait before the first retry. It doubles from one to the next, less up to a half "
-           "by chance.",
+           "The wait before the first retry. It doubles each time, and is shortened by up to a "
+           "half at random.",
            "500ms"),
       wait("maxRetryDelay",
            "The longest wait. A Retry-After below it is honoured; one above it ends the retries, "
            "and the error handler learns of it.",
            "30s"),
       option("idempotencyKey", OptionType::expression,
-             "Sent as Idempotency-Key, the same with every attempt: the server knows repeats, so "
-             "that POST and PATCH may be retried.",
+             "Sent as Idempotency-Key, the same with every attempt: the server recognises "
+             "repeats, so that POST and PATCH may be retried.",
              {}, "${header.orderId}"),
   };
 }
@@ -170,8 +169,8 @@ Options authentication_options() {
       secret("authPassword", "The password for Basic authentication."),
       secret("authBearerToken", "The token for Bearer authentication."),
       option("oauth2TokenEndpoint", OptionType::text,
-             "The URL where OAuth 2.0 tokens are got, by the grant client_credentials. A token is "
-             "kept until shortly before it expires; after 401 a new one is got, once.",
+             "The URL that issues OAuth 2.0 tokens, by the grant client_credentials. A token is "
+             "kept until shortly before it expires; after 401 a new one is fetched, once.",
              {}, "https://login.example.com/oauth2/token"),
       option("oauth2ClientId", OptionType::text, "The client id for OAuth 2.0."),
       secret("oauth2ClientSecret", "The client secret for OAuth 2.0."),
@@ -182,7 +181,7 @@ Options authentication_options() {
       option("oauth2BodyAuthentication", OptionType::boolean,
              "Sends client id and secret in the body instead of by Basic authentication.", "false"),
       number("oauth2CachedTokensDefaultExpirySeconds",
-             "How long a token is kept whose answer does not say.", "3600", 1, 365 * 86'400),
+             "How long a token is kept if it comes without an expiry.", "3600", 1, 365 * 86'400),
       number("oauth2CachedTokensExpirationMarginSeconds",
              "How long before its expiry a token is replaced.", "5", 0, 86'400),
       option(
@@ -203,8 +202,8 @@ Options proxy_options() {
       option("proxyAuthUsername", OptionType::text, "The user for Basic authentication there."),
       secret("proxyAuthPassword", "The password for it."),
       option("nonProxyHosts", OptionType::text,
-             "Hosts that are reached without the proxy, separated by | or commas; * at the begin "
-             "or the end stands for the rest.",
+             "Hosts that are reached without the proxy, separated by | or commas; * at the start "
+             "or the end is a wildcard.",
              {}, "localhost|*.example.com"),
   };
 }
@@ -244,8 +243,8 @@ Options bridge_options() {
   return {
       option(
           "bridgeEndpoint", OptionType::boolean,
-          "Sends on the request that a route from platform-http has got, as a reverse proxy does: "
-          "with its method, its query, and what its path has below that of a route with "
+          "Forwards the request that a route from platform-http has received, as a reverse proxy "
+          "does: with its method, its query, and what its path has below that of a route with "
           "matchOnUriPrefix, or from the first {parameter} on.",
           "false"),
       option("preserveHostHeader", OptionType::boolean, "Sends the Host that the request had.",
@@ -311,20 +310,20 @@ ConfigSpec producer_spec() {
   spec.title = "HTTP";
   spec.doc =
       "Sends each exchange as an HTTP request; the answer becomes its message, with the headers of "
-      "the answer and CamelHttpResponseCode. Options that are not listed here are query parameters "
-      "and are sent on. Unlike Camel, no header of the message chooses the target or the path: "
-      "use toD for targets that vary. CamelHttpMethod chooses the method only if a step has set it to "
-      "a constant. Where a step has set it otherwise, or CamelHttpUri, CamelHttpPath or "
-      "CamelHttpQuery, to choose another request "
-      "than the one that would go out, none does (not with bridgeEndpoint, which goes by them). "
-      "Other headers are sent, but for those of the connection, of the engine (Camel*, kafka.* and "
-      "the like), Accept-Encoding, and what no step has set: credentials of the caller (option "
-      "forwardCredentials) and of other servers, and what belongs to another body or request, such "
-      "as ETag and Range. An answer outside okStatusCodeRange fails the exchange: 408, 425, 429 "
-      "and 5xx are worth another try, with Retry-After honoured; other codes are not. Code and "
-      "body of the answer are then in the properties CamelHttpResponseCode and "
-      "CamelHttpResponseBody. A certificate that is wrong, expired or from an unknown authority is "
-      "not worth another try either.";
+      "the answer and CamelHttpResponseCode. Options that are not listed here are sent as "
+      "query parameters. Unlike Camel, no header of the message chooses the target or the "
+      "path: use toD for targets that vary. CamelHttpMethod chooses the method only if a step "
+      "has set it to a constant. If a step has computed it, or has set CamelHttpUri, "
+      "CamelHttpPath or CamelHttpQuery, to ask for a different request, nothing is sent "
+      "(except with bridgeEndpoint, which uses these headers). Other headers are sent, except "
+      "those of the connection, of the engine (Camel*, kafka.* and the like), Accept-Encoding, "
+      "and what no step has set: credentials of the caller (option forwardCredentials) and of "
+      "other servers, and what belongs to another body or request, such as ETag and Range. An "
+      "answer outside okStatusCodeRange fails the exchange: 408, 425, 429 and 5xx are "
+      "temporary errors, with Retry-After honoured; other codes are not. Code and body of the "
+      "answer are then in the properties CamelHttpResponseCode and CamelHttpResponseBody. A "
+      "certificate that is wrong, expired or from an unknown authority is a permanent error "
+      "too.";
   spec.syntax = "http://host:port/path";
   spec.produces = true;
   spec.free_parameters = true;
@@ -336,7 +335,7 @@ ConfigSpec producer_spec() {
   add(spec, authentication_options());
   net::add_tls_options(spec.options);
   spec.options.push_back(option("trustAllCertificates", OptionType::boolean,
-                                "Trusts every server, also a false one: for experiments only.",
+                                "Trusts every server, even an impostor: for experiments only.",
                                 "false"));
   add(spec, proxy_options());
   add(spec, multipart_options());

@@ -30,7 +30,7 @@ ConfigSpec json_validator_spec() {
   spec.options.push_back(
       codec::flag_option("contentCache", "Must be true: the schema is read once.", "true"));
   spec.options.push_back(
-      codec::flag_option("allowContextMapAll", "Has no effect: a schema is no template.", ""));
+      codec::flag_option("allowContextMapAll", "Has no effect: a schema is not a template.", ""));
   for (const char* name : {"objectMapper", "uriSchemaLoader", "enabledDeserializationFeatures",
                            "disabledDeserializationFeatures"})
     spec.foreign.push_back(

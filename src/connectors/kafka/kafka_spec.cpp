@@ -64,8 +64,8 @@ std::vector<OptionSpec> security_options() {
              {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}),
       choice(
           "saslMechanism",
-          "How a SASL connection proves who it is. There is no OAUTHBEARER: the librdkafka of our "
-          "packages cannot fetch tokens.",
+          "How a SASL connection authenticates. There is no OAUTHBEARER: the packaged librdkafka "
+          "cannot fetch tokens.",
           "PLAIN", {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI"}),
       text("saslUsername", "The SASL user (PLAIN and SCRAM)."),
       secret("saslPassword", "The password of the SASL user."),
@@ -84,8 +84,8 @@ std::vector<OptionSpec> network_options() {
       wait("socketTimeoutMs", "How long any other request to a broker may take.", "60s", 10,
            5 * kMinute),
       wait("metadataMaxAgeMs",
-           "How often topics and partitions are looked up, at least; new topics of a pattern are "
-           "found by it.",
+           "The longest time between two refreshes of topics and partitions; a refresh finds new "
+           "topics that match a pattern.",
            "5m", 1, kHour),
       wait("reconnectBackoffMs", "The pause before a lost connection is tried again.", "100ms", 0,
            kHour),
@@ -98,7 +98,8 @@ std::vector<OptionSpec> network_options() {
           "1", 1, 1'000'000),
       {.name = "additionalProperties",
        .type = OptionType::list,
-       .doc = "Settings of librdkafka, `name=value`; they are applied last and win.",
+       .doc = "Settings of librdkafka, `name=value`; they are applied last and override the "
+              "options.",
        .example = "socket.nagle.disable=true,fetch.error.backoff.ms=100"},
   };
 }
@@ -114,12 +115,15 @@ std::vector<OptionSpec> shared_consumer_options() {
       text("groupInstanceId",
            "Makes this member static: it keeps its partitions over a restart within the session "
            "timeout. Unique within the group."),
-      wait("sessionTimeoutMs", "After this silence the group gives our partitions to others.",
+      wait("sessionTimeoutMs",
+           "After this time without a heartbeat the group reassigns the consumer's "
+           "partitions.",
            "45s", 1, kHour),
-      wait("heartbeatIntervalMs", "How often the group is told that we live.", "3s", 1, kHour),
+      wait("heartbeatIntervalMs", "How often the consumer sends a heartbeat to its group.", "3s", 1,
+           kHour),
       wait("maxPollIntervalMs",
-           "After this time without a look at the broker the group gives our partitions to others; "
-           "a slow route does not count, we go on looking.",
+           "After this time without a poll the group reassigns the consumer's partitions; "
+           "polling continues while a route is slow.",
            "5m"),
       choice("partitionAssignmentStrategy",
              "How the partitions are shared among the members; all of a group must agree.", "range",
@@ -131,13 +135,13 @@ std::vector<OptionSpec> shared_consumer_options() {
 
 std::vector<OptionSpec> shared_producer_options() {
   return {
-      choice(
-          "acks",
-          "Who must have a record before it counts as sent; all (-1), the safe one, leader (1) or none (0).",
-          "all", {"all", "-1", "1", "0", "leader", "none"}),
+      choice("acks",
+             "Which replicas must have a record before it counts as sent: all (-1), which is safe, "
+             "leader (1) or none (0).",
+             "all", {"all", "-1", "1", "0", "leader", "none"}),
       flag("enableIdempotence",
-           "Whether repeats inside the client are recognised by the broker, so that order and "
-           "number of the records stay right; needs acks=all.",
+           "Whether the broker recognises the client's retries, so that they neither duplicate "
+           "nor reorder records; needs acks=all.",
            "true"),
       number("retries", "How often a record is tried again within messageTimeoutMs.", "2147483647",
              0, 2147483647),
@@ -157,11 +161,10 @@ std::vector<OptionSpec> shared_producer_options() {
            "1m", 1000),
       size("maxRequestSize", "The largest record; the broker has a limit of its own.", "1048576",
            1000),
-      size(
-          "bufferMemorySize",
-          "Room for records that wait to be sent, at least maxRequestSize; a full buffer makes the "
-          "route wait.",
-          "32MB", 1024),
+      size("bufferMemorySize",
+           "The memory for records that wait to be sent, at least maxRequestSize; a full buffer "
+           "makes the route wait.",
+           "32MB", 1024),
   };
 }
 
@@ -181,13 +184,14 @@ std::vector<OptionSpec> consumer_options() {
            "false"),
       number(
           "maxPollRecords",
-          "How many records one look takes at most: of a batch in batch mode, else of those that "
-          "may share a transaction (2000 there, unless this or window is given). 0 is the default.",
+          "How many records one poll takes at most: of a batch in batch mode, else of those that "
+          "may share a transaction (2000 there, unless this or window is given). 0 is the "
+          "default.",
           "500", 0, 100'000),
       wait("batchingIntervalMs",
            "Batch mode: how long to wait for a batch to be full after its first record came.",
            "0ms", 0),
-      wait("pollTimeoutMs", "How long one look for records waits.", "1s", 0),
+      wait("pollTimeoutMs", "How long one poll waits for records.", "1s", 0),
       flag("breakOnFirstError",
            "Whether a failed record holds up the later ones of its partition until it is done; "
            "else they pass it. It is tried again in both cases, and never skipped.",
@@ -195,18 +199,18 @@ std::vector<OptionSpec> consumer_options() {
       wait("retryBackoffMs", "The pause before a failed record is tried again; it doubles.", "1s"),
       wait("retryBackoffMaxMs", "The longest such pause.", "30s"),
       text("seekTo",
-           "Where the first look at each partition begins, whatever was committed: beginning, end, "
-           "an offset, or a time as 2026-12-01T00:00:00Z.",
+           "Where the first poll of each partition begins, whatever was committed: beginning, "
+           "end, an offset, or a time as 2026-12-01T00:00:00Z.",
            "beginning"),
-      size("fetchMinBytes", "How much a broker collects before it answers a look for records.", "1",
-           1, 100'000'000),
+      size("fetchMinBytes", "How much a broker collects before it answers a fetch request.", "1", 1,
+           100'000'000),
       wait("fetchWaitMaxMs", "How long it collects at most.", "500ms", 0, 5 * kMinute),
       size("maxPartitionFetchBytes", "How much of a partition one answer holds.", "1048576", 1),
       flag("topicIsPattern", "Whether the topic is a regular expression over topic names.",
            "false"),
       {.name = "partitionNumber",
        .type = OptionType::list,
-       .doc = "Source: these partitions instead of those that the group would give us. Target: "
+       .doc = "Source: these partitions instead of those that the group would assign. Target: "
               "the one partition to write to.",
        .example = "0,1"},
       number("consumersCount",
@@ -214,11 +218,11 @@ std::vector<OptionSpec> consumer_options() {
              "do those without a key of one partition.",
              "1", 1, 1000),
       number("window",
-             "How many records may be taken from the broker and not done; on a route that only "
-             "waits in its last send, so many are under way at once.",
+             "How many records may be taken from the broker and unfinished; a route that only "
+             "waits in its last send works on this many at once.",
              "1000", 1, 1'000'000),
       size("windowBytes",
-           "How many bytes these records may have together; with so many, no more are taken.",
+           "How many bytes these records may have together; at this limit no more are taken.",
            "64MB", 1),
   };
 }
@@ -235,8 +239,8 @@ std::vector<OptionSpec> producer_options() {
        .example = "${header.orderId}"},
       {.name = "partitionKey",
        .type = OptionType::expression,
-       .doc =
-           "Number of the partition to write to; wins over the key. Without this option it is the header CamelKafkaPartitionKey, if a step has set it.",
+       .doc = "Number of the partition to write to; overrides the key. Without this option it is "
+              "the header CamelKafkaPartitionKey, if a step has set it.",
        .example = "${header.partition}"},
       choice("nullBody", "What a message without a body becomes: a tombstone or an empty record.",
              "tombstone", {"tombstone", "empty"}),
@@ -247,11 +251,10 @@ std::vector<OptionSpec> producer_options() {
            "false"),
       {.name = "transacted",
        .type = OptionType::boolean,
-       .doc =
-           "true: what an exchange sends to Kafka is one Kafka transaction, which is committed "
-           "when the exchange has ended well and undone when it has failed; it needs acks=all. false: a send inside "
-           "a transacted block does not wait for its commit. Without this option it waits, and "
-           "there is no Kafka transaction."},
+       .doc = "true: what an exchange sends to Kafka is one Kafka transaction, which is committed "
+              "when the exchange succeeds and aborted when it fails; it needs acks=all. false: a "
+              "send inside a transacted block does not wait for its commit. Without this option it "
+              "waits, and there is no Kafka transaction."},
       text("transactionalIdPrefix",
            "As transacted=true, with transactional ids that begin with this text. It must differ "
            "between processes, and should stay the same when a process starts again; without it "
@@ -408,8 +411,8 @@ ConfigSpec endpoint_spec() {
        .path = true},
       {.name = "connectionFactory",
        .type = OptionType::reference,
-       .doc = "Bean of type drom.kafka whose options count where the endpoint has none; not needed "
-              "when there is only one and the endpoint does not say brokers itself.",
+       .doc = "Bean of type drom.kafka whose options apply where the endpoint has none; not "
+              "needed when there is only one and the endpoint does not set brokers itself.",
        .example = "cluster"},
   };
   append(spec.options, shared_options(""));

@@ -138,13 +138,13 @@ ConfigSpec log_spec() {
                           .minimum = 0});
   spec.options.push_back({.name = "groupSize",
                           .type = OptionType::integer,
-                          .doc = "Writes one line about the throughput per so many messages.",
+                          .doc = "Writes one line about the throughput after this many messages.",
                           .example = "1000",
                           .minimum = 1});
   spec.options.push_back(
       {.name = "groupInterval",
        .type = OptionType::duration,
-       .doc = "Writes one line about the throughput when so much time has passed, at the next "
+       .doc = "Writes one line about the throughput when this much time has passed, at the next "
               "message and at the stop.",
        .example = "10s",
        .minimum = 1});

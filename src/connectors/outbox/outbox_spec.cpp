@@ -21,13 +21,14 @@ std::vector<OptionSpec> common_part() {
        .example = "sales.outbox"},
       {.name = "mode",
        .type = OptionType::enumeration,
-       .doc = "How the table is used. On `to` by default as the route of this process does that "
-              "reads it, else claim. claim: relays share the keys, and mark or delete what is "
-              "sent. log (PostgreSQL): rows go to TABLE_log and are never changed, one relay at a "
-              "time reads them in the order of their commits, and tables are emptied as a whole; "
-              "rows that fail go on in TABLE. Long transactions and high rates do not make the "
-              "tables grow. cdc (PostgreSQL with wal_level=logical): as log, but the relay is told "
-              "of the rows by a replication slot, and reads the tables only while it has none.",
+       .doc = "How the table is used. The default on `to` is the mode of this process's relay, "
+              "else claim. claim: relays share the keys, and mark or delete what is sent. log "
+              "(PostgreSQL): rows go to TABLE_log and are never changed, one relay at a time "
+              "reads them in the order of their commits, and tables are emptied as a whole; rows "
+              "that fail are retried from TABLE. Long transactions and high rates do not make "
+              "the tables grow. cdc (PostgreSQL with wal_level=logical): as log, but the relay "
+              "is told of the rows by a replication slot, and reads the tables only while it has "
+              "none.",
        .fallback = "claim",
        .values = {"claim", "log", "cdc"}},
       {.name = "createTable",
@@ -96,16 +97,16 @@ std::vector<OptionSpec> cdc_part() {
        .example = "drom_orders"},
       {.name = "heartbeat",
        .type = OptionType::duration,
-       .doc = "mode=cdc: how often a sign of life is written to the write-ahead log while nothing "
-              "happens. A stream in which three of them do not come back is opened anew.",
+       .doc = "mode=cdc: how often a heartbeat is written to the write-ahead log while nothing "
+              "happens. A stream in which three of them do not come back is reopened.",
        .fallback = "10s",
        .minimum = 100},
       {.name = "maxSlotLag",
        .type = OptionType::integer,
        .doc = "mode=cdc: bytes of write-ahead log that the slot may make the server keep. When it "
-              "is more, because the target has been away for long, the slot is dropped, rows are "
-              "read from the tables, and a new slot is made. 0: without limit. Not with tableless "
-              "events, which only the slot knows.",
+              "is more, because the target has been down for long, the slot is dropped, rows are "
+              "read from the tables, and a new slot is made. 0: without limit. Not with "
+              "tableless events, which only the slot knows.",
        .fallback = "0",
        .minimum = 0},
   };
@@ -129,14 +130,14 @@ std::vector<OptionSpec> relay_part() {
       {.name = "maximumAttempts",
        .type = OptionType::integer,
        .doc = "How often an event is tried before failurePolicy applies; 0 means without end. "
-              "Only what is the event's own fault counts, not an outage of its target.",
+              "Only failures that the event causes count, not an outage of its target.",
        .fallback = "10",
        .minimum = 0},
       {.name = "maximumAge",
        .type = OptionType::duration,
-       .doc = "From this age on every failure counts, save where nobody can be reached or the "
-              "target refuses everything: an event that a sick target has kept for so long gets "
-              "maximumAttempts more. 0 means never.",
+       .doc = "From this age on every failure counts as an attempt, unless the target is "
+              "unreachable or refuses everything: an event that an outage has delayed this long "
+              "gets maximumAttempts more. 0 means never.",
        .fallback = "7d",
        .minimum = 0},
       {.name = "initialDelay",
@@ -156,10 +157,10 @@ std::vector<OptionSpec> relay_part() {
        .minimum = 1},
       {.name = "failurePolicy",
        .type = OptionType::enumeration,
-       .doc =
-           "What happens after the last attempt, or at once when the payload is wrong or refused "
-           "for good: skip (or deadLetter) makes the row dead and goes on with its key, park keeps "
-           "the key waiting for a person, block tries for ever and keeps the key waiting.",
+       .doc = "What happens after the last attempt, or at once when the payload is invalid or "
+              "permanently refused: skip (or deadLetter) makes the row dead and goes on with its "
+              "key, park keeps the key waiting for an operator, block tries for ever and keeps the "
+              "key waiting.",
        .fallback = "skip",
        .values = {"skip", "deadLetter", "park", "block"}},
       {.name = "retryDead",
@@ -172,15 +173,15 @@ std::vector<OptionSpec> relay_part() {
        .type = OptionType::enumeration,
        .doc = "What happens to delivered rows: mark keeps them as sent for sentRetention, delete "
               "removes them at once and is faster, archive moves them to TABLE_archive. A table "
-              "that is not ours is marked where it has sentColumn or statusColumn, and Debezium's "
-              "is deleted from otherwise.",
+              "of another format is marked where it has sentColumn or statusColumn, and "
+              "Debezium's is deleted from otherwise.",
        .fallback = "mark",
        .values = {"mark", "delete", "archive"}},
       {.name = "sentRetention",
        .type = OptionType::duration,
        .doc =
-           "How long rows marked as sent are kept; 0 keeps them for ever, and so does a table that "
-           "is not ours unless the option is given.",
+           "How long rows marked as sent are kept; 0 keeps them for ever, and so does a table of "
+           "another format unless the option is given.",
        .fallback = "1d",
        .minimum = 0},
       {.name = "maxInFlight",
@@ -202,14 +203,14 @@ std::vector<OptionSpec> relay_part() {
        .maximum = 100000},
       {.name = "lease",
        .type = OptionType::duration,
-       .doc = "How long a relay keeps its share of the keys without a sign of life, before others "
+       .doc = "How long a relay keeps its share of the keys without a heartbeat, before others "
               "take over (not SQLite files, where the lock of a dead process is free at once).",
        .fallback = "10s",
        .minimum = 100},
       {.name = "maxPollDelay",
        .type = OptionType::duration,
-       .doc = "Longest pause between two looks at an idle table; writers in this process wake the "
-              "relay at once.",
+       .doc = "Longest pause between two polls of an idle table; writers in this process wake "
+              "the relay at once.",
        .fallback = "1s",
        .minimum = 1},
   };
@@ -225,12 +226,12 @@ ConfigSpec endpoint_spec() {
       "A table of events beside the business data (transactional outbox). `to: outbox:orders` "
       "inserts the message as a row in the current transaction: the event exists exactly when the "
       "business change does. `from: outbox:orders` is the relay: it hands every committed row to "
-      "its route and marks it as sent when the route has ended well, retries with growing waits "
-      "when it failed, and keeps events of one key in order, also with several relays. Delivery is "
-      "at least once: after a crash an event may come again, with the same eventId, which an "
+      "its route and marks it as sent when the route has succeeded, retries with growing waits "
+      "when it failed, and keeps events of one key in order, also with several relays. Delivery "
+      "is at least once: after a crash an event may come again, with the same eventId, which an "
       "idempotentConsumer takes as key. Other programs, in any language, insert with a plain "
-      "INSERT INTO outbox_orders (key, type, payload). Bodies that are neither text nor bytes are "
-      "stored as JSON text.";
+      "INSERT INTO outbox_orders (key, type, payload). Bodies that are neither text nor bytes "
+      "are stored as JSON text.";
   spec.syntax = "outbox:name";
   spec.consumes = spec.produces = true;
   for (auto part : {common_part(), format_options(), producer_part(), relay_part(), cdc_part(),

@@ -123,7 +123,8 @@ ConfigSpec webhook_signature_spec() {
                   "How the sender signs; standard is Standard Webhooks, as `webhook:` sends it.",
                   "standard"),
       bounded(option("tolerance", OptionType::duration,
-                     "How far the signed time may be from ours. GitHub signs no time.", "5m"),
+                     "How far the signed time may be from the local clock. GitHub signs no time.",
+                     "5m"),
               1000, 604'800'000)};
   spec.example =
       "- beans:\n    - name: partner\n      type: drom.webhookSignature\n      properties:\n"

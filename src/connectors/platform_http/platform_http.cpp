@@ -293,15 +293,15 @@ ConfigSpec platform_http_spec() {
       "path and query parameters become headers; names that start with Camel or with a "
       "connector's prefix are dropped. The status is the header CamelHttpResponseCode, else 200, "
       "or 204 without a body. Failed exchanges answer 400 (bad data), 404 (not_found), 422 "
-      "(refused), 503 with Retry-After (worth another try) or 500 (all else, and what "
-      "throwException has thrown), with a JSON body that tells nothing but the exchange id. Where "
-      "the server listens is set by the properties drom.http.host (0.0.0.0), "
-      "drom.http.port (8080; 0 is any free port), drom.http.certificateFile and drom.http.keyFile "
-      "(TLS), drom.http.clientCaFile and drom.http.clientAuth (none, want, need: certificates of "
-      "clients); its limits by drom.http.maxConnections, maxRequests, "
-      "maxBodyMemory, maxAnswerMemory, maxHeaderSize, "
-      "headerTimeout, bodyTimeout, idleTimeout, writeTimeout, minRate and drainTimeout. Several "
-      "operations of one service are shorter to write with `rest`.";
+      "(refused), 503 with Retry-After (a temporary error) or 500 (all else, and what "
+      "throwException has thrown), with a JSON body that reveals only the exchange id. Where the "
+      "server listens is set by the properties drom.http.host (0.0.0.0), drom.http.port (8080; 0 "
+      "is any free port), drom.http.certificateFile and drom.http.keyFile (TLS), "
+      "drom.http.clientCaFile and drom.http.clientAuth (none, want, need: certificates of "
+      "clients); its limits by drom.http.maxConnections, maxRequests, maxBodyMemory, "
+      "maxAnswerMemory, maxHeaderSize, headerTimeout, bodyTimeout, idleTimeout, writeTimeout, "
+      "minRate and drainTimeout. Several operations of one service are shorter to write with "
+      "`rest`.";
   spec.syntax = "platform-http:path";
   spec.consumes = true;
   OptionSpec path = option("path", OptionType::text,
@@ -319,29 +319,29 @@ ConfigSpec platform_http_spec() {
       option(
           "produces", OptionType::text,
           "Media types of the answer; a request that accepts none of them is answered with 406. Of "
-          "several the one that Accept likes best becomes the Content-Type.",
+          "several the one that Accept prefers becomes the Content-Type.",
           {}, "application/json"),
       option("matchOnUriPrefix", OptionType::boolean, "Serves all paths below this one, too.",
              "false"),
       number("maxBodySize", "The largest request body; larger ones are answered with 413.", "1MB",
              0, int64_t{1} << 40, OptionType::size),
       option("useStreaming", OptionType::boolean,
-             "Hands a request to the route when its head is there, with the body as a stream that "
-             "can be read once: by http, file and the answer itself. A step that looks at the body "
-             "gets it read into memory, up to 10 MB.",
+             "Hands a request to the route when its headers have arrived, with the body as a "
+             "stream that can be read once: by http, file and the answer itself. For a step that "
+             "needs the body it is read into memory, up to 10 MB.",
              "false"),
       number("concurrency", "How many requests the route works on at once.", "64", 1, 10'000),
       number("queueSize", "How many further requests wait; more are answered with 503.", "1024", 1,
              100'000),
       number("requestTimeout",
              "How long a client waits for its answer; then it gets 503, and what the route answers "
-             "later is dropped. 0: as long as it takes.",
+             "later is dropped. 0: no limit.",
              "0", 0, 86'400'000, OptionType::duration),
       option("populateBodyWithForm", OptionType::boolean,
              "Makes an object of a form (application/x-www-form-urlencoded, multipart/form-data): "
              "texts, files as objects with fileName, contentType and content, lists of names that "
              "come more than once. Its texts are headers, too. Not with useStreaming; with "
-             "matchOnUriPrefix only when you say so, for such routes pass requests on.",
+             "matchOnUriPrefix only if set explicitly, because such routes forward requests.",
              "true"),
       option("queryParameters", OptionType::list,
              "Parameters of the query that replace a header of the request with the same name; "

@@ -27,10 +27,9 @@ std::vector<OptionSpec> broker_options() {
       option("connectionName", OptionType::text,
              "The name that the broker's lists show for the connection; by default the endpoint.",
              "", "shop-orders"),
-      bounded(
-          option("heartbeat", OptionType::duration,
-                 "How often both sides say that they are alive (default 30s); 0 never.", "", "10s"),
-          0, 3'600'000),
+      bounded(option("heartbeat", OptionType::duration,
+                     "The interval between heartbeats (default 30s); 0 turns them off.", "", "10s"),
+              0, 3'600'000),
       bounded(option("connectTimeout", OptionType::duration,
                      "How long a connection to one address may take (default 10s)."),
               1, 3'600'000),
@@ -50,8 +49,8 @@ ConfigSpec broker_spec() {
   spec.name = "drom.rabbitmq";
   spec.title = "RabbitMQ connection factory";
   spec.doc =
-      "How to reach a RabbitMQ broker. Endpoints use the only one without naming it, and may say "
-      "each of its options themselves.";
+      "How to reach a RabbitMQ broker. Endpoints use the only one without naming it, and can "
+      "override each of its options.";
   spec.options = broker_options();
   // Options of Spring's connection factory.
   spec.options.push_back({.name = "host", .doc = "One broker, instead of addresses."});
@@ -62,7 +61,7 @@ ConfigSpec broker_spec() {
                           .maximum = 65535});
   spec.options.push_back({.name = "uri",
                           .doc = "One broker as amqp://user:password@host:port/vhost, with TLS as "
-                                 "amqps://. The other options win over its parts.",
+                                 "amqps://. The other options override its parts.",
                           .secret = true});
   spec.foreign = {
       {"channelCacheSize", "leave it out"},
@@ -88,9 +87,9 @@ ConfigSpec endpoint_spec() {
   spec.title = "RabbitMQ";
   spec.doc =
       "Sends to an exchange of a RabbitMQ broker and takes from its queues (AMQP 0-9-1). A send "
-      "ends well when the broker has confirmed the message and it has reached a queue. A message "
-      "is acknowledged after its route, with everything that the route has committed; it may come "
-      "again after a crash, so give the receiver an idempotentConsumer. What is declared is "
+      "succeeds when the broker has confirmed the message and it has reached a queue. A message "
+      "is acknowledged after its route, with everything that the route has committed; it may "
+      "come again after a crash, so give the receiver an idempotentConsumer. What is declared is "
       "durable and takes further arguments as parameters: arg.queue.NAME, arg.exchange.NAME, "
       "arg.binding.NAME, arg.dlq.NAME (of deadLetterQueue) and arg.consumer.NAME, with Camel's "
       "durable, autoDelete and exclusive among the names.";
@@ -158,7 +157,7 @@ ConfigSpec endpoint_spec() {
              {"direct", "topic", "fanout", "headers"}),
       option("queues", list,
              "From: the queues to take from; without them, one of its own for as long as it is "
-             "connected, so that every instance gets every message.",
+             "connected, so that every process gets every message.",
              "", "orders,returns"),
       option("autoDeclare", boolean,
              "From: whether exchange, queues and bindings are declared at every connect.", "true"),
@@ -239,8 +238,8 @@ ConfigSpec endpoint_spec() {
              "To: whether a message that reaches no queue comes back; false loses it silently.",
              "true"),
       one_of(option("unroutable", enumeration,
-                    "To: what becomes of a message that reached no queue: fail, for good; park, "
-                    "in parkQueue; drop, which counts as sent.",
+                    "To: what becomes of a message that reached no queue: fail, with a permanent "
+                    "error; park, in parkQueue; drop, which counts as sent.",
                     "fail"),
              {"fail", "park", "drop"}),
       option("parkQueue", text,

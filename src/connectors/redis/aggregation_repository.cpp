@@ -234,7 +234,7 @@ ConfigSpec repository_spec() {
   spec.options = {
       option("mapName", OptionType::text, "The prefix of the keys; by default the bean's name."),
       bounded(option("lease", OptionType::duration,
-                     "How long a complete group stays taken after its process has died.", "10s"),
+                     "How long a complete group stays locked after its process has died.", "10s"),
               100, 3'600'000),
       inert_option("persistenceMapName", OptionType::text, "all keys begin with mapName"),
       inert_option("optimistic", OptionType::boolean, "conflicts are detected and repeated"),

@@ -213,7 +213,7 @@ ConfigSpec inbox_spec() {
                      "0"),
               0, INT32_MAX),
       bounded(option("lease", OptionType::duration,
-                     "How long the id of a running message stays taken after a crash.", "30s"),
+                     "How long the id of a running message stays locked after a crash.", "30s"),
               100, 3'600'000),
       enum_option("flushOnStartup", {"false"}, "Only false: Camel's true erases the database."),
   };

@@ -48,7 +48,8 @@ std::vector<OptionSpec> own_options() {
       option("deadLetterKey", text, "From: the stream or list for messages that cannot succeed.",
              "", "orders.dead"),
       bounded(option("maxDeliveries", integer,
-                     "From: the failures of its own after which a message moves to deadLetterKey.",
+                     "From: after this many failures that it has caused, a message moves to "
+                     "deadLetterKey.",
                      "5"),
               1, INT32_MAX),
       enum_option("bridgeErrorHandler", {"false"},

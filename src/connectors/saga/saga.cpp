@@ -79,7 +79,7 @@ ConfigSpec endpoint_spec() {
        .fallback = "false"},
       {.name = "failIfLate",
        .type = OptionType::boolean,
-       .doc = "Fails as `rejected` if the wait has timed out or the saga has turned back.",
+       .doc = "Fails as `rejected` if the wait has timed out or the saga has begun to compensate.",
        .fallback = "false"},
       {.name = "failIfUnmatched",
        .type = OptionType::boolean,

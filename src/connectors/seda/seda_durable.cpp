@@ -229,7 +229,7 @@ void add_durable_options(ConfigSpec& spec) {
        option("key", OptionType::expression,
               "To: messages with the same key keep their order; by default the key of the source."),
        option("timerKey", OptionType::expression,
-              "To: replaces the waiting message with this key, and allows to cancel it."),
+              "To: replaces the waiting message with this key, and makes it cancellable."),
        enum_option(
            "operation", {"send", "cancel"},
            "To: cancel deletes the waiting message of timerKey, and sets the header CamelTimerCancelled.",

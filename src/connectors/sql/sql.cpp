@@ -79,8 +79,8 @@ std::vector<OptionSpec> common_part() {
       {.name = "query",
        .doc = "The statement, or file:NAME / classpath:NAME of a file that holds it. Values: "
               ":#name from the fields of the body, the headers or the variables, :#${expression}, "
-              "# by position, :#in:name for a list inside IN ( ). Fields of an HTTP request are no "
-              "headers here, parameters of its path and query are. Parameters of other tools (?, "
+              "# by position, :#in:name for a list inside IN ( ). Of an HTTP request, only the "
+              "path and query parameters count as headers here. Parameters of other tools (?, "
               "$1, :id, @id) are errors.",
        .example = "select * from orders where id = :#id",
        .required = true,
@@ -109,7 +109,7 @@ std::vector<OptionSpec> producer_part() {
       {.name = "outputType",
        .type = OptionType::enumeration,
        .doc = "SelectList gives a list of objects, SelectOne an object, or the plain value when "
-              "there is one column; StreamList is the same as SelectList. A source goes by "
+              "there is one column; StreamList is the same as SelectList. A source uses "
               "useIterator instead.",
        .fallback = "SelectList",
        .values = {"SelectList", "SelectOne", "StreamList"}},
@@ -121,8 +121,8 @@ std::vector<OptionSpec> producer_part() {
            "Whether the message fails with the error not_found when a query finds no row, or "
            "another statement changes none. platform-http answers 404.",
            "false"),
-      flag("alwaysPopulateStatement", "Accepted for Camel's sake; statements are always bound.",
-           "false"),
+      flag("alwaysPopulateStatement",
+           "Accepted for compatibility with Camel; statements are always bound.", "false"),
   };
 }
 

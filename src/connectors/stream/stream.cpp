@@ -222,7 +222,7 @@ ConfigSpec stream_spec() {
        .fallback = "true"},
       {.name = "groupLines",
        .type = integer,
-       .doc = "Source: so many lines make a message, with their line ends.",
+       .doc = "Source: this many lines make a message, with their line ends.",
        .fallback = "0",
        .minimum = 0,
        .maximum = 100'000},

@@ -123,7 +123,7 @@ ConfigSpec stub_spec() {
   spec.name = "stub";
   spec.title = "Stub";
   spec.doc =
-      "Stands in for an endpoint that is not there: takes any parameters, connects to nothing. "
+      "Replaces an endpoint that is not available: takes any parameters, connects to nothing. "
       "What is sent goes to the route that starts with the same stub, through a bounded queue in "
       "memory, or nowhere when there is none; it never waits for a reply. `drom validate --stub "
       "kafka` and `drom run --stub kafka` put a stub in the place of every kafka: endpoint.";

@@ -131,9 +131,9 @@ ConfigSpec timer_spec() {
   spec.name = "timer";
   spec.title = "Timer";
   spec.doc =
-      "Starts a route at regular intervals, with an empty body. A tick that falls into the time "
-      "when the route still works on the one before is not lost and not piled up: all that were "
-      "missed become one.";
+      "Starts a route at regular intervals, with an empty body. Ticks that fall "
+      "due while the route still works on an earlier one are merged into one "
+      "tick.";
   spec.syntax = "timer:timerName";
   spec.consumes = true;
   spec.options = {
@@ -175,7 +175,7 @@ ConfigSpec timer_spec() {
        .example = "2026-12-01T08:00:00+01:00"},
       {.name = "daemon",
        .type = OptionType::boolean,
-       .doc = "Accepted for Camel's sake; timers here have no thread of their own.",
+       .doc = "Accepted for compatibility with Camel; timers here have no thread of their own.",
        .fallback = "true"},
       {.name = "includeMetadata",
        .type = OptionType::boolean,

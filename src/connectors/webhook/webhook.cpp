@@ -211,16 +211,16 @@ ConfigSpec webhook_spec() {
   spec.name = "webhook";
   spec.title = "Webhook";
   spec.doc =
-      "Delivers each message to a URL that somebody else has named, as Standard Webhooks describes "
-      "it: POST with webhook-id (the same at every attempt), webhook-timestamp and "
-      "webhook-signature, the type of an outbox event as eventType, and the headers that steps of "
-      "the route have set. Any answer but 2xx fails "
-      "the message and is worth another try, with "
-      "Retry-After honoured; 413 is not. Redirects, 401, 403, 405 and 410 are `denied`: an outbox "
-      "keeps its events until the receiver or the setting is corrected. "
-      "Addresses of private networks are refused. The message stays as it is. Inside a "
-      "transaction it waits for the commit; from an outbox it is sent at least once, and "
-      "receivers tell repeats by the id.";
+      "Delivers each message to a URL that a third party has supplied, as Standard "
+      "Webhooks describes it: POST with webhook-id (the same at every attempt), "
+      "webhook-timestamp and webhook-signature, the type of an outbox event as "
+      "eventType, and the headers that steps of the route have set. Any answer but 2xx "
+      "fails the message with a temporary error, with Retry-After honoured; 413 is "
+      "permanent. Redirects, 401, 403, 405 and 410 are `denied`: an outbox keeps its "
+      "events until the receiver or the setting is corrected. Addresses of private "
+      "networks are refused. The message stays as it is. Inside a transaction it waits "
+      "for the commit; from an outbox it is sent at least once, and receivers recognise "
+      "repeats by the id.";
   spec.syntax = "webhook:url";
   spec.produces = true;
   spec.options = {
@@ -235,17 +235,16 @@ ConfigSpec webhook_spec() {
        .secret = true},
       {.name = "secretFormat",
        .type = OptionType::enumeration,
-       .doc =
-           "What a secret without whsec_ is: base64, as the libraries of Standard Webhooks read "
-           "it, or raw, the key itself. What is no base64 is the key itself in any case. Without this "
-           "option such a secret gives two signatures, one for each reading.",
+       .doc = "What a secret without whsec_ is: base64, as the libraries of Standard Webhooks read "
+              "it, or raw, the key itself. A secret that is not base64 is always the key itself. "
+              "Without this option such a secret gives two signatures, one for each reading.",
        .fallback = "base64",
        .values = {"base64", "raw"}},
       {.name = "messageId",
        .type = OptionType::expression,
        .doc =
-           "The id by which the receiver knows a repeat. Default: the id of the call, which for the "
-           "first call of an outbox event is its event id.",
+           "The id by which the receiver recognises a repeat. Default: the id of the call, which "
+           "for the first call of an outbox event is its event id.",
        .example = "${header.orderId}"},
       {.name = "headers",
        .type = OptionType::list,

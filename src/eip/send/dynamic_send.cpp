@@ -133,9 +133,9 @@ void add_dynamic_send_options(ConfigSpec& spec) {
              "Schemes that a computed URI may have; required when the URI begins with ${...}.");
   schemes.example = "seda,direct";
   spec.options.push_back(std::move(schemes));
-  spec.options.push_back(option("ignoreInvalidEndpoint", OptionType::boolean,
-                                "Goes on without sending when the computed URI is no endpoint.",
-                                "false"));
+  spec.options.push_back(
+      option("ignoreInvalidEndpoint", OptionType::boolean,
+             "Goes on without sending when the computed URI is not a valid endpoint.", "false"));
   spec.options.push_back(
       option("cacheSize", OptionType::integer,
              "How many endpoints are kept open; the ones not used for longest are closed. 0 means "

@@ -106,7 +106,7 @@ ConfigSpec catch_clause() {
   clause.doc = "What to do with errors of certain kinds.";
   OptionSpec exception =
       required_option("exception", OptionType::list,
-                      "Names of errors: Java classes, our kinds (data, transient, timeout, "
+                      "Names of errors: Java classes, error kinds (data, transient, timeout, "
                       "not_connected, rejected, denied, not_found), or types given by "
                       "throwException.");
   exception.example = "java.io.IOException";

@@ -110,9 +110,9 @@ ConfigSpec throw_spec() {
   spec.title = "Throw Exception";
   spec.doc =
       "Fails the message. onException and doCatch find the error by `exceptionType`; Java names "
-      "that stand for network errors and timeouts count as such, all others as rejected.";
+      "of network errors and timeouts count as such, all others as rejected.";
   OptionSpec type = option("exceptionType", OptionType::text,
-                           "Name of the error, by habit a Java class.", "java.lang.Exception");
+                           "Name of the error, by convention a Java class.", "java.lang.Exception");
   type.example = "java.lang.IllegalArgumentException";
   spec.options.push_back(std::move(type));
   spec.options.push_back(option("message", OptionType::text,
@@ -154,11 +154,12 @@ ConfigSpec delay_spec() {
                                           "1970.");
   expression.example = "1000";
   spec.options.push_back(std::move(expression));
-  spec.options.push_back(option("asyncDelayed", OptionType::boolean,
-                                "Accepted for Camel's sake; waiting never blocks a thread.",
-                                "true"));
+  spec.options.push_back(
+      option("asyncDelayed", OptionType::boolean,
+             "Accepted for compatibility with Camel; waiting never blocks a thread.", "true"));
   spec.options.push_back(option("callerRunsWhenRejected", OptionType::boolean,
-                                "Accepted for Camel's sake; nothing is rejected.", "true"));
+                                "Accepted for compatibility with Camel; nothing is rejected.",
+                                "true"));
   spec.options.push_back(
       {.name = "executorService", .doc = "Has no effect: waiting needs no thread."});
   spec.inline_expression = "expression";

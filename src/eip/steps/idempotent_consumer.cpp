@@ -283,8 +283,8 @@ ConfigSpec idempotent_consumer_spec() {
       "Runs its steps once per key, however often a message is delivered. A message whose key is "
       "known skips the steps and goes on after the block. With a SQL repository inside "
       "`transacted`, key and effect commit together: the inbox. If the message fails, the key is "
-      "given back, so that a redelivery is not a duplicate. Keys belong to one step: two "
-      "consumers of a message both handle it.";
+      "removed, so that a redelivery is not a duplicate. Keys belong to one step: two consumers "
+      "of a message both handle it.";
   OptionSpec expression =
       required_option("expression", OptionType::expression,
                       "The key that tells messages apart; evaluated once, before the steps.");
@@ -299,7 +299,7 @@ ConfigSpec idempotent_consumer_spec() {
              "The consumer under which keys are kept. By default route id and step id; in a route "
              "without an id, its source and subscriber and the step id."),
       option("eager", OptionType::boolean,
-             "Takes the key before the steps, so that the same message at the same time is a "
+             "Takes the key before the steps, so that a concurrent copy of the message is a "
              "duplicate; false takes it afterwards.",
              "true"),
       option(
@@ -307,12 +307,12 @@ ConfigSpec idempotent_consumer_spec() {
           "False runs the steps for duplicates too; they carry the property CamelDuplicateMessage.",
           "true"),
       option("removeOnFailure", OptionType::boolean,
-             "Gives the key back when the message fails, also when an error handler deals with it.",
+             "Removes the key when the message fails, also when an error handler deals with it.",
              "true"),
       option(
           "completionEager", OptionType::boolean,
           "Keeps the key at the end of the block; false waits for the end of the message, so that "
-          "a later step that fails gives the key back as well. Inside `transacted` the commit "
+          "a later step that fails removes the key as well. Inside `transacted` the commit "
           "decides.",
           "false"),
   };

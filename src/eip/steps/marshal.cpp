@@ -104,7 +104,7 @@ ConfigSpec unmarshal_spec() {
   spec.name = "unmarshal";
   spec.title = "Unmarshal";
   spec.doc =
-      "Reads the body by a data format into values that expressions can look into. What cannot be "
+      "Reads the body by a data format into values that expressions can access. What cannot be "
       "read fails with kind data, and the body keeps its original bytes.";
   spec.options = {
       option("allowNullBody", OptionType::boolean, "An empty body is no error.", "false")};

@@ -128,7 +128,8 @@ OptionSpec timeout_option() {
       .name = "timeout",
       .type = OptionType::duration,
       .doc =
-          "How long to wait before going on with an empty body; 0 looks once, -1 waits until the shutdown.",
+          "How long to wait before going on with an empty body; 0 polls once, -1 waits until the "
+          "shutdown.",
       .fallback = "20000",
       .minimum = -1};
 }

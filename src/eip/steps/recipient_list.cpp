@@ -128,7 +128,7 @@ ConfigSpec recipient_list_spec() {
        .fallback = ","},
       {.name = "ignoreInvalidEndpoints",
        .type = OptionType::boolean,
-       .doc = "Skips a URI that is no endpoint.",
+       .doc = "Skips a URI that is not a valid endpoint.",
        .fallback = "false"}};
   DynamicTargets::add_options(spec);
   FanOut::add_options(spec, FanOut::Parts::branches);

@@ -104,7 +104,7 @@ ConfigSpec slip_spec() {
       {.name = "uriDelimiter", .doc = "The text between two endpoints.", .fallback = ","},
       {.name = "ignoreInvalidEndpoints",
        .type = OptionType::boolean,
-       .doc = "Skips a URI that is no endpoint.",
+       .doc = "Skips a URI that is not a valid endpoint.",
        .fallback = "false"}};
   DynamicTargets::add_options(spec);
   spec.scalar = spec.inline_expression = "expression";

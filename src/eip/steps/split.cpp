@@ -219,7 +219,7 @@ ConfigSpec split_spec() {
       "CamelSplitSize and CamelSplitComplete.";
   OptionSpec delimiter =
       option("delimiter", OptionType::text,
-             "Where texts are cut, literally; a line feed takes a carriage return before it along. "
+             "Where texts are cut, literally; a line feed includes a carriage return before it. "
              "`false` leaves texts whole, `single` also lists and maps.",
              ",");
   delimiter.example = ";";

@@ -12,7 +12,7 @@ ConfigSpec to_d_spec() {
       "Sends the message to an endpoint whose URI is computed per message. The scheme must be "
       "written in the URI (`kafka:${header.topic}`) or be listed in allowedSchemes; separators in "
       "computed values are escaped, so that a message can fill in a name but not add options, and "
-      "what a message has filled in is no expression and no placeholder.";
+      "what a message has filled in is never evaluated as an expression or a placeholder.";
   add_dynamic_send_options(spec);
   add_send_options(spec);
   spec.example = "- toD:\n    uri: \"seda:${header.queue}\"\n";

@@ -292,7 +292,7 @@ ConfigSpec transacted_spec() {
       option("batch", OptionType::integer,
              "How many messages that arrive together may share one transaction: faster, and only "
              "for sources that give several at once. When it fails, each is tried alone, so that a "
-             "bad message costs only itself. All steps inside must belong to the transaction.",
+             "bad message fails no other. All steps inside must belong to the transaction.",
              "1");
   batch.minimum = 1;
   batch.maximum = 10'000;

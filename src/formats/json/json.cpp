@@ -56,7 +56,7 @@ ConfigSpec json_format_spec() {
       enum_option("library",
                   {"Jackson", "jackson", "Gson", "gson", "Fastjson", "fastjson", "Johnzon",
                    "johnzon", "Jsonb", "jsonb"},
-                  "Accepted for Camel's sake; there is one JSON library.", "Jackson"),
+                  "Accepted for compatibility with Camel; there is one JSON library.", "Jackson"),
       {.name = "namingStrategy",
        .doc = "Has no effect: as in Camel, the keys of maps stay as they are."},
       codec::flag_option("combineUnicodeSurrogates", "Has no effect: emoji are never escaped.", ""),

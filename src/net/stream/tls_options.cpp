@@ -15,7 +15,7 @@ constexpr TlsOption kTlsOptions[] = {
     {&TlsNames::ca, &ClientTls::ca_file,
      "A PEM file with the authorities to trust, instead of the system's.", "certs/ca.pem"},
     {&TlsNames::certificate, &ClientTls::certificate_file,
-     "A PEM file with our own certificate and its chain (mTLS).", "certs/client.pem"},
+     "A PEM file with the client's certificate and its chain (mTLS).", "certs/client.pem"},
     {&TlsNames::key, &ClientTls::key_file, "A PEM file with the key of that certificate.",
      "certs/client-key.pem"},
     {&TlsNames::password, &ClientTls::key_password, "The password of that key.", ""},

@@ -231,9 +231,9 @@ std::vector<OptionSpec> format_options() {
   format.name = "format";
   format.type = OptionType::enumeration;
   format.doc =
-      "Whose table it is: drom is our own; debezium has the columns and options of Debezium's "
-      "outbox event router; mapped is any other table, its columns named by the options ...Column. "
-      "Tables that are not ours can only be read (from).";
+      "Whose table it is: drom is Dromedary's own; debezium has the columns and options of "
+      "Debezium's outbox event router; mapped is any other table, its columns named by the "
+      "options ...Column. Tables of the other formats can only be read (from).";
   format.fallback = "drom";
   format.values = {"drom", "debezium", "mapped"};
   return {format};
@@ -252,9 +252,9 @@ std::vector<OptionSpec> mapping_options() {
   headers.type = OptionType::list;
   return {
       column("sequenceColumn",
-             "With another format than drom: the integer column, counted up by the database, that "
-             "orders the rows; by default the id where it is an integer, else seq. Without such a "
-             "column the time of creation orders them.",
+             "With a format other than drom: the integer column, counted up by the database, "
+             "that orders the rows; by default the id where it is an integer, else seq. Without "
+             "such a column the time of creation orders them.",
              "", "seq"),
       column("idColumn", "With format=mapped: the identity of the event.", "id", "Id"),
       column("keyColumn", "With format=mapped: the key; events of one key are delivered in order.",
@@ -277,21 +277,21 @@ std::vector<OptionSpec> mapping_options() {
           "With format=mapped: when the row was written. It orders the rows of a table without a counter.",
           "", "CreatedAt"),
       column("availableColumn",
-             "With another format than drom: the row waits until this time, a time or "
+             "With a format other than drom: the row waits until this time, a time or "
              "milliseconds since 1970.",
              "", "VisibleAt"),
       column("sentColumn",
-             "With another format than drom: null (or false) while the row is due, the time (or "
+             "With a format other than drom: null (or false) while the row is due, the time (or "
              "true) when it has been sent.",
              "", "ProcessedAt"),
       column("statusColumn",
-             "With another format than drom: a column whose value says whether the row is due.", "",
+             "With a format other than drom: a column whose value says whether the row is due.", "",
              "Status"),
       due,
       column("sentValue", "With statusColumn: its value when the row has been sent.", "", "SENT"),
       column("timeZone",
-             "With another format than drom: the zone of the table's times that name none, as UTC, "
-             "a name or an offset. Without it they count as UTC.",
+             "With a format other than drom: the zone of the table's times that name none, as "
+             "UTC, a name or an offset. Without it they count as UTC.",
              "", "Europe/Berlin"),
   };
 }

@@ -10,7 +10,7 @@ ConfigSpec around(const std::string& name, const char* title, const char* doc) {
   spec.name = name;
   spec.title = title;
   spec.doc = doc;
-  spec.doc += " It stands at the top of a file, in a routeConfiguration, or among a route's steps.";
+  spec.doc += " Write it at the top of a file, in a routeConfiguration, or among a route's steps.";
   spec.options = {{.name = "onWhen", .type = predicate, .doc = "Applies only when this holds."}};
   spec.steps = StepsRule::optional;
   spec.example = "- " + name + ":\n    steps:\n      - to: log:audit\n";

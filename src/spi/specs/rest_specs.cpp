@@ -55,7 +55,8 @@ std::vector<OptionSpec> shared_options(std::vector<OptionSpec> own) {
           text_option("path", "The path; {names} become headers. Added to that of the service."),
           text_option("consumes", "Media types of request bodies; others are answered with 415."),
           text_option("produces",
-                      "Media types of answers; who accepts none of them is answered with 406."),
+                      "Media types of answers; a request that accepts none of them is answered "
+                      "with 406."),
           enum_option(
               "bindingMode", {"off", "json", "auto"},
               "json reads request bodies as JSON before the route sees them; auto also answers a JSON request with a text as a JSON string.",
@@ -82,8 +83,8 @@ ConfigSpec param_spec() {
       "param", "A parameter of the operation, for the OpenAPI document and for validation.",
       {
           required(example(text_option("name", "Its name; of a body any."), "id")),
-          enum_option("type", {"path", "query", "header", "body", "formData"}, "Where it stands.",
-                      "path"),
+          enum_option("type", {"path", "query", "header", "body", "formData"},
+                      "Where it is in the request.", "path"),
           text_option("description", "What it is, for people."),
           flag("required", "Whether a request must have it.", "true"),
           text_option("defaultValue",
@@ -93,7 +94,7 @@ ConfigSpec param_spec() {
                               "a type.",
                               "string"),
                   "integer"),
-          example(text_option("dataFormat", "A closer form, such as int64 or date-time."),
+          example(text_option("dataFormat", "A more specific format, such as int64 or date-time."),
                   "date-time"),
           text_option("arrayType", "The type of the elements of an array.", "string"),
           enum_option("collectionFormat", {"csv", "ssv", "tsv", "pipes", "multi"},
@@ -109,7 +110,7 @@ ConfigSpec response_spec() {
              {required(text_option("name", "Its name.")),
               text_option("description", "What it says, for people."),
               text_option("dataType", "Its type.", "string"),
-              text_option("dataFormat", "A closer form of the type."),
+              text_option("dataFormat", "A more specific format of the type."),
               text_option("arrayType", "The type of the elements of an array.", "string"),
               enum_option("collectionFormat", {"csv", "ssv", "tsv", "pipes", "multi"},
                           "How an array is written in one text.", "csv")},
@@ -238,8 +239,8 @@ ConfigSpec rest_configuration_spec() {
   out.name = "restConfiguration";
   out.title = "Rest Configuration";
   out.doc =
-      "What all `rest` services share. Stands once. Where the server listens is set by "
-      "drom.http.host and drom.http.port.";
+      "What all `rest` services share. It can appear only once. Where the server listens is set "
+      "by drom.http.host and drom.http.port.";
   out.options = {
       enum_option("component", {"platform-http"}, "The component that serves.", "platform-http"),
       enum_option("scheme", {"http", "https"}, "The scheme of the server in the OpenAPI document.",
@@ -249,7 +250,7 @@ ConfigSpec rest_configuration_spec() {
           "The name of the server in the OpenAPI document. Where it listens is drom.http.host."),
       option("port", OptionType::integer,
              "The port of the server in the OpenAPI document. Where it listens is drom.http.port."),
-      example(text_option("contextPath", "Stands before the paths of all services."), "/api"),
+      example(text_option("contextPath", "The prefix of the paths of all services."), "/api"),
       example(
           text_option("apiContextPath",
                       "Serves the OpenAPI document below this path (and contextPath): as JSON, as "

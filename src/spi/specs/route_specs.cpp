@@ -53,7 +53,7 @@ std::vector<OptionSpec> redelivery_options(bool defaults) {
       option(p + "logExhausted", OptionType::boolean, "Logs when a message is given up.",
              fallback("true")),
       option(p + "logStackTrace", OptionType::boolean,
-             "Accepted for Camel's sake; there are no stack traces.", fallback("true")),
+             "Accepted for compatibility with Camel; there are no stack traces.", fallback("true")),
   };
 }
 
@@ -119,15 +119,16 @@ ConfigSpec route_spec() {
       option("startupOrder", OptionType::integer,
              "Routes with a lower number start earlier and stop later."),
       option("streamCache", OptionType::boolean,
-             "Accepted for Camel's sake; bodies can be read again.", "true"),
+             "Accepted for compatibility with Camel; bodies can be read again.", "true"),
       option(
           "history", OptionType::boolean,
           "Whether the history records this route. It overrides the settings drom.history.enabled "
           "and drom.history.routes."),
-      option("trace", OptionType::boolean, "Accepted for Camel's sake.", "false"),
-      option("messageHistory", OptionType::boolean, "Accepted for Camel's sake.", "false"),
+      option("trace", OptionType::boolean, "Accepted for compatibility with Camel.", "false"),
+      option("messageHistory", OptionType::boolean, "Accepted for compatibility with Camel.",
+             "false"),
       option("logMask", OptionType::boolean,
-             "Accepted for Camel's sake; secrets are always masked.", "true"),
+             "Accepted for compatibility with Camel; secrets are always masked.", "true"),
   };
   spec.example =
       "- route:\n    id: orders\n    from:\n      uri: direct:orders\n      steps:\n        - log: "
@@ -168,7 +169,8 @@ ConfigSpec on_exception_spec() {
   exception.example = "java.io.IOException";
   spec.options = {
       exception,
-      option("handled", OptionType::predicate, "True: the exchange ends well after the steps."),
+      option("handled", OptionType::predicate,
+             "True: the exchange ends successfully after the steps."),
       option("continued", OptionType::predicate,
              "True: the exchange goes on after the failed step."),
       option("onWhen", OptionType::predicate, "The clause counts only when this holds."),
@@ -206,8 +208,8 @@ ConfigSpec dead_letter_channel_spec() {
                                "letter endpoint and counts as handled. "
                                "When that endpoint fails too, the error goes back to the source: "
                                "the message is never lost.");
-  OptionSpec uri =
-      option("deadLetterUri", OptionType::text, "The endpoint for messages that were given up.");
+  OptionSpec uri = option("deadLetterUri", OptionType::text,
+                          "The endpoint for messages whose redeliveries are exhausted.");
   uri.required = true;
   uri.example = "file:dead";
   spec.options = {uri,

@@ -171,8 +171,8 @@ ConfigSpec bean_spec() {
   spec.doc =
       "The inbox: remembers handled message ids in a table. Inside a transacted block the key "
       "commits together with what the steps have written, so that the effect of a message happens "
-      "once, even when it is delivered again. Keys of different consumers do not disturb each "
-      "other.";
+      "once, even when it is delivered again. Each consumer has its own "
+      "keys.";
   OptionSpec source;
   source.name = "dataSource";
   source.type = OptionType::reference;

@@ -16,7 +16,7 @@ ConfigSpec mysql_spec() {
   spec.doc =
       "A MariaDB (10.6 or later) or MySQL (8.0 or later) server as a data source: a pool of "
       "connections with statements prepared once. Sessions are strict and READ COMMITTED.";
-  ServerBean bean{.url_doc = "The server and the database; the options below win over it.",
+  ServerBean bean{.url_doc = "The server and the database; the options below override it.",
                   .url_example = "mysql://app@localhost:3306/shop",
                   .host_doc = "The server's name or address, or the path of its socket.",
                   .password_example = "{{env:MYSQL_PWD}}"};
@@ -24,7 +24,7 @@ ConfigSpec mysql_spec() {
       {.name = "sslmode",
        .type = OptionType::enumeration,
        .doc = "Whether the connection is encrypted and the server's certificate checked; without "
-              "it verify-full, and prefer on the own machine.",
+              "it verify-full, and prefer for a server on this machine.",
        .values = {"disable", "prefer", "require", "verify-full"}},
       {.name = "timeZone",
        .doc = "What now() and DATETIME columns mean in the statements of routes, as the server "

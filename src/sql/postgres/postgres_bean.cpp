@@ -12,11 +12,11 @@ ConfigSpec postgres_spec() {
   spec.title = "PostgreSQL data source";
   spec.doc =
       "A PostgreSQL server as a data source: a pool of connections, statements prepared once, a "
-      "batch in one round trip. Everything that libpq's url and its PG* environment variables can "
-      "say works here. Behind PgBouncer and other poolers statements are sent with their text each "
+      "batch in one round trip. All settings of libpq's url and its PG* environment variables "
+      "work here. Behind PgBouncer and other poolers statements are sent with their text each "
       "time.";
   const ServerBean bean{
-      .url_doc = "A libpq URI or a list of keywords; the options below win over it.",
+      .url_doc = "A libpq URI or a list of keywords; the options below override it.",
       .url_example = "postgresql://app@localhost:5432/shop",
       .host_doc = "The server's name, address, or the folder of its socket.",
       .password_example = "{{env:PGPASSWORD}}",

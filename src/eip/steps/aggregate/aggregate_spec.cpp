@@ -122,10 +122,10 @@ ConfigSpec aggregate_spec() {
        .doc = "Ignored: each timeout has its own timer."},
       {.name = "optimisticLocking",
        .type = OptionType::boolean,
-       .doc = "Ignored: changes of a group always take turns."},
+       .doc = "Ignored: changes of a group never overlap."},
       {.name = "optimisticLockingSyncRetry",
        .type = OptionType::boolean,
-       .doc = "Ignored: changes of a group always take turns."}};
+       .doc = "Ignored: changes of a group never overlap."}};
   spec.foreign = {{"optimisticLockRetryPolicy", "leave it out: one thread owns the groups"},
                   {"timeoutCheckerExecutorService", "leave it out: waiting blocks no thread"},
                   {"strategyRef", "write aggregationStrategy"}};
