@@ -281,7 +281,7 @@ Result<void> make_repository(const std::string& bean, const Config& config, Buil
   if (name.find(':') != std::string::npos)
     return Error(ErrorKind::config, "'" + name + "' cannot be a repositoryName",
                  "leave out the colon");
-  const Result<QueueOptions> options = \1);
+  const Result<QueueOptions> options = read_queue_options(name, config, context);
   if (!options) return options.error();
   warn_of_numbered_name(bean, "repositoryName", config, context);
   add_store(context, *options->database, name);

@@ -85,7 +85,7 @@ void add_collector_checks(BuildContext& context) {
     http::ClientOptions options;
     options.target = destination->url.target;
     options.tls = destination->tls;
-    Check check = http::client_check(context, options);
+    DoctorCheck check = http::client_check(context, options);
     check.subject.insert(0, "OpenTelemetry collector ");
     add_check(context, std::move(check));
   }

@@ -6,5 +6,8 @@
 namespace drom::otel {
 
 // After the build and before the start. Does nothing without an endpoint; a wrong setting only warns.
-\1  // For `drom doctor`.\nvoid add_collector_checks(BuildContext& context);\n
+void export_from(Engine& engine);
+// For `drom doctor`.
+void add_collector_checks(BuildContext& context);
+
 }  // namespace drom::otel

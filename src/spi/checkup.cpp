@@ -26,6 +26,7 @@ void Findings::error(const char* code, std::string what, std::string cure) {
 
 void Findings::cannot_connect(const Error& why) {
   server_failed = true;
+  // lint: allow(error-wording) client libraries tell a refused certificate only in words
   const bool certificate = why.what.find("certificate") != std::string::npos;
   const bool login = why.refused() || why.kind == ErrorKind::config;
   const char* const usual = login ? "check the login, and the TLS settings of both sides"
@@ -34,7 +35,7 @@ void Findings::cannot_connect(const Error& why) {
   error(certificate ? ailment::kCertificate : code, why.what, why.hint.empty() ? usual : why.hint);
 }
 
-void Checkup::add(Check check, const std::string& variant) {
+void Checkup::add(DoctorCheck check, const std::string& variant) {
   if (check.run && known_.insert(check.server + '\0' + check.subject + '\0' + variant).second)
     checks_.push_back(std::move(check));
 }
@@ -42,7 +43,7 @@ void Checkup::add(Check check, const std::string& variant) {
 void Checkup::add(Endpoint& endpoint, EndpointUse use, const Location& where) {
   auto* const examined = interface_of<Examined>(endpoint);
   if (!examined) return;
-  Check check = examined->check(use);
+  DoctorCheck check = examined->check(use);
   // Endpoints with one URI can differ in their options.
   const std::string variant = check.subject.empty() ? where.text() : "";
   if (check.subject.empty()) check.subject = endpoint.uri();
@@ -54,7 +55,7 @@ void Checkup::add_skipped(std::string subject, std::string why) {
   add({.run = std::bind_front(note_skipped, std::move(why)), .subject = std::move(subject)});
 }
 
-void add_check(BuildContext& context, Check check) {
+void add_check(BuildContext& context, DoctorCheck check) {
   if (Checkup* const checkup = Checkup::of(context)) checkup->add(std::move(check));
 }
 

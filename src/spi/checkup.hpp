@@ -34,7 +34,7 @@ struct Findings {
   bool server_failed = false;
 };
 
-struct Check {
+struct DoctorCheck {
   // Checks of one server run in the order in which they were added, and others beside them. It is
   // never printed, so it can hold a login. Empty: a server of its own.
   std::string server = {};
@@ -55,7 +55,7 @@ class Examined {
  public:
   virtual ~Examined() = default;
   // The check can outlive the endpoint.
-  virtual Check check(EndpointUse use) = 0;
+  virtual DoctorCheck check(EndpointUse use) = 0;
 };
 
 class Checkup {
@@ -65,19 +65,19 @@ class Checkup {
   static Checkup* of(BuildContext& context) { return context.registry().find<Checkup>(kName); }
 
   // Drops a check of the same server and subject as an earlier one, unless `variant` differs.
-  void add(Check check, const std::string& variant = {});
+  void add(DoctorCheck check, const std::string& variant = {});
   void add(Endpoint& endpoint, EndpointUse use, const Location& where);
   // A check that only says why `subject` has none.
   void add_skipped(std::string subject, std::string why);
-  std::vector<Check> take() { return std::exchange(checks_, {}); }
+  std::vector<DoctorCheck> take() { return std::exchange(checks_, {}); }
 
  private:
-  std::vector<Check> checks_;
+  std::vector<DoctorCheck> checks_;
   std::set<std::string> known_;
 };
 
 // These do nothing without a Checkup.
-void add_check(BuildContext& context, Check check);
+void add_check(BuildContext& context, DoctorCheck check);
 void add_check(BuildContext& context, Endpoint& endpoint, EndpointUse use, const Location& where);
 
 // True, and noted in `out`, if the host has data of a message in it.

@@ -13,12 +13,12 @@ namespace {
 constexpr size_t kSubjectMax = 70;
 
 struct CheckRun {
-  Check check;
+  DoctorCheck check;
   Findings found = {};
   bool abandoned = false;
 };
 
-async<> run_and_ring(Check check, Findings& out, std::shared_ptr<Alarm> done) {
+async<> run_and_ring(DoctorCheck check, Findings& out, std::shared_ptr<Alarm> done) {
   co_await check.run(out);
   done->ring();
 }
@@ -86,7 +86,7 @@ void add_own_checks(Engine& engine) {
 Report examine(Engine& engine, Checkup& checkup, milliseconds limit) {
   add_own_checks(engine);
   std::vector<CheckRun> runs;
-  for (Check& check : checkup.take()) runs.push_back({std::move(check)});
+  for (DoctorCheck& check : checkup.take()) runs.push_back({std::move(check)});
   engine.run_now(run_all(by_server(engine, runs, limit)));
 
   const auto& properties = dynamic_cast<const EngineProperties&>(engine.context().properties());
@@ -107,6 +107,7 @@ Report examine(Engine& engine, Checkup& checkup, milliseconds limit) {
     add_lines("not checked  ", run.found.skipped);
     for (Diagnostic& problem : run.found.problems) {
       problem.what = shown(problem.what);
+      // lint: allow(error-wording) it only avoids a repetition
       if (problem.what.find(subject) == std::string::npos) problem.what.insert(0, subject + ": ");
       problem.hint = one_line(properties.masked(problem.hint));
       problem.where = run.check.where;

@@ -63,7 +63,9 @@ class AmqpEndpoint final : public Endpoint,
     return jms::make_consumer(options_, context_);
   }
 
-  Check check(EndpointUse use) override { return amqp_check(context_.shard(), options_, use); }
+  DoctorCheck check(EndpointUse use) override {
+    return amqp_check(context_.shard(), options_, use);
+  }
 
   Result<std::unique_ptr<Producer>> make_producer() override {
     const Result<void> plain = refuse_steering(

@@ -27,7 +27,7 @@ async<> examine_peer(Shard shard, EndpointOptions options, EndpointUse use, Find
 
 }  // namespace
 
-Check amqp_check(const Shard& shard, const EndpointOptions& options, EndpointUse use) {
+DoctorCheck amqp_check(const Shard& shard, const EndpointOptions& options, EndpointUse use) {
   return {"amqp " + options.broker.identity(), std::bind_front(examine_peer, shard, options, use)};
 }
 

@@ -91,6 +91,6 @@ Result<EndpointOptions> read_endpoint(const Config& config, BuildContext& contex
 std::unique_ptr<Endpoint> make_endpoint(EndpointOptions options, BuildContext& context);
 std::unique_ptr<Consumer> make_consumer(const EndpointOptions& options, BuildContext& context);
 std::unique_ptr<Producer> make_producer(const EndpointOptions& options, BuildContext& context);
-Check amqp_check(const Shard& shard, const EndpointOptions& options, EndpointUse use);
+DoctorCheck amqp_check(const Shard& shard, const EndpointOptions& options, EndpointUse use);
 
 }  // namespace drom::jms

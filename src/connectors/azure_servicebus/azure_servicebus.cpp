@@ -258,7 +258,7 @@ class ServiceBusEndpoint final : public Endpoint,
     return servicebus::make_consumer(std::move(options), context_);
   }
 
-  Check check(EndpointUse use) override {
+  DoctorCheck check(EndpointUse use) override {
     return entity_check(use == EndpointUse::source ? source_options() : options_, context_, use);
   }
 

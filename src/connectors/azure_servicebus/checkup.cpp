@@ -34,7 +34,7 @@ async<> examine_entity(std::shared_ptr<Site> site, EndpointUse use, Findings& ou
 }  // namespace
 
 // A token is for one entity, so no other check depends on this one.
-Check entity_check(Options options, BuildContext& context, EndpointUse use) {
+DoctorCheck entity_check(Options options, BuildContext& context, EndpointUse use) {
   return {.run = std::bind_front(examine_entity,
                                  std::make_shared<Site>(std::move(options), context), use)};
 }

@@ -50,6 +50,6 @@ struct Options {
 
 std::unique_ptr<Consumer> make_consumer(Options options, BuildContext& context);
 std::unique_ptr<Producer> make_producer(Options options, BuildContext& context);
-Check entity_check(Options options, BuildContext& context, EndpointUse use);
+DoctorCheck entity_check(Options options, BuildContext& context, EndpointUse use);
 
 }  // namespace drom::servicebus

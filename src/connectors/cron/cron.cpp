@@ -170,7 +170,7 @@ async<> examine_zone(std::string option, WallTime now, Findings& out) {
   co_return;
 }
 
-\1cron::Trigger trigger, const char* schedule,
+Result<std::unique_ptr<Endpoint>> complete(cron::Trigger trigger, const char* schedule,
                                            const char* zone, const Config& config,
                                            BuildContext& context) {
   if (config.has(schedule)) {

@@ -73,8 +73,7 @@ Result<std::unique_ptr<Endpoint>> make_endpoint(const Config& config, BuildConte
     return Error(ErrorKind::config, "no route names '" + uri + "'",
                  "write the URI out in `deadLetterUri` or `to`");
   if (known == stores.all.end() || config.has("dataSource")) {
-    Result<durable::QueueOptions> queue =
-        durable::\1);
+    Result<durable::QueueOptions> queue = durable::read_queue_options(uri, config, context);
     if (!queue) return queue.error();
     queue->consumers = 1;
     const auto [at, is_new] = stores.all.try_emplace(uri, Store{*queue});

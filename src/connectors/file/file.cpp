@@ -40,7 +40,7 @@ class FileEndpoint final : public Endpoint, public Examined, public OnDemand {
   Result<std::unique_ptr<Consumer>> make_poller() override {
     return file::make_poller(consumer_, services_);
   }
-  Check check(EndpointUse use) override {
+  DoctorCheck check(EndpointUse use) override {
     if (use == EndpointUse::computed) return {};
     const bool reads = use == EndpointUse::source ? only_reads() : producer_.reads;
     return {.run = std::bind_front(examine_folder, consumer_.path, !reads, consumer_.auto_create)};

@@ -35,7 +35,7 @@ async<> examine_transport(Shard shard, Options options, EndpointUse use, Finding
 
 }  // namespace
 
-Check transport_check(const Shard& shard, const Options& options, EndpointUse use) {
+DoctorCheck transport_check(const Shard& shard, const Options& options, EndpointUse use) {
   const std::string address = options.transport.address();
   return {"grpc " + address + options.files.id(),
           std::bind_front(examine_transport, shard, options, use),

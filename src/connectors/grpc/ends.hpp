@@ -15,6 +15,6 @@ std::unique_ptr<Producer> make_call_target(BuildContext& context, Options option
 // One stream for many exchanges.
 std::unique_ptr<Producer> make_stream_target(BuildContext& context, Options options,
                                              Producer& replies);
-Check transport_check(const Shard& shard, const Options& options, EndpointUse use);
+DoctorCheck transport_check(const Shard& shard, const Options& options, EndpointUse use);
 
 }  // namespace drom::grpc

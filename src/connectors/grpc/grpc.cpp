@@ -61,7 +61,9 @@ class GrpcEndpoint final : public Endpoint,
                  "call a service with `to` or `enrich`, and serve one with `from`");
   }
 
-  Check check(EndpointUse use) override { return transport_check(context_.shard(), options_, use); }
+  DoctorCheck check(EndpointUse use) override {
+    return transport_check(context_.shard(), options_, use);
+  }
 
   Result<std::unique_ptr<Producer>> make_producer() override {
     Options options = options_;

@@ -411,7 +411,7 @@ class HttpEndpoint final : public Endpoint, public Examined, public EndpointSpan
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
     SentRequest::note(exchange, options_.url, notes);
   }
-  Check check(EndpointUse) override {
+  DoctorCheck check(EndpointUse) override {
     return client_check(context_, options_.client, options_.oauth);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {

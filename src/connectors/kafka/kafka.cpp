@@ -121,10 +121,10 @@ class KafkaEndpoint final : public Endpoint,
                                 shared_.transactions, shared_.board,
                                 RouteGraph::current(context_).downstream);
   }
-  Check check(EndpointUse use) override {
+  DoctorCheck check(EndpointUse use) override {
     const Result<Options> options =
         read_options(config_, factory_, use == EndpointUse::source ? Role::source : Role::target);
-    return options ? kafka_check(context_.shard(), *options, use) : Check();
+    return options ? kafka_check(context_.shard(), *options, use) : DoctorCheck();
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     return with_call_ids(make_sender(), context_, {.endpoint = uri_, .message_ids = false});

@@ -180,7 +180,7 @@ async<> examine_kafka(Shard shard, Options options, Settings given, EndpointUse 
 
 }  // namespace
 
-Check kafka_check(const Shard& shard, const Options& options, EndpointUse use) {
+DoctorCheck kafka_check(const Shard& shard, const Options& options, EndpointUse use) {
   Settings settings =
       use == EndpointUse::source ? options.consumer_settings : options.producer_settings;
   // A second producer with that id would fence the one that runs.

@@ -7,6 +7,6 @@
 
 namespace drom::kafka {
 
-Check kafka_check(const Shard& shard, const Options& options, EndpointUse use);
+DoctorCheck kafka_check(const Shard& shard, const Options& options, EndpointUse use);
 
 }  // namespace drom::kafka

@@ -87,7 +87,7 @@ class OutboxEndpoint final : public Endpoint,
                        : outbox::make_consumer(services_, options_);
     return outbox::failing_once(std::move(relay), uri(), context_);
   }
-  Check check(EndpointUse use) override {
+  DoctorCheck check(EndpointUse use) override {
     return outbox::outbox_check(context_, services_, options_, use);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {

@@ -129,8 +129,8 @@ async<> examine_outbox(BuildContext& context, OutboxServices services, OutboxOpt
 
 }  // namespace
 
-Check outbox_check(BuildContext& context, const OutboxServices& services,
-                   const OutboxOptions& options, EndpointUse use) {
+DoctorCheck outbox_check(BuildContext& context, const OutboxServices& services,
+                         const OutboxOptions& options, EndpointUse use) {
   if (use == EndpointUse::computed) return {};
   const bool reads = use == EndpointUse::source;
   // Now, for the statements that are checked earlier. A writer's mode is only known later.

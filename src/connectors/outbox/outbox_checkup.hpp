@@ -7,7 +7,7 @@
 
 namespace drom::outbox {
 
-Check outbox_check(BuildContext& context, const OutboxServices& services,
-                   const OutboxOptions& options, EndpointUse use);
+DoctorCheck outbox_check(BuildContext& context, const OutboxServices& services,
+                         const OutboxOptions& options, EndpointUse use);
 
 }  // namespace drom::outbox

@@ -56,7 +56,8 @@ async<> examine_broker(boost::asio::io_context& io, EndpointOptions options, End
 
 }  // namespace
 
-Check rabbitmq_check(boost::asio::io_context& io, const EndpointOptions& options, EndpointUse use) {
+DoctorCheck rabbitmq_check(boost::asio::io_context& io, const EndpointOptions& options,
+                           EndpointUse use) {
   const Broker& broker = options.broker;
   std::string server = "rabbitmq " + broker.virtual_host + " " + broker.username + " " +
                        broker.password + " " + (broker.tls ? broker.files.id() : "plain");

@@ -7,6 +7,7 @@
 
 namespace drom::rabbitmq {
 
-Check rabbitmq_check(boost::asio::io_context& io, const EndpointOptions& options, EndpointUse use);
+DoctorCheck rabbitmq_check(boost::asio::io_context& io, const EndpointOptions& options,
+                           EndpointUse use);
 
 }  // namespace drom::rabbitmq

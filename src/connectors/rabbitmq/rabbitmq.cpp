@@ -67,7 +67,7 @@ class RabbitEndpoint final : public Endpoint,
     place_member();
     return rabbitmq::make_consumer(options_, context_);
   }
-  Check check(EndpointUse use) override {
+  DoctorCheck check(EndpointUse use) override {
     return rabbitmq::rabbitmq_check(context_.io(), options_, use);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {

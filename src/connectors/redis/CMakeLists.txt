@@ -3,4 +3,4 @@ drom_connector(redis
   PACKAGES libhiredis-dev
   HEADERS redis.
   SERVERS redis
-  CHAOS redis=50)
+  CHAOS redis=30)

@@ -253,7 +253,7 @@ Result<std::unique_ptr<Endpoint>> make_durable(const std::string& name, const Co
   Places::Place& place = at->second;
   // A target that a message names cannot have options.
   Result<durable::QueueOptions> queue = place.built ? place.queue : durable::QueueOptions();
-  if (config.flag("durable")) queue = durable::\1);
+  if (config.flag("durable")) queue = durable::read_queue_options(uri, config, context);
   if (!queue) return queue.error();
   if (is_new) place.queue = *queue;
   if (const Result<void> fits = check_options(config, queue->database != nullptr); !fits)

@@ -41,7 +41,7 @@ class SqlEndpoint final : public Endpoint,
   Result<std::unique_ptr<Consumer>> make_poller() override {
     return sqlc::make_poller(services_, options_);
   }
-  Check check(EndpointUse use) override {
+  DoctorCheck check(EndpointUse use) override {
     if (use == EndpointUse::computed) return {};
     std::vector<sql::Command> statements;
     for (const std::optional<SqlText>& text :

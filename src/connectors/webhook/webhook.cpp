@@ -192,7 +192,7 @@ class WebhookEndpoint final : public Endpoint, public Examined, public EndpointS
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
     SentRequest::note(exchange, options_.url, notes);
   }
-  Check check(EndpointUse) override { return client_check(context_, options_.client); }
+  DoctorCheck check(EndpointUse) override { return client_check(context_, options_.client); }
   Result<std::unique_ptr<Producer>> make_producer() override {
     HttpClient& client = HttpClient::of(context_);
     Result<void> prepared = client.prepare(options_.client);

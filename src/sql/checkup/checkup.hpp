@@ -9,8 +9,8 @@
 namespace drom::sql {
 
 // A check that runs after that of the data source, if this has opened.
-Check database_check(const Database& database, std::function<async<>(Findings&)> run,
-                     std::string subject = {}, Location where = {});
+DoctorCheck database_check(const Database& database, std::function<async<>(Findings&)> run,
+                           std::string subject = {}, Location where = {});
 void add_source_check(BuildContext& context, Database& database, const Config& config);
 // Returns what the data source opens in place of `file`.
 std::string sqlite_copy_of(const std::string& file, const std::string& name, BuildContext& context);

@@ -150,8 +150,8 @@ async<> examine_sqlite_source(ExaminedSource source, Findings& out) {
 
 }  // namespace
 
-Check database_check(const Database& database, std::function<async<>(Findings&)> run,
-                     std::string subject, Location where) {
+DoctorCheck database_check(const Database& database, std::function<async<>(Findings&)> run,
+                           std::string subject, Location where) {
   return {"sql " + database.name(), std::move(run), std::move(subject), std::move(where)};
 }
 

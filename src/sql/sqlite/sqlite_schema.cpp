@@ -11,7 +11,7 @@ namespace drom::sql {
 Result<std::vector<std::string>> read_sqlite_schema(const std::string& file) {
   std::error_code ignored;
   const std::string path = std::filesystem::weakly_canonical(file, ignored);
-  std::string uri = "file:";
+  std::string uri = "file:";  // lint: allow(plugin-name) the URI form of SQLite
   for (const char c : path)
     uri += c == '%' ? "%25" : c == '?' ? "%3f" : c == '#' ? "%23" : std::string(1, c);
   // A reader would create the WAL files, and leave them.

@@ -11,6 +11,7 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 from amqp_case import FAIL, POISON, ROOT, Case, body, door, header, route, when
+from doctor import Report
 from service import free_port
 
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -19,6 +20,12 @@ COUNT = "${header.JMSXDeliveryCount}"
 
 class AnyBroker:
     reply_queues = ("temporary", "named")
+
+    def test_the_doctor_logs_in(self):
+        for url, problems in (self.url, []), (f"amqp://127.0.0.1:{free_port()}", ["E0701"]):
+            program, _, path, _, _, *defines = self.command([route("amqp:@q", {"log": "got"})], url)
+            report = Report(subprocess.run([program, "doctor", path, *defines], capture_output=True, text=True)).expect(*problems)
+            self.assertEqual("accepts the login" in report.ok, not problems)
 
     def test_the_quickstarts_orders_ship_once_through_a_kill(self):
         with open(ROOT + "/examples/quickstart/orders.yaml") as file:

@@ -10,6 +10,7 @@ import uuid
 
 from amqp_peer.case import GATE, TRACE, PeerCase, body, main, route, throw, when
 from amqp_peer.wire import Described, Float, Int, Short, Symbol, Timestamp, UInt, encode
+from doctor import doctor
 from servicebus_mock import BUSY, KEY, SCHEDULED, ServiceBus
 
 JSON = {"unmarshal": {"json": {}}}
@@ -50,6 +51,15 @@ class Sending(Case):
         self.carry_quickstart(self.at(sessionEnabled=True), self.at(sessionEnabled=True, maxConcurrentCalls=20), queue.all)
         self.assertGreater(self.peer.counts["duplicate"], 0)
         self.assertEqual(len(queue.ids), 30)
+
+    def test_the_doctor_checks_key_and_entities_and_locks_nothing(self):
+        self.filled(["a"])
+        wrong = self.to("q", connectionString=self.peer.connection_string(key="d3Jvbmc="))
+        report = doctor(sys.argv[1], [{"from": {**self.at(), "steps": [self.to(), self.to("missing"), wrong]}}])
+        report.expect("E0703.*missing", "E0702.*azure-servicebus:q")
+        self.assertIn("q exists", report.ok)
+        self.start({"from": {**self.at(), "steps": [{"log": "count ${header.CamelAzureServiceBusDeliveryCount}."}]}})
+        self.until_logged("count 0.")
 
     def test_options_and_camels_headers_become_properties(self):
         steps = header("CorrelationId", "c"), header("ApplicationProperties", '{"n": 1, "deep": [2]}')

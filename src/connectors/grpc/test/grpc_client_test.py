@@ -8,6 +8,7 @@ import unittest
 from contextlib import closing
 from pathlib import Path
 
+from doctor import Report
 from peers import HERE, OWN, PEER, PROGRAM, ROOT, Case, Order, grpc, header, route, signed, when
 from service import Service
 
@@ -26,6 +27,14 @@ def caller(name, options, *before):
 
 
 class Client(Case):
+    def test_the_doctor_connects_and_makes_no_call(self):
+        command = self.command("doctor", [route(OWN, {"to": f"{PEER}?{ONE}"})])
+        Report(subprocess.run(command, capture_output=True, text=True)).expect(f"E0701.*cannot connect to 127.0.0.1:{self.peer_port}")
+        self.serve()
+        report = Report(subprocess.run(command, capture_output=True, text=True)).expect()
+        self.assertIn(f"can listen on 127.0.0.1:{self.port}", report.ok)
+        self.assertIn("accepts connections", report.ok)
+
     def post(self, name, body, **headers):
         body = {"item": body} if isinstance(body, str) else body
         answer = self.drom.request("POST", "/" + name, body if isinstance(body, bytes) else json.dumps(body), {**JSON, **headers})[

@@ -13,6 +13,7 @@ import urllib.parse
 import urllib.request
 
 from batch_events import BatchEvents
+from doctor import doctor, reading, sending
 from service import PATIENCE_S, Service, data_folder, free_port
 
 PROGRAM = ""
@@ -111,6 +112,23 @@ class RabbitMq(BatchEvents, unittest.TestCase):
         with open(os.path.join(self.folder.name, "application.properties"), "w") as out:
             out.write("drom.http.host=127.0.0.1\ndrom.http.port={{port}}\n")
         return self.start(file)
+
+    def test_the_doctor_asks_for_queues_and_creates_and_takes_nothing(self):
+        name = self.name
+        self.broker.queue(name)
+        self.addCleanup(self.broker.remove, name)
+        self.broker.publish(name, "stays")
+        at = f"?addresses={self.broker.address}"
+        report = doctor(PROGRAM, [
+            reading(f"rabbitmq:default{at}&queues={name},{name}.missing&autoDeclare=false"),
+            reading(f"rabbitmq:{name}.new{at}&queues={name}.new"), reading(f"rabbitmq:default{at}&queues={name}&arg.queue.x-max-length=5"),
+            sending(f"rabbitmq:{name}.nowhere{at}", f"rabbitmq:amq.topic{at}&username=guest&password=hunter2")])
+        report.expect(f"E0703.*queue {name}.missing does not", "E0704.*inequivalent arg 'x-max-length'",
+                      f"E0703.*exchange {name}.nowhere does not", "E0702.*403")
+        self.assertIn(f"the start declares queue {name}.new", report.ok)
+        made = [one["name"] for kind in ("/queues", "/exchanges") for one in self.broker.call("GET", kind + "?columns=name")]
+        self.assertEqual([one for one in made if one.startswith(name + ".")], [])
+        self.assertEqual([(one["payload"], one["redelivered"]) for one in self.broker.take(name)], [("stays", False)])
 
     def metric(self, name):
         """The sum over all routes."""

@@ -1,7 +1,8 @@
 """TLS, ACL users, Sentinel and cluster. Argument: the program `drom`."""
 import subprocess
 
-from redis_support import OUT, Case, Redis, Refused, bean, main, pairs, route, served, to, uri
+from doctor import doctor, sending
+from redis_support import OUT, PROGRAM, Case, Redis, Refused, bean, main, pairs, route, served, to, uri
 from service import free_port
 
 
@@ -20,6 +21,15 @@ class Servers(Case):
         self.assertEqual(drom.post("good", "x" * 500_000), "x" * 500_000)
         for path, said in {"stranger": "unknown authority", "host": "another host", "nameless": "failed", "plain": "failed"}.items():
             self.assertIn(said, drom.post(path, "x"))
+
+    def test_the_doctor_checks_login_and_eviction(self):
+        self.redis("ACL", "SETUSER", "app", "on", ">hunter2", "~*", "+set")
+        cache = Redis(self, "maxmemory 10mb", "maxmemory-policy allkeys-lru")
+        login = f"redis:{self.redis.address}?key=a&username=app&password="
+        report = doctor(PROGRAM, [sending(login + "hunter2", login + "hunter3", f"redis:{cache.address}?key=a")])
+        report.expect("^error.E0702.*WRONGPASS", "^warning.E0704.*allkeys-lru")
+        self.assertIn("may not run INFO", report.unchecked)
+        self.assertEqual((self.redis("DBSIZE"), cache("DBSIZE")), (0, 0))
 
     def test_a_refused_login_runs_nothing_as_the_default_user(self):
         self.redis("ACL", "SETUSER", "app", "on", ">hunter2", "~app:*", "+set", "+@stream")

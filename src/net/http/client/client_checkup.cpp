@@ -33,8 +33,8 @@ async<> examine_service(HttpClient& client, ClientOptions options,
 
 }  // namespace
 
-Check client_check(BuildContext& context, const ClientOptions& options,
-                   std::shared_ptr<const OAuthOptions> oauth, Location where) {
+DoctorCheck client_check(BuildContext& context, const ClientOptions& options,
+                         std::shared_ptr<const OAuthOptions> oauth, Location where) {
   const std::string url =
       (options.target.tls ? "https://" : "http://") + options.target.authority();
   std::string server = url + options.tls.id() + (options.target.public_only ? "public" : "");

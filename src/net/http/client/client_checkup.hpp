@@ -9,7 +9,7 @@ namespace drom::http {
 
 // Connects, also through a proxy, and checks the certificates. With `oauth`, it fetches a token.
 // The subject is the server, so its endpoints share the check.
-Check client_check(BuildContext& context, const ClientOptions& options,
-                   std::shared_ptr<const OAuthOptions> oauth = nullptr, Location where = {});
+DoctorCheck client_check(BuildContext& context, const ClientOptions& options,
+                         std::shared_ptr<const OAuthOptions> oauth = nullptr, Location where = {});
 
 }  // namespace drom::http

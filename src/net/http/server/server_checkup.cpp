@@ -19,7 +19,7 @@ async<> examine_server(ServerSettings settings, Log& log, Findings& out) {
 
 }  // namespace
 
-Check server_check(const ServerSettings& settings, Log& log) {
+DoctorCheck server_check(const ServerSettings& settings, Log& log) {
   return {.run = std::bind_front(examine_server, settings, std::ref(log)),
           .subject = settings.name + " server"};
 }

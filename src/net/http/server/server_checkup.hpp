@@ -6,6 +6,6 @@
 
 namespace drom::http {
 
-Check server_check(const ServerSettings& settings, Log& log);
+DoctorCheck server_check(const ServerSettings& settings, Log& log);
 
 }  // namespace drom::http

@@ -1,0 +1,91 @@
+"""`drom init` and `drom health` as a new user runs them. The examples behind the templates have tests and proofs of their own, and
+`install_consumer` builds the C++ one. Argument: the program `drom`."""
+import json
+import os
+import re
+import signal
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+from service import PATIENCE_S, Service, data_folder, free_port
+
+PROGRAM = ""
+EXAMPLES = Path(__file__).resolve().parents[3] / "examples"
+TEMPLATES = {"outbox": "quickstart", "webhooks": "webhooks", "saga": "booking", "rest-api": "rest_api", "cpp": "quickstart_cpp"}
+
+
+class Case(unittest.TestCase):
+    def setUp(self):
+        self.folder = Path(self.enterContext(data_folder()))
+
+    def drom(self, *words, code=0, **variables):
+        ran = subprocess.run([PROGRAM, *words], cwd=self.folder, capture_output=True, text=True, timeout=PATIENCE_S,
+                             env={**os.environ, "XDG_RUNTIME_DIR": str(self.folder), **variables})
+        self.assertEqual(ran.returncode, code, ran.stdout + ran.stderr)
+        return ran.stdout + ran.stderr
+
+    def start(self, project, *options):
+        service = Service(["env", "-C", str(self.folder / project), f"XDG_RUNTIME_DIR={self.folder}", PROGRAM, "run", ".",
+                           "-D", "drom.http.port={{port}}", *options], str(self.folder))
+        self.addCleanup(service.kill)
+        return service
+
+
+class Init(Case):
+    def test_each_template_is_its_example_and_works_in_its_new_folder(self):
+        self.assertEqual(re.findall(r"^  (\S+) +\w", self.drom("init", code=64), re.M), list(TEMPLATES))
+        for name, example in TEMPLATES.items():
+            with self.subTest(name):
+                project = self.folder / "my projects" / name
+                self.assertIn(f"cd 'my projects/{name}'", self.drom("init", name, f"my projects/{name}"))
+                written = {file.name: file.read_text() for file in project.iterdir()}
+                for file in (EXAMPLES / example).iterdir():
+                    if file.is_file() and file.suffix != ".py":
+                        self.assertEqual(written[file.name], file.read_text().replace("../../docs/reference/routes.", "drom."))
+                self.assertIn("README.md", written)
+                self.assertNotIn("../", "".join(text for file, text in written.items() if file != "drom.schema.json"))
+                if name == "cpp":
+                    continue
+                self.assertIn("$schema=drom.schema.json", "".join(written.values()))
+                self.assertIn("$schema", json.loads(written["drom.schema.json"]))
+                self.assertEqual(self.drom("validate", project), "OK\n")
+                self.assertIn("0 errors, 0 warnings", self.drom("doctor", project, "-D", "drom.http.port=0", "--stub", "webhook"))
+                self.drom("test", project)
+                self.assertEqual(self.start(project).terminate(), 0)
+
+    def test_no_file_is_replaced(self):
+        (self.folder / ".gitignore").write_text("mine")
+        (self.folder / "README.md").symlink_to("elsewhere")
+        self.assertIn("already has README.md", self.drom("init", "saga", ".", code=73))
+        self.assertEqual(sorted(os.listdir(self.folder)), [".gitignore", "README.md"])
+        (self.folder / "README.md").unlink()
+        self.drom("init", "saga", ".")
+        self.assertEqual((self.folder / ".gitignore").read_text(), "mine")
+        self.assertIn("cannot create", self.drom("init", "saga", "README.md/below", code=73))
+        self.assertIn("no template 'sage'", self.drom("init", "sage", "other", code=64))
+        self.assertIn("DIR is required", self.drom("init", "saga", code=64))
+
+
+class Health(Case):
+    def test_live_ready_frozen_and_gone(self):
+        (self.folder / "routes.yaml").write_text(f"""
+- from: {{ uri: "platform-http:/", steps: [log: a] }}
+- route: {{ id: late, from: {{ uri: "redis:127.0.0.1:{free_port()}?command=BLMOVE&key=a", steps: [log: a] }} }}
+""")
+        port = str(free_port())
+        service = self.start(".", "-D", "drom.http.host=127.0.0.1", "--management-port", port)
+        self.assertEqual(self.drom("health"), "UP\n")
+        self.assertRegex(self.drom("health", "--ready", code=1), "^DOWN: route:late: ")
+        nowhere = self.enterContext(data_folder())
+        self.assertEqual(self.drom("health", XDG_RUNTIME_DIR=nowhere, DROM_MANAGEMENT_PORT=port), "UP\n")
+        service.process.send_signal(signal.SIGSTOP)
+        self.assertIn("DOWN", self.drom("health", "--url", "http://127.0.0.1:" + port, code=1))
+        service.kill()
+        self.drom("health", code=1)
+
+
+if __name__ == "__main__":
+    PROGRAM = os.path.abspath(sys.argv.pop())
+    unittest.main(verbosity=2)
