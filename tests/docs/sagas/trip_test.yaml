@@ -1,12 +1,9 @@
 routes: trip.yaml
 tests:
-  - name: an approved trip is charged, and one that nobody approves ends at its deadline
+  - name: a trip above the limit is compensated, and a repeated request books nothing
     do:
-      - send: { to: direct:book, body: { id: a, legs: [LIS, BER], total: 1500, deadline: 3d } }
-      - send: { to: direct:book, body: { id: b, legs: [OSL], total: 1500, deadline: 3d } }
-      - send: { to: direct:approve, headers: { id: a } }
-      - advance: 4d
-      - { send: { to: direct:status, headers: { id: a } }, expect: { body: [LIS, BER] } }
-      - { send: { to: direct:status, headers: { id: b } }, expect: { headers: { SagaStatus: compensated } } }
+      - { send: { route: book, body: '{"id": "t1", "total": 800}' }, expect: { body: completed } }
+      - { send: { route: book, body: '{"id": "t1", "total": 800}' }, expect: { body: completed } }
+      - { send: { route: book, body: '{"id": "t2", "total": 5000}' }, expect: { body: compensated } }
     expect:
-      mocks: { charge: { count: 1 }, remind: { count: 1 }, free-seat: { bodies: [OSL] }, free-room: { count: 1 } }
+      mocks: { "log:book-flight": { count: 2 }, "log:refund": { count: 1 }, "log:cancel-hotel": { count: 1 }, "log:cancel-flight": { count: 1 } }
