@@ -15,4 +15,13 @@ struct CallRecord {
   size_t sent = 0;     // requests that can have reached the target, including the refused ones
 };
 
+// For a mock or model in the place of a producer: counts the call that has just ended.
+inline void record_call(Exchange& exchange) {
+  const std::shared_ptr<CallRecord> record = attached<CallRecord>(exchange);
+  if (!record) return;
+  const bool failed = exchange.failed();
+  ++(failed && exchange.error->kind == ErrorKind::not_connected ? record->unsent : record->sent);
+  if (failed && exchange.error->refused()) ++record->refused;
+}
+
 }  // namespace drom

@@ -208,7 +208,7 @@ void add_saga(CLI::App& app, int& exit_code) {
   verb->parse_complete_callback([given] {
     if (!given->all && !given->filtered() && given->id.empty()) throw CLI::RequiredError("saga");
   });
-  for (const auto& [name, doc] : {std::pair("compensate", "Turns an undecided saga back"),
+  for (const auto& [name, doc] : {std::pair("compensate", "Compensates an open saga"),
                                   std::pair("abandon", "Ends a saga without further calls")})
     add_for_one(name, doc, repair_sagas(name))
         ->add_option("--reason", given->reason, "Kept in its history");

@@ -104,11 +104,8 @@ async<> ModelSource::settle_one(const Receipt& receipt) {
 }
 
 void end_call(Exchange& exchange, std::optional<Error> error) {
-  if (const auto record = attached<CallRecord>(exchange)) {
-    ++(error && error->kind == ErrorKind::not_connected ? record->unsent : record->sent);
-    if (error && error->refused()) ++record->refused;
-  }
   if (error) exchange.fail(std::move(*error));
+  record_call(exchange);
 }
 
 std::optional<std::pair<size_t, size_t>> overtaking(std::span<const FirstArrival> arrivals) {

@@ -3,6 +3,7 @@
 #include "app/stand_in_producer.hpp"
 #include "app/testing/mock_reply.hpp"
 #include "drom/sql/database.hpp"
+#include "spi/call_record.hpp"
 #include "spi/exchange_transactions.hpp"
 
 namespace drom::text_test {
@@ -45,6 +46,7 @@ class MockedProducer final : public StandInProducer {
       if (!joined) co_return exchange.fail(std::move(joined.error()));
     }
     answers_->give(exchange, attempt);
+    if (interface_of<RemoteCall>(wrapped())) record_call(exchange);
   }
 
   std::shared_ptr<const Answers> answers_;

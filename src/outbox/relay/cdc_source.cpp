@@ -58,7 +58,8 @@ class CdcSource final : public LogSource {
 
   async<logs::LeaseAnswer> lease(LogLease request, Error* failure) override {
     logs::LeaseAnswer answer = co_await tables_.lease(request, failure);
-    if (tables_.generation() != generation_) interrupt();
+    failed_leases_ = answer.ok ? 0 : failed_leases_ + 1;
+    if (tables_.generation() != generation_ || (stream_ && is_cut_off())) interrupt();
     co_return answer;
   }
 
@@ -108,6 +109,8 @@ class CdcSource final : public LogSource {
       broken(Error(ErrorKind::rejected, "the slot is to be dropped"));
       poll("replication slot " + cdc_.slot + " is made anew");
     }
+    if (stream_ && is_cut_off())
+      broken(Error(ErrorKind::not_connected, "the server accepts no other session"));
     if (phase_ == Phase::streaming && has_gap_) {
       found_gap();
       broken(Error(ErrorKind::rejected, "the publication has changed"));
@@ -135,6 +138,10 @@ class CdcSource final : public LogSource {
     polling,     // rows are read from the tables
     streaming,
   };
+
+  // A server that shuts down refuses sessions, and waits until its streams are confirmed to their
+  // end. That needs a checkpoint and so a session: only closing the stream lets it stop.
+  bool is_cut_off() const { return failed_leases_ >= 2; }
 
   void begin(int64_t token) {
     generation_ = token;
@@ -471,6 +478,7 @@ class CdcSource final : public LogSource {
   SteadyTime connecting_since_{};
   SteadyTime connect_at_{};
   int failures_ = 0;
+  int failed_leases_ = 0;  // in a row
   SteadyTime heard_at_{};
   SteadyTime place_at_{};
   SteadyTime beat_at_{};

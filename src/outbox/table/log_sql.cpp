@@ -156,9 +156,15 @@ ORDER BY id LIMIT $4::bigint)",
       {{"table", table}, {"row", log_row()}});
   // The tables are filled and emptied faster than statistics are gathered.
   out.planner = "SELECT set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)";
+  // A checkpoint is written after its snapshot. The row of a restored one has the xmin of the
+  // restore, which shows a lower counter even after that has caught up. xmin has only 32 bits.
   out.regressed = fill(
       "SELECT (pg_snapshot_xmax($1::text::pg_snapshot) > pg_snapshot_xmax(pg_current_snapshot())) "
-      "OR EXISTS (SELECT 1 FROM {table}_log WHERE xid >= pg_snapshot_xmax(pg_current_snapshot()))",
+      "OR EXISTS (SELECT 1 FROM {table}_log WHERE xid >= pg_snapshot_xmax(pg_current_snapshot())) "
+      "OR EXISTS (SELECT 1 FROM (SELECT xmin::text::bigint AS low FROM {table}_log_mark ORDER BY "
+      "serial DESC LIMIT 1) AS m, (SELECT pg_snapshot_xmax(pg_current_snapshot())::text::bigint AS "
+      "xid) AS n WHERE m.low > 2 AND n.xid - ((n.xid - m.low) & 4294967295) < "
+      "pg_snapshot_xmax($1::text::pg_snapshot)::text::bigint)",
       {{"table", table}});
   out.restamp = fill(
       "UPDATE {table}_log SET xid = pg_current_xact_id() WHERE xid >= "

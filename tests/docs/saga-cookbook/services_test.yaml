@@ -17,4 +17,4 @@ tests:
       - send: { to: direct:book, body: { id: t2, total: 800 } }
     expect:
       sagas: { trip/t2: compensated }
-      mocks: { "http://localhost:8081/flights/t2": { count: 2 } }
+      mocks: { "http://localhost:8081/flights/t2": { count: 2 }, "http://localhost:8082/refunds/t2": { count: 0 } }

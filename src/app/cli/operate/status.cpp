@@ -205,7 +205,7 @@ void print_survey(const Client& client, const Survey& survey) {
   if (!survey.stores["stores"].items().empty()) {
     say("Stored work, of all processes that share it:");
     print_stores(survey.stores);
-  } else if (!survey.stores.missing()) {
+  } else if (!survey.stores.missing() && survey.stores["problems"].items().empty()) {
     say("No stored work: no outbox, saga, group, timer or dead letter was found.");
   }
   say("");
