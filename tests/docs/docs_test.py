@@ -75,9 +75,9 @@ def converse(test, page, url):
 
 
 def route_files(page):
-    """Those of docs/guide/cpp.md belong to its own program."""
+    """Those of docs/guide/cpp.md belong to its own program. tests/system/tutorial_test.py runs those of two more pages together."""
     return {name: text for name, text in files(page).items()
-            if re.search(r"(?<!_test)\.yaml$", name) and page.stem != "cpp"}
+            if re.search(r"(?<!_test)\.yaml$", name) and page.stem not in ("cpp", "tutorial", "webhooks")}
 
 
 def answer(url, headers):
@@ -143,8 +143,19 @@ class Docs(unittest.TestCase):
                 if "://" in command or "..." in command:
                     continue
                 with self.subTest(page=page.name, command=command):
-                    code, output = self.shell(command, folder)
+                    if re.match(r"drom doctor|drom init .* [/~]", command):  # would connect to the page's servers, or write anywhere
+                        self.assert_has_options(command)
+                        continue
+                    where = Path(tempfile.mkdtemp(dir=self.shown)) if command.startswith("drom init") else folder
+                    code, output = self.shell(command, where)
                     self.assertIn(code, range(64), output)  # from there on the call or a file is wrong
+
+    def assert_has_options(self, command):
+        verb = command.split()[1]
+        usage = drom(verb, "--help").stdout
+        self.assertIn(f"Usage: drom {verb}", usage)
+        for option in re.findall(r" (--?[A-Za-z][\w-]*)", re.split(r" [#|&]", command)[0]):
+            self.assertRegex(usage, rf"[ ,]{option}\b(?!-)")
 
     def test_the_finding_in_the_readme(self):
         page = ROOT / "README.md"
