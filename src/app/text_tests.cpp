@@ -83,7 +83,10 @@ class TestRun {
     // Only the routes tell whether the key `direct:a` means that endpoint or mock:direct:a.
     const std::set<std::string> names = mocks_->names_like_uris();
     if (!names.empty() && !problems_.has_errors()) fine = build_with(fail_once, names);
-    if (!fine) problem(app_->engine().diagnostics().render());
+    const Diagnostics& found = app_->engine().diagnostics();
+    if (!fine) problem(found.render());
+    if (std::ranges::count(found.items(), "E0209", &Diagnostic::code) > 0)
+      problem("a test does not read application.properties: set it under `properties` of the test");
     return fine;
   }
 

@@ -44,7 +44,7 @@ async<> check_clock(const ExaminedSource& source, Findings& out) {
   const auto skew = std::max(before - there, there - source.clock.wall());
   if (skew < kSkewMax) co_return;
   out.warning(ailment::kClock,
-              "its clock is " + to_string(std::chrono::floor<std::chrono::seconds>(skew)) +
+              "its clock is " + drom::to_string(std::chrono::floor<std::chrono::seconds>(skew)) +
                   (there < before ? " behind" : " ahead of") + " that of this machine",
               "run NTP on both: schedules, signatures and tokens go by this machine's clock, and "
               "delays and leases by the server's");
