@@ -4,7 +4,6 @@
 #include <cstdio>
 
 #include "app/cli/common.hpp"
-#include "app/words.hpp"
 
 namespace drom::cli {
 namespace {
@@ -24,13 +23,9 @@ int examine_routes(const DoctorOptions& options) {
   const doctor::Report report =
       doctor::examine(app->engine(), *checkup, std::chrono::seconds(options.timeout_s));
   const Diagnostics& problems = app->engine().diagnostics();
-  const int64_t errors =
-      std::ranges::count(problems.items(), Severity::error, &Diagnostic::severity);
-  const int64_t warnings = std::ssize(problems.items()) - errors;
-  std::printf("%s%s%s%s, %s\n", report.passed.c_str(), report.passed.empty() ? "" : "\n",
-              problems.render().c_str(), counted(errors, "error").c_str(),
-              counted(warnings, "warning").c_str());
-  if (exit_code == kOk && errors > 0) exit_code = kFailed;
+  std::printf("%s%s%s", report.passed.c_str(), report.passed.empty() ? "" : "\n",
+              problems.items().empty() ? "no problems found\n" : problems.render().c_str());
+  if (exit_code == kOk && problems.has_errors()) exit_code = kFailed;
   std::fflush(stdout);
   if (report.abandoned) std::_Exit(exit_code);
   return exit_code;

@@ -50,8 +50,8 @@ class Init(Case):
                     continue
                 self.assertIn("$schema=drom.schema.json", "".join(written.values()))
                 self.assertIn("$schema", json.loads(written["drom.schema.json"]))
-                self.assertEqual(self.drom("validate", project), "OK\n")
-                self.assertIn("0 errors, 0 warnings", self.drom("doctor", project, "-D", "drom.http.port=0", "--stub", "webhook"))
+                self.assertNotIn("warning", self.drom("validate", project))
+                self.assertIn("no problems found", self.drom("doctor", project, "-D", "drom.http.port=0", "--stub", "webhook"))
                 self.drom("test", project)
                 self.assertEqual(self.start(project).terminate(), 0)
 

@@ -79,7 +79,10 @@ class KafkaExamination {
         lane_(shard.io, "kafka-ask") {}
 
   async<> run(EndpointUse use) {
-    const Result<ClusterView> cluster = co_await reach();
+    Result<ClusterView> cluster = co_await reach();
+    if (!cluster && cluster.error().hint.empty())
+      cluster.error().hint =
+          "check that the brokers run, and that securityProtocol is that of their port";
     if (!cluster) co_return out_.cannot_connect(cluster.error());
     for (const http::Target& broker : cluster->brokers) {
       const Result<void> reached = co_await net::try_server(shard_, broker, nullptr, out_);
@@ -110,8 +113,7 @@ class KafkaExamination {
           why = client_.trouble(event.get());
       }
     }
-    co_return why.value_or(Error(ErrorKind::timeout, "the brokers do not answer",
-                                 "check brokers, and that securityProtocol is that of their port"));
+    co_return why.value_or(Error(ErrorKind::timeout, "the brokers do not answer"));
   }
 
   async<> check_topic(const std::string& topic, EndpointUse use) {
@@ -132,8 +134,7 @@ class KafkaExamination {
     }
     const std::string has = "topic " + topic + " has " + std::to_string(view.partitions) +
                             (view.partitions == 1 ? " partition" : " partitions");
-    std::vector<int32_t> named = options_.assigned;
-    if (use == EndpointUse::target) named.assign(1, options_.fixed_partition.value_or(0));
+    const std::vector<int32_t>& named = options_.assigned;
     if (!named.empty() && std::ranges::max(named) >= view.partitions)
       out_.error(ailment::kMissing,
                  has + ", and none with the number " + std::to_string(std::ranges::max(named)),

@@ -38,9 +38,12 @@ std::vector<sql::TableNeed> tables_of(const OutboxOptions& options, bool reads) 
   need("drom_lease", reads ? all : Rights());
   if (reads && !options.subscriber.empty())
     need(subscriber_table(options.table, options.subscriber), all);
-  if (log) need(log_table(options.table), reads ? Rights{"SELECT"} : Rights{"SELECT", "INSERT"});
-  if (!log || !reads) return out;
+  if (!log) return out;
+  need(log_table(options.table), {"SELECT", reads ? "UPDATE" : "INSERT"});
+  out.back().sequence = {log_table(options.table) + "_slot", "USAGE"};
+  if (!reads) return out;
   need(log_table(options.table) + "_mark", {"SELECT", "INSERT", "TRUNCATE"});
+  out.back().sequence = {log_table(options.table) + "_slot", "UPDATE"};
   for (int slot = 0; slot < kLogSlots; ++slot)
     need(log_table(options.table) + "_" + std::to_string(slot), {"SELECT", "TRUNCATE"});
   return out;

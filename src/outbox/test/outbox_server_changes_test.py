@@ -29,7 +29,7 @@ class ServerChanges(unittest.TestCase):
     def relay(self, mode):
         (self.folder / "routes.yaml").write_text(f"""
 - beans: [{{ name: db, type: drom.postgres, properties: {{ url: "postgresql://postgres@127.0.0.1:{self.port}/{self.name}" }} }}]
-- from: {{ uri: "outbox:x?mode={mode}&lease=2s&heartbeat=1h", steps: [log: "got ${{body}}"] }}
+- from: {{ uri: "outbox:x?mode={mode}&lease=2s", steps: [log: "got ${{body}}"] }}
 - from: {{ uri: "platform-http:/", steps: [to: "outbox:x"] }}
 """)
         relay = Service([PROGRAM, "run", str(self.folder), "-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port={{port}}"], str(self.folder))
@@ -40,7 +40,7 @@ class ServerChanges(unittest.TestCase):
         def streams():
             return self.sql(f"SELECT active FROM pg_replication_slots WHERE database = '{self.name}'", database="postgres") == "t"
 
-        relay = self.relay("cdc")
+        relay = self.relay("cdc&heartbeat=1h")
         relay.until(lambda: "the replication stream is read" in relay.log(), "the stream")
         self.sql(f"ALTER DATABASE {self.name} ALLOW_CONNECTIONS false", "SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE "
                  f"datname = '{self.name}' AND backend_type = 'client backend'", database="postgres")

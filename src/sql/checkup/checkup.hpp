@@ -21,6 +21,8 @@ struct TableNeed {
   std::string cure = "set createTable=true";
   std::vector<std::string> rights = {"SELECT", "INSERT", "UPDATE", "DELETE"};
   std::vector<std::string> columns = {};
+  // PostgreSQL: a sequence beside that of its key, with the right that is needed.
+  std::pair<std::string, std::string> sequence = {};
 };
 // Tells the checks of statements which tables the start creates.
 void promise_tables(BuildContext& context, Database& database,

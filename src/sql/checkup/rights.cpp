@@ -110,14 +110,14 @@ async<bool> check_may_create(Database& database, std::string table, std::string 
   co_return false;
 }
 
-async<> check_sequence(Database& database, std::string sequence, Findings& out) {
-  const List name(1, Value(sequence));
-  const List row = co_await first_row(
-      database, "SELECT has_sequence_privilege($1::text, 'USAGE, UPDATE')", name);
+async<> check_sequence(Database& database, std::string sequence, std::string right, Findings& out) {
+  const List params = {sequence, right};
+  const List row =
+      co_await first_row(database, "SELECT has_sequence_privilege($1::text, $2::text)", params);
   if (row.empty() || is_yes(row)) co_return;
   const std::string user = co_await grantee(database);
-  out.error(ailment::kRights, user + " may not use the sequence " + sequence,
-            "GRANT USAGE ON SEQUENCE " + sequence + " TO " + user);
+  out.error(ailment::kRights, user + " lacks " + right + " on the sequence " + sequence,
+            "GRANT " + right + " ON SEQUENCE " + sequence + " TO " + user);
 }
 
 async<> check_rights(Database& database, CatalogTable table, std::vector<std::string> rights,
@@ -143,7 +143,7 @@ async<> check_rights(Database& database, CatalogTable table, std::vector<std::st
       "d.refobjid = to_regclass($1::text) AND d.classid = 'pg_class'::regclass AND d.deptype = 'a' "
       "AND c.relkind = 'S'",
       name);
-  if (!serial.empty()) co_await check_sequence(database, serial[0].to_text(), out);
+  if (!serial.empty()) co_await check_sequence(database, serial[0].to_text(), "USAGE", out);
 }
 
 }  // namespace drom::sql

@@ -31,6 +31,6 @@ async<std::string> grantee(Database& database);
 async<bool> check_may_create(Database& database, std::string table, std::string why, Findings& out);
 async<> check_rights(Database& database, CatalogTable table, std::vector<std::string> rights,
                      Findings& out);
-async<> check_sequence(Database& database, std::string sequence, Findings& out);
+async<> check_sequence(Database& database, std::string sequence, std::string right, Findings& out);
 
 }  // namespace drom::sql

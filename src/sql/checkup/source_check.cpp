@@ -76,11 +76,29 @@ async<> check_postgres(Database& database, Findings& out) {
                     slot[0].to_text() + "')");
 }
 
+// libpq gives no code for a refused login, and the engine waits for it as for an outage.
+Error with_login_cure(Error error) {
+  for (const auto& [words, cure] :
+       {std::pair{"pg_hba.conf",
+                  "add a line for this host and user to pg_hba.conf, or change sslmode"},
+        {"password", "check the user and the password"},
+        {"role \"", "correct the user, or CREATE ROLE it with LOGIN"},
+        {"database \"", "correct the name of the database, or create it and GRANT CONNECT on it"},
+        {"certificate",
+         "name the server's authority with sslrootcert, and its host as in the certificate"},
+        {"SSL", "switch TLS on at the server, or change sslmode"}})
+    if (error.what.find(words) != std::string::npos &&
+        error.what.find("too many") == std::string::npos)
+      return {ErrorKind::denied, error.what, cure};
+  return error;
+}
+
 async<> examine_server_source(ExaminedSource source, Findings& out) {
   Database& database = source.database;
   const bool postgres = database.dialect() == Dialect::postgres;
   const Result<void> opened = co_await database.open();
-  if (!opened) co_return out.cannot_connect(opened.error());
+  if (!opened)
+    co_return out.cannot_connect(postgres ? with_login_cure(opened.error()) : opened.error());
   const List facts = co_await first_row(database, postgres ? kPostgresFacts : kMysqlFacts);
   if (facts.empty()) {
     out.skip("the server does not show its settings");

@@ -55,7 +55,7 @@ async<> check_sequences(Database& database, const Rows& plan, Findings& out) {
       const size_t end = line.find('\'', at);
       // That of an identity column has no cast, and needs no right.
       if (end != std::string::npos && line.compare(end, 11, "'::regclass") == 0)
-        co_await check_sequence(database, line.substr(at, end - at), out);
+        co_await check_sequence(database, line.substr(at, end - at), "USAGE", out);
     }
   }
 }

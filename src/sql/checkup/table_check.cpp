@@ -40,6 +40,8 @@ async<> examine_tables(Database& database, const Promised& promised, std::vector
           out.error(ailment::kMissing, "table " + table.name + " has no column " + column,
                     "another program has a table of this name: rename it, or use another schema");
       co_await check_rights(database, *found, table.rights, out);
+      const auto& [sequence, right] = table.sequence;
+      if (!sequence.empty()) co_await check_sequence(database, sequence, right, out);
     }
   }
   if (!there.empty() && out.problems.empty()) out.ok("can use " + there);

@@ -240,10 +240,12 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   // Not on first use: that is inside a transaction, which would have to wait for itself.
   const bool creates =
       config.flag(config.has("createTableIfNotExists") ? "createTableIfNotExists" : "createTable");
+  std::vector<std::string> rights = {"SELECT", "INSERT", "DELETE"};
+  if ((*database)->dialect() == sql::Dialect::mysql) rights.emplace_back("UPDATE");
   sql::add_table_check(context, **database, "inbox " + name, config.where(),
                        {{.name = table,
                          .creates = creates,
-                         .rights = {"SELECT", "INSERT", "DELETE"},
+                         .rights = rights,
                          .columns = {"consumer", "message_id"}}});
   if (creates)
     context.on_start("inbox " + name,

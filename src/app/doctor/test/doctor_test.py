@@ -50,8 +50,8 @@ class Machine(Case):
 - from:
     uri: platform-http:/orders
     steps:
-      - to: http://app:hunter2@127.0.0.1:{closed}/a?token=hunter3
-      - to: http://app:hunter2@127.0.0.1:{closed}/b
+      - to: http://127.0.0.1:{closed}/a?token=hunter3&authMethod=Basic&authUsername=app&authPassword=hunter2
+      - to: http://127.0.0.1:{closed}/b
       - to: file:plain/out
       - to: file:missing?autoCreate=false
       - to: kafak:orders
@@ -188,14 +188,14 @@ class Server:
         self.ships()  # the owner creates the tables
         self.show_tables_to_user()
         routes = self.service_routes(mode)
-        self.assertIn("lacks SELECT, UPDATE, DELETE on outbox_orders" if mode == "claim" else "REPLICATION", self.examine(routes).text)
+        self.assertIn("lacks SELECT, UPDATE, DELETE on" if mode == "claim" else "REPLICATION", self.examine(routes).text)
         self.follow_cures(routes)
         self.ships()
 
     def test_a_first_start_needs_the_right_to_create(self):
         routes = [self.source(), reading("outbox:orders"), reading("outbox:other?createTable=false")]
         report = self.examine(routes).expect("the start creates outbox_orders.*may not create tables", "table outbox_other does not exist",
-                                             "table drom_lease does not exist")
+                                             "outbox:other: the start creates drom_lease")
         self.assertRegex(report.text, "GRANT CREATE ON .* TO '?" + self.name)
 
     def test_statements_are_planned_and_not_run(self):

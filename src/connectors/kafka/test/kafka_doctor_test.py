@@ -25,7 +25,7 @@ class Doctor(unittest.TestCase):
         down = f"kafka:a?brokers=127.0.0.1:{free_port()}"
         report = doctor(PROGRAM, [
             reading(at(topic, groupId=topic)), reading(at(topic + "-in", groupId=topic)),
-            sending(at(topic + "-out"), at(topic, partitionKey=3), {"toD": at("${header.topic}")}, down, down.replace(":a", ":b"),
+            sending(at(topic + "-out"), at(topic, partitionNumber=3), {"toD": at("${header.topic}")}, down, down.replace(":a", ":b"),
                     at("locked", "_SASL", **sasl, saslUsername="guest", saslPassword="guest-secret"),
                     at("wrong", "_SASL", **sasl, saslUsername="app", saslPassword="hunter2"),
                     at("old", "_EXPIRED", securityProtocol="SSL", sslCaLocation=os.environ["DROM_TEST_KAFKA_EXPIRED_CA"]))])
