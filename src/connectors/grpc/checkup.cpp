@@ -28,7 +28,8 @@ async<> examine_transport(Shard shard, Options options, EndpointUse use, Finding
   if (*tls) SSL_CTX_set_alpn_protos((*tls)->native_handle(), kHttp2, sizeof kHttp2);
   const Result<void> reached = co_await net::try_server(shard, target, *tls, out);
   if (reached)
-    out.ok(*tls ? "accepts TLS connections" : "accepts connections");
+    out.ok(*tls ? "accepts TLS connections; no request was sent"
+                : "accepts connections; no request was sent");
   else
     out.cannot_connect(reached.error());
 }

@@ -86,6 +86,27 @@ async<> check_slot(sql::Database& database, const std::string& name, Findings& o
   }
 }
 
+// It takes the right to create in the database, and the ownership of the table.
+async<> check_may_publish(sql::Database& database, const OutboxOptions& options, std::string ddl,
+                          Findings& out) {
+  const List table(1, Value(log_table(options.table)));
+  const List may = co_await sql::first_row(
+      database,
+      "SELECT has_database_privilege(current_database(), 'CREATE'), NOT EXISTS (SELECT 1 FROM "
+      "pg_class WHERE oid = to_regclass($1::text) AND NOT pg_has_role(relowner, 'USAGE')), "
+      "quote_ident(current_database()), quote_ident(current_user)",
+      table);
+  if (may.empty()) co_return;
+  const std::string user = may[3].to_text();
+  const std::string start =
+      "the start creates publication " + options.cdc.publication + ", but " + user;
+  if (may[1] == Value(false))
+    out.error(ailment::kRights, start + " does not own its table", "let the owner run: " + ddl);
+  else if (may[0] == Value(false))
+    out.error(ailment::kRights, start + " may not",
+              "GRANT CREATE ON DATABASE " + may[2].to_text() + " TO " + user);
+}
+
 async<> check_cdc(sql::Database& database, const OutboxOptions& options, Findings& out) {
   const Result<List> facts = co_await read_cdc_server(database);
   if (!facts) co_return out.skip("mode=cdc: " + facts.error().what);
@@ -97,15 +118,7 @@ async<> check_cdc(sql::Database& database, const OutboxOptions& options, Finding
   const Result<void> published =
       co_await prepare_publication(database, options.table, options.cdc.publication, false);
   if (!published && options.create_table && published.error().what.ends_with(" does not exist")) {
-    const List may =
-        co_await sql::first_row(database,
-                                "SELECT has_database_privilege(current_database(), 'CREATE'), "
-                                "quote_ident(current_database()), quote_ident(current_user)");
-    if (!may.empty() && !may[0].to_bool().value_or(true))
-      out.error(ailment::kRights,
-                "the start creates publication " + options.cdc.publication + ", but " +
-                    may[2].to_text() + " may not",
-                "GRANT CREATE ON DATABASE " + may[1].to_text() + " TO " + may[2].to_text());
+    co_await check_may_publish(database, options, published.error().hint, out);
   } else if (!published) {
     out.error(ailment::kMissing, published.error().what, published.error().hint);
   }

@@ -235,6 +235,11 @@ class Postgres(Server, Case):
     def test_the_printed_grants_make_cdc_work(self):
         self.test_the_printed_grants_make_the_routes_work("cdc")
 
+    def test_a_publication_needs_the_owner_of_its_table(self):
+        self.examine([self.source(self.owner), *self.service_routes("log")[1:]]).expect()
+        self.ships()
+        self.assertIn("let the owner run: CREATE PUBLICATION", self.examine(self.service_routes("cdc")).text)
+
     def test_cdc_through_a_pooler(self):
         pooler = re.search(r"port=(\d+)", os.environ["DROM_TEST_POSTGRES_POOLER"])[1]
         report = self.examine([self.source(self.owner, pooler), reading("outbox:orders?mode=cdc")])

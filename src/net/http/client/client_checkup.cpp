@@ -21,7 +21,8 @@ async<> examine_service(HttpClient& client, ClientOptions options,
   if (connection) {
     net::check_certificates((*connection)->wire(), out);
     (*connection)->close();
-    out.ok(options.target.tls ? "accepts TLS connections" : "accepts connections");
+    out.ok(options.target.tls ? "accepts TLS connections; no request was sent"
+                              : "accepts connections; no request was sent");
   } else {
     out.cannot_connect(connection.error());
   }
