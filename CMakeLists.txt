@@ -92,6 +92,7 @@ drom_layer(admin COLD .)
 include(cmake/DromConsole.cmake)
 drom_layer(app COLD . WITHOUT ^main ^cli/)
 drom_plugins()
+drom_clients()
 drom_program()
 include(cmake/DromEndpoints.cmake)
 

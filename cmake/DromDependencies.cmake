@@ -1,6 +1,6 @@
 # Third-party libraries, all from Debian; nothing is vendored.
 
-# drom_users_need(package|library DEBIAN-PACKAGES NAME ...): a line of dromedary-config.cmake.
+# drom_users_need([client_]package|[client_]library DEBIAN-PACKAGES NAME ...): a line of dromedary-config.cmake.
 function(drom_users_need kind debian)
   list(JOIN debian " " debian)
   list(JOIN ARGN " " arguments)
@@ -10,21 +10,35 @@ macro(drom_package name debian)
   find_package(${name} REQUIRED)
   drom_users_need(package ${debian} ${name})
 endmacro()
-# drom_lazy(PART PATH...): the program loads these libraries when PART is first used (DromProgram.cmake).
+# Clients are the C libraries that can be loaded on first use. Our own programs link them through drom_options.
+# drom_client_package(NAME DEBIAN-PACKAGE TARGET...)
+macro(drom_client_package name debian)
+  find_package(${name} REQUIRED)
+  drom_users_need(client_package ${debian} ${name} ${ARGN})
+  target_link_libraries(drom_options INTERFACE ${ARGN})
+  set_property(GLOBAL APPEND PROPERTY DROM_CLIENTS ${ARGN})
+endmacro()
+function(drom_client_library name debian path)
+  drom_users_need(client_library "${debian}" ${name})
+  target_link_libraries(drom_options INTERFACE ${name})
+  set_property(GLOBAL APPEND PROPERTY DROM_CLIENTS ${path})
+endfunction()
+# drom_lazy(PART PATH...): a program loads these libraries when PART is first used (DromProgram.cmake).
 function(drom_lazy part)
   string(REPLACE _ - part ${part})
   list(TRANSFORM ARGN PREPEND ${part}=)
   set_property(GLOBAL APPEND PROPERTY DROM_LAZY_LIBRARIES ${ARGN})
 endfunction()
 
+add_library(drom_options INTERFACE)
 drom_package(Threads libc6-dev)
 find_package(Boost 1.81 CONFIG REQUIRED COMPONENTS system json url)
 set(boost ${Boost_VERSION_MAJOR}.${Boost_VERSION_MINOR}-dev)
 drom_users_need(package "libboost-system${boost} libboost-json${boost} libboost-url${boost}"
   Boost ${Boost_VERSION} EXACT CONFIG COMPONENTS system json url)
-drom_package(OpenSSL libssl-dev)
+drom_client_package(OpenSSL libssl-dev OpenSSL::SSL OpenSSL::Crypto)
 drom_lazy(openssl ${OPENSSL_CRYPTO_LIBRARY} ${OPENSSL_SSL_LIBRARY})
-drom_package(SQLite3 libsqlite3-dev)
+drom_client_package(SQLite3 libsqlite3-dev SQLite::SQLite3)
 drom_lazy(sqlite ${SQLite3_LIBRARIES})
 drom_package(ZLIB zlib1g-dev)
 drom_package(yaml-cpp libyaml-cpp-dev)
@@ -33,39 +47,41 @@ find_path(PCRE2_INCLUDE pcre2.h REQUIRED)
 find_library(PCRE2_LIBRARY pcre2-8 REQUIRED)
 drom_users_need(library libpcre2-dev pcre2-8)
 set(DROM_LINK_LIBRARIES
-  Threads::Threads Boost::headers Boost::system Boost::json Boost::url OpenSSL::SSL OpenSSL::Crypto
-  SQLite::SQLite3 ZLIB::ZLIB yaml-cpp spdlog::spdlog pcre2-8)
+  Threads::Threads Boost::headers Boost::system Boost::json Boost::url ZLIB::ZLIB yaml-cpp spdlog::spdlog pcre2-8)
 if(DROM_POSTGRES)
-  drom_package(PostgreSQL libpq-dev)
+  drom_client_package(PostgreSQL libpq-dev PostgreSQL::PostgreSQL)
   drom_lazy(postgres ${PostgreSQL_LIBRARIES})
-  list(APPEND DROM_LINK_LIBRARIES PostgreSQL::PostgreSQL)
 endif()
 # A part of the product that is switched off where its library is not installed.
-# Further arguments are folders below /usr/include that can have the header.
+# Further arguments are folders below /usr/include that can have the header, and LINKED for a library that is
+# no client: every program links it.
 function(drom_optional option header library debian without)
+  cmake_parse_arguments(arg LINKED "" "" ${ARGN})
   if(NOT ${option})
     return()
   endif()
-  find_path(${option}_INCLUDE ${header} PATH_SUFFIXES ${ARGN})
+  find_path(${option}_INCLUDE ${header} PATH_SUFFIXES ${arg_UNPARSED_ARGUMENTS})
   find_library(${option}_LIBRARY ${library})
-  if(${option}_INCLUDE AND ${option}_LIBRARY)
+  if(NOT ${option}_INCLUDE OR NOT ${option}_LIBRARY)
+    message(STATUS "lib${library} is not here: ${without}")
+    set(${option} OFF PARENT_SCOPE)
+  elseif(arg_LINKED)
     set(DROM_LINK_LIBRARIES ${DROM_LINK_LIBRARIES} ${library} PARENT_SCOPE)
     drom_users_need(library "${debian}" ${library})
   else()
-    message(STATUS "lib${library} is not here: ${without}")
-    set(${option} OFF PARENT_SCOPE)
+    drom_client_library(${library} "${debian}" ${${option}_LIBRARY})
   endif()
 endfunction()
 drom_optional(DROM_MYSQL mariadb/mysql.h mariadb libmariadb-dev "no MariaDB and MySQL data sources")
 if(DROM_MYSQL)
   drom_lazy(mysql ${DROM_MYSQL_LIBRARY})
 endif()
-drom_optional(DROM_BROTLI brotli/decode.h brotlidec libbrotli-dev "HTTP bodies in the coding br are refused")
+drom_optional(DROM_BROTLI brotli/decode.h brotlidec libbrotli-dev "HTTP bodies in the coding br are refused" LINKED)
 drom_optional(DROM_AMQP proton/connection_driver.h qpid-proton libqpid-proton11-dev
   "the connectors for AMQP 1.0 are left out")
 drom_optional(DROM_XML libxml/parser.h xml2 libxml2-dev "the plugins for XML are left out" libxml2)
-drom_optional(DROM_PROTOBUF google/protobuf/compiler/importer.h protobuf "libprotobuf-dev libprotoc-dev"
-  "the plugins for Protocol Buffers are left out")
+drom_optional(DROM_PROTOBUF google/protobuf/compiler/importer.h protobuf libprotobuf-dev
+  "the plugins for Protocol Buffers are left out" LINKED)
 # Users of the library must compile with these too: the library carries Asio's own code.
 # Asio would recycle two coroutine frames and take the others from aligned_alloc; operator new is faster.
 set(DROM_PUBLIC_DEFINITIONS BOOST_ASIO_DISABLE_AWAITABLE_FRAME_RECYCLING
@@ -82,7 +98,6 @@ if(DROM_BENCH)
   find_package(benchmark REQUIRED)
 endif()
 
-add_library(drom_options INTERFACE)
 target_include_directories(drom_options INTERFACE
   ${PROJECT_SOURCE_DIR}/include ${PROJECT_SOURCE_DIR}/src ${PROJECT_BINARY_DIR}/include)
 target_compile_options(drom_options INTERFACE -Wall -Wextra -Wpedantic -Wnon-virtual-dtor -Wshadow)

@@ -5,10 +5,14 @@ include(CMakePackageConfigHelpers)
 
 set(DROM_CONFIG_DIR ${CMAKE_INSTALL_LIBDIR}/cmake/dromedary)
 
-set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME library)
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME library)  # the package dromedary-dev
 install(TARGETS drom EXPORT dromedary-targets
   ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR}
   INCLUDES DESTINATION ${CMAKE_INSTALL_INCLUDEDIR})
+if(DROM_LAZY)
+  install(TARGETS drom_trampolines EXPORT dromedary-targets ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBDIR})
+  install(FILES cmake/DromClients.cmake DESTINATION ${DROM_CONFIG_DIR})
+endif()
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/include/drom ${PROJECT_BINARY_DIR}/include/drom DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}
   FILES_MATCHING PATTERN "*.hpp")
 install(EXPORT dromedary-targets NAMESPACE drom:: DESTINATION ${DROM_CONFIG_DIR})
@@ -25,21 +29,24 @@ foreach(name dromedary drom)
   endforeach()
 endforeach()
 
-set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME program)  # what the packages contain
+set(CMAKE_INSTALL_DEFAULT_COMPONENT_NAME program)  # the package dromedary, and the archive
 install(TARGETS drom_exe RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(FILES packaging/completion.bash RENAME drom
   DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions)
 install(FILES ${PROJECT_SOURCE_DIR}/LICENSE DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES console/dist/licences.txt RENAME console DESTINATION ${CMAKE_INSTALL_DOCDIR}/licences)
-foreach(folder examples docs)
-  if(EXISTS ${PROJECT_SOURCE_DIR}/${folder})
-    install(DIRECTORY ${PROJECT_SOURCE_DIR}/${folder} DESTINATION ${CMAKE_INSTALL_DOCDIR})
-  endif()
+# All keep their paths in the repository, so that the links of the pages work.
+foreach(folder examples docs packaging/monitoring packaging/helm)
+  cmake_path(GET folder PARENT_PATH parent)
+  install(DIRECTORY ${folder} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${parent} OPTIONAL USE_SOURCE_PERMISSIONS
+    REGEX "/(__pycache__|build)$" EXCLUDE)
 endforeach()
-install(DIRECTORY ${PROJECT_SOURCE_DIR}/packaging/monitoring DESTINATION ${CMAKE_INSTALL_DOCDIR}/packaging)
-# The guides of the plugins keep their paths, so that links between the pages work.
-file(GLOB guides CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} *.md bench/README.md src/*/*/README.md)
-foreach(guide ${guides})
-  cmake_path(GET guide PARENT_PATH folder)
-  install(FILES ${guide} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${folder})
+file(GLOB files CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} *.md compose.yaml bench/README.md src/*/*/README.md)
+foreach(file ${files})
+  cmake_path(GET file PARENT_PATH folder)
+  install(FILES ${file} DESTINATION ${CMAKE_INSTALL_DOCDIR}/${folder})
 endforeach()
+install(SCRIPT cmake/install_linked.cmake)
+install(CODE "cmake_path(APPEND CMAKE_INSTALL_PREFIX \"${CMAKE_INSTALL_DOCDIR}\" OUTPUT_VARIABLE doc)
+  cmake_path(ABSOLUTE_PATH doc)
+  drom_install_linked(\"${PROJECT_SOURCE_DIR}\" \"\${doc}\")")

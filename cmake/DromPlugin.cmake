@@ -3,7 +3,7 @@
 #
 # drom_connector(NAME ...), drom_format(NAME ...), drom_language(NAME ...):
 #   LIBRARY lib header   the plugin is left out where these are missing, or with -DDROM_NAME=OFF;
-#                        the program loads lib on first use, if the plugin uses none of its variables
+#                        a program loads lib on first use, if the plugin uses none of its variables
 #                        further names are libraries of the same package
 #   INCLUDE folder       where that header is below /usr/include; only this plugin searches it
 #   USES layer           an optional layer (xml) whose library several plugins share; left out without it
@@ -46,7 +46,6 @@ function(_drom_plugin kind name)
     if(NOT ${switch})
       return()
     endif()
-    target_link_libraries(drom PUBLIC ${library} ${arg_LIBRARY})
     target_compile_definitions(drom_switches INTERFACE ${switch}=1)
   endif()
   set(test ${name})
@@ -58,6 +57,7 @@ function(_drom_plugin kind name)
     drom_uses(drom_${kind}_${name} ${name} ${switch})
     foreach(further ${arg_LIBRARY})
       find_library(${switch}_${further}_LIBRARY ${further} REQUIRED)
+      drom_client_library(${further} "${arg_PACKAGES}" ${${switch}_${further}_LIBRARY})
       drom_uses(drom_${kind}_${name} ${name} ${switch}_${further})
     endforeach()
   endif()

@@ -1,22 +1,42 @@
 # The executable `drom`. Loading shared libraries is most of its start time, so it contains the C++
 # libraries and loads the large C libraries on first use (src/base/lazy_library.hpp).
-# Neither applies to other programs that link drom::drom.
+# Programs of users do only the latter (DromClients.cmake).
+include(${CMAKE_CURRENT_LIST_DIR}/DromClients.cmake)
 
-string(COMPARE EQUAL "${CMAKE_SYSTEM_PROCESSOR}" x86_64 DROM_LAZY)  # the trampolines are assembly
+option(DROM_LAZY "Programs load client libraries on first use (x86-64)" ON)
+if(NOT CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64 OR NOT CMAKE_SIZEOF_VOID_P EQUAL 8)  # the trampolines are assembly
+  set(DROM_LAZY OFF)
+endif()
 
-# drom_load_lazily(TARGET CALLERS PART=PATH...): TARGET defines the functions that the static libraries
-# CALLERS use of these libraries, so the linker drops them as not needed.
-function(drom_load_lazily target callers)
+# drom_trampolines(TARGET CALLERS PART=PATH...): a static library that defines the functions that the static
+# libraries CALLERS use of these libraries, so the linker drops them as not needed.
+function(drom_trampolines target callers)
   list(TRANSFORM callers REPLACE ".+" "$<TARGET_FILE:\\0>" OUTPUT_VARIABLE archives)
-  set(source ${PROJECT_BINARY_DIR}/generated/${target}_libraries.cpp)
+  set(source ${PROJECT_BINARY_DIR}/generated/${target}.cpp)
   set(script ${PROJECT_SOURCE_DIR}/cmake/write_lazy_libraries.cmake)
   add_custom_command(OUTPUT ${source}
     COMMAND ${CMAKE_COMMAND} -DOUTPUT=${source} "-DCALLERS=${archives}" "-DLIBRARIES=${ARGN}"
       -DNM=${CMAKE_NM} -DOBJDUMP=${CMAKE_OBJDUMP} -P ${script}
     DEPENDS ${callers} ${script} ${PROJECT_SOURCE_DIR}/cmake/lazy_libraries.cpp.in VERBATIM)
-  target_sources(${target} PRIVATE ${source})
-  set_property(SOURCE ${source} PROPERTY COMPILE_OPTIONS -fno-lto -Wno-overlength-strings)
-  target_link_options(${target} PRIVATE -Wl,--as-needed)
+  add_library(${target} STATIC ${source})
+  target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR}/include ${PROJECT_SOURCE_DIR}/src)
+  target_compile_options(${target} PRIVATE -fPIC -fno-lto -Wno-overlength-strings)
+endfunction()
+
+# drom_clients(): the target drom_trampolines, and the clients for a project that builds this one as a part of itself.
+function(drom_clients)
+  get_property(libraries GLOBAL PROPERTY DROM_LAZY_LIBRARIES)
+  get_property(clients GLOBAL PROPERTY DROM_CLIENTS)
+  if(DROM_LAZY)
+    drom_trampolines(drom_trampolines drom ${libraries})
+  endif()
+  if(PROJECT_IS_TOP_LEVEL OR DROM_TESTS)
+    return()
+  elseif(DROM_LAZY)
+    drom_link_clients(drom drom_trampolines ${clients})
+  else()
+    target_link_libraries(drom INTERFACE ${clients})
+  endif()
 endfunction()
 
 # The archives of the C++ libraries, from the folders of their shared forms. Empty if one is missing:
@@ -71,7 +91,6 @@ function(drom_program)
     set(shared drom-core)
     list(APPEND programs drom-core)
   endif()
-  get_property(libraries GLOBAL PROPERTY DROM_LAZY_LIBRARIES)
   foreach(program ${programs})
     add_executable(${program} ${PROJECT_SOURCE_DIR}/src/app/main.cpp)
     if(NOT DROM_SANITIZE)  # a sanitizer must see every free
@@ -83,7 +102,7 @@ function(drom_program)
       list(REMOVE_ITEM runtime -static-libgcc)  # exceptions pass through the connectors
     endif()
     if(DROM_LAZY AND NOT program STREQUAL drom_eager)
-      drom_load_lazily(${program} drom ${libraries})
+      list(PREPEND runtime drom_trampolines)
     endif()
     target_link_libraries(${program} PRIVATE drom_cli drom ${runtime})
     target_link_options(${program} PRIVATE -Wl,--as-needed,--gc-sections)

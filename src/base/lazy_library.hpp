@@ -1,5 +1,5 @@
-// Shared libraries that the program `drom` loads on first use (cmake/DromProgram.cmake). Other
-// programs link them as usual and have none of these. Any thread.
+// Shared libraries that a program loads on first use (cmake/DromProgram.cmake). A program without
+// the trampolines links them as usual and has none of these. Any thread.
 #pragma once
 
 #include <atomic>
@@ -15,14 +15,22 @@ struct LazyFunction {
   const char* version;  // empty: the library does not version it
 };
 
+// One function of a library. The two addresses differ if the program contains a copy of the library.
+struct LazyProbe {
+  const void* linked;
+  const void* trampoline;
+};
+
 struct LazyLibrary {
   const char* file;
+  const char* package;                      // Debian's; empty if the build found none
   std::span<const std::string_view> parts;  // plugins and other parts that use it
   std::span<const LazyFunction> functions;  // at least one
   std::atomic<void*>* addresses;            // one for each function; null until loaded
+  const LazyProbe* probe;
 };
 
-std::span<const LazyLibrary> lazy_libraries();
+std::span<const LazyLibrary* const> lazy_libraries();
 
 // Loads what a plugin, or "postgres", "mysql", "sqlite" or "openssl", needs. The first call of a
 // library's function does so too, but on failure it can only print the error and exit with 69.

@@ -5,3 +5,7 @@ project(dromedary_consumer LANGUAGES CXX)
 find_package(drom 0.1 REQUIRED)
 add_executable(consumer main.cpp)
 target_link_libraries(consumer PRIVATE drom::drom)
+
+if(CLIENTS)  # more programs, so that they need no configuration of their own
+  add_subdirectory(${CLIENTS} clients)
+endif()

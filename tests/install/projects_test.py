@@ -44,6 +44,12 @@ class ForeignProjects(unittest.TestCase):
             self.assertNotIn("libssl-dev", said)
         self.assertNotIn("has the target", self.find("drom QUIET", *missing))
 
+    def test_a_client_library_is_needed_only_by_a_program_that_links_it(self):
+        without = "-DCMAKE_DISABLE_FIND_PACKAGE_SQLite3=ON"
+        if Path(PREFIX, "lib/libdrom_trampolines.a").exists():
+            self.assertIn("has the target", self.find("drom REQUIRED", without))
+        self.assertIn("SQLite3 (Debian: libsqlite3-dev)", self.find("drom REQUIRED", without, "-DDROM_LAZY=OFF", code=1))
+
     def test_fetch_content_brings_the_library_and_nothing_else(self):
         self.call("git", "init", "--bare", "-b", "tried", "origin.git")
         git = "git", "--git-dir=origin.git", f"--work-tree={SOURCE}", "-c", "user.name=test", "-c", "user.email="
@@ -55,6 +61,8 @@ class ForeignProjects(unittest.TestCase):
         self.assertIn("Total Tests: 0", self.call("ctest", "--test-dir", "build", "-N"))
         commands = self.call("ninja", "-C", "build", "-t", "commands", "all")
         self.assertIn("libdrom.a", commands)
+        if "libdrom_trampolines.a" in commands:
+            self.assertRegex(commands, r"-o consumer .*libdrom\.a .*libdrom_trampolines\.a .*--as-needed,\S*libssl\.so")
         self.assertNotRegex(commands, r"dromedary-src/(tests|src/app/cli)/")
         own, = (entry["command"] for entry in json.loads((self.folder / "build/compile_commands.json").read_text())
                 if "consumer.dir" in entry["command"])

@@ -45,7 +45,7 @@ if(SANITIZE)
   set(theirs ${ours})
 endif()
 consumer(quickstart_cpp ${source}/examples/quickstart_cpp ${ours})
-consumer(readme ${work}/pages/readme ${ours})
+consumer(readme ${work}/pages/readme ${ours} -DCLIENTS=${CLIENTS})
 consumer(guide ${work}/pages/guide ${theirs})
 # The default linker needs ten seconds for a program, so it links one: that which docs_cpp runs.
 run(${CMAKE_COMMAND} ${work}/guide -DCMAKE_EXE_LINKER_FLAGS=)

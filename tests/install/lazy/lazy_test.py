@@ -61,6 +61,13 @@ class LazyLibraries(unittest.TestCase):
                     self.assertIn("a.yaml:1:", done.stdout + done.stderr)
                     self.assertIn(f"needs the library {library}", done.stdout + done.stderr)
 
+    @unittest.skipUnless(shutil.which("dpkg"), "no Debian")
+    def test_the_error_names_the_package_that_has_the_library(self):
+        (self.folder / "libssl.so.3").touch()
+        done = self.validate(ROUTE % "https://localhost:1/")
+        package, = re.findall(r"`sudo apt install (\S+)`", done.stdout + done.stderr)
+        self.assertIn("/libssl.so.3\n", subprocess.check_output(["dpkg", "--listfiles", package], text=True))
+
     def test_stubs_and_the_schema_need_no_library(self):
         for _, library, _ in USES:
             (self.folder / library).touch()

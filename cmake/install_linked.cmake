@@ -1,0 +1,35 @@
+# A part of the install script: installs the sources, tests and pictures that the installed pages link to, at their
+# paths in the repository.
+
+# drom_install_linked(SOURCE DOC): SOURCE is the repository, DOC the folder of the installed pages.
+function(drom_install_linked source doc)
+  set(installed "$ENV{DESTDIR}${doc}")
+  file(GLOB_RECURSE pages RELATIVE "${installed}" "${installed}/*.md")
+  set(seen ${pages})
+  while(pages)
+    list(POP_FRONT pages page)
+    file(READ "${installed}/${page}" text)
+    string(REPLACE "](" "src=\"" text "${text}")  # a bracket would keep CMake from splitting the list
+    string(REGEX MATCHALL "(src|href)=\"[-+./_A-Za-z0-9]+" links "${text}")
+    list(TRANSFORM links REPLACE ".*\"" "")
+    list(REMOVE_DUPLICATES links)
+    cmake_path(GET page PARENT_PATH folder)
+    foreach(link ${links})
+      cmake_path(APPEND folder "${link}" OUTPUT_VARIABLE target)
+      cmake_path(NORMAL_PATH target)
+      string(REGEX REPLACE "/$" "" target "${target}")
+      list(FIND seen "${target}" at)
+      if(at GREATER -1 OR target MATCHES "^(/|\\.\\.?(/|$)|build(/|$))" OR NOT EXISTS "${source}/${target}")
+        continue()
+      endif()
+      list(APPEND seen "${target}")
+      cmake_path(GET target PARENT_PATH parent)
+      file(INSTALL "${source}/${target}" DESTINATION "${doc}/${parent}" USE_SOURCE_PERMISSIONS
+        REGEX "/(__pycache__|node_modules|build)$" EXCLUDE)
+      if(target MATCHES "\\.md$")
+        list(APPEND pages "${target}")
+      endif()
+    endforeach()
+  endwhile()
+  set(CMAKE_INSTALL_MANIFEST_FILES "${CMAKE_INSTALL_MANIFEST_FILES}" PARENT_SCOPE)
+endfunction()
