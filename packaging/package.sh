@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# package.sh BUILD OUTPUT: the .deb for this Debian release, from the targets drom_exe and drom_eager.
+# package.sh BUILD OUTPUT: the two .deb files for this Debian release, from the targets drom_exe, drom_eager and drom_builders.
 # On Debian 12 also the archive, because it needs the glibc that it was built with or a later one.
 set -euo pipefail
 shopt -s inherit_errexit
@@ -30,6 +30,7 @@ owner() {
 stage() {
   local doc=$1/share/doc/dromedary file package
   cmake --install "$build" --component program --strip --prefix "$work/$1" >/dev/null
+  chmod -R go=u-w "$1"  # the examples come with the modes of the checkout
   mkdir -p "$1/share/man/man1" "$doc/licences"
   "$here/man_page.sh" "$build/bin/drom" | gzip -9n >"$1/share/man/man1/drom.1.gz"
   for file in "${@:2}"; do
@@ -39,35 +40,71 @@ stage() {
   done | sort -u >"$doc/licences/SOURCES"
 }
 
-make_deb() {
-  local architecture depends units=deb/usr/lib/systemd/system
+# seal FOLDER PACKAGE: makes the .deb of the folder. Standard input has the fields that differ between the packages.
+seal() {
+  local architecture
   architecture=$(dpkg --print-architecture)
+  mkdir -p "$1/DEBIAN"
+  cat - /dev/fd/3 3<&0 >"$1/DEBIAN/control" <<END
+Package: $2
+Version: $version-1~deb$release
+Architecture: $architecture
+Maintainer: ${DEBFULLNAME:-Dromedary project} <${DEBEMAIL:-nobody@example.invalid}>
+Installed-Size: $(du -sk "$1" | cut -f1)
+Priority: optional
+END
+  (cd "$1" && find usr -type f -exec md5sum {} + | sort -k2 >DEBIAN/md5sums)
+  rm -f "$output/$2"_*deb"${release}_$architecture.deb"
+  dpkg-deb --root-owner-group --build "$1" "$output"
+}
+
+# dependencies PROGRAM...: the packages of their libraries with the least versions, one a line.
+dependencies() {
+  dpkg-shlibdeps -O --warnings=0 "$@" | sed 's/^[^=]*=//; s/, /\n/g'
+}
+
+# The package requires what every start loads, and OpenSSL and SQLite, which few routes do without.
+make_deb() {
+  local required entry depends=passwd recommends='ca-certificates, tzdata' all
   stage deb/usr "${built_in[@]}"
   cp deb/usr/share/doc/dromedary/{LICENSE,copyright}
-  install -D -m 644 -t "$units" "$here/drom.service"
+  install -D -m 644 -t deb/usr/lib/systemd/system "$here/drom.service"
   install -D -t deb/DEBIAN "$here"/debian/*
   mkdir -p deb/etc/drom debian
   touch debian/control  # dpkg-shlibdeps insists on one
   cp "$build/bin/drom_eager" deb
-  depends=$(dpkg-shlibdeps -O --warnings=0 deb/usr/bin/drom deb/drom_eager)
+  all=$(dependencies deb/usr/bin/drom deb/drom_eager)
   rm deb/drom_eager
-  cat >deb/DEBIAN/control <<END
-Package: dromedary
-Version: $version-1~deb$release
-Architecture: $architecture
-Maintainer: ${DEBFULLNAME:-Dromedary project} <${DEBEMAIL:-nobody@example.invalid}>
-Installed-Size: $(du -sk deb | cut -f1)
-Depends: ${depends#*=}, passwd
-Recommends: ca-certificates, tzdata
+  required=$(dependencies deb/usr/bin/drom | cut -d' ' -f1; owner "$libraries/libssl.so"; owner "$libraries/libsqlite3.so")
+  while read -r entry; do
+    if grep -qxF "${entry%% *}" <<<"$required"; then depends+=", $entry"; else recommends+=", $entry"; fi
+  done <<<"$all"
+  seal deb dromedary <<END
+Depends: $depends
+Recommends: $recommends
 Section: net
-Priority: optional
 Description: integration engine with transactional guarantees
  Runs routes written in Apache Camel's YAML between HTTP, databases, brokers
  and files, with a transactional outbox and inbox.
+ .
+ The recommended libraries are loaded when a route needs them.
 END
-  (cd deb && find usr -type f -exec md5sum {} + | sort -k2 >DEBIAN/md5sums)
-  rm -f "$output"/dromedary_*deb"${release}_$architecture.deb"
-  dpkg-deb --root-owner-group --build deb "$output"
+}
+
+# It requires the packages without which find_package fails.
+make_dev_deb() {
+  local config=dev/usr/lib/cmake/dromedary/dromedary-config.cmake kinds='package|library' depends
+  cmake --install "$build" --component library --prefix "$work/dev/usr" >/dev/null
+  install -D -m 644 "$here/../LICENSE" dev/usr/share/doc/dromedary-dev/copyright
+  [[ -e dev/usr/lib/libdrom_trampolines.a ]] || kinds+='|client_package|client_library'
+  depends=$(grep -oP "^_drom_($kinds)\\(\"\\K[^\"]+" "$config" | xargs -n1 | sort -u | xargs)
+  seal dev dromedary-dev <<END
+Depends: dromedary (= $version-1~deb$release), ${depends// /, }, g++, cmake, make | ninja-build
+Section: libdevel
+Description: integration engine with transactional guarantees - C++ library
+ The static library, its headers and the CMake package, for programs that
+ define routes and steps in C++20.
+END
 }
 
 make_archive() {
@@ -92,4 +129,5 @@ make_archive() {
 }
 
 make_deb
+make_dev_deb
 [[ $release != 12 ]] || make_archive

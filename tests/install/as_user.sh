@@ -6,6 +6,7 @@ trap 'echo "as_user.sh:$LINENO: failed: $BASH_COMMAND" >&2; tail -20 "$scratch/l
 cd "$scratch"
 export HOME=$scratch
 touch log
+apt=(env DEBIAN_FRONTEND=noninteractive apt-get -y --no-install-recommends)
 
 eventually() {
   for _ in {1..300}; do
@@ -26,7 +27,8 @@ answers() {
   [[ $(timeout 30 tail -1 <&3) == "$4" ]]
 }
 
-# quickstart README COMMAND...: each curl of the README gets the answer shown there; SIGTERM exits with 0.
+# quickstart README COMMAND...: each curl of the README gets the answer shown there, with no library loaded
+# that the routes do not use; SIGTERM exits with 0.
 quickstart() {
   local pid port request expected count=0 curl="localhost:8080([^ ]*)(.* -d '(.*)')?"
   : >"$scratch/log"
@@ -40,6 +42,7 @@ quickstart() {
     count=$((count + 1))
   done < <(grep -A1 --no-group-separator '^ *\$ curl' "$1")
   ((count >= 2))
+  [[ $(<"/proc/$pid/maps") == */libsqlite3.* && ! $(<"/proc/$pid/maps") =~ /lib(ssl|pq|rdkafka)\. ]]
   kill "$pid"
   wait "$pid"
 }
@@ -58,6 +61,17 @@ loads_clients() {
 END
   LD_DEBUG=libs "$1" validate clients.yaml >log 2>&1
   [[ $(grep -cE 'calling init: .*/lib(sqlite3|pq|mariadb|rdkafka|rabbitmq|ssl)\.' log) == 6 ]]
+}
+
+# names_package COMMAND...: it fails for want of Kafka's client, and works after the command that it names.
+names_package() {
+  local status=0 package
+  "$@" >log 2>&1 || status=$?
+  ((status == 78))
+  grep -q 'E0402.*needs the library librdkafka' log
+  package=$(grep -oP 'sudo apt install \K[a-z0-9.+-]+' log)
+  "${apt[@]}" install "$package" >log 2>&1
+  "$@" >log 2>&1
 }
 
 # completes EXPECTED WORD...
@@ -82,13 +96,13 @@ archive() {
 
 deb() {
   local doc=/usr/share/doc/dromedary unit=/usr/lib/systemd/system/drom.service
-  local apt=(env DEBIAN_FRONTEND=noninteractive apt-get -y --no-install-recommends)
   "${apt[@]}" update >log 2>&1
   "${apt[@]}" install /opt/dromedary_*.deb >log 2>&1
   [[ -z $(command -v cc c++ || true) && -z $(dpkg --verify dromedary) ]]
-  loads_clients drom
   . /usr/share/bash-completion/completions/drom
   completes validate drom val
+  completes init drom ini
+  completes doctor drom doct
   completes status drom outbox st
   completes --dev drom run a.yaml --dev
 
@@ -99,15 +113,32 @@ deb() {
     setpriv --reuid "$(sed -n 's/^User=//p' $unit)" --regid drom --init-groups $(sed -n 's/^ExecStart=//p' $unit)
   [[ $(stat -c %U /var/lib/drom/shop.db) == drom ]]
 
+  echo '- from: {uri: "timer:t", steps: [to: "kafka:a?brokers=localhost:1"]}' >kafka.yaml
+  names_package drom validate kafka.yaml
+  "${apt[@]}" satisfy "$(dpkg-query -W -f '${Recommends}' dromedary)" >log 2>&1
+  loads_clients drom
+
   "${apt[@]}" install systemd groff-base >log 2>&1
   systemd-analyze verify --man=no $unit >log 2>&1
   [[ $(zcat /usr/share/man/man1/drom.1.gz | groff -k -man -ww -Tutf8 2>>log) == *'drom outbox retry [OPTIONS]'* ]]
-  [[ ! -s log ]]
+  [[ ! -s log && $(zgrep -cE '^\.SS "drom (init|doctor)"' /usr/share/man/man1/drom.1.gz) == 2 ]]
   systemctl --root=/ --quiet enable drom
   dpkg --install /opt/dromedary_*.deb >log
   dpkg --purge dromedary >log 2>&1
   [[ ! -e /usr/bin/drom && -z $(find /etc/systemd -name drom.service) ]]
   [[ -s /var/lib/drom/shop.db && -s /etc/drom/orders.yaml ]]
+}
+
+# The package brings the compiler and CMake, and needs none of the recommended libraries.
+library() {
+  "${apt[@]}" update >log 2>&1
+  "${apt[@]}" install /opt/dromedary{,-dev}_*.deb >log 2>&1
+  [[ -z $(dpkg --verify dromedary-dev) && -z $(find /usr/lib -name 'librdkafka*' -o -name 'libpq*') ]]
+  drom init cpp shop >log 2>&1
+  cmake -S shop -B shop/build >log 2>&1
+  cmake --build shop/build >log 2>&1
+  quickstart /usr/share/doc/dromedary/README.md shop/build/quickstart_cpp
+  PATH=/bin:$PATH cmake -S shop -B through_link >log 2>&1  # CMake then finds it below the link /lib
 }
 
 "$@"

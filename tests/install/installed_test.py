@@ -9,7 +9,7 @@ from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests/docs"))
-from pages import broken_links, prose  # noqa: E402
+from pages import broken_links, prose
 
 WORK = Path(sys.argv[1])
 DOC = WORK / "prefix/share/doc/dromedary"
@@ -31,7 +31,7 @@ class Pages(unittest.TestCase):
 
     def test_what_a_user_copies_is_complete(self):
         wanted = "examples", "docs", "packaging/helm", "packaging/monitoring", "compose.yaml", "SECURITY.md"
-        listed = subprocess.run(["git", "-C", SOURCE, "ls-files", "-z", *wanted], capture_output=True, text=True)
+        listed = subprocess.run(["git", "-C", SOURCE, "ls-files", "-z", *wanted], capture_output=True, text=True, check=False)
         if listed.returncode != 0:
             self.skipTest("the source is no git repository")
         files = [file for file in listed.stdout.split("\0") if (SOURCE / file).is_file()]

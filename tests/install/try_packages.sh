@@ -1,25 +1,31 @@
 #!/usr/bin/env bash
 # try_packages.sh 12|13|source...: the slow installation tests behind `./dev try-install`; needs root.
-#   12, 13   the archive and the .deb of build/package in a clean system of that Debian release
+#   12, 13   the archive and the .deb files of build/package in a clean system of that Debian release
 #   source   the last commit, built by g++ on Debian 13 through FetchContent, without optional libraries
 set -euo pipefail
 cd "$(dirname "$(realpath "$0")")/../.."
 . packaging/roots.sh
 
+# fresh_trial RELEASE FILE...: a clean system with these files in /opt.
+fresh_trial() {
+  rm -rf --one-file-system "$roots/trial-$1"
+  cp -a "$roots/clean-$1" "$roots/trial-$1"
+  install -m 644 -t "$roots/trial-$1/opt" "${@:2}" tests/install/as_user.sh
+}
+
 try_release() {
-  local trial=$roots/trial-$1 file
-  local files=(build/package/dromedary_*deb"$1"_*.deb build/package/dromedary-*.tar.gz)
+  local file files=(build/package/dromedary{,-dev}_*deb"$1"_*.deb build/package/dromedary-*.tar.gz)
   for file in "${files[@]}"; do
     [[ -f $file ]] || { echo "no $file; './dev package' makes it" >&2; exit 1; }
   done
   make_root "clean-$1" "$1"
-  rm -rf --one-file-system "$trial"
-  cp -a "$roots/clean-$1" "$trial"
-  install -m 644 -t "$trial/opt" "${files[@]}" tests/install/as_user.sh
+  fresh_trial "$1" "${files[@]}"
   # The archive comes first, while none of the package's dependencies is installed.
   in_root "trial-$1" setpriv --reuid nobody --regid nogroup --clear-groups bash /opt/as_user.sh archive
   in_root "trial-$1" bash /opt/as_user.sh deb
-  rm -rf --one-file-system "$trial"
+  fresh_trial "$1" "${files[@]}"
+  in_root "trial-$1" bash /opt/as_user.sh library
+  rm -rf --one-file-system "$roots/trial-$1"
 }
 
 try_source() {
