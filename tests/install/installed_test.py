@@ -9,7 +9,7 @@ from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
 sys.path.insert(0, str(SOURCE / "tests/docs"))
-from pages import broken_links, prose
+from pages import broken_links, prose  # noqa: E402
 
 WORK = Path(sys.argv[1])
 DOC = WORK / "prefix/share/doc/dromedary"
