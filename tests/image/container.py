@@ -132,7 +132,7 @@ class Container:
                               capture_output=True, text=True, timeout=60, check=False)
 
     def wait(self):
-        return self.process.wait(600)
+        return self.process.wait(180)
 
     def stop(self):
         os.kill(self.init, signal.SIGTERM)

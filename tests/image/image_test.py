@@ -23,6 +23,12 @@ def client_libraries():
     return names
 
 
+def library(pattern):
+    found = list((unpacked() / "usr/lib").glob(f"*-linux-gnu/{pattern}"))
+    assert found, f"the image lacks {pattern}"
+    return found[0]
+
+
 class Archive(unittest.TestCase):
     def test_it_is_below_60_mb(self):
         self.assertLess(ARCHIVE.stat().st_size, 60_000_000)
@@ -118,27 +124,34 @@ class Content(ContainerTest):
         container.kill()
         return answer
 
-    def test_the_text_tests_of_formats_and_languages_pass_and_each_library_loads(self):
-        options = {"files": {"/src": ROOT}, "volumes": {"/tmp": (traces := folder(mode=0o1777))},
-                   "env": {"LD_DEBUG": "libs", "LD_DEBUG_OUTPUT": "/tmp/loaded"}}
-        self.succeeds("test", "/src/src/formats", "/src/src/languages", **options)
-        # Brokers and databases have no text tests. An example of the reference may lack a bean, but never a library.
-        examples = folder({f"{page.parent.name}-{page.stem}-{n}.yaml": text for page in (ROOT / "docs/reference").glob("*/*.md")
-                           for n, text in enumerate(re.findall(r"^```yaml\n(.*?)^```", page.read_text(), re.MULTILINE | re.DOTALL))})
-        options["files"]["/etc/drom"] = examples
-        container = self.start("validate", "--each", "/etc/drom", **options)
-        container.wait()
-        self.assertNotIn("needs the library", container.log)
-        loaded = {name for trace in traces.glob("loaded.*") for name in re.findall(r"calling init: .*/(.*)", trace.read_text())}
-        self.assertEqual(client_libraries() - loaded, set())
+    def test_the_text_tests_of_connectors_formats_and_languages_pass(self):
+        tests = [f"/src/{path.relative_to(ROOT)}" for pattern in ("src/*/*/test", "tests/routes")
+                 for path in ROOT.glob(f"{pattern}/*_test.yaml")
+                 if "drom.exec.allow" not in path.read_text()]  # the image has no programs to run
+        self.succeeds("test", *tests, files={"/src": ROOT}, volumes={"/tmp": folder(mode=0o1777)})
 
-    def test_the_plugins_of_the_libraries_load(self):
-        [loader] = (unpacked() / "usr/lib").glob("*/ld-linux*")
-        for pattern in ("libmariadb3/plugin/caching_sha2_password.so", "libmariadb3/plugin/client_ed25519.so", "ossl-modules/legacy.so",
-                        "sasl2/libgssapiv2.so"):
-            with self.subTest(pattern):
-                [plugin] = (unpacked() / "usr/lib").glob(f"*/{pattern}")
-                self.succeeds("--list", f"/{plugin.relative_to(unpacked())}", entrypoint=[f"/{loader.relative_to(unpacked())}"])
+    def test_no_example_of_the_reference_lacks_a_library(self):
+        """This reaches the brokers and databases, which have no text tests. The examples may lack beans and variables."""
+        def lacking(pages, hidden=None):
+            found = set()
+            for page in (ROOT / "docs/reference").glob(pages):
+                for text in re.findall(r"^```yaml\n(.*?)^```", page.read_text(), re.MULTILINE | re.DOTALL):
+                    container = self.start("validate", "/etc/drom", files=routes(text) | (hidden or {}))
+                    container.wait()
+                    found.update(re.findall(r"needs the library ([\w+.-]+\d)", container.log))
+            return found
+
+        for kind in ("components", "beans", "formats", "languages"):
+            self.assertEqual(lacking(f"{kind}/*.md"), set())
+        kafka = library("librdkafka.so.1").resolve().relative_to(unpacked())
+        self.assertEqual(lacking("components/kafka.md", {f"/{kafka}": Path("/dev/null")}), {"librdkafka.so.1"})
+
+    def test_each_library_that_the_program_names_loads_and_so_do_their_plugins(self):
+        plugins = ("libmariadb3/plugin/caching_sha2_password.so", "libmariadb3/plugin/client_ed25519.so", "ossl-modules/legacy.so",
+                   "sasl2/libgssapiv2.so")
+        loader, *files = (f"/{library(name).relative_to(unpacked())}" for name in ("ld-linux*", *client_libraries(), *plugins))
+        # The loader only warns of a file that it cannot preload.
+        self.assertRegex(self.succeeds("--preload", " ".join(files), "/usr/bin/drom", "--version", entrypoint=[loader]), r"\Adrom .*\n\Z")
 
     def test_time_zones_with_their_older_names(self):
         for zone, offset in (("Asia/Kathmandu", "+0545"), ("Asia/Calcutta", "+0530"), ("US/Hawaii", "-1000")):
