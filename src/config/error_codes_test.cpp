@@ -19,9 +19,8 @@ std::set<std::string> codes_in_sources() {
   const std::regex code(R"(["[](E[0-9]{4})["\]])");  // of a diagnostic, or in a line of the log
   for (const auto& entry : fs::recursive_directory_iterator(fs::path(DROM_SOURCE_DIR) / "src")) {
     const std::string name = entry.path().filename().string();
-    if (entry.path().extension() != ".cpp" || name.ends_with("_test.cpp") ||
-        name == "error_codes.cpp")
-      continue;
+    const bool is_source = name.ends_with(".cpp") || name.ends_with(".hpp");
+    if (!is_source || name.ends_with("_test.cpp") || name == "error_codes.cpp") continue;
     std::ifstream file(entry.path());
     std::stringstream text;
     text << file.rdbuf();

@@ -307,7 +307,9 @@ void EndpointTable::add_computed_check(const OptionText& uri,
   const std::string sample = with_sample_data(
       resolve_placeholders(uri.text, context_.properties(), {}, ignored).value_or(""),
       kComputedName);
-  const auto computed = [](const OptionText& one) { return one.text.find("${") != one.text.npos; };
+  const auto computed = [](const OptionText& one) {
+    return one.text.find("${") != std::string::npos;
+  };
   // The query of a URL names no server.
   const bool in_options = std::ranges::any_of(parameters, computed) ||
                           (!sample.starts_with("http") &&

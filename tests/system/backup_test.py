@@ -37,7 +37,8 @@ class Backup(unittest.TestCase):
         (self.folder / "relay.yaml").write_text(RELAY)
 
     def shell(self, script):
-        done = subprocess.run(["bash", "-ec", self.prelude + script], cwd=self.folder, capture_output=True, text=True, timeout=120, check=False)
+        done = subprocess.run(["bash", "-ec", self.prelude + script], cwd=self.folder, capture_output=True, text=True,
+                              timeout=120, check=False)
         self.assertEqual(done.returncode, 0, script + done.stderr)
 
     def server(self, variable):
@@ -50,7 +51,8 @@ class Backup(unittest.TestCase):
         """Gives a function that waits for an event and returns all that were sent. The relay is killed, so SQLite's log stays behind."""
         log = self.folder / "log"
         with log.open("w") as file:
-            process = subprocess.Popen([PROGRAM, "run", "relay.yaml", "-D", "url=jdbc:" + url, "-D", "mode=" + mode], cwd=self.folder, stderr=file)
+            process = subprocess.Popen([PROGRAM, "run", "relay.yaml", "-D", "url=jdbc:" + url, "-D", "mode=" + mode],
+                                       cwd=self.folder, stderr=file)
 
         def until(text):
             deadline = time.monotonic() + 60

@@ -67,7 +67,8 @@ class Pages(unittest.TestCase):
         (self.folder / "signer.yaml").write_text(SIGNER, encoding="utf-8")
         with http.server.HTTPServer(("127.0.0.1", 0), Handler) as server:
             server.timeout = PATIENCE_S
-            with subprocess.Popen([PROGRAM, "run", self.folder / "signer.yaml", "-D", f"port={server.server_port}", "-D", f"secret={secret}"],
+            with subprocess.Popen([PROGRAM, "run", self.folder / "signer.yaml", "-D", f"port={server.server_port}",
+                                   "-D", f"secret={secret}"],
                                   stderr=subprocess.DEVNULL) as sender:
                 server.handle_request()
                 sender.kill()

@@ -1,5 +1,7 @@
 #include "connectors/kafka/kafka_checkup.hpp"
 
+#include <span>
+
 #include "connectors/kafka/kafka_client.hpp"
 #include "net/stream/tls_checkup.hpp"
 #include "rt/lane.hpp"

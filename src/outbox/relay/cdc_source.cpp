@@ -59,7 +59,7 @@ class CdcSource final : public LogSource {
   async<logs::LeaseAnswer> lease(LogLease request, Error* failure) override {
     logs::LeaseAnswer answer = co_await tables_.lease(request, failure);
     failed_leases_ = answer.ok ? 0 : failed_leases_ + 1;
-    if (tables_.generation() != generation_ || (stream_ && is_cut_off())) interrupt();
+    if (tables_.generation() != generation_ || is_cut_off()) interrupt();
     co_return answer;
   }
 
@@ -109,8 +109,7 @@ class CdcSource final : public LogSource {
       broken(Error(ErrorKind::rejected, "the slot is to be dropped"));
       poll("replication slot " + cdc_.slot + " is made anew");
     }
-    if (stream_ && is_cut_off())
-      broken(Error(ErrorKind::not_connected, "the server accepts no other session"));
+    if (is_cut_off()) broken(Error(ErrorKind::not_connected, "the server accepts no new session"));
     if (phase_ == Phase::streaming && has_gap_) {
       found_gap();
       broken(Error(ErrorKind::rejected, "the publication has changed"));
@@ -139,9 +138,8 @@ class CdcSource final : public LogSource {
     streaming,
   };
 
-  // A server that shuts down refuses sessions, and waits until its streams are confirmed to their
-  // end. That needs a checkpoint and so a session: only closing the stream lets it stop.
-  bool is_cut_off() const { return failed_leases_ >= 2; }
+  // A stopping server refuses the session for a checkpoint, and waits for it or the stream's end.
+  bool is_cut_off() const { return stream_ && failed_leases_ >= 2; }
 
   void begin(int64_t token) {
     generation_ = token;
