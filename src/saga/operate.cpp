@@ -30,7 +30,7 @@ async<Result<Object>> head_of(Store& store, const std::string& which) {
   co_return Error(
       ErrorKind::rejected,
       (found->rows.empty() ? "there is no saga " : "several services have a saga ") + which,
-      "`drom saga list` shows the ids");
+      "give NAME/CORRELATION, or an id as `drom saga list` shows it");
 }
 
 // A saga that cannot be read keeps every process from starting, so it must be possible to end it.

@@ -1,7 +1,10 @@
 # Test install_consumer: installs into a private prefix, then builds and tests projects with
 # find_package(dromedary) alone: the quickstart in C++ and the programs that the docs show. The program
 # of the guide is what a user gets who names no compiler: that of g++.
-set(lazy "$<AND:$<BOOL:${DROM_LAZY}>,$<BOOL:${DROM_POSTGRES}>,$<BOOL:${DROM_SHARED_FORM}>,$<NOT:$<BOOL:${DROM_SANITIZE}>>>")
+set(lazy 0)
+if(DROM_LAZY AND DROM_POSTGRES AND DROM_SHARED_FORM AND NOT DROM_SANITIZE)
+  set(lazy 1)
+endif()
 add_test(NAME install_consumer COMMAND ${CMAKE_COMMAND}
   -D BUILD_DIR=${PROJECT_BINARY_DIR}
   -D CXX=${CMAKE_CXX_COMPILER}

@@ -71,8 +71,7 @@ int count_groups(DatabaseSession& session, const Call& call) {
 
 int list_groups(DatabaseSession& session, const Call& call) {
   const Result<sql::Rows> rows = session.run(durable::list(session.database(), call.selection));
-  if (rows && std::ssize(rows->rows) == call.selection.limit)
-    std::fputs("note: there can be more; raise --limit\n", stderr);
+  if (rows) note_limit(rows->rows.size(), call.selection.limit);
   return print(rows, call);
 }
 

@@ -29,6 +29,12 @@ size_t width_of(const std::string& text) {
 
 }  // namespace
 
+void note_limit(size_t shown, int64_t limit) {
+  if (static_cast<int64_t>(shown) != limit) return;
+  std::fflush(stdout);
+  std::fputs("note: there can be more; raise --limit\n", stderr);
+}
+
 void print_table(const std::vector<Row>& rows) {
   std::vector<size_t> widths;
   for (const Row& row : rows) {

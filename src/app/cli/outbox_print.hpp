@@ -13,6 +13,8 @@ inline constexpr size_t kCellMax = 40;
 
 // Columns as wide as their widest cell; the last one is not padded.
 void print_table(const std::vector<std::vector<std::string>>& rows);
+// Says on stderr that a list may be cut short.
+void note_limit(size_t shown, int64_t limit);
 std::string cell(const Object& row, const char* column, size_t width_max = kCellMax);
 // To the two largest units: 3d4h, 12m5s, 40ms.
 std::string rough(milliseconds age);

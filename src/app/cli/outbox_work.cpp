@@ -309,6 +309,7 @@ int list(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& op
     for (Object& row : *result) print_json(Value(std::move(row)));
   else
     print_rows(*result, session.now());
+  note_limit(result->size(), options.limit);
   point_to_subscribers(session, target.shape, *selection, {""}, "lists more rows");
   if (selection->key.empty() || !selection->state.empty() || !selection->ids.empty()) return kOk;
   selection->state = "sent";

@@ -55,6 +55,7 @@ Result<void> list_sagas(DatabaseSession& session, saga::Store& store, const Argu
   const Result<sql::Rows> sagas = session.run(saga::list(store, given.filter));
   if (!sagas) return sagas.error();
   print_sagas(*sagas, given.json);
+  note_limit(sagas->rows.size(), given.filter.limit);
   return {};
 }
 

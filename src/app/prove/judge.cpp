@@ -77,11 +77,14 @@ std::optional<std::pair<size_t, size_t>> disorder(const std::vector<const Effect
   return overtaking(arrivals);
 }
 
-size_t compensations(const std::vector<Effect>& effects) {
-  return static_cast<size_t>(std::ranges::count_if(effects, [](const Effect& effect) {
-    return !effect.is_send() && effect.event.key == "saga" &&
-           effect.event.data.as_object()->find("state")->to_text() == "compensated";
-  }));
+// The error for which each saga was compensated.
+std::multiset<std::string_view> compensations(const std::vector<Effect>& effects) {
+  std::multiset<std::string_view> out;
+  for (const Effect& effect : effects)
+    if (!effect.is_send() && effect.event.key == "saga" &&
+        effect.event.data.as_object()->find("state")->to_text() == "compensated")
+      out.insert(effect.event.body);
+  return out;
 }
 
 std::set<std::string_view> stored_values(const std::vector<Effect>& effects) {
@@ -157,22 +160,26 @@ class Judge {
   }
 
   bool is_diverted() const {
-    if (compensations(effects_) > compensations(reference_.effects)) return true;
+    const auto causes = compensations(effects_), expected = compensations(reference_.effects);
+    const bool takes_other_steps = std::ranges::any_of(
+        counts_, [&](const auto& entry) { return !reference_.counts.contains(entry.first); });
+    if (causes.size() > expected.size()) return true;
+    // A saga that compensates anyway does so from another step, or also for a call in doubt.
+    if (!causes.empty() && causes.size() == expected.size() && fault_ != FaultKind::twice &&
+        (causes != expected || takes_other_steps))
+      return true;
     if (fault_ == FaultKind::kill || fault_ == FaultKind::twice) return false;
     // As by a failover to a target that other messages take without the fault.
     const std::string& failed =
         std::ranges::find(events_, Event::Kind::fault, &Event::kind)->target;
     const auto went_elsewhere = [&](const Effect* effect) {
       return effect->is_send() && !failed.empty() && effect->event.target != failed &&
-             std::ranges::none_of(reference_.effects, [&](const Effect& expected) {
-               return expected.event.target == effect->event.target && expected.matches(*effect);
+             std::ranges::none_of(reference_.effects, [&](const Effect& usual) {
+               return usual.event.target == effect->event.target && usual.matches(*effect);
              });
     };
     return std::ranges::any_of(comparison_.extra, is_letter) ||
-           std::ranges::any_of(comparison_.extra, went_elsewhere) ||
-           std::ranges::any_of(counts_, [&](const auto& entry) {
-             return !reference_.counts.contains(entry.first);
-           });
+           std::ranges::any_of(comparison_.extra, went_elsewhere) || takes_other_steps;
   }
 
   // Above 0 if the step has had its effect more often than without the fault.

@@ -7,6 +7,7 @@
 #include "app/prove/stored.hpp"
 #include "app/testing/coverage.hpp"
 #include "app/testing/result_of.hpp"
+#include "app/testing/stored_state.hpp"
 #include "drom/app.hpp"
 #include "drom/rt/manual_clock.hpp"
 #include "dsl/yaml_reader.hpp"
@@ -221,6 +222,7 @@ class Life final : private Observer {
   }
 
   void run_sql(const TestStep& step) {
+    text_test::await_sources(engine());
     const Result<sql::Database*> database =
         sql::find_data_source(app_->registry(), step.data_source);
     const Result<void> done =
@@ -243,6 +245,9 @@ class Life final : private Observer {
     if (step.route.empty() && entries.size() == 1) return entries.front();
     std::string names;
     for (const std::string& route : entries) names += (names.empty() ? "" : ", ") + route;
+    if (step.route.empty() && entries.empty())
+      world_.give_up(
+          "no route takes a message from outside; write a test whose step `sql` inserts the events");
     if (step.route.empty())
       world_.give_up("say with --route which route gets the message: " + names);
     world_.give_up("no route has the id '" + step.route + "'; " + did_you_mean(step.route, all));

@@ -6,6 +6,7 @@
 #include "drom/base/json.hpp"
 #include "drom/connectors/mock.hpp"
 #include "drom/engine/engine.hpp"
+#include "observe/health.hpp"
 #include "spi/stored_work.hpp"
 #include "sql/data_source.hpp"
 
@@ -237,7 +238,12 @@ std::vector<std::string> unmet_stored_state(Engine& engine, const YamlNode& expe
   return out;
 }
 
+void await_sources(Engine& engine) {
+  engine.drive_until([&] { return startup(engine.counters()).up(); }, std::chrono::seconds(5));
+}
+
 Result<void> run_sql_step(Engine& engine, const YamlNode& step) {
+  await_sources(engine);
   const Result<sql::Database*> database = database_of(engine, step);
   if (!database) return database.error();
   return result_of(engine, (*database)->script(step.find("sql")->text));

@@ -18,6 +18,8 @@ bool expects_stored_state(TestFile& file, const YamlNode& expected);
 // One sentence for each expectation that does not hold at this moment.
 std::vector<std::string> unmet_stored_state(Engine& engine, const YamlNode& expected);
 
+// For a step `sql`: a source such as `outbox:` creates its tables when it opens.
+void await_sources(Engine& engine);
 Result<void> run_sql_step(Engine& engine, const YamlNode& step);
 
 }  // namespace drom::text_test

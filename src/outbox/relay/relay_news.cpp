@@ -11,7 +11,6 @@ constexpr size_t kReasonsMax = 64;
 constexpr size_t kCodeMax = 3;  // of a status, which is no id
 constexpr milliseconds kSayAgain = std::chrono::minutes(10);
 constexpr milliseconds kUsualPause{2000};  // needs no explanation
-constexpr std::string_view kSubscriber = "?subscriber=";
 constexpr std::string_view kRetryAfter = "; Retry-After asks for ";
 
 // Errors that differ only in numbers and ids count as one reason.
@@ -74,13 +73,11 @@ void RelayNews::failed(const FailedMark& row) {
     text +=
         " after " + std::to_string(row.attempts) + (row.attempts == 1 ? " attempt" : " attempts");
   text += ": " + row.error;
-  const size_t named = uri_.find(kSubscriber);
-  const std::string option =
-      named == std::string::npos ? "" : " --subscriber " + uri_.substr(named + kSubscriber.size());
+
   if (waits || !tried)
     log_.warn(uri_, text);
   else
-    log_.error(uri_, text + "; `drom outbox retry" + option + "` sends it again");
+    log_.error(uri_, text + "; `drom dlq list` shows it, `drom dlq retry ID` sends it again");
 }
 
 void RelayNews::settled(const relay::SettledAll& rows) {

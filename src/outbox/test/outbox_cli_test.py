@@ -77,6 +77,7 @@ class Cli(unittest.TestCase):
         self.assertEqual(rows("--older-than", "1h"), [])
         self.assertEqual(rows("3", "4"), [3, 4])
         self.assertEqual(rows("--limit", "1"), [1])
+        self.assertIn("raise --limit", self.call("list", "--limit", "1").stderr)
 
     def test_a_key_with_sent_rows_says_so(self):
         self.fill()

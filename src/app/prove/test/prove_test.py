@@ -73,6 +73,17 @@ class Routes(Case):
                 self.assertGreater(proof["kills"], 3)
                 self.assertEqual(proof["notTried"], [])
 
+    def test_a_saga_that_compensates_without_a_fault(self):
+        self.prove(self.write("sound_test.yaml", DECLINED % "to: http://trips.invalid/cancel"), code=0)
+        swallows = "doTry: { steps: [to: 'http://trips.invalid/cancel'], doCatch: [{ exception: [java.lang.Exception], steps: [] }] }"
+        report = self.prove(self.write("flawed_test.yaml", DECLINED % swallows), "--no-cure", code=1)
+        self.assertEqual(self.findings(report), {("lost", 5)})
+
+    def test_a_relay_whose_events_another_program_writes(self):
+        file = self.write("relay_test.yaml", RELAY)
+        self.drom("test", file, code=0)
+        self.assertGreater(self.prove(file, code=0)["proofs"][0]["kills"], 1)
+
     def test_the_examples(self):
         tested = set()
         for file in sorted(EXAMPLES.glob("*/*_test.yaml")):
@@ -84,6 +95,36 @@ class Routes(Case):
                 self.assertEqual(report["acceptedButNotFound"], [])
         self.assertEqual(tested, {file for file in EXAMPLES.glob("*/*.yaml") if not file.name.endswith("_test.yaml")})
 
+
+DECLINED = """inline: |
+  - beans:
+      - { name: db, type: drom.sqlite, properties: { file: trips.db } }
+      - { name: sagas, type: drom.sqlSagaService }
+  - from: { uri: "direct:cancel", steps: [%s] }
+  - from:
+      uri: direct:book
+      steps:
+        - saga:
+            name: trip
+            correlation: { simple: "${body[id]}" }
+            steps:
+              - sagaStep: { name: flight, action: "http://trips.invalid/flights", compensation: "direct:cancel" }
+              - sagaStep: { name: charge, action: "http://trips.invalid/charges", compensation: "http://trips.invalid/refunds" }
+tests:
+  - name: declined
+    mocks: { "http://trips.invalid/*": {}, "http://trips.invalid/charges": { status: 402 } }
+    do: [{ send: { to: "direct:book", body: { id: t1 } } }]
+"""
+
+RELAY = """inline: |
+  - beans: [{ name: db, type: drom.sqlite, properties: { file: "{{test.dir}}/shop.db" } }]
+  - from: { uri: "outbox:orders", steps: [to: "webhook:http://billing.invalid/hook"] }
+tests:
+  - name: an event is sent
+    mocks: { "webhook:*": {} }
+    do: [{ sql: "INSERT INTO outbox_orders (payload) VALUES ('tea')" }]
+    expect: { mocks: { "webhook:*": { count: 1 } } }
+"""
 
 INLINE = """# orders
 inline: |
