@@ -14,6 +14,7 @@
 #include "observe/counters.hpp"
 #include "rt/failpoint.hpp"
 #include "rt/outside.hpp"
+#include "spi/call_id.hpp"
 #include "spi/places.hpp"
 #include "sql/data_source.hpp"
 
@@ -258,7 +259,9 @@ class Life final : private Observer {
     Message out = step.message;
     const StepPlace* const place = stage_->route_place(route);
     if (!place || stage_->sources.contains(route)) return out;
-    for (const std::string& name : describe(*place).id_headers)
+    std::vector<std::string> names = describe(*place).id_headers;
+    if (place->endpoint.starts_with("outbox:")) names.emplace_back(kEventId);
+    for (const std::string& name : names)
       if (!out.headers.find(name)) out.headers.set(name, std::to_string(world_.letters.size() + 1));
     return out;
   }

@@ -12,6 +12,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import textwrap
 import time
 import unittest
 import urllib.parse
@@ -83,6 +84,9 @@ class Routes(Case):
         file = self.write("relay_test.yaml", RELAY)
         self.drom("test", file, code=0)
         self.assertGreater(self.prove(file, code=0)["proofs"][0]["kills"], 1)
+        routes = self.write("relay.yaml", textwrap.dedent(RELAY.partition("\n")[2].partition("tests:")[0]).replace("{{test.dir}}/", ""))
+        self.assertIn("write a test whose step `sql` inserts", self.drom("prove", routes, *BODY, code=78).stdout)
+        self.prove(routes, *BODY, "--route", "billing", code=0)
 
     def test_the_examples(self):
         tested = set()
@@ -118,7 +122,7 @@ tests:
 
 RELAY = """inline: |
   - beans: [{ name: db, type: drom.sqlite, properties: { file: "{{test.dir}}/shop.db" } }]
-  - from: { uri: "outbox:orders", steps: [to: "webhook:http://billing.invalid/hook"] }
+  - route: { id: billing, from: { uri: "outbox:orders", steps: [to: "webhook:http://billing.invalid/hook"] } }
 tests:
   - name: an event is sent
     mocks: { "webhook:*": {} }
