@@ -36,7 +36,7 @@ bool matches_expected(const Value& expected, const Value& actual) {
   if (raw_expected && (actual.is_list() || actual.is_object()))
     return same_document(actual, expected.raw());
   if (expected.is_null() || actual.is_null()) return false;
-  // A document may hold bytes, such as the answer of a call, where a test can only write text.
+  // A document compares as its JSON, in which the bytes of a readable answer are text.
   if ((expected.is_list() || expected.is_object()) && expected.kind() == actual.kind())
     return same_document(expected, to_json(actual));
   // Scalars compare as text: 7 equals "7".

@@ -186,8 +186,9 @@ TEST(MatchesExpected, ComparesAsATestMeansIt) {
   object.set("n", 1);
   EXPECT_TRUE(matches_expected(Value(object), Value(R"({ "n": 1 })")));
   EXPECT_TRUE(matches_expected(Value(R"({"n":1})"), Value(object)));
-  EXPECT_TRUE(matches_expected(Value(List{Value("a")}), Value(List{Value(Bytes("a"))})));
-  EXPECT_FALSE(matches_expected(Value(List{Value("a")}), Value(List{Value(Bytes("b"))})));
+  const Value answers(List{Value(Bytes::received(Bytes("a")))});
+  EXPECT_TRUE(matches_expected(Value(List{Value("a")}), answers));
+  EXPECT_FALSE(matches_expected(Value(List{Value("b")}), answers));
   EXPECT_FALSE(matches_expected(Value(object), Value("no json")));
   EXPECT_FALSE(matches_expected(Value(""), Value(nullptr)));
   EXPECT_FALSE(matches_expected(Value(List{Value(1)}), Value(1)));
