@@ -7,7 +7,7 @@ namespace {
 
 // Finds the days on which the offset changes, then the quarter of an hour. The LIMIT lowers the row
 // estimate of PostgreSQL, which would otherwise compile the statement first (JIT).
-constexpr const char* kPostgres = R"(WITH d AS MATERIALIZED (
+constexpr const char* kPostgresZone = R"(WITH d AS MATERIALIZED (
   SELECT t FROM generate_series(0, 2145830400, 86400) AS t
   WHERE to_timestamp(t + 86400)::timestamp - to_timestamp(t)::timestamp <> interval '86400 seconds'
   LIMIT 500),
@@ -31,7 +31,7 @@ SELECT t, timestampdiff(SECOND, '1970-01-01', from_unixtime(t)) - t FROM c ORDER
 }  // namespace
 
 std::string zone_rules(Dialect dialect) {
-  return dialect == Dialect::mysql ? kMysqlZone : kPostgres;
+  return dialect == Dialect::mysql ? kMysqlZone : kPostgresZone;
 }
 
 SessionZone::SessionZone(const Rows& rules) {
