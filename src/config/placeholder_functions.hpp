@@ -22,14 +22,17 @@ inline bool is_cloud_vault(std::string_view name) {
   return std::ranges::count(kCloudVaults, name) > 0;
 }
 
+inline bool is_vault(std::string_view name) {
+  return is_cloud_vault(name) || name == "secret" || name == "configmap";
+}
+
 inline bool is_service_function(std::string_view name) {
   return name == "service" || name == "service.host" || name == "service.name" ||
          name == "service.port";
 }
 
 inline bool is_placeholder_function(std::string_view name) {
-  return is_cloud_vault(name) || is_service_function(name) || name == "secret" ||
-         name == "configmap" || name == "bean";
+  return is_vault(name) || is_service_function(name) || name == "bean";
 }
 
 }  // namespace drom

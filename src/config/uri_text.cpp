@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.hpp"
+#include "config/renewal.hpp"
 
 namespace drom {
 namespace {
@@ -124,6 +125,7 @@ class UriResolver {
       at = end;
     }
     if (failed_ || !set) return std::nullopt;
+    if (!origins_.empty()) Renewable::of(source_)->note_origins(out_, std::move(origins_));
     return std::move(out_);
   }
 
@@ -147,6 +149,9 @@ class UriResolver {
     const bool set = is_raw(value) ? raw(value) : fill(value, As::value);
     if (set && (named || !value.empty())) {
       separator_ = '&';
+      if (is_raw(value)) value = value.substr(4, value.size() - 5);
+      if (name.ends_with('=') && reads_vault(value, source_))
+        origins_.emplace_back(name.substr(0, name.size() - 1), value);
     } else {
       out_.resize(before);
     }
@@ -206,6 +211,7 @@ class UriResolver {
   const Location& where_;
   Diagnostics& diagnostics_;
   std::string out_;
+  Renewable::UriOrigins origins_;
   char separator_ = '?';
   bool failed_ = false;
 };

@@ -3,6 +3,7 @@
 
 #include "config/option_value.hpp"
 #include "config/properties.hpp"
+#include "config/renewal.hpp"
 #include "config/resource.hpp"
 #include "config/secrets.hpp"
 #include "config/suggest.hpp"
@@ -174,6 +175,9 @@ class ConfigBuilder {
       report("E0202", written, "'" + option.name + "' of " + spec_.name + " is empty", option.doc);
       return false;
     }
+    // For origin_of(). A text has no other use for the list.
+    if (option.type == OptionType::text && !written.data && reads_vault(written.text, properties_))
+      entry.list = {written.text};
     return convert(option, written, std::move(*text), entry);
   }
 

@@ -4,6 +4,7 @@
 
 #include "base/lazy_library.hpp"
 #include "config/option_value.hpp"
+#include "config/renewal.hpp"
 #include "engine/catalog/catalog.hpp"
 #include "engine/common_options.hpp"
 #include "engine/context.hpp"
@@ -128,6 +129,7 @@ std::unique_ptr<Endpoint> EndpointTable::make_endpoint(const std::string& uri,
       stub ? stub_options(parts, parameters, real ? path_option(real->spec()) : "name", where)
            : endpoint_options(parts, parameters, *info, spec, context_.properties(), where);
   for (OptionText& option : options) option.data = option.data || data;
+  if (!stub) restore_origins(uri, context_.properties(), options);
   const CommonEndpointOptions common(options, spec, context_);
   add_foreign_options(context_.registry(), info->scheme, options, spec);
   const size_t before = problems.items().size();

@@ -197,10 +197,69 @@ std::optional<Result<std::string>> EngineProperties::call(std::string_view funct
   if (is_service_function(function)) return value ? *value : service(function, name);
   const std::lock_guard lock(mutex_);
   if (!value) value = vaults_.read(std::string(function), name);
-  if (function == "configmap" || !value->ok() || (*value)->size() < kMaskedMin) return value;
-  add_forms(**value, secrets_);
-  has_secrets_ = true;
+  if (value->ok()) note_secret(function, **value);
   return value;
+}
+
+void EngineProperties::note_secret(std::string_view function, const std::string& value) const {
+  if (function == "configmap" || value.size() < kMaskedMin || secrets_.contains(value)) return;
+  add_forms(value, secrets_);
+  has_secrets_ = true;
+}
+
+// The same properties with vaults that have read nothing yet. It holds no lock while it reads.
+class EngineProperties::Anew final : public PropertySource {
+ public:
+  explicit Anew(const EngineProperties& first) : first_(first), vaults_(*first.given_) {}
+  std::optional<std::string> property(std::string_view key) const override {
+    return first_.property(key);
+  }
+  std::optional<std::string> environment(std::string_view name) const override {
+    return first_.environment(name);
+  }
+  std::optional<Result<std::string>> call(std::string_view function,
+                                          std::string_view argument) const override {
+    std::optional<Result<std::string>> before = first_.call(function, argument);
+    if (!is_vault(function) || !before->ok()) return before;
+    const std::string vault(function);
+    std::optional<Result<std::string>> value = first_.given_->call(function, argument);
+    if (!value) value = vaults_.read(vault, std::string(argument));
+    by_command_ = by_command_ || vaults_.runs_command(vault);
+    if (!value->ok()) return Error(kProviderAbsent, value->error().what);
+    if ((*value)->empty() && !(*before)->empty()) return Error(kProviderAbsent, "it is empty");
+    const std::lock_guard lock(first_.mutex_);
+    first_.note_secret(function, **value);
+    return value;
+  }
+  bool by_command() const { return by_command_; }
+
+ private:
+  const EngineProperties& first_;
+  mutable Vaults vaults_;
+  mutable bool by_command_ = false;
+};
+
+Result<Renewed> EngineProperties::resolve_anew(std::span<const std::string> written) const {
+  const Anew source(*this);
+  Renewed out;
+  for (const std::string& text : written) {
+    Diagnostics problems;
+    out.texts.push_back(resolve_placeholders(text, source, {}, problems).value_or(""));
+    if (problems.has_errors()) return Error(kProviderAbsent, masked(problems.items().front().what));
+  }
+  out.by_command = source.by_command();
+  return out;
+}
+
+void EngineProperties::note_origins(const std::string& uri, UriOrigins origins) const {
+  const std::lock_guard lock(mutex_);
+  origins_.emplace(uri, std::move(origins));
+}
+
+Renewable::UriOrigins EngineProperties::origins_of(const std::string& uri) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = origins_.find(uri);
+  return found == origins_.end() ? UriOrigins() : found->second;
 }
 
 std::string EngineProperties::masked(std::string text) const {

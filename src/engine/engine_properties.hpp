@@ -7,12 +7,13 @@
 #include <mutex>
 #include <set>
 
+#include "config/renewal.hpp"
 #include "drom/spi/registry.hpp"
 #include "engine/vaults.hpp"
 
 namespace drom {
 
-class EngineProperties final : public PropertySource {
+class EngineProperties final : public PropertySource, public Renewable {
  public:
   // `given` can be null. `registry` is not used before the first call().
   EngineProperties(std::shared_ptr<const PropertySource> given, const Registry* registry);
@@ -35,6 +36,10 @@ class EngineProperties final : public PropertySource {
   std::optional<Result<std::string>> call(std::string_view function,
                                           std::string_view argument) const override;
 
+  Result<Renewed> resolve_anew(std::span<const std::string> written) const override;
+  void note_origins(const std::string& uri, UriOrigins origins) const override;
+  UriOrigins origins_of(const std::string& uri) const override;
+
   bool has_secrets() const { return has_secrets_; }
   std::string masked(std::string text) const;
   // Also masks the values of properties with names like `token` inside a URI.
@@ -45,6 +50,8 @@ class EngineProperties final : public PropertySource {
   void mask_since(Diagnostics earlier, Diagnostics& diagnostics) const;
 
  private:
+  class Anew;
+  void note_secret(std::string_view function, const std::string& value) const;  // under mutex_
   Result<std::string> bean_value(const std::string& reference) const;
   std::optional<std::string> find(std::string_view key) const;
   void note_if_secret(std::string_view name, const std::optional<std::string>& value) const;
@@ -57,9 +64,10 @@ class EngineProperties final : public PropertySource {
   std::map<std::string, std::string> spellings_;  // folded name -> written name
   mutable std::mutex notes_mutex_;                // guards read_ and named_secrets_
   mutable std::set<std::string> read_, named_secrets_;
-  mutable std::mutex mutex_;  // guards vaults_ and secrets_
+  mutable std::mutex mutex_;  // guards vaults_, secrets_ and origins_
   mutable Vaults vaults_;
   mutable std::set<std::string> secrets_;
+  mutable std::map<std::string, UriOrigins> origins_;
   mutable std::atomic<bool> has_secrets_ = false;
 };
 

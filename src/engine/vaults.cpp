@@ -78,10 +78,14 @@ std::optional<std::string> folder_of(const std::string& vault, const PropertySou
 
 }  // namespace
 
+bool Vaults::runs_command(const std::string& vault) const {
+  return settings_.property("drom.vault." + vault + ".command").has_value();
+}
+
 bool Vaults::has_provider_of_secrets() const {
   const auto has = [this](std::string_view name) {
     const std::string vault(name);
-    return settings_.property("drom.vault." + vault + ".command") || folder_of(vault, settings_);
+    return runs_command(vault) || folder_of(vault, settings_);
   };
   return has("secret") || std::ranges::any_of(kCloudVaults, has);
 }

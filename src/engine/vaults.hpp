@@ -16,6 +16,7 @@ class Vaults {
   // `reference` is name[#field][@version]. Errors are those of config/placeholder_functions.hpp.
   Result<std::string> read(const std::string& vault, std::string reference);
   bool has_provider_of_secrets() const;
+  bool runs_command(const std::string& vault) const;
 
  private:
   Result<std::string> fetch(const std::string& vault, const std::string& name,

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/option_value.hpp"
+#include "credentials/login.hpp"
 #include "drom/sql/database.hpp"
 #include "engine/context.hpp"
 #include "engine/endpoint_options.hpp"
@@ -47,17 +48,33 @@ class BeanMaker {
     add_from_properties(spec.beans);
     // Beans that refer to others come last, so the order of the files does not matter.
     for (const BeanSpec& bean : spec.beans)
-      if (!refers(bean)) try_make(bean);
+      if (!refers(bean)) make_in_order(bean, spec.beans);
     make_default_data_source(spec);
     for (const BeanSpec& bean : spec.beans)
-      if (refers(bean)) try_make(bean);
+      if (refers(bean)) make_in_order(bean, spec.beans);
   }
 
  private:
   bool refers(const BeanSpec& bean) const {
     const BeanInfo* const info = registry_.bean_type(bean.type);
-    return info &&
-           std::ranges::count(info->spec().options, OptionType::reference, &OptionSpec::type) > 0;
+    return info && std::ranges::any_of(info->spec().options, [](const OptionSpec& option) {
+             return option.type == OptionType::reference && option.name != credentials::kOption;
+           });
+  }
+
+  // Makes the bean once, after the bean that gives its credentials.
+  void make_in_order(const BeanSpec& bean, const std::vector<BeanSpec>& all) {
+    if (!begun_.insert(&bean).second) return;
+    for (const OptionText& option : bean.properties) {
+      if (!same_option(option.name, credentials::kOption)) continue;
+      Diagnostics ignored;  // validation reports them
+      const std::string name =
+          resolve_placeholders(option.text, properties_, {}, ignored).value_or("");
+      for (const BeanSpec& other : all)
+        if (name == other.name || name == "#" + other.name || name == "#bean:" + other.name)
+          make_in_order(other, all);
+    }
+    try_make(bean);
   }
 
   // camel.beans.NAME = #class:TYPE and camel.beans.NAME.OPTION = VALUE.
@@ -200,6 +217,7 @@ class BeanMaker {
   EngineContext& context_;
   Registry& registry_;
   std::map<std::string, Location> places_;
+  std::set<const BeanSpec*> begun_;
 };
 
 }  // namespace
