@@ -49,6 +49,10 @@ struct SourceState {
   // The same for a message that kills the process. Empty: `dead_letters`.
   std::string crashed_letters;
   milliseconds renew_period{5000};  // open() can change it
+  // The broker's own limit, which open() can set in place of the option.
+  std::optional<int64_t> deliveries_max;
+  // How long fetch() can go on after interrupt(). A stop waits for it before release().
+  milliseconds interrupt_time{0};
 };
 
 struct Features {
@@ -68,6 +72,7 @@ struct SourceParts {
   std::string dead_letter_option;  // for hints
   SourceOptions options;
   Features features;
+  size_t fetch_bytes = kBufferBytesMax / 4;  // the size that the reply to a fetch should stay below
   std::shared_ptr<SourceState> state = std::make_shared<SourceState>();
   // Does no I/O.
   std::function<std::unique_ptr<Subscription>()> subscribe;

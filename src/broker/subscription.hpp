@@ -2,6 +2,7 @@
 // (source.hpp) decides which message runs when, and what becomes of a failure. Event loop thread only.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -22,6 +23,8 @@ struct Delivery {
   virtual ~Delivery() = default;
   // Equal in each delivery of a message, and in each process.
   virtual std::string_view identity() const { return id; }
+  // For the log.
+  virtual std::string name() const { return "the message " + id; }
 
   std::string id;   // the broker's name of the message; can be empty
   std::string key;  // of order; empty: none
@@ -37,8 +40,8 @@ using Deliveries = std::vector<DeliveryPtr>;
 struct DeadLetter {
   DeliveryPtr delivery;
   Error why;
-  bool crashed = false;          // it is set aside because it kills the process
-  std::optional<Error> failure;  // set by the connector if the message is still in the source
+  bool crashed = false;            // it is set aside because it kills the process
+  std::optional<Error> failure{};  // set by the connector if the message is still in the source
 };
 
 // One object serves one period from open() to close(). Any error that a function returns ends that
@@ -73,6 +76,9 @@ class Subscription {
   virtual void interrupt() = 0;
   // Ends the connection and every call at once. Both can be called at any time, also twice.
   virtual void close() = 0;
+
+  // Set by the kit before open(): the messages that were fetched and are not settled yet.
+  std::function<Deliveries()> unsettled;
 };
 
 }  // namespace drom::broker

@@ -1,6 +1,7 @@
 // The options of a `redis:` endpoint, and the parts that are made from them. Event loop thread only.
 #pragma once
 
+#include "broker/source.hpp"
 #include "connectors/redis/commands.hpp"
 
 namespace drom::redis {
@@ -33,10 +34,7 @@ struct SourceOptions {
   std::string side;  // LEFT or RIGHT
   bool from_start = true;
   bool trim = false;
-  size_t concurrent = 1;
-  size_t prefetch = 1;
-  int64_t deliveries_max = 1;
-  milliseconds retry_delay{};
+  broker::SourceOptions common;
   milliseconds claim_idle{};
 
   // How often a source renews its entries, looks for abandoned ones, and hears from the server.

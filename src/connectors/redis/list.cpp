@@ -3,6 +3,7 @@
 // hash counts the crashes of an element under its digest.
 #include "connectors/redis/message.hpp"
 #include "connectors/redis/queue.hpp"
+#include "machines/crash_verdict.hpp"
 
 namespace drom::redis {
 namespace {
@@ -82,65 +83,68 @@ class ListQueue final : public Queue {
  public:
   // Each connection has its own working list: a delayed command of an earlier one must not add
   // elements to a list that is still renewed.
-  explicit ListQueue(QueueServices services)
-      : s_(std::move(services)),
-        o_(s_.options),
+  ListQueue(SourceOptions options, const Shard& shard, std::shared_ptr<SourceState> state)
+      : Queue(std::move(options), shard, std::move(state)),
         workers_(prefix_beside(o_.key, o_.access.server) + "working"),
         crashes_(workers_ + ".crashes"),
         own_(workers_ + ":" + o_.consumer + ":"),
-        working_(own_ + s_.shard.rng.uuid()) {}
+        working_(own_ + shard_.rng.uuid()) {}
 
   async<Result<void>> open() override {
-    const Result<Reply> reply = co_await s_.reader.ask(call(kGiveBack, own_));
+    const Result<Reply> reply = co_await reader_->ask(call(kGiveBack, own_));
     if (!reply) co_return reply.error();
     co_return Result<void>();
   }
 
-  async<Result<Entries>> fetch(size_t count) override {
+  async<Result<broker::Deliveries>> fetch(size_t count) override {
     const std::string most = std::to_string(count);
-    Result<Reply> reply = co_await s_.reader.ask(call(kTake, most));
+    Result<Reply> reply = co_await reader_->ask(call(kTake, most));
     if (reply && !(*reply)[2].is_nil()) co_return co_await move_oversize();
-    if (reply && (*reply)[0].items.empty()) reply = co_await s_.reader.ask(arrival());
-    if (!reply && is_oversize(reply.error())) co_return Entries();  // the next fetch moves it
+    if (reply && (*reply)[0].items.empty()) reply = co_await reader_->ask(arrival());
+    if (!reply && is_oversize(reply.error()))
+      co_return broker::Deliveries();  // the next fetch moves it
     if (!reply) co_return reply.error();
-    Entries out;
+    broker::Deliveries out;
     for (size_t i = 0; i < (*reply)[0].items.size(); ++i) {
-      Entry& entry = *out.emplace_back(std::make_shared<Entry>());
-      entry.data = std::move(reply->items[0].items[i]);
-      entry.crashes = (*reply)[1][i].integer;
+      out.push_back(std::make_shared<Entry>(std::move(reply->items[0].items[i])));
+      out.back()->crashes = (*reply)[1][i].integer;
     }
     co_return out;
   }
 
-  void fill(Exchange& exchange, const EntryPtr& entry) const override {
-    set_body(exchange, Bytes(entry, entry->data.text), o_.access.serializer);
+  void fill(Exchange& exchange, const broker::DeliveryPtr& entry) const override {
+    set_body(exchange, Bytes(entry, entry_of(entry).data.text), o_.access.serializer);
   }
 
-  CallPtr acknowledgement(const Entries& entries) const override {
+  CallPtr acknowledgement(const broker::Deliveries& entries) const override {
     Command command{"EVAL", kRemove, "2", working_, crashes_};
-    for (const EntryPtr& entry : entries) command.add(entry->data.text);
+    for (const broker::DeliveryPtr& entry : entries) command.add(entry_of(entry).data.text);
     return make_call(o_.key, command);
   }
 
-  CallPtr dead_letter(const std::string& key, const Entry& entry, const Error&) const override {
+  CallPtr copy_to(const std::string& key, const Entry& entry, const Error&) const override {
     return make_write(key, {"RPUSH", key, entry.data.text});
   }
 
-  CallPtr store_crashes(const Entry& entry) const override {
+  CallPtr crash_count(const Entry& entry) const override {
     return make_call(
         o_.key,
         script(kStoreCrashes, crashes_).add(entry.data.text).add(std::to_string(entry.crashes)));
   }
 
-  async<Result<void>> maintain() override {
-    const Result<Reply> reply = co_await s_.writer.ask(call(kMaintain, ""));
+  async<Result<void>> renew(const broker::Deliveries&) override {
+    const Result<Reply> reply = co_await writer_->ask(call(kMaintain, ""));
     if (!reply) co_return reply.error();
-    s_.state.claimed += static_cast<uint64_t>((*reply)[0].integer);
-    s_.state.lag = (*reply)[1].integer;
+    state_->claimed += static_cast<uint64_t>((*reply)[0].integer);
+    state_->lag = (*reply)[1].integer;
     co_return Result<void>();
   }
 
-  async<Result<Reply>> leave() override { return s_.writer.ask(call(kGiveBack, working_)); }
+  async<Result<void>> release(const broker::Deliveries&) override {
+    const Result<Reply> reply = co_await writer_->ask(call(kGiveBack, working_));
+    if (!reply) co_return reply.error();
+    co_return Result<void>();
+  }
 
  private:
   CallPtr call(std::string_view code, std::string_view argument) const {
@@ -151,12 +155,12 @@ class ListQueue final : public Queue {
                               std::to_string(2 * sizeof(Reply))});
   }
 
-  async<Result<Entries>> move_oversize() {
-    const Command move{"EVAL", kMoveLast, "2", working_, s_.oversize_key()};
-    const Result<Reply> moved = co_await s_.reader.ask(make_write(o_.key, move));
-    const Result<void> noted = s_.note_oversize("an element", moved);
+  async<Result<broker::Deliveries>> move_oversize() {
+    const Command move{"EVAL", kMoveLast, "2", working_, oversize_key()};
+    const Result<Reply> moved = co_await reader_->ask(make_write(o_.key, move));
+    const Result<void> noted = note_oversize("an element", moved);
     if (!noted) co_return noted.error();
-    co_return Entries();
+    co_return broker::Deliveries();
   }
 
   // Waits for an element and leaves it in its place.
@@ -169,8 +173,6 @@ class ListQueue final : public Queue {
     return out;
   }
 
-  QueueServices s_;
-  const SourceOptions& o_;
   std::string workers_;
   std::string crashes_;
   std::string own_;
@@ -179,8 +181,9 @@ class ListQueue final : public Queue {
 
 }  // namespace
 
-std::unique_ptr<Queue> make_list(QueueServices services) {
-  return std::make_unique<ListQueue>(std::move(services));
+std::unique_ptr<broker::Subscription> make_list(SourceOptions options, const Shard& shard,
+                                                std::shared_ptr<SourceState> state) {
+  return std::make_unique<ListQueue>(std::move(options), shard, std::move(state));
 }
 
 }  // namespace drom::redis

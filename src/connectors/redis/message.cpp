@@ -2,7 +2,6 @@
 
 #include <set>
 
-#include "base/utf8.hpp"
 #include "model/typed_body.hpp"
 #include "spi/unreadable.hpp"
 
@@ -34,11 +33,6 @@ void add_value(Command& command, const Value& value) {
     command.add(value.to_text());
 }
 
-Value text_or_bytes(std::string data) {
-  if (find_invalid_utf8(data) == std::string::npos) return Value(std::move(data));
-  return Value(Bytes(std::move(data)));
-}
-
 Result<void> check_readable(std::string_view data, Serializer serializer) {
   if (serializer == Serializer::bytes || !data.starts_with(kJavaMagic)) return {};
   return Error(ErrorKind::data, "the Redis value was written by Java serialization",
@@ -52,18 +46,11 @@ void set_body(Exchange& exchange, Bytes data, Serializer serializer) {
 }
 
 void add_fields(Command& command, const Message& message, std::string_view body_field) {
-  const Value* const given = message.headers.find(kContentType);
-  std::string type = given ? given->to_text() : "";
-  if (!given && (message.body.is_list() || message.body.is_object())) type = "application/json";
-  const std::optional<Value> encoded =
-      type.empty() ? std::nullopt : fit_charset(message.body, type);
-  add_value(command.add(body_field), encoded ? *encoded : message.body);
-  if (!type.empty()) command.add(kContentType).add(type);
-  for (const Headers::Entry& entry : message.headers) {
-    const auto& [name, value] = entry;
-    if (&value == given || value.is_null() || stays_behind(entry)) continue;
-    add_value(command.add(name == body_field ? kDisplaced : name), value);
-  }
+  const broker::WireForm form = broker::wire_form(message);
+  command.add(body_field).add(form.body.raw());
+  if (!form.content_type.empty()) command.add(kContentType).add(form.content_type);
+  for (const Headers::Entry* const entry : form.headers)
+    add_value(command.add(entry->first == body_field ? kDisplaced : entry->first), entry->second);
 }
 
 void read_fields(Exchange& exchange, const std::shared_ptr<const Reply>& fields,
@@ -84,9 +71,7 @@ void read_fields(Exchange& exchange, const std::shared_ptr<const Reply>& fields,
     std::string_view name = (*fields)[i].text;
     if (name == body_field) continue;
     if (name == kDisplaced) name = body_field;
-    // Remote senders must not set engine metadata.
-    if (is_engine_header(name) || has_header_injection(name)) continue;
-    message.headers.set(name, text_or_bytes((*fields)[i + 1].text), received_origin(name));
+    broker::receive_header(message.headers, name, text_or_bytes((*fields)[i + 1].text));
   }
   read_by_type(message.body, message.headers.text(kContentType));
 }

@@ -1,16 +1,18 @@
 // Messages as Redis values and as fields of stream entries. Pure; any thread.
 #pragma once
 
+#include "broker/message.hpp"
 #include "connectors/redis/protocol.hpp"
 #include "connectors/redis/server_options.hpp"
 
 namespace drom::redis {
 
+using broker::text_or_bytes;
+
 inline constexpr std::string_view kKeyField = "drom.key";
 
 // Text and bytes as they are, lists and maps as JSON.
 void add_value(Command& command, const Value& value);
-Value text_or_bytes(std::string data);
 // Fails as `data` for a value that Java has serialized.
 Result<void> check_readable(std::string_view data, Serializer serializer);
 // Sets the body, or fails the exchange if the body is not readable.

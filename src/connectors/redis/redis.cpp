@@ -13,6 +13,7 @@ namespace drom::redis {
 namespace {
 
 constexpr int64_t kDayMs = 86'400'000;
+constexpr broker::SourceOptionNames kSourceNames{.dead_letter = "deadLetterKey"};
 
 std::vector<OptionSpec> own_options() {
   using enum OptionType;
@@ -33,25 +34,12 @@ std::vector<OptionSpec> own_options() {
       option("trim", boolean, "From: deletes entries that all groups have acknowledged.", "false"),
       enum_option("side", {"LEFT", "RIGHT"},
                   "From: the end of the list to take from; RIGHT if writers use LPUSH.", "LEFT"),
-      bounded(option("concurrentConsumers", integer, "From: messages that run at once.", "1"), 1,
-              1000),
-      bounded(option("prefetchCount", integer, "From: the most unacknowledged messages.", "250"), 1,
-              10'000),
       bounded(
           option("claimIdle", duration,
                  "From: how long a consumer can be silent before others take its messages.", "30s"),
           100, kDayMs),
-      bounded(
-          option("requeueDelay", duration,
-                 "From: the pause before a failed message runs again; it doubles up to 30s.", "1s"),
-          1, kDayMs),
       option("deadLetterKey", text, "From: the stream or list for messages that cannot succeed.",
              "", "orders.dead"),
-      bounded(option("maxDeliveries", integer,
-                     "From: after this many failures that it has caused, a message moves to "
-                     "deadLetterKey.",
-                     "5"),
-              1, INT32_MAX),
       enum_option("bridgeErrorHandler", {"false"},
                   "Only false: a source logs its own errors and reconnects."),
   };
@@ -71,6 +59,7 @@ ConfigSpec endpoint_spec() {
   spec.options.front().path = true;
   add_command_options(spec);
   for (OptionSpec& one : own_options()) spec.options.push_back(std::move(one));
+  broker::add_source_options(spec.options, kSourceNames);
   spec.foreign = {{"exceptionHandler", "use `onException`"}};
   spec.example =
       "- route:\n"
@@ -220,10 +209,7 @@ class RedisEndpoint final : public Endpoint,
     out.side = config_.text("side");
     out.from_start = config_.text("autoOffsetReset") == "earliest";
     out.trim = config_.flag("trim");
-    out.concurrent = static_cast<size_t>(config_.integer("concurrentConsumers"));
-    out.prefetch = std::max(out.concurrent, static_cast<size_t>(config_.integer("prefetchCount")));
-    out.deliveries_max = config_.integer("maxDeliveries");
-    out.retry_delay = config_.duration("requeueDelay");
+    out.common = broker::read_source_options(config_, kSourceNames);
     out.claim_idle = config_.duration("claimIdle");
     return out;
   }

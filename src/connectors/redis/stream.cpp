@@ -1,9 +1,10 @@
 #include <algorithm>
 
 #include "base/to_number.hpp"
-#include "connectors/redis/key_gate.hpp"
+#include "broker/key_gate.hpp"
 #include "connectors/redis/message.hpp"
 #include "connectors/redis/queue.hpp"
+#include "machines/crash_verdict.hpp"
 #include "spi/dead_letter.hpp"
 
 namespace drom::redis {
@@ -65,7 +66,7 @@ constexpr milliseconds kGatePeriod{200};
 constexpr size_t kEntriesPage = 32;
 constexpr size_t kIdsPage = 1000;
 
-using Id = StreamId;
+using Id = broker::Position;
 
 std::string text_of(Id id) { return std::to_string(id.first) + "-" + std::to_string(id.second); }
 
@@ -80,117 +81,120 @@ Id parse_id(std::string_view text) {
 
 class Stream final : public Queue {
  public:
-  explicit Stream(QueueServices services) : s_(std::move(services)), o_(s_.options) {}
+  using Queue::Queue;
 
   // A full server refuses XGROUP CREATE even for an existing group, so look first.
   async<Result<void>> open() override {
-    Result<Reply> reply = co_await s_.reader.command(o_.key, "XPENDING", o_.key, o_.group, "IDLE",
-                                                     "0", "-", "+", "1");
+    Result<Reply> reply =
+        co_await reader_->command(o_.key, "XPENDING", o_.key, o_.group, "IDLE", "0", "-", "+", "1");
     if (!reply && reply.error().type == "ERR") reply.error().hint = "use Redis 6.2 or later";
     if (!reply && reply.error().type == "NOGROUP") {
-      const char* const start = o_.from_start || s_.state.was_open ? "0" : "$";
-      reply = co_await s_.reader.command(o_.key, "XGROUP", "CREATE", o_.key, o_.group, start,
-                                         "MKSTREAM");
+      const char* const start = o_.from_start || state_->was_open ? "0" : "$";
+      reply = co_await reader_->command(o_.key, "XGROUP", "CREATE", o_.key, o_.group, start,
+                                        "MKSTREAM");
       // What was deleted before the group existed is no loss.
       if (reply) count_unread();
-      if (reply && s_.state.was_open)
+      if (reply && state_->was_open)
         warn("the group was gone and is created again; Redis can have lost entries");
     }
     if (!reply && reply.error().type != "BUSYGROUP") co_return reply.error();
     // This only tidies up, so a user without the right to run scripts can still read.
-    s_.reader.send(make_call(o_.key, script(kForget, o_.key).add(o_.group)));
+    reader_->send(make_call(o_.key, script(kForget, o_.key).add(o_.group)));
     co_return co_await expect_pending();
   }
 
-  async<Result<Entries>> fetch(size_t count) override {
+  async<Result<broker::Deliveries>> fetch(size_t count) override {
     if (gate_.empty()) co_return co_await claim_or_read(count);
-    if (s_.shard.clock.steady() >= checked_at_ + block_time()) {
+    if (shard_.clock.steady() >= checked_at_ + block_time()) {
       const Result<void> checked = co_await forget_acknowledged();
       if (!checked) co_return checked.error();
     }
-    if (Entries free = gate_.take(count); !free.empty()) co_return free;
-    Result<Entries> fetched = co_await claim_or_read(count);
+    if (broker::Deliveries free = gate_.take(count); !free.empty()) co_return free;
+    Result<broker::Deliveries> fetched = co_await claim_or_read(count);
     if (!fetched) co_return fetched;
-    for (const EntryPtr& entry : *fetched) gate_.add(parse_id(entry->id), entry);
+    for (const broker::DeliveryPtr& entry : *fetched) gate_.add(parse_id(entry->id), entry);
     co_return gate_.take(count);
   }
 
-  void fill(Exchange& exchange, const EntryPtr& entry) const override {
+  void fill(Exchange& exchange, const broker::DeliveryPtr& entry) const override {
     Headers& headers = exchange.message.headers;
     headers.reserve(4);
-    read_fields(exchange, std::shared_ptr<const Reply>(entry, &entry->data), o_.body_field);
+    read_fields(exchange, std::shared_ptr<const Reply>(entry, &entry_of(entry).data),
+                o_.body_field);
     headers.append("redis.id", entry->id);
     if (!entry->key.empty()) headers.append("redis.messageKey", text_or_bytes(entry->key));
   }
 
-  CallPtr acknowledgement(const Entries& entries) const override {
+  CallPtr acknowledgement(const broker::Deliveries& entries) const override {
     Command command{"XACK", o_.key, o_.group};
-    for (const EntryPtr& entry : entries) command.add(entry->id);
+    for (const broker::DeliveryPtr& entry : entries) command.add(entry->id);
     return make_call(o_.key, command);
   }
 
-  CallPtr dead_letter(const std::string& key, const Entry& entry, const Error& why) const override {
+  CallPtr copy_to(const std::string& key, const Entry& entry, const Error& why) const override {
     Command command{"XADD", key, "*"};
     for (const Reply& word : entry.data.items) command.add(word.text);
     add_note(command, why, entry.id);
     return make_write(key, command);
   }
 
-  CallPtr store_crashes(const Entry& entry) const override {
+  CallPtr crash_count(const Entry& entry) const override {
     const std::string count = std::to_string(entry.crashes * kCrashUnit + 1);
     return make_call(o_.key, {"XCLAIM", o_.key, o_.group, o_.consumer, "0", entry.id, "RETRYCOUNT",
                               count, "JUSTID"});
   }
 
-  async<Result<void>> maintain() override {
+  async<Result<void>> renew(const broker::Deliveries&) override {
     Result<Reply> reply = co_await touch("IDLE");
-    if (reply) reply = co_await s_.writer.command(o_.key, "XINFO", "GROUPS", o_.key);
+    if (reply) reply = co_await writer_->command(o_.key, "XINFO", "GROUPS", o_.key);
     if (!reply) co_return reply.error();
-    s_.state.lag.reset();
+    state_->lag.reset();
     for (const Reply& group : reply->items)
       if (group.field("name").text == o_.group && !group.field("lag").is_nil())
-        s_.state.lag = group.field("lag").integer + group.field("pending").integer;
+        state_->lag = group.field("lag").integer + group.field("pending").integer;
     if (!o_.trim || reply->items.empty()) co_return Result<void>();
     co_return co_await trim(*reply);
   }
 
-  async<Result<Reply>> leave() override { return touch("TIME"); }
+  async<Result<void>> release(const broker::Deliveries&) override {
+    const Result<Reply> reply = co_await touch("TIME");
+    if (!reply) co_return reply.error();
+    co_return Result<void>();
+  }
 
  private:
-  void warn(const std::string& text) const { s_.shard.log.warn("redis", o_.uri + ": " + text); }
-
   milliseconds block_time() const {
     return gate_.waiting() > 0 ? std::min(kGatePeriod, o_.period()) : o_.period();
   }
 
-  Entries held() const {
-    Entries out = s_.unacknowledged();
+  broker::Deliveries held() const {
+    broker::Deliveries out = unsettled();
     gate_.append_waiting(out);
     return out;
   }
 
-  async<Result<Entries>> claim_or_read(size_t count) {
-    if (s_.shard.clock.steady() >= claim_at_) co_return co_await claim(count);
-    if (gate_.waiting() >= o_.prefetch || gate_.waiting_bytes() >= kBufferBytesMax) {
+  async<Result<broker::Deliveries>> claim_or_read(size_t count) {
+    if (shard_.clock.steady() >= claim_at_) co_return co_await claim(count);
+    if (gate_.waiting() >= o_.common.prefetch || gate_.waiting_bytes() >= broker::kBufferBytesMax) {
       co_await pause_->wait(block_time());
-      co_return Entries();
+      co_return broker::Deliveries();
     }
     const CallPtr unread = count_unread();
-    Result<Reply> reply = co_await s_.reader.ask(read(count));
+    Result<Reply> reply = co_await reader_->ask(read(count));
     if (unread) note_unread(*unread);
     if (!reply && is_oversize(reply.error())) co_return claim_singly();
     if (!reply) co_return reply.error();
-    if ((*reply)[0][1].is_nil()) co_return Entries();
+    if ((*reply)[0][1].is_nil()) co_return broker::Deliveries();
     co_return entries_of(reply->items[0].items[1]);
   }
 
   // Null if it is not the time for it.
   CallPtr count_unread() {
-    const SteadyTime now = s_.shard.clock.steady();
+    const SteadyTime now = shard_.clock.steady();
     if (now < count_at_) return nullptr;
     count_at_ = now + kCountPeriod;
     CallPtr out = make_call(o_.key, script(kCountUnread, o_.key).add(o_.group));
-    s_.reader.send(out);
+    reader_->send(out);
     return out;
   }
 
@@ -198,13 +202,13 @@ class Stream final : public Queue {
   void note_unread(const Call& call) {
     if (call.error && call.error->kind == ErrorKind::denied) count_at_ = SteadyTime::max();
     if (call.error || call.reply.integer <= 0) return;
-    s_.state.lost += static_cast<uint64_t>(call.reply.integer);
+    state_->lost += static_cast<uint64_t>(call.reply.integer);
     warn(std::to_string(call.reply.integer) + " entries were deleted before they were read; " +
          "use trim=true instead of MAXLEN");
   }
 
   // The entries of a reply that was too large are pending for this consumer.
-  Entries claim_singly() {
+  broker::Deliveries claim_singly() {
     singly_ = first_round_ = true;
     cursor_ = "-";
     claim_at_ = {};
@@ -217,13 +221,13 @@ class Stream final : public Queue {
       if (!value.empty()) command.add(name).add(value);
   }
 
-  async<Result<Entries>> move_oversize(std::string id) {
-    Command move{"EVAL", kMoveEntry, "2", o_.key, s_.oversize_key(), o_.group};
-    add_note(move.add(id), Error(ErrorKind::data, s_.oversize_reason()), id);
-    const Result<Reply> moved = co_await s_.reader.ask(make_write(o_.key, move));
-    const Result<void> noted = s_.note_oversize("the entry " + id, moved);
+  async<Result<broker::Deliveries>> move_oversize(std::string id) {
+    Command move{"EVAL", kMoveEntry, "2", o_.key, oversize_key(), o_.group};
+    add_note(move.add(id), Error(ErrorKind::data, oversize_reason()), id);
+    const Result<Reply> moved = co_await reader_->ask(make_write(o_.key, move));
+    const Result<void> noted = note_oversize("the entry " + id, moved);
     if (!noted) co_return noted.error();
-    co_return Entries();
+    co_return broker::Deliveries();
   }
 
   CallPtr read(size_t count) const {
@@ -241,24 +245,24 @@ class Stream final : public Queue {
 
   // Tells the gate the keys of the entries that other consumers have at this moment.
   async<Result<void>> expect_pending() {
-    const Result<Reply> summary = co_await s_.reader.command(o_.key, "XPENDING", o_.key, o_.group);
+    const Result<Reply> summary = co_await reader_->command(o_.key, "XPENDING", o_.key, o_.group);
     if (!summary) co_return summary.error();
     const auto is_own = [&](const Reply& consumer) { return consumer[0].text == o_.consumer; };
     if (std::ranges::all_of((*summary)[3].items, is_own)) co_return Result<void>();
     for (std::string from = "-";;) {
       const Result<Reply> page =
-          co_await s_.reader.ask(pending(from, (*summary)[2].text, kEntriesPage));
+          co_await reader_->ask(pending(from, (*summary)[2].text, kEntriesPage));
       if (!page) co_return page.error();
       std::vector<CallPtr> calls;
       for (const Reply& item : page->items)
         if (item[1].text != o_.consumer)
           calls.push_back(make_call(o_.key, {"XRANGE", o_.key, item[0].text, item[0].text}));
-      co_await s_.reader.run(calls);
+      co_await reader_->run(calls);
       for (const CallPtr& call : calls) {
         // A reply that is too large also fails the calls behind it.
         if (call->error && !is_oversize(*call->error)) {
           call->error.reset();
-          const Result<Reply> again = co_await s_.reader.ask(call);
+          const Result<Reply> again = co_await reader_->ask(call);
           if (again) call->reply = *again;
         }
         if (call->error && is_oversize(*call->error)) continue;
@@ -276,27 +280,27 @@ class Stream final : public Queue {
     const std::string last = text_of(gate_.range().second);
     std::set<Id> ids;
     for (std::string from = text_of(gate_.range().first);;) {
-      const Result<Reply> page = co_await s_.reader.ask(pending(from, last, kIdsPage));
+      const Result<Reply> page = co_await reader_->ask(pending(from, last, kIdsPage));
       if (!page) co_return page.error();
       for (const Reply& item : page->items) ids.insert(parse_id(item[0].text));
       if (page->items.size() < kIdsPage) break;
       from = "(" + page->items.back()[0].text;
     }
     gate_.keep_expected(ids);
-    checked_at_ = s_.shard.clock.steady();
+    checked_at_ = shard_.clock.steady();
     co_return Result<void>();
   }
 
   // Before Redis 7, a deleted entry appears as nil.
-  Entries entries_of(Reply& list) const {
-    Entries out;
+  broker::Deliveries entries_of(Reply& list) const {
+    broker::Deliveries out;
     out.reserve(list.items.size());
     for (Reply& item : list.items) {
       if (item[1].is_nil()) continue;
-      Entry& entry = *out.emplace_back(std::make_shared<Entry>());
-      entry.id = std::move(item.items[0].text);
-      entry.data = std::move(item.items[1]);
-      entry.key = entry.data.field(o_.key_field).text;
+      auto entry = std::make_shared<Entry>(std::move(item.items[1]));
+      entry->id = std::move(item.items[0].text);
+      entry->key = entry->data.field(o_.key_field).text;
+      out.push_back(std::move(entry));
     }
     return out;
   }
@@ -304,49 +308,49 @@ class Stream final : public Queue {
   // "IDLE 1" makes the entries fresh, "TIME 1" makes them old. JUSTID keeps their delivery counts;
   // an orderly stop resets them, since it is no crash.
   async<Result<Reply>> touch(std::string_view what) {
-    const Entries entries = held();
+    const broker::Deliveries entries = held();
     if (entries.empty()) co_return Reply();
     Command command{"XCLAIM", o_.key, o_.group, o_.consumer, "0"};
-    for (const EntryPtr& entry : entries) command.add(entry->id);
+    for (const broker::DeliveryPtr& entry : entries) command.add(entry->id);
     command.add(what).add("1").add("JUSTID");
     if (what == "TIME") command.add("RETRYCOUNT").add("1");
-    co_return co_await s_.writer.ask(make_call(o_.key, command));
+    co_return co_await writer_->ask(make_call(o_.key, command));
   }
 
   // One page of a round. The first round takes what this consumer left, the others what anybody
   // has abandoned. XAUTOCLAIM is not used because it omits the delivery counts.
-  async<Result<Entries>> claim(size_t count) {
+  async<Result<broker::Deliveries>> claim(size_t count) {
     const bool own = first_round_;
     const std::string idle = std::to_string(own ? 0 : o_.claim_idle.count());
     const std::string most = std::to_string(count);
-    const Entries have = held();
+    const broker::Deliveries have = held();
     Command list{"XPENDING", o_.key, o_.group, "IDLE", idle, cursor_, "+", most};
     if (own) list.add(o_.consumer);
-    const Result<Reply> page = co_await s_.reader.ask(make_call(o_.key, list));
+    const Result<Reply> page = co_await reader_->ask(make_call(o_.key, list));
     if (!page) co_return page.error();
     std::map<std::string, int64_t> wanted;
     for (const Reply& item : page->items) wanted[item[0].text] = item[3].integer;
-    for (const EntryPtr& entry : have) wanted.erase(entry->id);
+    for (const broker::DeliveryPtr& entry : have) wanted.erase(entry->id);
     turn_page(*page, count, wanted);
-    if (wanted.empty()) co_return Entries();
+    if (wanted.empty()) co_return broker::Deliveries();
 
     Command take{"XCLAIM", o_.key, o_.group, o_.consumer, idle};
     for (const Reply& item : page->items)
       if (wanted.contains(item[0].text)) take.add(item[0].text);
-    Result<Reply> taken = co_await s_.reader.ask(make_call(o_.key, take));
+    Result<Reply> taken = co_await reader_->ask(make_call(o_.key, take));
     if (!taken && is_oversize(taken.error())) {
       if (wanted.size() > 1) co_return claim_singly();
       co_return co_await move_oversize(wanted.begin()->first);
     }
     if (!taken) co_return taken.error();
-    Entries out = entries_of(*taken);
-    for (const EntryPtr& entry : out) {
+    broker::Deliveries out = entries_of(*taken);
+    for (const broker::DeliveryPtr& entry : out) {
       const int64_t stored = std::clamp<int64_t>(wanted[entry->id], 0, INT32_MAX);
       entry->deliveries += stored % kCrashUnit;
       entry->crashes = std::max(stored / kCrashUnit, std::min(stored, kCrashesToRunAlone));
       wanted.erase(entry->id);
     }
-    if (!own) s_.state.claimed += out.size();
+    if (!own) state_->claimed += out.size();
     co_await drop_deleted(wanted);
     co_return out;
   }
@@ -366,7 +370,7 @@ class Stream final : public Queue {
     }
     cursor_ = "-";
     singly_ = false;
-    if (!std::exchange(first_round_, false)) claim_at_ = s_.shard.clock.steady() + o_.period();
+    if (!std::exchange(first_round_, false)) claim_at_ = shard_.clock.steady() + o_.period();
   }
 
   // An entry that XCLAIM has not returned was deleted, or another consumer was faster.
@@ -375,15 +379,15 @@ class Stream final : public Queue {
     size_t lost = 0;
     for (const auto& one : missing) {
       const std::string& id = one.first;
-      const Result<Reply> found = co_await s_.reader.command(o_.key, "XRANGE", o_.key, id, id);
+      const Result<Reply> found = co_await reader_->command(o_.key, "XRANGE", o_.key, id, id);
       if (!found) break;  // the next fetch reports the failure
       if (!found->items.empty()) continue;
       acknowledge.add(id);
       ++lost;
     }
     if (lost == 0) co_return;
-    s_.reader.send(make_call(o_.key, acknowledge));
-    s_.state.lost += lost;
+    reader_->send(make_call(o_.key, acknowledge));
+    state_->lost += lost;
     warn(std::to_string(lost) + " entries were deleted before they were acknowledged; " +
          "use trim=true instead of MAXLEN");
   }
@@ -395,21 +399,19 @@ class Stream final : public Queue {
       const Id last = parse_id(group.field("last-delivered-id").text);
       keep = std::min(keep, Id(last.first, last.second + 1));
       const Result<Reply> pending =
-          co_await s_.writer.command(o_.key, "XPENDING", o_.key, group.field("name").text);
+          co_await writer_->command(o_.key, "XPENDING", o_.key, group.field("name").text);
       if (!pending) co_return pending.error();
       if ((*pending)[0].integer > 0) keep = std::min(keep, parse_id((*pending)[1].text));
     }
     const std::string id = text_of(keep);
-    const Result<Reply> trimmed = co_await s_.writer.command(o_.key, "XTRIM", o_.key, "MINID", id);
+    const Result<Reply> trimmed = co_await writer_->command(o_.key, "XTRIM", o_.key, "MINID", id);
     if (!trimmed) co_return trimmed.error();
     co_return Result<void>();
   }
 
-  QueueServices s_;
-  const SourceOptions& o_;
-  KeyGate gate_;
+  broker::KeyGate gate_;
   SteadyTime checked_at_{};  // what the gate expects
-  std::unique_ptr<Alarm> pause_ = s_.shard.clock.make_alarm();
+  std::unique_ptr<Alarm> pause_ = shard_.clock.make_alarm();
   SteadyTime claim_at_{};
   std::string cursor_ = "-";
   bool first_round_ = true;
@@ -419,8 +421,9 @@ class Stream final : public Queue {
 
 }  // namespace
 
-std::unique_ptr<Queue> make_stream(QueueServices services) {
-  return std::make_unique<Stream>(std::move(services));
+std::unique_ptr<broker::Subscription> make_stream(SourceOptions options, const Shard& shard,
+                                                  std::shared_ptr<SourceState> state) {
+  return std::make_unique<Stream>(std::move(options), shard, std::move(state));
 }
 
 }  // namespace drom::redis

@@ -20,9 +20,9 @@ class Subscriber final : public Consumer {
   ~Subscriber() override { stop(); }
 
   ConsumerTraits traits() const override {
-    return {.in_flight_max = options_.concurrent,
+    return {.in_flight_max = options_.common.concurrent,
             .poll_max = kPublishedMax,
-            .window = options_.prefetch};
+            .window = options_.common.prefetch};
   }
 
   async<Result<void>> open() override {
@@ -83,7 +83,8 @@ class Subscriber final : public Consumer {
  private:
   // Beyond this, the server buffers, up to its client-output-buffer-limit.
   bool has_room() const {
-    return !subscribed_ || (received_.size() < options_.prefetch && bytes_ < kPublishedBytesMax);
+    return !subscribed_ ||
+           (received_.size() < options_.common.prefetch && bytes_ < kPublishedBytesMax);
   }
 
   // Silence alone does not reveal a dead connection.

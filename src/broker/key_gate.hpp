@@ -9,34 +9,35 @@
 #include <unordered_set>
 #include <vector>
 
-#include "connectors/redis/entry.hpp"
+#include "broker/subscription.hpp"
 
-namespace drom::redis {
+namespace drom::broker {
 
-using StreamId = std::pair<uint64_t, uint64_t>;
+// The place of an entry in its stream.
+using Position = std::pair<uint64_t, uint64_t>;
 
 class KeyGate {
  public:
   // Another consumer has this entry.
-  void expect(StreamId id, std::string key) { slots_[id].key = std::move(key); }
+  void expect(Position id, std::string key) { slots_[id].key = std::move(key); }
   // This consumer has read or claimed the entry.
-  void add(StreamId id, EntryPtr entry) {
+  void add(Position id, DeliveryPtr entry) {
     Slot& slot = slots_[id];
     if (slot.entry) return;
     slot.key = entry->key;
     ++waiting_;
-    bytes_ += bytes_of(*entry);
+    bytes_ += entry->bytes;
     slot.entry = std::move(entry);
   }
   // Forgets the expected entries that are not among `pending`.
-  void keep_expected(const std::set<StreamId>& pending) {
+  void keep_expected(const std::set<Position>& pending) {
     std::erase_if(
         slots_, [&](const auto& one) { return !one.second.entry && !pending.contains(one.first); });
   }
 
   // Removes and returns the entries that can run, in the order of the stream.
-  Entries take(size_t max) {
-    Entries out;
+  Deliveries take(size_t max) {
+    Deliveries out;
     std::unordered_set<std::string_view> closed;
     size_t unseen = waiting_;
     for (auto at = slots_.begin(); unseen > 0 && out.size() < max;) {
@@ -48,7 +49,7 @@ class KeyGate {
         continue;
       }
       --waiting_;
-      bytes_ -= bytes_of(*slot.entry);
+      bytes_ -= slot.entry->bytes;
       out.push_back(std::move(slot.entry));
       at = slots_.erase(at);
     }
@@ -57,12 +58,12 @@ class KeyGate {
 
   bool empty() const { return slots_.empty(); }
   // Of all entries, expected or waiting. The gate is not empty.
-  std::pair<StreamId, StreamId> range() const {
+  std::pair<Position, Position> range() const {
     return {slots_.begin()->first, slots_.rbegin()->first};
   }
   size_t waiting() const { return waiting_; }
   size_t waiting_bytes() const { return bytes_; }
-  void append_waiting(Entries& out) const {
+  void append_waiting(Deliveries& out) const {
     if (waiting_ == 0) return;
     for (const auto& [id, slot] : slots_)
       if (slot.entry) out.push_back(slot.entry);
@@ -71,12 +72,12 @@ class KeyGate {
  private:
   struct Slot {
     std::string key;
-    EntryPtr entry;  // null: expected
+    DeliveryPtr entry;  // null: expected
   };
 
-  std::map<StreamId, Slot> slots_;
+  std::map<Position, Slot> slots_;
   size_t waiting_ = 0;
   size_t bytes_ = 0;
 };
 
-}  // namespace drom::redis
+}  // namespace drom::broker

@@ -1,5 +1,5 @@
-// The entries that a source has fetched and not finished. Redis cannot take an entry back, so failed
-// ones wait here, and later entries of their key wait behind them. Pure.
+// The entries that a source has fetched and not finished. Failed ones wait here and not at the
+// broker, and later entries of their key wait behind them. Pure.
 #pragma once
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 
 #include "drom/base/time.hpp"
 
-namespace drom::redis {
+namespace drom::broker {
 
 class Backlog {
  public:
@@ -96,4 +96,4 @@ class Backlog {
   uint64_t poll_ = 0;
 };
 
-}  // namespace drom::redis
+}  // namespace drom::broker

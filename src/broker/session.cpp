@@ -1,0 +1,389 @@
+#include "broker/session.hpp"
+
+#include <algorithm>
+#include <boost/asio/io_context.hpp>
+
+#include "machines/retry_backlog.hpp"
+#include "rt/outside.hpp"
+#include "rt/task_failures.hpp"
+#include "spi/source_group.hpp"
+
+namespace drom::broker {
+namespace {
+
+constexpr milliseconds kRetryDelayMax{30'000};
+constexpr milliseconds kCloseTimeout{5'000};
+constexpr milliseconds kLastFetchTimeout{2'500};
+constexpr milliseconds kTurnPeriod{100};  // how often a suspect asks for its turn
+
+bool is_suspect(const Delivery& delivery) {
+  return judge_crashes(delivery.crashes) != AfterCrashes::run;
+}
+
+RetryRules rules_of(const SourceParts& parts) {
+  const SourceOptions& options = parts.options;
+  return {.attempts_max = parts.state->deliveries_max.value_or(options.deliveries_max),
+          .backoff = {options.retry_delay, 2, std::max(options.retry_delay, kRetryDelayMax), 0},
+          .repeats_bugs = false,
+          .suspects_thrown_kinds = true};
+}
+
+}  // namespace
+
+Session::Session(std::shared_ptr<Source> source) : source_(std::move(source)) {}
+
+async<Result<void>> Session::open() {
+  const std::shared_ptr<Session> self = shared_from_this();
+  subscription_ = parts_.subscribe();
+  subscription_->unsettled = [this] { return deliveries(); };
+  Result<void> opened = co_await subscription_->open();
+  if (!opened) co_return opened;
+  state_.was_open = reading_ = writing_ = true;
+  spawn_detached(source_->shard.io, parts_.system, read(), self);
+  spawn_detached(source_->shard.io, parts_.system, write(), self);
+  co_return opened;
+}
+
+async<Result<Batch>> Session::poll(size_t max) {
+  const Counted listening(Outside::of(source_->shard.io).news);
+  while (!stopped_) {
+    if (failure_) co_return *failure_;
+    const Backlog::Taken taken = suspect_ ? admit_suspect() : take(max);
+    if (!taken.numbers.empty()) co_return deliver(taken.numbers);
+    co_await changed_->wait(until(taken.next_due));
+  }
+  co_return Batch();
+}
+
+void Session::settle(const std::vector<Receipt>& receipts) {
+  for (const Receipt& receipt : receipts) {
+    const uint64_t number = receipt.exchange.delivery;
+    Item* const item = leave_route(number);
+    if (!item) continue;
+    if (receipt.outcome == Outcome::done) {
+      source_->target.sent(clock_.steady());
+      done_.push_back(number);
+      continue;
+    }
+    acquit(item->delivery);
+    if (receipt.outcome == Outcome::failed && receipt.exchange.error)
+      failed(number, *item, *receipt.exchange.error);
+    else
+      backlog_.add(number, item->delivery->key);
+  }
+  work_->ring();
+  changed_->ring();
+}
+
+void Session::held(uint64_t number) {
+  if (Item* const item = leave_route(number)) {
+    bytes_ -= std::exchange(item->bytes, 0);
+    acquit(item->delivery);
+  }
+  room_->ring();
+  changed_->ring();
+}
+
+bool Session::delivers() const { return !failure_ && !source_->target.paused(clock_.steady()); }
+
+void Session::stop() {
+  stopped_ = true;
+  if (subscription_) subscription_->interrupt();
+  room_->ring();
+  changed_->ring();
+}
+
+async<> Session::close() {
+  stop();
+  closing_ = true;
+  work_->ring();
+  if (writing_) co_await written_->wait(kCloseTimeout + state_.interrupt_time);
+  abandon();
+}
+
+void Session::abandon() {
+  stop();
+  closing_ = abandoned_ = true;
+  if (suspect_) suspect_->turn.reset();
+  if (subscription_) subscription_->close();
+  work_->ring();
+}
+
+void Session::warn(const std::string& text) const {
+  source_->shard.log.warn(parts_.system, parts_.uri + ": " + text);
+}
+
+milliseconds Session::until(SteadyTime time) const {
+  if (time == SteadyTime::max()) return milliseconds::max();
+  return std::chrono::ceil<milliseconds>(time - clock_.steady());
+}
+
+Deliveries Session::deliveries() const {
+  Deliveries out;
+  out.reserve(items_.size());
+  for (const auto& [number, item] : items_) out.push_back(item.delivery);
+  return out;
+}
+
+void Session::fail(Error error) {
+  if (failure_ || (stopped_ && error.kind == ErrorKind::cancelled)) return;
+  error.kind = ErrorKind::not_connected;
+  failure_ = std::move(error);
+  state_.lag.reset();
+  changed_->ring();
+}
+
+Backlog::Taken Session::take(size_t max) {
+  const SteadyTime now = clock_.steady();
+  TargetWatch& target = source_->target;
+  const size_t allowed = target.allowed(running_, now);
+  if (allowed == 0) return {{}, target.paused(now) ? target.paused_until() : SteadyTime::max()};
+  max = suspects_ > 0 ? 1 : std::min(max, allowed);
+  Backlog::Taken taken =
+      allowed == SIZE_MAX ? backlog_.take(max, now) : backlog_.take_probes(max, now);
+  if (taken.numbers.empty()) return taken;
+  target.went(taken.numbers.size());
+  const Delivery& first = *items_.at(taken.numbers.front()).delivery;
+  if (!is_suspect(first)) return taken;
+  suspect_ = Suspect{taken.numbers.front()};
+  suspect_from_ = source_->started + calm_time(first.crashes);
+  return admit_suspect();
+}
+
+// The broker learns of the run before it begins, since a crash leaves no time for that.
+Backlog::Taken Session::admit_suspect() {
+  using enum Suspect::Step;
+  if (suspect_->step == stored) {
+    suspect_->step = runs;
+    return {{suspect_->number}};
+  }
+  if (suspect_->step != waits || running_ > 0) return {};
+  if (clock_.steady() < suspect_from_) return {{}, suspect_from_};
+  suspect_->turn = source_->suspect_turn.take();
+  if (!suspect_->turn) return {{}, clock_.steady() + kTurnPeriod};
+  suspect_->step = storing;
+  const DeliveryPtr& delivery = items_.at(suspect_->number).delivery;
+  ++delivery->crashes;
+  source_->ran_alone = message_number(delivery->identity());
+  crash_counts_.push_back(delivery);
+  work_->ring();
+  return {};
+}
+
+// The message has left the route, and the process lives.
+void Session::acquit(const DeliveryPtr& delivery) {
+  if (std::exchange(delivery->crashes, 0) == 0) return;
+  crash_counts_.push_back(delivery);
+  work_->ring();
+}
+
+Batch Session::deliver(const std::vector<uint64_t>& numbers) {
+  Batch batch;
+  batch.reserve(numbers.size());
+  running_ += numbers.size();
+  for (const uint64_t number : numbers) {
+    Item& item = items_.at(number);
+    item.running = true;
+    Exchange& exchange = batch.emplace_back();
+    exchange.delivery = number;
+    exchange.key = item.delivery->key;
+    subscription_->fill(exchange, item.delivery);
+    offer_key(exchange);
+    if (!parts_.count_header.empty())
+      exchange.message.headers.append(parts_.count_header, item.delivery->deliveries);
+  }
+  return batch;
+}
+
+// Null for a message of an earlier session.
+Session::Item* Session::leave_route(uint64_t number) {
+  const auto at = items_.find(number);
+  if (at == items_.end()) return nullptr;
+  if (!std::exchange(at->second.running, false)) return &at->second;
+  backlog_.leave(at->second.delivery->key);
+  --running_;
+  if (suspect_ && suspect_->number == number) {
+    suspect_.reset();
+    --suspects_;
+  }
+  return &at->second;
+}
+
+void Session::failed(uint64_t number, Item& item, const Error& error) {
+  const SteadyTime now = clock_.steady();
+  // Messages with equal content are different messages.
+  const MessageState message{static_cast<int64_t>(number), item.attempts};
+  const Verdict verdict =
+      judge(error, message, rules_of(parts_), source_->target, now, source_->shard.rng.next());
+  if (verdict.give_up && !state_.dead_letters.empty())
+    return give_up(number, {item.delivery, error}, state_.dead_letters);
+  if (verdict.give_up && !std::exchange(source_->warned, true))
+    warn("a failing message is repeated without end; set " + parts_.dead_letter_option +
+         ", or give the route a dead letter channel");
+  if (verdict.counts) {
+    ++item.attempts;
+    ++item.delivery->deliveries;
+  }
+  backlog_.add(number, item.delivery->key, now + verdict.delay);
+}
+
+void Session::give_up(uint64_t number, DeadLetter letter, const std::string& place) {
+  warn(letter.delivery->name() + " moves to '" + place + (letter.crashed ? "', " : "': ") +
+       letter.why.what);
+  dead_.push_back(std::move(letter));
+  dead_numbers_.push_back(number);
+  work_->ring();
+}
+
+void Session::receive(const DeliveryPtr& delivery) {
+  if (parts_.features.repeats_held) {
+    const auto [at, is_new] = numbers_.try_emplace(delivery->id, source_->last_number + 1);
+    if (!is_new) {
+      DeliveryPtr& earlier = items_.at(at->second).delivery;
+      delivery->crashes = earlier->crashes;
+      delivery->deliveries = std::max(delivery->deliveries, earlier->deliveries);
+      delivery->key = earlier->key;
+      earlier = delivery;
+      return;
+    }
+  }
+  const uint64_t number = ++source_->last_number;
+  items_.emplace(number, Item{delivery, delivery->bytes});
+  bytes_ += delivery->bytes;
+  if (std::optional<Error> why = judge_arrival(*delivery))
+    return give_up(number, {delivery, std::move(*why), true}, crash_place());
+  if (is_suspect(*delivery)) ++suspects_;
+  backlog_.add(number, delivery->key);
+}
+
+// Returns the reason to set the message aside.
+std::optional<Error> Session::judge_arrival(Delivery& delivery) {
+  if (parts_.features.stores_crashes) {
+    // It was the connection that ended during that run, not this process.
+    if (delivery.crashes > kCrashesToRunAlone &&
+        source_->ran_alone == message_number(delivery.identity()))
+      --delivery.crashes;
+    if (judge_crashes(delivery.crashes) != AfterCrashes::set_aside) return std::nullopt;
+    return Error(ErrorKind::bug, crash_reason(delivery.crashes));
+  }
+  // The count also rises for messages that only wait behind the culprit. Those before it run alone
+  // and are acknowledged, so the culprit is the first suspect of a process.
+  const int64_t earlier = delivery.deliveries - 1;
+  delivery.crashes = std::clamp<int64_t>(earlier, 0, kCrashesToRunAlone);
+  if (!is_suspect(delivery) || std::exchange(source_->had_suspect, true)) return std::nullopt;
+  const int64_t limit = std::max(kDeliveriesToSetAside, rules_of(parts_).attempts_max);
+  if (earlier < limit || crash_place().empty()) return std::nullopt;
+  return set_aside_error(earlier);
+}
+
+const std::string& Session::crash_place() const {
+  return state_.crashed_letters.empty() ? state_.dead_letters : state_.crashed_letters;
+}
+
+void Session::forget(uint64_t number) {
+  const auto item = items_.extract(number);
+  bytes_ -= item.mapped().bytes;
+  if (parts_.features.repeats_held) numbers_.erase(item.mapped().delivery->id);
+  room_->ring();
+}
+
+// Brokers limit a reply by count. The count starts at 1 and follows the size of the messages.
+async<> Session::read() {
+  const size_t prefetch = parts_.options.prefetch;
+  size_t count = 1;
+  while (!stopped_ && !failure_) {
+    if (items_.size() >= prefetch || bytes_ >= kBufferBytesMax) {
+      co_await room_->wait(milliseconds::max());
+      continue;
+    }
+    const size_t wanted = std::min(count, prefetch - items_.size());
+    const Result<Deliveries> fetched = co_await subscription_->fetch(wanted);
+    if (!fetched) {
+      fail(fetched.error());
+      break;
+    }
+    if (fetched->empty()) continue;
+    size_t largest = 1;
+    for (const DeliveryPtr& delivery : *fetched) {
+      largest = std::max(largest, delivery->bytes);
+      receive(delivery);
+    }
+    count =
+        std::clamp<size_t>(std::min(count * 4, parts_.fetch_bytes / largest), 1, prefetch / 2 + 1);
+    changed_->ring();
+  }
+  reading_ = false;
+  work_->ring();
+}
+
+async<> Session::write() {
+  SteadyTime renew_at = clock_.steady();
+  while (!abandoned_ && (!closing_ || !done_.empty() || !dead_.empty())) {
+    if (!dead_.empty()) co_await bury();
+    if (!done_.empty()) co_await acknowledge();
+    // After the acknowledgements, so that a crash does not count against the suspect before.
+    if (!crash_counts_.empty() && done_.empty()) co_await store_crashes();
+    if (!closing_ && clock_.steady() >= renew_at) {
+      const Deliveries held = deliveries();
+      const Result<void> renewed = co_await subscription_->renew(held);
+      if (!renewed) fail(renewed.error());
+      renew_at = clock_.steady() + state_.renew_period;
+    }
+    if (!closing_) co_await work_->wait(until(renew_at));
+  }
+  if (!failure_ || parts_.features.releases_after_error) co_await release();
+  writing_ = false;
+  written_->ring();
+}
+
+async<> Session::bury() {
+  std::vector<DeadLetter> letters = std::exchange(dead_, std::vector<DeadLetter>());
+  const std::vector<uint64_t> numbers = std::exchange(dead_numbers_, std::vector<uint64_t>());
+  for (size_t i = 0; i < letters.size(); ++i) letters[i].delivery = items_.at(numbers[i]).delivery;
+  co_await subscription_->dead_letter(letters);
+  for (size_t i = 0; i < letters.size(); ++i) {
+    if (std::optional<Error>& error = letters[i].failure) {
+      error->what = "cannot write to " + parts_.dead_letter_option + ": " + error->what;
+      fail(*error);
+    } else {
+      ++state_.dead;
+      forget(numbers[i]);
+    }
+  }
+}
+
+async<> Session::acknowledge() {
+  const std::vector<uint64_t> numbers = std::exchange(done_, std::vector<uint64_t>());
+  Deliveries finished;
+  finished.reserve(numbers.size());
+  for (const uint64_t number : numbers) finished.push_back(items_.at(number).delivery);
+  const Result<void> done = co_await subscription_->acknowledge(finished);
+  if (!done) {
+    warn("acknowledging has failed, so messages can come again: " + done.error().message());
+    co_return fail(done.error());
+  }
+  for (const uint64_t number : numbers) forget(number);
+}
+
+async<> Session::store_crashes() {
+  const bool admits = suspect_ && suspect_->step == Suspect::Step::storing;
+  const Deliveries changed = std::exchange(crash_counts_, Deliveries());
+  const Result<void> stored = co_await subscription_->store_crashes(changed);
+  if (!stored) co_return fail(stored.error());
+  if (admits) suspect_->step = Suspect::Step::stored;
+  changed_->ring();
+}
+
+// A fetch that is still under way would receive the released messages again.
+async<> Session::release() {
+  const SteadyTime end = clock_.steady() + kLastFetchTimeout + state_.interrupt_time;
+  while (reading_ && !abandoned_ && clock_.steady() < end) co_await work_->wait(until(end));
+  if (abandoned_) co_return;
+  const Deliveries held = deliveries();
+  const Result<void> released = co_await subscription_->release(held);
+  if (!released)
+    warn("unfinished messages return only when the broker takes them back: " +
+         released.error().message());
+}
+
+}  // namespace drom::broker

@@ -1,0 +1,113 @@
+// One period of a source, from open to close. One coroutine fetches ahead, another one acknowledges
+// and renews. Any failure ends the session; the next one starts with what the broker still has as
+// unacknowledged. Event loop thread only.
+#pragma once
+
+#include <unordered_map>
+
+#include "broker/backlog.hpp"
+#include "broker/source.hpp"
+#include "machines/crash_verdict.hpp"
+#include "machines/target_watch.hpp"
+
+namespace drom::broker {
+
+// What a source remembers across its sessions.
+struct Source {
+  SourceParts parts;
+  Shard shard;
+  SuspectTurn& suspect_turn;  // of the engine
+  TargetWatch target;
+  uint64_t last_number = 0;
+  SteadyTime started{};                // all suspects count their calm_time() from here
+  std::optional<int64_t> ran_alone{};  // the last suspect that this process has begun
+  bool had_suspect = false;
+  bool warned = false;
+};
+
+class Session : public std::enable_shared_from_this<Session> {
+ public:
+  explicit Session(std::shared_ptr<Source> source);
+
+  async<Result<void>> open();
+  async<Result<Batch>> poll(size_t max);
+  void settle(const std::vector<Receipt>& receipts);
+  // A message in a group does not count as buffered: the group can need more to complete.
+  void held(uint64_t number);
+  // Messages that were polled before the target failed wait for the end of its pause.
+  bool delivers() const;
+  void stop();
+  async<> close();
+  void abandon();
+
+ private:
+  struct Item {
+    DeliveryPtr delivery;
+    size_t bytes = 0;
+    int64_t attempts = 0;  // failures that counted
+    bool running = false;
+  };
+  // A message that can have killed the process. No other one starts until it has left the route.
+  struct Suspect {
+    enum class Step : uint8_t { waits, storing, stored, runs };
+    uint64_t number = 0;
+    Step step = Step::waits;
+    SuspectTurn::Held turn{};
+  };
+
+  void warn(const std::string& text) const;
+  milliseconds until(SteadyTime time) const;
+  Deliveries deliveries() const;
+  void fail(Error error);
+
+  Backlog::Taken take(size_t max);
+  Backlog::Taken admit_suspect();
+  void acquit(const DeliveryPtr& delivery);
+  Batch deliver(const std::vector<uint64_t>& numbers);
+  Item* leave_route(uint64_t number);
+  void failed(uint64_t number, Item& item, const Error& error);
+  void give_up(uint64_t number, DeadLetter letter, const std::string& place);
+
+  void receive(const DeliveryPtr& delivery);
+  std::optional<Error> judge_arrival(Delivery& delivery);
+  const std::string& crash_place() const;
+  void forget(uint64_t number);
+
+  async<> read();
+  async<> write();
+  async<> bury();
+  async<> acknowledge();
+  async<> store_crashes();
+  async<> release();
+
+  std::shared_ptr<Source> source_;
+  const SourceParts& parts_ = source_->parts;
+  SourceState& state_ = *parts_.state;
+  Clock& clock_ = source_->shard.clock;
+  std::unique_ptr<Subscription> subscription_;            // null until open()
+  std::unique_ptr<Alarm> changed_ = clock_.make_alarm();  // wakes poll()
+  std::unique_ptr<Alarm> room_ = clock_.make_alarm();     // wakes read()
+  std::unique_ptr<Alarm> work_ = clock_.make_alarm();     // wakes write()
+  std::unique_ptr<Alarm> written_ = clock_.make_alarm();  // wakes close()
+
+  std::unordered_map<uint64_t, Item> items_;           // from the fetch to the acknowledgement
+  std::unordered_map<std::string, uint64_t> numbers_;  // by id, with Features::repeats_held
+  size_t bytes_ = 0;
+  Backlog backlog_;
+  std::vector<uint64_t> done_;
+  std::vector<DeadLetter> dead_;
+  std::vector<uint64_t> dead_numbers_;
+  size_t running_ = 0;
+  size_t suspects_ = 0;  // that have not run yet, or run
+  std::optional<Suspect> suspect_;
+  SteadyTime suspect_from_{};
+  Deliveries crash_counts_;  // to store
+  std::optional<Error> failure_;
+  bool stopped_ = false;
+  bool closing_ = false;
+  bool abandoned_ = false;
+  bool reading_ = false;
+  bool writing_ = false;
+};
+
+}  // namespace drom::broker
