@@ -1,4 +1,5 @@
 #include "app/kamelet_finder.hpp"
+#include "credentials/login.hpp"
 #include "drom/app.hpp"
 #include "durable/sql_groups.hpp"
 #include "eip/steps.hpp"
@@ -22,6 +23,7 @@ void register_for_one_thread(Registry& registry) {
   register_resilience(registry);
   registry.add_expander({"rest", expand_rests});
   register_kamelet_finder(registry);
+  credentials::register_credentials(registry);
   sql::register_sql(registry);
   register_sql_idempotent(registry);
   durable::register_sql_groups(registry);

@@ -7,6 +7,7 @@
 #include "config/renewal.hpp"
 #include "config/suggest.hpp"
 #include "rt/lane.hpp"
+#include "spi/checkup.hpp"
 
 namespace drom::credentials {
 namespace {
@@ -35,7 +36,7 @@ class FollowedOptions final : public Provider {
         origins_(std::move(origins)),
         options_(std::move(options)),
         properties_(*Renewable::of(context.properties())),
-        lane_(make_lane(context)) {}
+        lane_(make_lane(context, origins_[0] + origins_[1] + origins_[2])) {}
 
   async<Result<Credential>> fetch(Target) override {
     const auto read = [this] { return properties_.resolve_anew(origins_); };
@@ -93,6 +94,8 @@ async<Result<Credential>> Login::renew(milliseconds budget) const {
 async<Result<Credential>> Login::ask(Login self, milliseconds budget, bool renews) {
   Result<Credential> own = self.written_;
   if (self.followed_) own = co_await self.followed_->get(self.target_, budget);
+  if (own && own->user.empty()) own->user = self.defaults_.user;
+  if (own && own->secret.empty()) own->secret = self.defaults_.secret;
   if (!own || !self.has_provider()) co_return own;
   if (Result<void> safe = self.check_tls(); !safe) {
     safe.error().kind = ErrorKind::denied;
@@ -114,10 +117,22 @@ bool Login::refused(const Credential& credential) const {
   return bean_.source->refused(target, credential);
 }
 
+async<bool> Login::replace(Credential credential, milliseconds budget) const {
+  if (!refused(credential)) co_return false;
+  const Result<Credential> next = co_await get(budget);
+  co_return next && !next->same_as(credential);
+}
+
 Login Login::at(std::string host, uint16_t port) const {
   Login out = *this;
   out.target_.host = std::move(host);
   out.target_.port = port;
+  return out;
+}
+
+Login Login::with_defaults(Credential defaults) const {
+  Login out = *this;
+  out.defaults_ = std::move(defaults);
   return out;
 }
 
@@ -135,7 +150,7 @@ Result<void> Login::check_tls() const {
 
 std::string Login::id() const {
   return written_.user + '\0' + written_.secret + '\0' + written_.session_token + '\0' + origin_ +
-         (has_provider() ? bean_.source->name() : "");
+         std::to_string(reinterpret_cast<uintptr_t>(bean_.source.get()));
 }
 
 Result<Login> read_login(const Config& config, BuildContext& context, const LoginOptions& options,
@@ -164,6 +179,9 @@ Result<Login> read_login(const Config& config, BuildContext& context, const Logi
     out.followed_->put(out.target_, std::move(first));
   }
   if (!options.provider || !config.has(options.provider)) return out;
+  if (config.is_data(options.provider))
+    return Error(ErrorKind::config, "a message must not choose " + std::string(options.provider),
+                 "write it in the route");
   if (!out.written_.secret.empty())
     return Error(ErrorKind::config,
                  "both a password and " + std::string(options.provider) + " are given",
@@ -178,6 +196,15 @@ Result<Login> read_login(const Config& config, BuildContext& context, const Logi
   }
   if (Result<void> safe = out.check_tls(); !safe) return safe.error();
   return out;
+}
+
+async<> examine_login(Login login, Findings& out) {
+  if (!login.has_provider()) co_return;
+  const Result<Credential> credential = co_await login.get();
+  if (credential)
+    out.ok("has a token");
+  else
+    out.cannot_connect(credential.error());
 }
 
 bool is_this_machine(std::string_view host) {

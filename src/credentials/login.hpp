@@ -14,6 +14,10 @@
 
 #include "credentials/source.hpp"
 
+namespace drom {
+struct Findings;
+}
+
 namespace drom::credentials {
 
 inline constexpr const char* kOption = "credentialsProvider";
@@ -48,9 +52,13 @@ class Login {
   async<Result<Credential>> renew(milliseconds budget = Source::kBudget) const;
   // Call it when the server denies a login. True if the next get() can give another credential.
   bool refused(const Credential& credential) const;
+  // refused(), and then true if get() gives another credential, so a second try is worthwhile.
+  async<bool> replace(Credential credential, milliseconds budget = Source::kBudget) const;
 
   // The same login for another server of a cluster.
   Login at(std::string host, uint16_t port) const;
+  // With this user and secret where the options have none.
+  Login with_defaults(Credential defaults) const;
   const Target& target() const { return target_; }
   // The options as they were at load time; without a secret if a bean gives it.
   const Credential& written() const { return written_; }
@@ -67,7 +75,7 @@ class Login {
   static async<Result<Credential>> ask(Login self, milliseconds budget, bool renews);
   Result<void> check_tls() const;
 
-  Credential written_;
+  Credential written_, defaults_;
   std::shared_ptr<Source> followed_;  // null: no option comes from a vault
   std::string origin_;                // the placeholders that it follows
   Bean bean_;
@@ -77,6 +85,9 @@ class Login {
 // Load time; it fetches nothing. Errors: config.
 Result<Login> read_login(const Config& config, BuildContext& context, const LoginOptions& options,
                          Target target);
+
+// For the check of `drom doctor` that makes no login: asks the provider, if there is one.
+async<> examine_login(Login login, Findings& out);
 
 // True for loopback addresses, `localhost`, and the path of a socket.
 bool is_this_machine(std::string_view host);

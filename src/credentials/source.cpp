@@ -1,7 +1,6 @@
 #include "credentials/source.hpp"
 
 #include <algorithm>
-#include <list>
 
 #include "rt/lane.hpp"
 #include "rt/task_group.hpp"
@@ -34,7 +33,8 @@ struct Workers {
   }
 
   TaskGroup tasks;
-  std::list<Lane> lanes;
+  std::map<std::string, Lane> lanes;
+  size_t unshared = 0;
 };
 
 }  // namespace
@@ -151,11 +151,11 @@ void Source::put(const Target& target, Credential credential) {
   store(slots_[provider_->cache_key(target)], std::move(credential));
 }
 
-std::function<Lane&()> make_lane(BuildContext& context) {
-  return [&workers = Workers::of(context), &io = context.io(),
-          lane = std::make_shared<Lane*>()]() -> Lane& {
-    if (!*lane) *lane = &workers.lanes.emplace_back(io, "credentials");
-    return **lane;
+std::function<Lane&()> make_lane(BuildContext& context, std::string key) {
+  Workers& workers = Workers::of(context);
+  if (key.empty()) key = std::to_string(++workers.unshared);
+  return [&workers, &io = context.io(), key = std::move(key)]() -> Lane& {
+    return workers.lanes.try_emplace(key, io, "credentials").first->second;
   };
 }
 

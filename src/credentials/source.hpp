@@ -108,7 +108,8 @@ class Source : public std::enable_shared_from_this<Source> {
 
 // A worker thread for a provider. It starts at the first call of the result, and the engine owns
 // it, so the result must not be called after the engine has gone.
-std::function<Lane&()> make_lane(BuildContext& context);
+// Providers with the same `key` share the thread, unless it is empty.
+std::function<Lane&()> make_lane(BuildContext& context, std::string key = {});
 
 // What `credentialsProvider` names. A bean type that gives credentials calls add_bean_options() in
 // its spec and bind_provider() in its factory, and allows copies of itself in the registry.

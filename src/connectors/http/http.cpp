@@ -34,7 +34,7 @@ struct Course {
   SteadyTime begin{};
   int attempts = 0;
   int redirects = 0;
-  bool renewed = false;                 // the token, after a 401
+  bool renewed = false;                 // the login, after a 401
   std::shared_ptr<SentRequest> span{};  // null: none is exported
 
   void note_result(const Result<Response>& response) const {
@@ -70,15 +70,14 @@ class HttpProducer final : public Producer,
                            public DeliveryAware,
                            public Foreseeing {
  public:
-  HttpProducer(std::shared_ptr<HttpClient> client, std::shared_ptr<TokenSource> tokens,
-               std::shared_ptr<Lane> lane, ProducerOptions options, BuildContext& context)
+  HttpProducer(std::shared_ptr<HttpClient> client, std::shared_ptr<Lane> lane,
+               ProducerOptions options, BuildContext& context)
       : Receiver(context, {.endpoint = options.uri.substr(0, options.uri.find('?')),
                            .service = options.client.target.place(),
                            .message_ids = false}),
         shard_(context.shard()),
         spans_(SpanExport::of(context)),
         client_(std::move(client)),
-        tokens_(std::move(tokens)),
         lane_(std::move(lane)),
         options_(std::move(options)),
         takes_streams_(!options_.multipart && !reads_body(options_.idempotency_key) &&
@@ -248,9 +247,11 @@ class HttpProducer final : public Producer,
     if (course.limit != milliseconds::max()) course.begin = scope.clock.steady();
     while (true) {
       std::string authorization = out.credentials ? options_.authorization : std::string();
-      std::string token;
-      if (tokens_ && out.credentials) {
-        Result<std::string> got = co_await tokens_->token(left(course, scope.clock));
+      std::optional<credentials::Credential> login;
+      if (options_.login.changes() && out.credentials) {
+        const Result<credentials::Credential> asked =
+            co_await options_.login.get(left(course, scope.clock));
+        Result<std::string> got = asked ? authorization_of(*asked, options_.basic) : asked.error();
         if (!got) {
           ++course.attempts;
           const Result<Response> none = std::move(got.error());
@@ -258,8 +259,8 @@ class HttpProducer final : public Producer,
           if (again) continue;
           co_return none;
         }
-        token = std::move(*got);
-        authorization = "Bearer " + token;
+        login = *asked;
+        authorization = std::move(*got);
       }
       WireRequest request = write_request(options_, out, message, authorization, scope);
       request.sent = &course.record.sent;
@@ -270,11 +271,12 @@ class HttpProducer final : public Producer,
       if (response && options_.decode) decode(response);
       // Rewind only for a resend: the upload might still be reading the source.
       BodyStream* const source = out.takes_body ? out.source.get() : nullptr;
-      if (response && response->status == 401 && !token.empty() && !course.renewed &&
-          (!source || source->rewind()) && tokens_->refused(token)) {
-        course.renewed = true;
-        --course.attempts;
-        continue;
+      if (response && response->status == 401 && login && !course.renewed) {
+        course.renewed = co_await options_.login.replace(*login, left(course, scope.clock));
+        if (course.renewed && (!source || source->rewind())) {
+          --course.attempts;
+          continue;
+        }
       }
       if (response && response->status < 300) co_return response;
       const bool again =
@@ -393,8 +395,7 @@ class HttpProducer final : public Producer,
   Shard shard_;
   const SpanExport& spans_;
   std::shared_ptr<HttpClient> client_;
-  std::shared_ptr<TokenSource> tokens_;  // null: no OAuth
-  std::shared_ptr<Lane> lane_;           // null: no body is a file
+  std::shared_ptr<Lane> lane_;  // null: no body is a file
   ProducerOptions options_;
   bool takes_streams_;
   bool swept_ = false;  // leftovers in the download directory were removed
@@ -412,18 +413,15 @@ class HttpEndpoint final : public Endpoint, public Examined, public EndpointSpan
     SentRequest::note(exchange, options_.url, notes);
   }
   DoctorCheck check(EndpointUse) override {
-    return client_check(context_, options_.client, options_.oauth);
+    DoctorCheck out = client_check(context_, options_.client,
+                                   std::bind_front(credentials::examine_login, options_.login));
+    if (options_.login.has_provider()) out.server += options_.login.id();
+    return out;
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     HttpClient& client = HttpClient::of(context_);
     Result<void> prepared = client.prepare(options_.client);
     if (!prepared) return std::move(prepared.error());
-    if (options_.oauth && !tokens_) {
-      OAuthOptions oauth = *options_.oauth;
-      prepared = client.prepare(oauth.client);
-      if (!prepared) return std::move(prepared.error());
-      tokens_ = context_.shared<TokenSources>(std::make_shared<TokenSources>).get(client, oauth);
-    }
     if (options_.client.tls.trust_all && Placement::of(context_).seat().home())
       context_.log().warn("http", "trustAllCertificates is set: " + options_.uri +
                                       " is not authenticated, anybody may pretend to be it");
@@ -431,14 +429,13 @@ class HttpEndpoint final : public Endpoint, public Examined, public EndpointSpan
     if (!options_.upload_directory.empty() || !options_.download_directory.empty())
       lane = file_lane(context_);
     std::unique_ptr<Producer> producer = std::make_unique<HttpProducer>(
-        client.shared_from_this(), tokens_, std::move(lane), options_, context_);
+        client.shared_from_this(), std::move(lane), options_, context_);
     return producer;
   }
 
  private:
   BuildContext& context_;
   ProducerOptions options_;
-  std::shared_ptr<TokenSource> tokens_;
 };
 
 // Every option that is not one of http's, or of every endpoint, is a query parameter.
@@ -461,7 +458,7 @@ bool leaves_body_with(const std::vector<std::string>& names) {
 Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& context) {
   for (const char* const limit : {"connectionsPerRoute", "maxTotalConnections"})
     if (config.given(limit)) Placement::of(context).pin(limit);
-  Result<ProducerOptions> options = read_producer_options(config);
+  Result<ProducerOptions> options = read_producer_options(config, context);
   if (!options) return std::move(options.error());
   return std::unique_ptr<Endpoint>(std::make_unique<HttpEndpoint>(context, std::move(*options)));
 }

@@ -33,10 +33,10 @@ TEST_F(HttpOAuth, GetsATokenOnceAndKeepsItUntilShortlyBeforeItExpires) {
   ScriptedServer& server = serve({answer(200), answer(200), answer(200)});
   Producer& producer = open(url(server), oauth(tokens, {{"oauth2Scope", "read write"}}));
   EXPECT_TRUE(send(producer).running());
-  harness.advance(std::chrono::seconds(90));
+  harness.advance(std::chrono::seconds(70));
   EXPECT_TRUE(send(producer).running());
   EXPECT_EQ(tokens.requests.size(), 1u);
-  harness.advance(std::chrono::seconds(6));  // 4 seconds before the end
+  harness.advance(std::chrono::seconds(26));  // 4 seconds before the end
   EXPECT_TRUE(send(producer).running());
   EXPECT_EQ(tokens.requests.size(), 2u);
   EXPECT_EQ(header(server.requests.at(1), "Authorization"), "Bearer T1");
@@ -139,7 +139,7 @@ TEST_F(HttpOAuth, TakesNoTokenThatIsNone) {
   for (int i = 0; i < 4; ++i) {
     const Exchange out = send(producer);
     ASSERT_TRUE(out.failed());
-    EXPECT_EQ(out.error->kind, i == 3 ? ErrorKind::transient : ErrorKind::denied) << wrong(out);
+    EXPECT_EQ(out.error->kind, i == 3 ? ErrorKind::not_connected : ErrorKind::denied) << wrong(out);
     harness.advance(std::chrono::seconds(2));
   }
   EXPECT_TRUE(server.requests.empty());

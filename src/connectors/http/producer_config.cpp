@@ -3,34 +3,12 @@
 #include <charconv>
 
 #include "base/base64.hpp"
+#include "credentials/oauth.hpp"
 #include "drom/model/headers.hpp"
 #include "net/http/wire/http_text.hpp"
 
 namespace drom::http {
 namespace {
-
-Result<std::string> read_authorization(const Config& config) {
-  const std::string& method = config.text("authMethod");
-  const std::string& user = config.text("authUsername");
-  const std::string& password = config.text("authPassword");
-  const std::string& token = config.text("authBearerToken");
-  const bool basic = method == "Basic" || (method.empty() && !user.empty());
-  const bool bearer = method == "Bearer" || (method.empty() && !token.empty());
-  const bool oauth = config.given("oauth2TokenEndpoint");
-  if ((basic && bearer) || (oauth && (basic || bearer)))
-    return Error(ErrorKind::config,
-                 "more than one of authUsername, authBearerToken and oauth2TokenEndpoint is given",
-                 "choose one");
-  if (basic && user.empty()) return Error(ErrorKind::config, "authMethod Basic needs authUsername");
-  if (bearer && token.empty())
-    return Error(ErrorKind::config, "authMethod Bearer needs authBearerToken");
-  if (basic && user.find(':') != std::string::npos)
-    return Error(ErrorKind::config, "authUsername cannot hold a colon");
-  if (has_header_injection(token))
-    return Error(ErrorKind::config, "authBearerToken cannot hold a line break");
-  if (basic) return "Basic " + encode_base64(user + ":" + password);
-  return bearer ? "Bearer " + token : std::string();
-}
 
 // "200-299,304".
 Result<std::vector<std::pair<int, int>>> read_statuses(std::string_view text) {
@@ -91,40 +69,70 @@ Result<std::shared_ptr<const Proxy>> read_proxy(const Config& config) {
   return std::shared_ptr<const Proxy>(std::move(out));
 }
 
-Result<std::shared_ptr<const OAuthOptions>> read_oauth(const Config& config,
-                                                       const ClientOptions& client) {
-  if (!config.given("oauth2TokenEndpoint")) {
-    for (const char* name : {"oauth2ClientId", "oauth2ClientSecret", "oauth2Scope"})
-      if (config.given(name))
-        return Error(ErrorKind::config,
-                     std::string(name) + " is given without oauth2TokenEndpoint");
-    return std::shared_ptr<const OAuthOptions>();
-  }
+Result<credentials::Login> read_oauth(const Config& config, const ClientOptions& client,
+                                      BuildContext& context) {
   if (config.text("oauth2ClientId").empty() || config.text("oauth2ClientSecret").empty())
     return Error(ErrorKind::config,
                  "oauth2TokenEndpoint needs oauth2ClientId and oauth2ClientSecret");
-  Result<Url> url = parse_url(config.text("oauth2TokenEndpoint"));
-  if (!url) {
-    url.error().what = "oauth2TokenEndpoint: " + url.error().what;
-    return std::move(url.error());
+  credentials::OAuthOptions out;
+  out.client = client;
+  if (Result<void> set = set_token_endpoint(config.text("oauth2TokenEndpoint"), out); !set) {
+    set.error().what = "oauth2TokenEndpoint: " + set.error().what;
+    return std::move(set.error());
   }
-  auto out = std::make_shared<OAuthOptions>();
-  out->client = client;
   // Do not present the target's client certificate to a different token server.
-  if (url->target != client.target) out->client.tls.drop_identity();
-  out->client.target = url->target;
-  out->client.body_bytes_max = 64 * 1024;
-  out->uri = (url->target.tls ? "https://" : "http://") + url->target.authority() +
-             url->path.substr(0, url->path.find('?'));
-  out->path = std::move(url->path);
-  out->client_id = config.text("oauth2ClientId");
-  out->client_secret = config.text("oauth2ClientSecret");
-  out->scope = config.text("oauth2Scope");
-  out->resource = config.text("oauth2ResourceIndicator");
-  out->secret_in_body = config.flag("oauth2BodyAuthentication");
-  out->lifetime = std::chrono::seconds(config.integer("oauth2CachedTokensDefaultExpirySeconds"));
-  out->margin = std::chrono::seconds(config.integer("oauth2CachedTokensExpirationMarginSeconds"));
-  return std::shared_ptr<const OAuthOptions>(std::move(out));
+  if (out.client.target != client.target) out.client.tls.drop_identity();
+  Result<credentials::Login> login = credentials::read_login(
+      config, context,
+      {.user = "oauth2ClientId", .password = "oauth2ClientSecret", .provider = nullptr}, {});
+  if (!login) return login;
+  out.login = std::move(*login);
+  out.scope = config.text("oauth2Scope");
+  out.resource = config.text("oauth2ResourceIndicator");
+  out.secret_in_body = config.flag("oauth2BodyAuthentication");
+  out.lifetime = std::chrono::seconds(config.integer("oauth2CachedTokensDefaultExpirySeconds"));
+  out.margin = std::chrono::seconds(config.integer("oauth2CachedTokensExpirationMarginSeconds"));
+  return oauth_login(out, context);
+}
+
+credentials::Target login_target(const ClientOptions& client) {
+  // On the way to this machine, a plain request can pass through a proxy on another.
+  const bool detour = client.asks_proxy() && credentials::is_this_machine(client.target.host);
+  return {detour ? client.proxy->host : client.target.host, client.target.port, client.target.tls};
+}
+
+Result<void> read_login(const Config& config, BuildContext& context, ProducerOptions& out) {
+  const std::string& method = config.text("authMethod");
+  const std::string& user = config.text("authUsername");
+  const std::string& token = config.text("authBearerToken");
+  const bool provided = config.has(credentials::kOption);
+  const bool bearer = method == "Bearer" || (method.empty() && !token.empty());
+  const bool oauth = config.given("oauth2TokenEndpoint");
+  out.basic = method == "Basic" || (method.empty() && !user.empty());
+  if ((out.basic && bearer) || (oauth && (out.basic || bearer || provided)))
+    return Error(ErrorKind::config,
+                 "more than one of authUsername, authBearerToken, oauth2TokenEndpoint and "
+                 "credentialsProvider is given",
+                 "choose one");
+  if (out.basic && user.empty() && !provided)
+    return Error(ErrorKind::config, "authMethod Basic needs authUsername");
+  if (bearer && token.empty() && !provided)
+    return Error(ErrorKind::config, "authMethod Bearer needs authBearerToken");
+  for (const char* name : {"oauth2ClientId", "oauth2ClientSecret", "oauth2Scope"})
+    if (!oauth && config.given(name))
+      return Error(ErrorKind::config, std::string(name) + " is given without oauth2TokenEndpoint");
+  if (!oauth && !out.basic && !bearer && !provided) return {};
+  credentials::LoginOptions names{.password = "authBearerToken"};
+  if (out.basic) names = {.user = "authUsername", .password = "authPassword"};
+  Result<credentials::Login> login =
+      oauth ? read_oauth(config, out.client, context)
+            : credentials::read_login(config, context, names, login_target(out.client));
+  if (!login) return std::move(login.error());
+  out.login = std::move(*login);
+  Result<std::string> header = authorization_of(out.login.written(), out.basic);
+  if (!header) return Error(ErrorKind::config, header.error().what);
+  if (!out.login.changes()) out.authorization = std::move(*header);
+  return {};
 }
 
 void read_client(const Config& config, ClientOptions& out) {
@@ -189,7 +197,16 @@ bool ProducerOptions::is_ok(int status) const {
   return false;
 }
 
-Result<ProducerOptions> read_producer_options(const Config& config) {
+Result<std::string> authorization_of(const credentials::Credential& credential, bool basic) {
+  if (basic && credential.user.find(':') != std::string::npos)
+    return Error(ErrorKind::denied, "authUsername cannot hold a colon");
+  if (basic) return "Basic " + encode_base64(credential.user + ":" + credential.secret);
+  if (has_header_injection(credential.secret))
+    return Error(ErrorKind::denied, "authBearerToken cannot hold a line break");
+  return "Bearer " + credential.secret;
+}
+
+Result<ProducerOptions> read_producer_options(const Config& config, BuildContext& context) {
   ProducerOptions out;
   Result<Url> url = parse_url(config.text("httpUri"));
   if (!url) return std::move(url.error());
@@ -198,9 +215,6 @@ Result<ProducerOptions> read_producer_options(const Config& config) {
   out.uri = (out.url.target.tls ? "https://" : "http://") + out.url.target.authority() +
             out.url.path.substr(0, out.url.path.find('?'));
   add_query(config, out.url.path, out.uri);
-  Result<std::string> authorization = read_authorization(config);
-  if (!authorization) return std::move(authorization.error());
-  out.authorization = std::move(*authorization);
   Result<std::vector<std::pair<int, int>>> statuses =
       read_statuses(config.text("okStatusCodeRange"));
   if (!statuses) return std::move(statuses.error());
@@ -215,9 +229,7 @@ Result<ProducerOptions> read_producer_options(const Config& config) {
   Result<std::shared_ptr<const Proxy>> proxy = read_proxy(config);
   if (!proxy) return std::move(proxy.error());
   out.client.proxy = std::move(*proxy);
-  Result<std::shared_ptr<const OAuthOptions>> oauth = read_oauth(config, out.client);
-  if (!oauth) return std::move(oauth.error());
-  out.oauth = std::move(*oauth);
+  if (Result<void> login = read_login(config, context, out); !login) return login.error();
   read_request(config, out);
   if (config.given("fileName") && out.upload_directory.empty() && out.download_directory.empty())
     return Error(ErrorKind::config, "fileName needs uploadDirectory or downloadDirectory",

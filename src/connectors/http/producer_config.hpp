@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
+#include "credentials/login.hpp"
 #include "drom/config/config.hpp"
 #include "net/http/client/client.hpp"
-#include "net/http/client/oauth.hpp"
 #include "net/http/client/retry.hpp"
 #include "net/http/wire/content_coding.hpp"
 #include "net/http/wire/url.hpp"
@@ -19,9 +19,10 @@ struct ProducerOptions {
   ClientOptions client;
   std::string uri;  // without secrets, for messages
 
-  std::string method;                         // empty: by query and body, see begin_request()
-  std::string authorization;                  // value of the header; secret; may be empty
-  std::shared_ptr<const OAuthOptions> oauth;  // null: none
+  std::string method;  // empty: by query and body, see begin_request()
+  credentials::Login login;
+  bool basic = false;         // else its secret is a bearer token
+  std::string authorization;  // the header of a login that never changes; secret; may be empty
   std::string user_agent;
   bool bridge = false;         // use the incoming request's path, query and method
   std::string host_header;     // empty: the target's
@@ -60,6 +61,8 @@ struct ProducerOptions {
 };
 
 ConfigSpec producer_spec();
-Result<ProducerOptions> read_producer_options(const Config& config);
+Result<ProducerOptions> read_producer_options(const Config& config, BuildContext& context);
+// The value of the header Authorization. Errors: denied.
+Result<std::string> authorization_of(const credentials::Credential& credential, bool basic);
 
 }  // namespace drom::http

@@ -168,6 +168,10 @@ Options authentication_options() {
       option("authUsername", OptionType::text, "The user for Basic authentication."),
       secret("authPassword", "The password for Basic authentication."),
       secret("authBearerToken", "The token for Bearer authentication."),
+      option(
+          credentials::kOption, OptionType::reference,
+          "A bean that gives the bearer token, or with authUsername the password, and renews it.",
+          {}, "login"),
       option("oauth2TokenEndpoint", OptionType::text,
              "The URL that issues OAuth 2.0 tokens, by the grant client_credentials. A token is "
              "kept until shortly before it expires; after 401 a new one is fetched, once.",

@@ -2,6 +2,7 @@
 // describes it: signed, with a stable id, and never into the internal network.
 #include <algorithm>
 
+#include "credentials/login.hpp"
 #include "drom/spi/build_context.hpp"
 #include "login/webhook_signature.hpp"
 #include "model/typed_body.hpp"
@@ -41,7 +42,9 @@ std::string cure_of_setting(int status) {
 struct WebhookOptions {
   Url url;
   ClientOptions client;
-  std::vector<std::string> keys;
+  credentials::Login secret;
+  login::SecretFormat format = login::SecretFormat::either;
+  std::vector<std::string> keys;     // of the last secret
   ExpressionPtr message_id;          // null: call_id()
   std::vector<std::string> headers;  // received or stored ones to send: names and `prefix*`
   std::string uri;
@@ -77,6 +80,15 @@ class WebhookProducer final : public Producer, public Receiver, public Foreseein
     if (span) span->method = "POST";
     Result<std::string> id = id_of(exchange, scope);
     if (!id) co_return std::move(id.error());
+    std::optional<credentials::Credential> secret;
+    if (options_.secret.changes()) {
+      Result<credentials::Credential> asked = co_await options_.secret.get();
+      if (!asked) co_return std::move(asked.error());
+      Result<std::vector<std::string>> keys = login::signing_keys(asked->secret, options_.format);
+      if (!keys) co_return Error(ErrorKind::denied, keys.error().what, keys.error().hint);
+      options_.keys = std::move(*keys);
+      secret = std::move(*asked);
+    }
     const WireRequest request = write(exchange, *id, scope);
     Result<Response> response = co_await client_->send(options_.client, request);
     if (!response) {
@@ -84,6 +96,8 @@ class WebhookProducer final : public Producer, public Receiver, public Foreseein
       co_return std::move(response.error());
     }
     if (span) span->status = response->status;
+    if (secret && (response->status == 401 || response->status == 403))
+      options_.secret.refused(*secret);
     exchange.properties.set("CamelHttpResponseCode", Value(response->status));
     co_return judge(*response, scope);
   }
@@ -286,12 +300,17 @@ Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& conte
   if (!url) return std::move(url.error());
   options.url = std::move(*url);
   using login::SecretFormat;
-  SecretFormat format = SecretFormat::either;
   if (config.given("secretFormat"))
-    format = config.text("secretFormat") == "raw" ? SecretFormat::raw : SecretFormat::base64;
-  Result<std::vector<std::string>> keys = login::signing_keys(config.text("secret"), format);
+    options.format =
+        config.text("secretFormat") == "raw" ? SecretFormat::raw : SecretFormat::base64;
+  Result<std::vector<std::string>> keys =
+      login::signing_keys(config.text("secret"), options.format);
   if (!keys) return std::move(keys.error());
   options.keys = std::move(*keys);
+  Result<credentials::Login> secret =
+      credentials::read_login(config, context, {.password = "secret", .provider = nullptr}, {});
+  if (!secret) return std::move(secret.error());
+  options.secret = std::move(*secret);
   options.message_id = config.expression("messageId");
   options.headers = config.list("headers");
   options.transacted = config.flag("transacted");

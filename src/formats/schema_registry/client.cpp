@@ -6,6 +6,7 @@
 #include "base/base64.hpp"
 #include "codec/member.hpp"
 #include "config/option_value.hpp"
+#include "credentials/oauth.hpp"
 #include "drom/base/json.hpp"
 #include "formats/schema_registry/schema_id.hpp"
 #include "net/http/client/client_checkup.hpp"
@@ -155,14 +156,17 @@ Result<Client> Client::make(const Config& config, BuildContext& context) {
   if (!config.has("oauth2TokenEndpoint")) return out;
   const Result<Server> issuer = out.server(config.text("oauth2TokenEndpoint"), config);
   if (!issuer) return issuer.error();
-  http::OAuthOptions login;
+  credentials::OAuthOptions login;
   login.client = issuer->options;
   login.path = issuer->base;
-  login.client_id = config.text("oauth2ClientId");
-  login.client_secret = config.text("oauth2ClientSecret");
+  Result<credentials::Login> client = credentials::read_login(
+      config, context,
+      {.user = "oauth2ClientId", .password = "oauth2ClientSecret", .provider = nullptr}, {});
+  if (!client) return client.error();
+  login.login = std::move(*client);
   login.scope = config.text("oauth2Scope");
   login.uri = issuer->options.target.place();
-  out.tokens_ = std::make_shared<http::TokenSource>(out.http_, std::move(login));
+  out.tokens_ = oauth_login(login, context);
   return out;
 }
 
@@ -241,10 +245,9 @@ async<Result<Document>> Client::ask(const Server& server, const std::string& pat
   request.idempotent = true;
   request.head = (body.empty() ? "GET " : "POST ") + server.base + path +
                  " HTTP/1.1\r\nHost: " + server.options.target.authority() + "\r\n" + fields_;
-  Result<std::string> token = std::string();
-  if (tokens_) token = co_await tokens_->token(budget);
+  Result<credentials::Credential> token = co_await tokens_.get(budget);
   if (!token) co_return std::move(token.error());
-  if (tokens_) request.head += "Authorization: Bearer " + *token + "\r\n";
+  if (tokens_.changes()) request.head += "Authorization: Bearer " + token->secret + "\r\n";
   if (!body.empty()) {
     request.head += "Content-Type: application/vnd.schemaregistry.v1+json\r\nContent-Length: " +
                     std::to_string(body.size()) + "\r\n";
@@ -259,7 +262,7 @@ async<Result<Document>> Client::ask(const Server& server, const std::string& pat
     if (response.error().refused()) response.error().kind = ErrorKind::denied;
     co_return std::move(response.error());
   }
-  if (tokens_ && response->status == 401) tokens_->refused(*token);
+  if (response->status == 401) tokens_.refused(*token);
   co_return read_answer(name, *response, http_->clock().wall());
 }
 

@@ -2,9 +2,10 @@
 // credentials go only to the configured servers. One call at a time; event loop thread.
 #pragma once
 
+#include "credentials/login.hpp"
 #include "drom/spi/build_context.hpp"
 #include "formats/schema_registry/codec.hpp"
-#include "net/http/client/oauth.hpp"
+#include "net/http/client/client.hpp"
 
 namespace drom::schema_registry {
 
@@ -53,7 +54,7 @@ class Client {
                               const std::string& body);
 
   std::shared_ptr<http::HttpClient> http_;
-  std::shared_ptr<http::TokenSource> tokens_;
+  credentials::Login tokens_;
   std::vector<Server> servers_;  // the one that has answered last is the first
   std::string fields_;           // secret
   Tally* tally_ = nullptr;

@@ -5,17 +5,8 @@
 namespace drom::http {
 namespace {
 
-async<> examine_login(HttpClient& client, OAuthOptions options, Findings& out) {
-  TokenSource source(client.shared_from_this(), options);
-  const Result<std::string> token = co_await source.token(options.client.response_timeout);
-  if (token)
-    out.ok("has a token from " + options.uri);
-  else
-    out.cannot_connect(token.error());
-}
-
 async<> examine_service(HttpClient& client, ClientOptions options,
-                        std::shared_ptr<const OAuthOptions> oauth, Findings& out) {
+                        std::function<async<>(Findings&)> login, Findings& out) {
   if (skips_computed_host(options.target.host, out)) co_return;
   const Result<std::unique_ptr<Connection>> connection = co_await client.connect_only(options);
   if (connection) {
@@ -29,21 +20,20 @@ async<> examine_service(HttpClient& client, ClientOptions options,
   if (options.target.tls && options.tls.trust_all)
     out.warning(ailment::kCertificate, "trustAllCertificates is set, so anybody can pose as it",
                 "name its authority with caFile instead");
-  if (oauth) co_await examine_login(client, *oauth, out);
+  if (login) co_await login(out);
 }
 
 }  // namespace
 
 DoctorCheck client_check(BuildContext& context, const ClientOptions& options,
-                         std::shared_ptr<const OAuthOptions> oauth, Location where) {
+                         std::function<async<>(Findings&)> login, Location where) {
   const std::string url =
       (options.target.tls ? "https://" : "http://") + options.target.authority();
   std::string server = url + options.tls.id() + (options.target.public_only ? "public" : "");
   if (options.proxy) server += options.proxy->name();
-  if (oauth) server += oauth->uri + oauth->client_id + oauth->client_secret + oauth->scope;
   return {server,
           std::bind_front(examine_service, std::ref(HttpClient::of(context)), options,
-                          std::move(oauth)),
+                          std::move(login)),
           url, std::move(where)};
 }
 

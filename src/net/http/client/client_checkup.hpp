@@ -2,14 +2,14 @@
 // GET can have an effect.
 #pragma once
 
-#include "net/http/client/oauth.hpp"
+#include "net/http/client/client.hpp"
 #include "spi/checkup.hpp"
 
 namespace drom::http {
 
-// Connects, also through a proxy, and checks the certificates. With `oauth`, it fetches a token.
+// Connects, also through a proxy, and checks the certificates. Then it runs `login`.
 // The subject is the server, so its endpoints share the check.
 DoctorCheck client_check(BuildContext& context, const ClientOptions& options,
-                         std::shared_ptr<const OAuthOptions> oauth = nullptr, Location where = {});
+                         std::function<async<>(Findings&)> login = nullptr, Location where = {});
 
 }  // namespace drom::http
