@@ -27,8 +27,8 @@ struct Request {
   // A second effect does no harm, so it is sent again after a lost answer or a 5xx. Any request is
   // sent again if it was throttled or its keys had expired.
   bool repeatable = false;
-  bool streams = false;            // a 2xx body can come as Response::stream, without a limit
-  bool fails_with_200 = false;     // a 200 can hold <Error>: S3's copy and end of a multipart upload
+  bool streams = false;         // a 2xx body can come as Response::stream, without a limit
+  bool fails_with_200 = false;  // a 200 can hold <Error>: S3's copy and end of a multipart upload
   std::vector<int> accepted = {};  // statuses beside 2xx that are no error
   LongPoll* poll = nullptr;        // sends on its connection, without retries
   milliseconds wait{0};            // how long the server can hold the request; adds to the timeout

@@ -16,6 +16,9 @@
 
 namespace drom::aws {
 
+inline constexpr std::string_view kClockHint =
+    "set the clock of this machine: AWS allows a few minutes";
+
 struct Fault {
   int status = 0;    // for an entry of a batch: 400 if it is the sender's fault, else 500
   std::string code;  // without a namespace; empty if the answer has none, as for HEAD

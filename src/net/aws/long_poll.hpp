@@ -30,7 +30,8 @@ class LongPoll {
  private:
   async<Result<void>> connect(const http::ClientOptions& options);
 
-  Shard shard_;
+  boost::asio::io_context& io_;
+  Clock& clock_;  // real
   http::Sweep sweep_;
   http::Way way_;
   std::unique_ptr<http::Connection> connection_;
