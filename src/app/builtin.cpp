@@ -3,6 +3,7 @@
 #include "drom/app.hpp"
 #include "durable/sql_groups.hpp"
 #include "eip/steps.hpp"
+#include "net/aws/beans.hpp"
 #include "resilience/policies.hpp"
 #include "rest/routes.hpp"
 #include "spi/memory_idempotent_repository.hpp"
@@ -24,6 +25,7 @@ void register_for_one_thread(Registry& registry) {
   registry.add_expander({"rest", expand_rests});
   register_kamelet_finder(registry);
   credentials::register_credentials(registry);
+  aws::register_beans(registry);
   sql::register_sql(registry);
   register_sql_idempotent(registry);
   durable::register_sql_groups(registry);

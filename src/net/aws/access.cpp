@@ -49,22 +49,31 @@ void add_access_options(ConfigSpec& spec) {
                    "How the proxy itself is reached; HTTPS is not supported.", "HTTP")});
 }
 
-Result<Access> read_access(const Config& config, BuildContext& context, std::string_view service) {
+Result<Access> find_access(BuildContext& context, std::string_view service,
+                           const std::string& profile, std::string region) {
   Access out;
   out.variables = read_variables(context.properties(), service);
-  const std::string name = profile_name(out.variables, config.text("profileCredentialsName"));
-  out.profile = read_profile(out.variables, name).value_or(Table());
-  std::string region = config.text("region");
+  out.profile = read_profile(out.variables, profile_name(out.variables, profile)).value_or(Table());
   if (region.empty()) region = configured_region(out.variables, out.profile);
-  if (!region.empty()) {
-    Result<std::string> parsed = parse_region(region);
-    if (!parsed) return parsed.error();
-    out.region = std::move(*parsed);
-  }
+  if (region.empty()) return out;
+  Result<std::string> parsed = parse_region(region);
+  if (!parsed) return parsed.error();
+  out.region = std::move(*parsed);
+  return out;
+}
+
+Result<Access> read_access(const Config& config, BuildContext& context, std::string_view service) {
   Result<std::shared_ptr<const http::Proxy>> proxy = read_proxy(config);
   if (!proxy) return proxy.error();
-  out.proxy = std::move(*proxy);
+  Result<Access> out =
+      find_access(context, service, config.text("profileCredentialsName"), config.text("region"));
+  if (out) out->proxy = std::move(*proxy);
   return out;
+}
+
+Result<Settings> locate_sts(Access access, const std::string& url) {
+  if (access.region.empty()) access.region = "us-east-1";  // where its global endpoint is
+  return locate(access, "sts", url);
 }
 
 Result<Settings> locate(const Access& access, std::string_view service, const std::string& url) {

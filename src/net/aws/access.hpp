@@ -18,8 +18,13 @@ struct Access {
 // Errors: config.
 Result<Access> read_access(const Config& config, BuildContext& context, std::string_view service);
 
+// The same without options. An empty `profile` or `region` is taken from the variables.
+Result<Access> find_access(BuildContext& context, std::string_view service,
+                           const std::string& profile, std::string region);
+
 // Settings without keys. `url` wins over a configured endpoint. Errors: config.
 Result<Settings> locate(const Access& access, std::string_view service, const std::string& url);
+Result<Settings> locate_sts(Access access, const std::string& url);
 
 // The login of accessKey, secretKey and sessionToken, or of the bean in the option `provider`.
 // nullopt: none of them is given. Errors: config.

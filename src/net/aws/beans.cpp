@@ -39,7 +39,7 @@ class TokenProvider final : public credentials::Provider {
       return Error(ErrorKind::config, "a token of RDS needs the name of the database user");
     if (region_of(target).empty() && will_start_)
       return Error(ErrorKind::config, "no AWS region is named, and " + target.host + " has none",
-                   "set region of the bean, or AWS_REGION");
+                   "set AWS_REGION, or `region` of the bean");
     return {};
   }
 
@@ -116,7 +116,7 @@ ConfigSpec msk_spec() {
                    "Signs the OAUTHBEARER tokens for Kafka on MSK.");
 }
 
-Result<ChainOptions> read_chain(const Config& config, Access access, BuildContext& context) {
+Result<ChainOptions> read_chain(const Config& config, const Access& access, BuildContext& context) {
   ChainOptions out;
   out.variables = access.variables;
   out.profile = config.text("profileCredentialsName");
@@ -134,8 +134,7 @@ Result<ChainOptions> read_chain(const Config& config, Access access, BuildContex
   } else if (config.given("roleSessionName") || config.given("externalId")) {
     return Error(ErrorKind::config, "roleSessionName and externalId need roleArn");
   }
-  if (access.region.empty()) access.region = "us-east-1";  // where the global endpoint of STS is
-  out.sts = locate(access, "sts", config.text("stsEndpoint"));
+  out.sts = locate_sts(access, config.text("stsEndpoint"));
   if (!out.sts && config.has("stsEndpoint")) return out.sts.error();
   return out;
 }
@@ -148,8 +147,7 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   if (!chain) return chain.error();
   std::shared_ptr<credentials::Provider> provider = make_chain(std::move(*chain), context);
   if (Kind != Gives::keys) {
-    credentials::Login keys(
-        std::make_shared<credentials::Source>("AWS credentials", std::move(provider), context));
+    credentials::Login keys = cached_keys(std::move(provider), context);
     TokenProvider::Regions regions{config.text("region").empty() ? "" : access->region,
                                    access->region};
     provider = std::make_shared<TokenProvider>(Kind, std::move(keys), std::move(regions), context);
@@ -159,6 +157,18 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
 }
 
 }  // namespace
+
+Result<credentials::Login> msk_login(BuildContext& context, credentials::Target broker) {
+  Result<Access> access = find_access(context, "sts", "", region_in_host(broker.host));
+  if (!access) return access.error();
+  ChainOptions chain{access->variables, {}, {}, {}, locate_sts(*access, "")};
+  auto provider = std::make_shared<TokenProvider>(
+      Gives::msk, cached_keys(make_chain(std::move(chain), context), context),
+      TokenProvider::Regions{access->region, {}}, context);
+  if (Result<void> served = provider->serves(broker); !served) return served.error();
+  return credentials::Login(
+      std::make_shared<credentials::Source>("the MSK login", std::move(provider), context));
+}
 
 void register_beans(Registry& registry) {
   for (const BeanInfo& info : {BeanInfo{"drom.aws", keys_spec, make_bean<Gives::keys>, {}},

@@ -2,10 +2,13 @@
 // of a database, and drom.awsMsk the token for Kafka. Load time.
 #pragma once
 
-#include "drom/spi/registry.hpp"
+#include "credentials/login.hpp"
 
 namespace drom::aws {
 
 void register_beans(Registry& registry);
+
+// The login of a drom.awsMsk without properties. Errors: config.
+Result<credentials::Login> msk_login(BuildContext& context, credentials::Target broker);
 
 }  // namespace drom::aws

@@ -192,6 +192,12 @@ std::shared_ptr<credentials::Provider> make_chain(ChainOptions options, BuildCon
   return std::make_shared<Chain>(std::move(options), context);
 }
 
+credentials::Login cached_keys(std::shared_ptr<credentials::Provider> chain,
+                               BuildContext& context) {
+  return credentials::Login(
+      std::make_shared<credentials::Source>("AWS credentials", std::move(chain), context));
+}
+
 std::shared_ptr<KeySource> key_source_of(credentials::Login login) {
   return std::make_shared<LoginKeys>(std::move(login));
 }

@@ -17,6 +17,7 @@ struct ChainOptions {
 };
 
 std::shared_ptr<credentials::Provider> make_chain(ChainOptions options, BuildContext& context);
+credentials::Login cached_keys(std::shared_ptr<credentials::Provider> chain, BuildContext& context);
 std::shared_ptr<KeySource> key_source_of(credentials::Login login);
 
 inline Keys keys_of(const credentials::Credential& credential) {

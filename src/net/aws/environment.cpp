@@ -47,7 +47,7 @@ std::map<std::string, Table> read_sections(const Table& variables, std::string_v
     if (!variables.has("HOME")) return {};
     path.replace(0, 1, variables["HOME"]);
   }
-  return parse_sections(read_text(path).value_or(""));
+  return parse_sections(file::read_text(path).value_or(""));
 }
 
 // "profile   a" is "profile a".

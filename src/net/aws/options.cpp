@@ -19,9 +19,8 @@ std::shared_ptr<KeySource> shared_chain(const Access& access, const std::string&
   std::shared_ptr<KeySource>& out =
       chains.by_settings[{profile, access.region, access.proxy ? access.proxy->name() : ""}];
   if (out) return out;
-  ChainOptions options{access.variables, profile, {}, {}, locate(access, "sts", "")};
-  out = key_source_of(credentials::Login(std::make_shared<credentials::Source>(
-      "AWS credentials", make_chain(std::move(options), context), context)));
+  ChainOptions options{access.variables, profile, {}, {}, locate_sts(access, "")};
+  out = key_source_of(cached_keys(make_chain(std::move(options), context), context));
   return out;
 }
 

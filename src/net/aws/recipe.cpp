@@ -23,7 +23,7 @@ Error unusable(std::string what, std::string hint = {}) {
 }
 
 Result<std::string> read_token(const std::string& path) {
-  std::string token = read_text(path).value_or("");
+  std::string token = file::read_text(path).value_or("");
   token.erase(token.find_last_not_of(" \t\r\n") + 1);
   if (!token.empty()) return token;
   return unusable("the token file " + path + " is empty or cannot be read");

@@ -20,6 +20,7 @@ std::string rds_token(const Keys& keys, std::string_view region, std::string_vie
 
 std::string msk_token(const Keys& keys, std::string_view region, WallTime now) {
   // Nothing is sent to this host. The signers of AWS use it in all partitions.
+  // lint: allow(plugin-name) a host of AWS
   const std::string host = "kafka." + std::string(region) + ".amazonaws.com";
   const std::string no_body = sha256_hex("");
   const Pairs query{{"Action", "kafka-cluster:Connect"}};
