@@ -44,7 +44,7 @@ std::vector<OptionSpec> common_bean_options() {
 }
 
 std::vector<OptionSpec> server_bean_options() {
-  return {
+  std::vector<OptionSpec> out = {
       {.name = "poolSize",
        .type = OptionType::integer,
        .doc = "Connections that routes share; they open on use. When all are busy, leases, stores "
@@ -65,6 +65,8 @@ std::vector<OptionSpec> server_bean_options() {
        .minimum = 1,
        .maximum = 86'400'000},
   };
+  credentials::add_option(out);
+  return out;
 }
 
 ConfigSpec sqlite_spec() {
@@ -221,7 +223,12 @@ std::string url_of_parts(const std::string& scheme, const Config& config) {
 Result<std::shared_ptr<Database>> make_jdbc(const std::string& name, const std::string& url,
                                             const Config& config, BuildContext& context) {
   const std::string_view sqlite = "jdbc:sqlite:";
+  [[maybe_unused]] const credentials::LoginOptions names{
+      .user = config.has("username") ? "username" : "user",
+      .url = config.has("jdbcUrl") ? "jdbcUrl" : "url"};
   if (url.starts_with(sqlite)) {
+    if (config.has(credentials::kOption))
+      return Error(ErrorKind::config, "SQLite has no login", "leave credentialsProvider out");
     if (Result<void> loaded = load_libraries("sqlite"); !loaded) return loaded.error();
     SqliteOptions options = common_options(name, url.substr(sqlite.size()), config, context);
     return make_sqlite(std::move(options), context.io(), context.clock(), context.log());
@@ -233,12 +240,13 @@ Result<std::shared_ptr<Database>> make_jdbc(const std::string& name, const std::
     for (const char* user : {"user", "username"})
       if (config.has(user)) keywords.emplace_back("user", config.text(user));
     if (config.has("password")) keywords.emplace_back("password", config.text("password"));
-    return make_postgres_from(name, url.substr(jdbc.size()), std::move(keywords), config, context);
+    return make_postgres_from(name, url.substr(jdbc.size()), std::move(keywords), names, config,
+                              context);
   }
 #endif
 #ifdef DROM_MYSQL
   if (url.starts_with("jdbc:mysql:") || url.starts_with("jdbc:mariadb:"))
-    return make_mysql_from(name, url, config, context);
+    return make_mysql_from(name, url, names, config, context);
 #endif
   if (names_sql_server(url)) return no_sql_server();
   // The url may hold a password, so it is not repeated here.

@@ -34,14 +34,15 @@ BeanInfo postgres_bean();
 // Reads the common and the server options of `config`.
 Result<std::shared_ptr<Database>> make_postgres_from(
     const std::string& name, const std::string& url,
-    std::vector<std::pair<std::string, std::string>> keywords, const Config& config,
-    BuildContext& context);
+    std::vector<std::pair<std::string, std::string>> keywords,
+    const credentials::LoginOptions& names, const Config& config, BuildContext& context);
 #endif
 
 #ifdef DROM_MYSQL
 BeanInfo mysql_bean();
 // Reads the common and the server options of `config`, and username and password, which win.
 Result<std::shared_ptr<Database>> make_mysql_from(const std::string& name, const std::string& url,
+                                                  const credentials::LoginOptions& names,
                                                   const Config& config, BuildContext& context);
 #endif
 

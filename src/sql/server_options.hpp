@@ -1,11 +1,16 @@
-// The settings that data sources on a database server have in common. Plain data.
+// The settings that data sources on a database server have in common.
 #pragma once
 
 #include <string>
 
+#include "credentials/login.hpp"
 #include "drom/base/time.hpp"
 
 namespace drom::sql {
+
+// Of Azure Database for PostgreSQL and for MySQL.
+inline constexpr const char* kAzureDatabaseScope =
+    "https://ossrdbms-aad.database.windows.net/.default";
 
 struct ServerOptions {
   std::string name;  // the bean's
@@ -14,7 +19,8 @@ struct ServerOptions {
   milliseconds connect_timeout{10000};
   milliseconds statement_timeout{60000};
   size_t statements_max = 256;
-  std::string init;  // a script run at open; may be empty
+  std::string init;          // a script run at open; may be empty
+  credentials::Login login;  // if it changes, it wins over the user and password of the driver
 };
 
 }  // namespace drom::sql

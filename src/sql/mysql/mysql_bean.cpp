@@ -36,13 +36,45 @@ ConfigSpec mysql_spec() {
   return spec;
 }
 
-Result<std::shared_ptr<Database>> make_from(MysqlOptions options, BuildContext& context) {
+credentials::Credential login_of_url(const std::string& url) {
+  MysqlOptions options;
+  if (!read_mysql_url(url, options)) return {};
+  return {.user = options.user, .secret = options.password};
+}
+
+Result<void> read_login(const Config& config, credentials::LoginOptions names,
+                        BuildContext& context, MysqlOptions& options) {
+  using Tls = MysqlOptions::Tls;
+  names.login_of_url = login_of_url;
+  const credentials::Target target{.host = options.socket.empty() ? options.host : "",
+                                   .port = static_cast<uint16_t>(options.port),
+                                   .tls = true,  // made sure below
+                                   .azure_scope = kAzureDatabaseScope};
+  Result<credentials::Login> login = credentials::read_login(config, context, names, target);
+  if (!login) return login.error();
+  // Without verification the client library logs in before we can see that there is no TLS, and a
+  // server can ask for the token in clear text.
+  const bool verified = options.tls == Tls::verify_full ||
+                        (options.tls == Tls::automatic && !options.on_this_machine());
+  if (!verified && login->needs_tls(target.host))
+    return Error(ErrorKind::config, "the token could go to " + target.host + " without TLS",
+                 "write sslmode=verify-full, or set allowWithoutTls of the credentials' bean in a "
+                 "trusted network");
+  options.login = std::move(*login);
+  return {};
+}
+
+Result<std::shared_ptr<Database>> make_from(MysqlOptions options,
+                                            const credentials::LoginOptions& names,
+                                            const Config& config, BuildContext& context) {
+  if (Result<void> read = read_login(config, names, context, options); !read) return read.error();
   if (Result<void> loaded = load_libraries("mysql"); !loaded) return loaded.error();
   Rehearsal* const rehearsal = Rehearsal::of(context);
   if (const auto scratch = rehearsal ? rehearsal->server(options.name, "mysql") : std::nullopt) {
     if (!*scratch) return scratch->error();
     MysqlOptions own;
     static_cast<ServerOptions&>(own) = options;
+    own.login = {};
     own.time_zone = options.time_zone;
     if (Result<void> read = read_mysql_url(**scratch, own); !read) return read.error();
     options = std::move(own);
@@ -76,7 +108,8 @@ Result<void> make_mysql_bean(const std::string& name, const Config& config, Buil
   files.ca_file = options.ca_file;
   if (Result<void> read = net::read_tls(config, files, kMysqlTlsNames); !read) return read;
   options.ca_file = files.ca_file;
-  Result<std::shared_ptr<Database>> made = make_from(std::move(options), context);
+  Result<std::shared_ptr<Database>> made =
+      make_from(std::move(options), {.user = "user", .url = "url"}, config, context);
   if (!made) return made.error();
   bind_database(name, std::move(*made), config, context);
   return {};
@@ -87,6 +120,7 @@ Result<void> make_mysql_bean(const std::string& name, const Config& config, Buil
 BeanInfo mysql_bean() { return {"drom.mysql", mysql_spec, make_mysql_bean, {"drom.mariadb"}}; }
 
 Result<std::shared_ptr<Database>> make_mysql_from(const std::string& name, const std::string& url,
+                                                  const credentials::LoginOptions& names,
                                                   const Config& config, BuildContext& context) {
   MysqlOptions options;
   read_server_options(name, config, context, options);
@@ -94,7 +128,7 @@ Result<std::shared_ptr<Database>> make_mysql_from(const std::string& name, const
   for (const char* user : {"user", "username"})
     if (config.has(user)) options.user = config.text(user);
   if (config.has("password")) options.password = config.text("password");
-  return make_from(std::move(options), context);
+  return make_from(std::move(options), names, config, context);
 }
 
 }  // namespace drom::sql

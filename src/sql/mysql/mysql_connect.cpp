@@ -50,15 +50,16 @@ bool MysqlOptions::on_this_machine() const {
 MysqlConnection::MysqlConnection(const MysqlOptions& options)
     : options_(options), statements_(options.statements_max) {}
 
-Result<std::unique_ptr<MysqlConnection>> MysqlConnection::connect(const MysqlOptions& options) {
+Result<std::unique_ptr<MysqlConnection>> MysqlConnection::connect(
+    const MysqlOptions& options, const credentials::Credential& login) {
   block_sigpipe();
   std::unique_ptr<MysqlConnection> self(new MysqlConnection(options));
-  if (Result<void> ready = self->dial(); !ready) return ready.error();
+  if (Result<void> ready = self->dial(login); !ready) return ready.error();
   if (Result<void> ready = self->set_up(); !ready) return ready.error();
   return self;
 }
 
-Result<void> MysqlConnection::dial() {
+Result<void> MysqlConnection::dial(const credentials::Credential& login) {
   using Tls = MysqlOptions::Tls;
   handle_.reset(mysql_init(nullptr));
   if (!handle_) return Error(ErrorKind::transient, "cannot connect to MariaDB: out of memory");
@@ -92,7 +93,7 @@ Result<void> MysqlConnection::dial() {
   };
   const char* host = options_.socket.empty() ? options_.host.c_str() : nullptr;
   // CLIENT_FOUND_ROWS: an UPDATE counts the rows that it found, as in the other dialects.
-  if (!mysql_real_connect(mysql, host, or_null(options_.user), or_null(options_.password),
+  if (!mysql_real_connect(mysql, host, or_null(login.user), or_null(login.secret),
                           or_null(options_.database), options_.port, or_null(options_.socket),
                           CLIENT_FOUND_ROWS)) {
     Error error = failure();

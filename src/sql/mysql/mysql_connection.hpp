@@ -37,7 +37,8 @@ struct MysqlOptions : ServerOptions {
 
 class MysqlConnection {
  public:
-  static Result<std::unique_ptr<MysqlConnection>> connect(const MysqlOptions& options);
+  static Result<std::unique_ptr<MysqlConnection>> connect(const MysqlOptions& options,
+                                                          const credentials::Credential& login);
   ~MysqlConnection() = default;
   MysqlConnection(const MysqlConnection&) = delete;
   MysqlConnection& operator=(const MysqlConnection&) = delete;
@@ -77,7 +78,7 @@ class MysqlConnection {
   };
 
   explicit MysqlConnection(const MysqlOptions& options);
-  Result<void> dial();
+  Result<void> dial(const credentials::Credential& login);
   Result<void> set_up();
   Result<void> run_text(const std::string& sql);
   Result<void> choose_zone();

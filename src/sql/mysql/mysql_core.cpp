@@ -1,7 +1,33 @@
 #include "sql/mysql/mysql_core.hpp"
 
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/detached.hpp>
+
 namespace drom::sql {
 namespace {
+
+constexpr std::string_view kNoSession = "the new session has ended at once";
+
+credentials::Credential fixed_login(const MysqlOptions& options) {
+  return {.user = options.user, .secret = options.password};
+}
+
+Result<void> open_session(MysqlWorker& worker, const MysqlOptions& options,
+                          const credentials::Credential& login) {
+  Result<std::unique_ptr<MysqlConnection>> fresh = MysqlConnection::connect(options, login);
+  if (!fresh) return fresh.error();
+  worker.connection = std::move(*fresh);
+  return {};
+}
+
+async<> send_kill(std::shared_ptr<MysqlCore> core, std::shared_ptr<MysqlKill> kill) {
+  Result<credentials::Credential> login = fixed_login(core->options);
+  if (core->options.login.changes()) login = co_await core->options.login.get();
+  if (!login) co_return;  // statementTimeout ends the statement
+  if (!core->kill_lane) core->kill_lane.emplace(core->io, "my-kill");
+  core->kill_lane->push(
+      [kill, &options = core->options, login = std::move(*login)] { kill->send(options, login); });
+}
 
 Error transaction_control(const char* what, const char* state) {
   Error error(ErrorKind::rejected, what,
@@ -68,10 +94,22 @@ Result<void> make_ready(MysqlWorker& worker, const MysqlOptions& options) {
   // Detect a session that was closed while idle (server restart) before sending anything.
   if (worker.connection && !worker.connection->still_there()) worker.connection.reset();
   if (worker.connection) return {};
-  Result<std::unique_ptr<MysqlConnection>> fresh = MysqlConnection::connect(options);
-  if (!fresh) return fresh.error();
-  worker.connection = std::move(*fresh);
-  return {};
+  if (options.login.changes()) return Error(ErrorKind::not_connected, std::string(kNoSession));
+  return open_session(worker, options, fixed_login(options));
+}
+
+bool lacks_login(const Error& error) { return error.what == kNoSession; }
+
+async<Result<void>> log_in(MysqlWorker& worker, const MysqlOptions& options) {
+  for (bool first = true;; first = false) {
+    const Result<credentials::Credential> login = co_await options.login.get();
+    if (!login) co_return login.error();
+    const auto work = [&] { return open_session(worker, options, *login); };
+    Result<void> opened = co_await worker.lane.call(work);
+    if (opened || opened.error().kind != ErrorKind::denied || !first) co_return opened;
+    const bool replaced = co_await options.login.replace(*login);
+    if (!replaced) co_return opened;
+  }
 }
 
 Result<std::vector<Rows>> run_trip(MysqlWorker& worker, const MysqlOptions& options,
@@ -92,12 +130,12 @@ async<Result<std::vector<Rows>>> perform(MysqlCore& core, MysqlWorker& worker, M
                                          Cancellation* cancellation) {
   if (cancellation) trip.kill = std::make_shared<MysqlKill>();
   const Cancellation::Hook hook(cancellation, [&core, &trip] {
-    if (!trip.kill->request()) return;
-    if (!core.kill_lane) core.kill_lane.emplace(core.io, "my-kill");
-    core.kill_lane->push([kill = trip.kill, &options = core.options] { kill->send(options); });
+    if (trip.kill->request())
+      boost::asio::co_spawn(core.io, send_kill(core.shared_from_this(), trip.kill),
+                            boost::asio::detached);
   });
   const auto work = [&worker, &core, &trip] { return run_trip(worker, core.options, trip); };
-  Result<std::vector<Rows>> rows = co_await worker.lane.call(work);
+  Result<std::vector<Rows>> rows = co_await in_session(worker, core.options, work);
   co_return rows;
 }
 

@@ -34,7 +34,7 @@ struct MysqlWorker {
   static bool still_there() { return true; }
 };
 
-struct MysqlCore : SessionPool<MysqlOptions, MysqlWorker> {
+struct MysqlCore : SessionPool<MysqlOptions, MysqlWorker>, std::enable_shared_from_this<MysqlCore> {
   static constexpr const char* kServer = "MariaDB or MySQL";
 
   using SessionPool::SessionPool;
@@ -64,8 +64,25 @@ Result<std::vector<Rows>> run_trip(MysqlWorker& worker, const MysqlOptions& opti
 async<Result<std::vector<Rows>>> perform(MysqlCore& core, MysqlWorker& worker, MysqlTrip trip,
                                          Cancellation* cancellation);
 Result<void> run_script(MysqlWorker& worker, const MysqlOptions& options, const std::string& text);
-// Opens a session unless the worker has one.
+// Opens a session unless the worker has one. A login that changes can only be asked for on the
+// event loop, so then it fails in a way that lacks_login() recognizes.
 Result<void> make_ready(MysqlWorker& worker, const MysqlOptions& options);
+bool lacks_login(const Error& error);
+async<Result<void>> log_in(MysqlWorker& worker, const MysqlOptions& options);
+
+// Runs `work`, which begins with make_ready(), on the worker's lane. An open session never waits
+// for a provider of credentials.
+template <class F>
+async<std::invoke_result_t<F&>> in_session(MysqlWorker& worker, const MysqlOptions& options,
+                                           F work) {
+  std::invoke_result_t<F&> out = co_await worker.lane.call(work);
+  if (out || !lacks_login(out.error())) co_return out;
+  const Result<void> opened = co_await log_in(worker, options);
+  if (!opened) co_return opened.error();
+  out = co_await worker.lane.call(work);
+  co_return out;
+}
+
 // Leaves the session idle, or closes it.
 void make_idle(MysqlWorker& worker);
 

@@ -37,7 +37,7 @@ class MysqlDatabase final : public PooledDriver<MysqlCore> {
     MysqlWorker& worker = **lease;
     const MysqlOptions& options = core->options;
     const auto work = [&worker, &options, &text] { return run_script(worker, options, text); };
-    Result<void> done = co_await worker.lane.call(work);
+    Result<void> done = co_await in_session(worker, options, work);
     co_return done;
   }
 
@@ -60,7 +60,7 @@ class MysqlDatabase final : public PooledDriver<MysqlCore> {
       if (!done) done.error().what += " (in `init` of data source '" + options.name + "')";
       return done;
     };
-    Result<void> ready = co_await worker.lane.call(work);
+    Result<void> ready = co_await in_session(worker, options, work);
     co_return ready;
   }
 

@@ -41,12 +41,13 @@ bool MysqlKill::requested() {
   return requested_;
 }
 
-void MysqlKill::send(const MysqlOptions& options) {
+void MysqlKill::send(const MysqlOptions& options, const credentials::Credential& login) {
   std::unique_lock lock(mutex_);
   const MysqlConnection::Identity target = target_;
   for (int i = 0; i < kTries && running_; ++i) {
     lock.unlock();
-    const Result<std::unique_ptr<MysqlConnection>> session = MysqlConnection::connect(options);
+    const Result<std::unique_ptr<MysqlConnection>> session =
+        MysqlConnection::connect(options, login);
     if (!session) return;
     // Behind a load balancer the number can be that of a stranger's session on another server.
     const bool same_server = (*session)->identity().server == target.server;

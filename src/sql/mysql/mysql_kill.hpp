@@ -19,7 +19,7 @@ class MysqlKill {
   // True if request() has met a running statement.
   bool may_arrive();
   // Blocks, so it runs on another lane. After a failure statementTimeout ends the statement.
-  void send(const MysqlOptions& options);
+  void send(const MysqlOptions& options, const credentials::Credential& login);
 
  private:
   std::mutex mutex_;

@@ -5,12 +5,12 @@
 namespace drom::sql {
 namespace {
 
-// Arrays for PQconnectStartParams; the strings stay in the options.
+// Arrays for PQconnectStartParams; the strings stay in the arguments.
 struct Parameters {
   std::vector<const char*> keywords;
   std::vector<const char*> values;
 
-  explicit Parameters(const PostgresOptions& options) {
+  Parameters(const PostgresOptions& options, const credentials::Credential& login) {
     // Later values win: first our defaults, then the URL, then the individual options.
     add("application_name", "drom");
     add("keepalives_idle", "30");
@@ -19,6 +19,8 @@ struct Parameters {
     add("gssencmode", "disable");  // trying Kerberos costs file and name lookups
     if (!options.url.empty()) add("dbname", options.url.c_str());
     for (const auto& [keyword, value] : options.keywords) add(keyword.c_str(), value.c_str());
+    if (!login.user.empty()) add("user", login.user.c_str());
+    if (!login.secret.empty()) add("password", login.secret.c_str());
     add("client_encoding", "UTF8");
     add(nullptr, nullptr);
   }
@@ -27,6 +29,54 @@ struct Parameters {
     values.push_back(value);
   }
 };
+
+// `refused`: it failed after the server had asked for the password.
+async<Result<PgHandle>> dial_as(const PostgresOptions& options,
+                                const credentials::Credential& login, bool& refused,
+                                FdWatcher& watcher, Lane& lane, Clock& real_clock) {
+  const std::string what = "cannot connect to PostgreSQL";
+  const std::string& password = login.secret.empty() ? options.password : login.secret;
+  const SteadyTime deadline = real_clock.steady() + options.connect_timeout;
+  const Parameters parameters(options, login);
+  // Resolves the first host, which can block.
+  const auto start = [&parameters] {
+    return PQconnectStartParams(parameters.keywords.data(), parameters.values.data(), 1);
+  };
+  PGconn* const started = co_await lane.call(start);
+  PgHandle handle(started);
+  if (!handle) co_return Error(ErrorKind::transient, what + ": out of memory");
+
+  PostgresPollingStatusType wanted = PGRES_POLLING_WRITING;
+  while (true) {
+    if (PQstatus(handle.get()) == CONNECTION_BAD) wanted = PGRES_POLLING_FAILED;
+    if (wanted == PGRES_POLLING_OK) break;
+    if (wanted == PGRES_POLLING_FAILED) {
+      // libpq gives no SQLSTATE here, and the text is in the server's language.
+      refused = PQconnectionUsedPassword(handle.get()) != 0;
+      co_return pg_not_connected(what, PQerrorMessage(handle.get()), password);
+    }
+    const auto left = std::chrono::ceil<milliseconds>(deadline - real_clock.steady());
+    FdWatcher::Event event = FdWatcher::Event::timeout;
+    if (left.count() > 0) {
+      // The socket may be another one after each step (several hosts, a refused TLS offer).
+      watcher.assign(PQsocket(handle.get()));
+      const auto interest =
+          wanted == PGRES_POLLING_READING ? FdWatcher::Interest::read : FdWatcher::Interest::write;
+      const Counted waiting(watcher.outside().answers);
+      event = co_await watcher.wait(interest, left);
+      watcher.forget();
+    }
+    if (event == FdWatcher::Event::timeout)
+      co_return Error(ErrorKind::not_connected,
+                      what + ": no session within " + drom::to_string(options.connect_timeout),
+                      "check host and port; connectTimeout sets the time");
+    wanted = PQconnectPoll(handle.get());
+  }
+  if (PQsetnonblocking(handle.get(), 1) != 0)
+    co_return pg_not_connected(what, PQerrorMessage(handle.get()), password);
+  watcher.assign(PQsocket(handle.get()));
+  co_return std::move(handle);
+}
 
 }  // namespace
 
@@ -50,44 +100,16 @@ async<Result<std::unique_ptr<PgConnection>>> PgConnection::connect(PgCore& core)
 
 async<Result<PgHandle>> pg_dial(const PostgresOptions& options, FdWatcher& watcher, Lane& lane,
                                 Clock& real_clock) {
-  const std::string what = "cannot connect to PostgreSQL";
-  const SteadyTime deadline = real_clock.steady() + options.connect_timeout;
-  const Parameters parameters(options);
-  // Resolves the first host, which can block.
-  const auto start = [&parameters] {
-    return PQconnectStartParams(parameters.keywords.data(), parameters.values.data(), 1);
-  };
-  PGconn* const started = co_await lane.call(start);
-  PgHandle handle(started);
-  if (!handle) co_return Error(ErrorKind::transient, what + ": out of memory");
-
-  PostgresPollingStatusType wanted = PGRES_POLLING_WRITING;
-  while (true) {
-    if (PQstatus(handle.get()) == CONNECTION_BAD) wanted = PGRES_POLLING_FAILED;
-    if (wanted == PGRES_POLLING_OK) break;
-    if (wanted == PGRES_POLLING_FAILED)
-      co_return pg_not_connected(what, PQerrorMessage(handle.get()), options.password);
-    const auto left = std::chrono::ceil<milliseconds>(deadline - real_clock.steady());
-    FdWatcher::Event event = FdWatcher::Event::timeout;
-    if (left.count() > 0) {
-      // The socket may be another one after each step (several hosts, a refused TLS offer).
-      watcher.assign(PQsocket(handle.get()));
-      const auto interest =
-          wanted == PGRES_POLLING_READING ? FdWatcher::Interest::read : FdWatcher::Interest::write;
-      const Counted waiting(watcher.outside().answers);
-      event = co_await watcher.wait(interest, left);
-      watcher.forget();
-    }
-    if (event == FdWatcher::Event::timeout)
-      co_return Error(ErrorKind::not_connected,
-                      what + ": no session within " + drom::to_string(options.connect_timeout),
-                      "check host and port; connectTimeout sets the time");
-    wanted = PQconnectPoll(handle.get());
+  for (bool first = true;; first = false) {
+    Result<credentials::Credential> login = credentials::Credential();
+    if (options.login.changes()) login = co_await options.login.get();
+    if (!login) co_return std::move(login.error());
+    bool refused = false;
+    Result<PgHandle> handle = co_await dial_as(options, *login, refused, watcher, lane, real_clock);
+    if (!refused || !first) co_return handle;
+    const bool replaced = co_await options.login.replace(*login);
+    if (!replaced) co_return handle;
   }
-  if (PQsetnonblocking(handle.get(), 1) != 0)
-    co_return pg_not_connected(what, PQerrorMessage(handle.get()), options.password);
-  watcher.assign(PQsocket(handle.get()));
-  co_return std::move(handle);
 }
 
 async<Result<void>> PgConnection::dial() {

@@ -35,7 +35,8 @@ Result<void> make_postgres_bean(const std::string& name, const Config& config,
     if (config.has(text)) keywords.emplace_back(text, config.text(text));
   if (config.has("port")) keywords.emplace_back("port", std::to_string(config.integer("port")));
   Result<std::shared_ptr<Database>> made =
-      make_postgres_from(name, config.text("url"), std::move(keywords), config, context);
+      make_postgres_from(name, config.text("url"), std::move(keywords),
+                         {.user = "user", .url = "url"}, config, context);
   if (!made) return made.error();
   bind_database(name, std::move(*made), config, context);
   return {};
@@ -47,18 +48,21 @@ BeanInfo postgres_bean() { return {"drom.postgres", postgres_spec, make_postgres
 
 Result<std::shared_ptr<Database>> make_postgres_from(
     const std::string& name, const std::string& url,
-    std::vector<std::pair<std::string, std::string>> keywords, const Config& config,
-    BuildContext& context) {
+    std::vector<std::pair<std::string, std::string>> keywords,
+    const credentials::LoginOptions& names, const Config& config, BuildContext& context) {
   if (Result<void> loaded = load_libraries("postgres"); !loaded) return loaded.error();
   PostgresOptions options;
   read_server_options(name, config, context, options);
   options.url = url;
   options.keywords = std::move(keywords);
+  if (Result<void> read = read_postgres_login(config, names, context, options); !read)
+    return read.error();
   Rehearsal* const rehearsal = Rehearsal::of(context);
   if (const auto scratch = rehearsal ? rehearsal->server(name, "postgres") : std::nullopt) {
     if (!*scratch) return scratch->error();
     options.url = **scratch;
     options.keywords.clear();
+    options.login = {};
   }
   options.instance = context.rng().uuid();
   if (Result<void> checked = check_options(options); !checked) return checked.error();

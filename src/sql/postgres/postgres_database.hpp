@@ -16,6 +16,11 @@ namespace drom::sql {
 std::shared_ptr<Database> make_postgres(PostgresOptions options, boost::asio::io_context& io,
                                         Clock& clock, Log& log);
 
+// Sets `login`, after `url` and `keywords`. With a provider and a server on another machine, it
+// turns TLS on, or fails if the settings do without it.
+Result<void> read_postgres_login(const Config& config, credentials::LoginOptions names,
+                                 BuildContext& context, PostgresOptions& options);
+
 // Rejects options that libpq cannot parse, and extracts the password for masking.
 Result<void> check_options(PostgresOptions& options);
 
