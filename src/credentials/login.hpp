@@ -43,6 +43,7 @@ class Login {
   explicit Login(Credential fixed) : written_(std::move(fixed)) {}
   // With a source that is no bean. The caller decides about TLS.
   explicit Login(std::shared_ptr<Source> source) : bean_{std::move(source), true} {}
+  Login(Bean bean, Target target) : bean_(std::move(bean)), target_(std::move(target)) {}
 
   // Never blocks the event loop, and does not wait while the cached credential is valid. Errors:
   // not_connected and denied; pass them on unchanged. The call copies the Login.
@@ -85,6 +86,9 @@ class Login {
 // Load time; it fetches nothing. Errors: config.
 Result<Login> read_login(const Config& config, BuildContext& context, const LoginOptions& options,
                          Target target);
+
+// Entra ID as the AZURE_* variables describe it, without a bean. Errors: config.
+Result<Login> entra_login(BuildContext& context, Target target);
 
 // For the check of `drom doctor` that makes no login: asks the provider, if there is one.
 async<> examine_login(Login login, Findings& out);

@@ -180,20 +180,36 @@ class Unconfigured final : public Provider {
   Error why_;
 };
 
+bool can_do_without(const Error& error, BuildContext& context) {
+  return error.cause == LoadCause::absent && (!context.will_start() || Rehearsal::of(context));
+}
+
 Result<void> make_entra_bean(const std::string& name, const Config& config, BuildContext& context) {
   Result<OAuthOptions> options = read_entra(config, context);
   if (options) {
     bind_provider(name, make_oauth_provider(std::move(*options), context), config, context);
     return {};
   }
-  const bool runs = context.will_start() && !Rehearsal::of(context);
   // Bound in any case, so that its users do not report an unknown bean too.
   bind_provider(name, std::make_shared<Unconfigured>(options.error()), config, context);
-  if (runs || options.error().cause != LoadCause::absent) return options.error();
+  if (!can_do_without(options.error(), context)) return options.error();
   return {};
 }
 
 }  // namespace
+
+Result<Login> entra_login(BuildContext& context, Target target) {
+  Bean& bean = context.shared<Bean>(std::make_shared<Bean>);
+  if (bean.source) return Login(bean, std::move(target));
+  const Config defaults =
+      Config::validate(entra_spec(), {}, {}, context.properties(), context.diagnostics());
+  Result<OAuthOptions> options = read_entra(defaults, context);
+  if (!options && !can_do_without(options.error(), context)) return options.error();
+  std::shared_ptr<Provider> provider = options ? make_oauth_provider(std::move(*options), context)
+                                               : std::make_shared<Unconfigured>(options.error());
+  bean.source = std::make_shared<Source>("Entra ID", std::move(provider), context);
+  return Login(bean, std::move(target));
+}
 
 BeanInfo oauth_bean() { return {"drom.oauth2", oauth_spec, make_oauth_bean, {}}; }
 BeanInfo entra_bean() { return {"drom.entra", entra_spec, make_entra_bean, {}}; }

@@ -90,16 +90,16 @@ Result<std::string> fields_of(const Config& config) {
   int logins = 0;
   for (const char* option : {"username", "bearerToken", "oauth2TokenEndpoint"})
     if (config.has(option)) ++logins;
+  if (config.has(credentials::kOption) && !config.has("username")) ++logins;
   if (logins > 1 || (config.has("password") && !config.has("username")))
-    return Error(ErrorKind::config, "the login to the schema registry is ambiguous or incomplete",
-                 "set one of: username with password, bearerToken, oauth2TokenEndpoint");
+    return Error(
+        ErrorKind::config, "the login to the schema registry is ambiguous or incomplete",
+        "set one of: username with password, bearerToken, oauth2TokenEndpoint, credentialsProvider");
   std::string out = "User-Agent: drom/" DROM_VERSION
                     "\r\nAccept: application/vnd.schemaregistry.v1+json, application/json\r\n";
-  if (config.has("username"))
-    out += "Authorization: Basic " +
-           encode_base64(config.text("username") + ":" + config.text("password")) + "\r\n";
-  for (const auto& [option, field] : {std::pair{"bearerToken", "Authorization: Bearer "},
-                                      {"logicalCluster", "target-sr-cluster: "},
+  if (has_header_injection(config.text("bearerToken")))
+    return Error(ErrorKind::config, "bearerToken contains a line break", "remove it");
+  for (const auto& [option, field] : {std::pair{"logicalCluster", "target-sr-cluster: "},
                                       {"identityPoolId", "Confluent-Identity-Pool-Id: "}}) {
     if (has_header_injection(config.text(option)))
       return Error(ErrorKind::config, std::string(option) + " contains a line break", "remove it");
@@ -153,7 +153,19 @@ Result<Client> Client::make(const Config& config, BuildContext& context) {
   }
   if (out.servers_.empty())
     return Error(ErrorKind::config, "the schema registry has no url", "write http://host:8081");
-  if (!config.has("oauth2TokenEndpoint")) return out;
+  if (!config.has("oauth2TokenEndpoint")) {
+    credentials::LoginOptions names{.password = "bearerToken"};
+    if (config.has("username")) names = {.user = "username"};
+    for (const Server& server : out.servers_) {  // each must be fit for the secret
+      const http::Target& at = server.options.target;
+      Result<credentials::Login> login =
+          read_login(config, context, names, {at.host, at.port, at.tls});
+      if (!login) return login.error();
+      out.login_ = std::move(*login);
+    }
+    out.basic_ = config.has("username");
+    return out;
+  }
   const Result<Server> issuer = out.server(config.text("oauth2TokenEndpoint"), config);
   if (!issuer) return issuer.error();
   credentials::OAuthOptions login;
@@ -166,7 +178,7 @@ Result<Client> Client::make(const Config& config, BuildContext& context) {
   login.login = std::move(*client);
   login.scope = config.text("oauth2Scope");
   login.uri = issuer->options.target.place();
-  out.tokens_ = oauth_login(login, context);
+  out.login_ = oauth_login(login, context);
   return out;
 }
 
@@ -245,9 +257,15 @@ async<Result<Document>> Client::ask(const Server& server, const std::string& pat
   request.idempotent = true;
   request.head = (body.empty() ? "GET " : "POST ") + server.base + path +
                  " HTTP/1.1\r\nHost: " + server.options.target.authority() + "\r\n" + fields_;
-  Result<credentials::Credential> token = co_await tokens_.get(budget);
+  Result<credentials::Credential> token = co_await login_.get(budget);
   if (!token) co_return std::move(token.error());
-  if (tokens_.changes()) request.head += "Authorization: Bearer " + token->secret + "\r\n";
+  if (basic_)
+    request.head +=
+        "Authorization: Basic " + encode_base64(token->user + ":" + token->secret) + "\r\n";
+  else if (has_header_injection(token->secret))
+    co_return Error(ErrorKind::denied, "bearerToken contains a line break", "remove it");
+  else if (!token->secret.empty())
+    request.head += "Authorization: Bearer " + token->secret + "\r\n";
   if (!body.empty()) {
     request.head += "Content-Type: application/vnd.schemaregistry.v1+json\r\nContent-Length: " +
                     std::to_string(body.size()) + "\r\n";
@@ -262,7 +280,7 @@ async<Result<Document>> Client::ask(const Server& server, const std::string& pat
     if (response.error().refused()) response.error().kind = ErrorKind::denied;
     co_return std::move(response.error());
   }
-  if (response->status == 401) tokens_.refused(*token);
+  if (response->status == 401) login_.refused(*token);
   co_return read_answer(name, *response, http_->clock().wall());
 }
 

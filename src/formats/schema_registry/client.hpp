@@ -54,9 +54,10 @@ class Client {
                               const std::string& body);
 
   std::shared_ptr<http::HttpClient> http_;
-  credentials::Login tokens_;
+  credentials::Login login_;
+  bool basic_ = false;           // else the secret is a bearer token
   std::vector<Server> servers_;  // the one that has answered last is the first
-  std::string fields_;           // secret
+  std::string fields_;
   Tally* tally_ = nullptr;
   bool normalizes_ = false;
 };

@@ -36,16 +36,16 @@ ConfigSpec mysql_spec() {
   return spec;
 }
 
-credentials::Credential login_of_url(const std::string& url) {
+credentials::Credential mysql_login_of(const std::string& url) {
   MysqlOptions options;
   if (!read_mysql_url(url, options)) return {};
   return {.user = options.user, .secret = options.password};
 }
 
-Result<void> read_login(const Config& config, credentials::LoginOptions names,
-                        BuildContext& context, MysqlOptions& options) {
+Result<void> read_mysql_login(const Config& config, credentials::LoginOptions names,
+                              BuildContext& context, MysqlOptions& options) {
   using Tls = MysqlOptions::Tls;
-  names.login_of_url = login_of_url;
+  names.login_of_url = mysql_login_of;
   const credentials::Target target{.host = options.socket.empty() ? options.host : "",
                                    .port = static_cast<uint16_t>(options.port),
                                    .tls = true,  // made sure below
@@ -67,7 +67,8 @@ Result<void> read_login(const Config& config, credentials::LoginOptions names,
 Result<std::shared_ptr<Database>> make_from(MysqlOptions options,
                                             const credentials::LoginOptions& names,
                                             const Config& config, BuildContext& context) {
-  if (Result<void> read = read_login(config, names, context, options); !read) return read.error();
+  if (Result<void> read = read_mysql_login(config, names, context, options); !read)
+    return read.error();
   if (Result<void> loaded = load_libraries("mysql"); !loaded) return loaded.error();
   Rehearsal* const rehearsal = Rehearsal::of(context);
   if (const auto scratch = rehearsal ? rehearsal->server(options.name, "mysql") : std::nullopt) {

@@ -1,7 +1,8 @@
 # PostgreSQL 15 for tests: a fresh cluster with fsync on, reachable by a unix socket and 127.0.0.1.
 # Exports DROM_TEST_POSTGRES (a libpq conninfo). Where PgBouncer is installed it stands before the
 # server, in transaction mode and with few sessions: DROM_TEST_POSTGRES_POOLER. With DROM_PREFIX_POSTGRES
-# it is the PostgreSQL that is installed there. The contract is in with_servers.sh.
+# it is the PostgreSQL that is installed there. Only members of the role with_password need a password.
+# The contract is in with_servers.sh.
 
 server_packages() {
   echo postgresql pgbouncer
@@ -42,6 +43,7 @@ server_start() {
   run_as postgres "$bin/initdb" -D "$dir/data" -A trust -U postgres -E UTF8 --locale=C.UTF-8 --no-sync \
     >"$dir/log" 2>&1 || return 1
   port=$(free_port) || return 1
+  sed -i '1i host all +with_password 127.0.0.1/32 scram-sha-256' "$dir/data/pg_hba.conf"
   cat >>"$dir/data/postgresql.conf" <<CONF
 listen_addresses = '127.0.0.1'
 port = $port
