@@ -39,11 +39,13 @@ TEST_P(ConductTest, RedeliversAndNamesMessagesAsItsModel) {
     exchange.message.headers.set("key", exchange.key = "k");
     ASSERT_FALSE(running.engine().send_now("direct:send", std::move(exchange)).failed());
   }
-  // The server drops no repeat: that is left to the receiver.
-  ASSERT_TRUE(running.until_out(3)) << running.said();
-  ASSERT_EQ(attempts.size(), 4U);
+  // The model drops no repeat: that is left to the receiver, since a server forgets ids in time.
+  std::vector<std::string> expected = {"a", "a", "b"};
+  if (connector_->features().drops_repeats) expected.erase(expected.begin());
+  ASSERT_TRUE(running.until_out(expected.size())) << running.said();
+  ASSERT_EQ(attempts.size(), expected.size() + 1);
   if (source->in_order || calls) {
-    EXPECT_EQ(texts(running.out()), (std::vector<std::string>{"a", "a", "b"}));
+    EXPECT_EQ(texts(running.out()), expected);
   }
 
   const auto header = [](const Message& message, const std::string& name) {
@@ -72,7 +74,7 @@ TEST_P(ConductTest, RedeliversAndNamesMessagesAsItsModel) {
   if (calls) return;
   // The failed message has come again under its name.
   const bool named_by_sender = component.message_id_headers == std::vector{source->id_header};
-  EXPECT_EQ(deliveries.size(), named_by_sender ? 2U : 3U);
+  EXPECT_EQ(deliveries.size(), named_by_sender ? 2U : expected.size());
 }
 
 INSTANTIATE_TEST_SUITE_P(All, ConductTest, ::testing::ValuesIn(names(&Features::again, false)),
