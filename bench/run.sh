@@ -8,7 +8,10 @@ export DROM_PROGRAM=$build/bin/drom
 for program in "$build"/bin/*_bench "$here"/*_bench.py; do
   [[ -x $program && $(basename "$program") =~ $wanted ]] || continue
   echo "== $(basename "$program")"
-  "$program" || status=1
+  server=()
+  # This server starts only on request.
+  [[ $program != */nats_* ]] || server=(env DROM_SERVERS=nats "$here/../tests/support/with_servers.sh")
+  "${server[@]}" "$program" || status=1
   ran=$((ran + 1))
 done
 ((ran > 0)) || { echo "bench: nothing matches '$wanted'" >&2; status=1; }

@@ -1,0 +1,254 @@
+#include "connectors/nats/client.hpp"
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/post.hpp>
+
+#include "base/to_number.hpp"
+#include "connectors/nats/wire.hpp"
+#include "rt/outside.hpp"
+
+namespace drom::nats {
+namespace {
+
+// The server tells of a refused subject outside any reply, so a call that waits looks for it.
+constexpr milliseconds kRefusalPeriod{500};
+constexpr milliseconds kPingTimeout{5000};
+constexpr milliseconds kDrainTimeout{1000};
+
+Error refused(const std::string& words) {
+  return Error(ErrorKind::denied, "NATS says: " + words,
+               "add the subject to the user's permissions");
+}
+
+}  // namespace
+
+// The calls of one run(). It is known to the client while it lives.
+struct Client::Flight {
+  Flight(Client& owner, Calls all)
+      : client(owner), first(owner.next_number_), waiting(std::move(all)) {
+    client.next_number_ += waiting.size() + 1;
+    client.flights_[first] = this;
+  }
+  ~Flight() { client.flights_.erase(first); }
+  Flight(const Flight&) = delete;
+  Flight& operator=(const Flight&) = delete;
+
+  void finish(CallPtr& call) {
+    call.reset();
+    if (--left == 0) alarm->ring();
+  }
+  void fail(CallPtr& call, const Error& why) {
+    call->failure = why;
+    finish(call);
+  }
+  void fail_all(const Error& why) {
+    for (CallPtr& call : waiting)
+      if (call) fail(call, why);
+  }
+
+  Client& client;
+  uint64_t first;
+  Calls waiting;  // null: finished
+  size_t left = waiting.size();
+  std::unique_ptr<Alarm> alarm = client.shard_.clock.make_alarm();
+};
+
+Client::Client(const Shard& shard, Server server, std::shared_ptr<LazyLane> lane)
+    : shard_(shard), server_(std::move(server)), lane_(std::move(lane)) {}
+
+async<Result<void>> Client::connect() {
+  if (failure_) co_return *failure_;
+  inbox_ = "_INBOX." + shard_.rng.uuid() + ".";
+  wire_ = std::make_shared<Wire>(inbox_, [&io = shard_.io, weak = weak_from_this()] {
+    boost::asio::post(io, [weak] {
+      if (const std::shared_ptr<Client> self = weak.lock()) self->take();
+    });
+  });
+  const size_t count = server_.addresses.size();
+  const size_t start = server_.shuffles ? shard_.rng.next() % count : 0;
+  Result<void> out;
+  for (size_t i = 0; i < count; ++i) {
+    Result<void> tried = co_await connect_to(server_.addresses[(start + i) % count]);
+    if (failure_) co_return *failure_;
+    if (tried) co_return tried;
+    // A refused login says more than a server that is away.
+    if (out || out.error().kind != ErrorKind::denied) out = std::move(tried);
+  }
+  co_return out;
+}
+
+async<Result<void>> Client::connect_to(Address address) {
+  const credentials::Login login = server_.login.at(address.host, address.port);
+  for (bool again = true;; again = false) {
+    const Result<credentials::Credential> who = co_await login.get();
+    if (!who) co_return who.error();
+    if (failure_) co_return *failure_;
+    const auto work = [&] { return wire_->connect(server_, address, *who); };
+    const Result<size_t> payload_max = co_await lane_->get().call(work);
+    if (payload_max) {
+      payload_max_ = *payload_max;
+      connected_ = true;
+      co_return Result<void>();
+    }
+    const Error& error = payload_max.error();
+    if (error.kind != ErrorKind::denied || !again) co_return error;
+    const bool replaced = co_await login.replace(*who);
+    if (!replaced) co_return error;
+  }
+}
+
+void Client::close() { end(Error(ErrorKind::not_connected, "the connection to NATS is closed")); }
+
+void Client::end(Error why) {
+  if (failure_) return;
+  failure_ = std::move(why);
+  if (wire_) {
+    wire_->mute();
+    lane_->get().push([wire = wire_] { wire->close(); });
+  }
+  for (const auto& [first, flight] : flights_) flight->fail_all(*failure_);
+  if (on_closed) on_closed();
+}
+
+void Client::take() {
+  Wire::News news = wire_->take();
+  for (Inbound& reply : news.replies) take_reply(std::move(reply));
+  if (!news.messages.empty() && on_messages) on_messages(news.messages);
+  if (news.end) end(std::move(*news.end));
+}
+
+void Client::take_reply(Inbound reply) {
+  const std::string_view subject = reply.subject();
+  uint64_t number = 0;
+  if (!to_number(subject.substr(subject.rfind('.') + 1), number)) return;
+  const auto after = flights_.upper_bound(number);
+  if (after == flights_.begin()) return;
+  Flight& flight = *std::prev(after)->second;
+  if (number - flight.first >= flight.waiting.size()) return;
+  CallPtr& call = flight.waiting[number - flight.first];
+  if (!call) return;
+  if (reply.status() == 503) {
+    Error error(ErrorKind::transient, "nobody answers on '" + call->message.subject + "'",
+                "start a subscriber, or write `pattern: InOnly` if no reply is expected");
+    error.type = kNoResponders;
+    error.blame = Blame::nobody;
+    return flight.fail(call, error);
+  }
+  const std::string_view data = reply.data();
+  if (call->wants == Call::Wants::confirmation && !data.starts_with(R"({"stream":)") &&
+      !data.starts_with(R"({"error":{)"))
+    return;
+  call->reply = std::move(reply);
+  flight.finish(call);
+}
+
+async<Result<void>> Client::listen(std::string subject, std::string group) {
+  if (failure_) co_return *failure_;
+  const auto work = [&] { return wire_->listen(subject, group); };
+  const Result<void> subscribed = co_await lane_->get().call(work);
+  if (!subscribed) co_return subscribed;
+  co_return co_await ping();
+}
+
+async<Result<void>> Client::ping() {
+  const Result<std::string> refusal = co_await ask_for_refusal(true);
+  if (!refusal) co_return refusal.error();
+  if (!refusal->empty()) co_return refused(*refusal);
+  co_return Result<void>();
+}
+
+async<> Client::stop_listening() {
+  if (!connected_ || failure_) co_return;
+  const auto work = [&] { wire_->drain(kDrainTimeout); };
+  co_await lane_->get().call(work);
+  take();
+}
+
+async<Result<std::string>> Client::ask_for_refusal(bool pings) {
+  if (failure_) co_return *failure_;
+  const milliseconds timeout = std::min(server_.timeout, kPingTimeout);
+  const auto work = [&]() -> Result<std::string> {
+    const Result<void> answered = pings ? wire_->ping(timeout) : Result<void>();
+    if (!answered) return answered.error();
+    return wire_->refusal();
+  };
+  Result<std::string> out = co_await lane_->get().call(work);
+  take();
+  if (!out) end(out.error());
+  if (out && !out->empty()) refused_ = true;
+  co_return out;
+}
+
+void Client::write(Calls calls, uint64_t first) {
+  lane_->get().push([wire = wire_, calls = std::move(calls), first] { wire->write(calls, first); });
+}
+
+void Client::send(Calls calls) {
+  std::erase_if(calls, [&](const CallPtr& call) { return !fits(*call); });
+  if (!failure_ && !calls.empty()) write(std::move(calls), 0);
+}
+
+// The server would end the connection over a message that is too large.
+bool Client::fits(Call& call) const {
+  const size_t size = call.message.size();
+  if (size <= payload_max_) return true;
+  call.failure = Error(ErrorKind::data,
+                       "the message has " + std::to_string(size) + " bytes with its headers, and " +
+                           "the server takes " + std::to_string(payload_max_),
+                       "raise max_payload of the server, or use claimCheck");
+  return false;
+}
+
+async<> Client::run(Calls calls) {
+  Flight flight(*this, std::move(calls));
+  if (failure_) co_return flight.fail_all(*failure_);
+  for (CallPtr& call : flight.waiting)
+    if (!fits(*call)) flight.finish(call);
+  if (flight.left == 0) co_return;
+  write(flight.waiting, flight.first);
+  const auto is_plain = [](const CallPtr& call) {
+    return call && call->wants == Call::Wants::nothing;
+  };
+  if (std::ranges::any_of(flight.waiting, is_plain)) {
+    co_await examine(flight, true);
+    for (CallPtr& call : flight.waiting)
+      if (is_plain(call)) flight.finish(call);
+  }
+
+  const Counted awaited(Outside::of(shard_.io).answers);
+  const SteadyTime due = shard_.clock.steady() + server_.timeout;
+  while (flight.left > 0) {
+    const auto rest = std::chrono::ceil<milliseconds>(due - shard_.clock.steady());
+    if (rest > milliseconds(0)) {
+      const bool rung = co_await flight.alarm->wait(std::min(rest, kRefusalPeriod));
+      if (!rung) co_await examine(flight, false);
+      continue;
+    }
+    co_await examine(flight, true);
+    flight.fail_all(Error(ErrorKind::timeout,
+                          "no answer within " + std::to_string(server_.timeout.count()) + " ms",
+                          "see requestTimeout"));
+  }
+}
+
+// Fails the calls that the server has refused. A ping tells a dead connection from a slow receiver.
+async<> Client::examine(Flight& flight, bool pings) {
+  const Result<std::string> refusal = co_await ask_for_refusal(pings);
+  if (!refusal || refusal->empty()) co_return;
+  const bool gets_no_replies = refusal->find("for Subscription") != std::string::npos;
+  for (CallPtr& call : flight.waiting)
+    if (call && ((gets_no_replies && call->wants != Call::Wants::nothing) ||
+                 refusal->find('"' + call->message.subject + '"') != std::string::npos))
+      flight.fail(call, refused(*refusal));
+}
+
+async<Result<Inbound>> Client::request(std::string subject, std::string body) {
+  const auto call = std::make_shared<Call>(Outbound{std::move(subject), Value(std::move(body))},
+                                           Call::Wants::reply);
+  Calls calls(1, call);
+  co_await run(std::move(calls));
+  if (call->failure) co_return *call->failure;
+  co_return std::move(call->reply);
+}
+
+}  // namespace drom::nats

@@ -1,0 +1,386 @@
+// The source for JetStream: a durable pull consumer on the broker kit.
+//
+// What an earlier process has left unacknowledged returns only after the consumer's ack_wait, and in
+// any order, while newer messages would come at once. A subscription therefore begins by gathering:
+// it hands out nothing until those messages are here or finished, and then sorts them.
+#include <algorithm>
+#include <boost/asio/io_context.hpp>
+#include <deque>
+
+#include "broker/message.hpp"
+#include "connectors/nats/jetstream.hpp"
+#include "rt/outside.hpp"
+#include "spi/dead_letter.hpp"
+#include "spi/unreadable.hpp"
+
+namespace drom::nats {
+namespace {
+
+using broker::Deliveries;
+
+constexpr milliseconds kServerDelay{1000};  // by which its timers can be late
+constexpr milliseconds kGatherPeriod{100};
+constexpr int kProbesMax = 16;  // in one ack_wait; each can bring a newer message, which must wait
+
+struct Pulled final : broker::Delivery {
+  Inbound message;
+  Metadata metadata;
+  Result<Inbound::Fields> fields = Inbound::Fields();
+};
+using PulledPtr = std::shared_ptr<Pulled>;
+
+// What the subscriptions of one source share.
+struct StreamSource {
+  Options options;
+  Shard shard;
+  std::shared_ptr<broker::SourceState> state;
+  std::shared_ptr<LazyLane> lane;
+  // Messages that a lost connection has not settled. The next one returns them to the server, unless
+  // they can be with another process by then.
+  Calls unsettled{};
+  SteadyTime unsettled_until{};
+};
+
+CallPtr answer(const broker::Delivery& to, const char* word,
+               Call::Wants wants = Call::Wants::nothing) {
+  const std::string_view subject = static_cast<const Pulled&>(to).message.reply();
+  return std::make_shared<Call>(Outbound{std::string(subject), word}, wants);
+}
+
+class PullSubscription final : public broker::Subscription {
+ public:
+  explicit PullSubscription(std::shared_ptr<StreamSource> source)
+      : source_(std::move(source)), o_(source_->options), clock_(source_->shard.clock) {
+    client_->on_messages = [this](std::vector<Inbound>& messages) { receive(messages); };
+    client_->on_closed = [this] { changed_->ring(); };
+  }
+  ~PullSubscription() override { client_->close(); }
+
+  async<Result<void>> open() override {
+    Result<void> done = co_await client_->connect();
+    if (done) done = co_await find_streams();
+    if (done) done = co_await client_->listen(client_->own_subject() + ".*", "");
+    if (!done) co_return done;
+    done = co_await refresh();
+    if (!done && done.error().type == kNotFound) {
+      source_->unsettled.clear();
+      done = co_await create_consumer(*client_, o_, stream_);
+      if (done) done = co_await refresh();
+    }
+    if (!done) co_return done;
+    source_->state->renew_period =
+        std::clamp(info_.ack_wait / 4, milliseconds(25), kRenewPeriodMax);
+    Calls unsettled = std::exchange(source_->unsettled, Calls());
+    if (clock_.steady() < source_->unsettled_until) client_->send(std::move(unsettled));
+    co_return done;
+  }
+
+  async<Result<Deliveries>> fetch(size_t max) override {
+    Result<void> done;
+    if (!std::exchange(gathered_, true)) done = co_await gather();
+    if (done && arrived_.empty()) done = co_await pull(max, o_.pull_timeout);
+    if (!done) co_return done.error();
+    Deliveries out;
+    for (; !arrived_.empty() && out.size() < max; arrived_.pop_front())
+      out.push_back(std::move(arrived_.front()));
+    co_return out;
+  }
+
+  void fill(Exchange& exchange, const broker::DeliveryPtr& delivery) const override {
+    const auto& pulled = static_cast<const Pulled&>(*delivery);
+    Headers& headers = exchange.message.headers;
+    const Bytes body(delivery, pulled.message.data());
+    headers.reserve(8);
+    if (pulled.fields) {
+      read_message(*pulled.fields, body, exchange.message);
+    } else {
+      broker::receive_body(exchange.message, body);
+      fail_unreadable(exchange, pulled.fields.error());
+    }
+    headers.append("nats.id", pulled.id);
+    headers.append("nats.subject", broker::text_or_bytes(std::string(pulled.message.subject())));
+    headers.append("nats.messageTimestamp", pulled.metadata.stored_ns / 1'000'000);
+    if (!pulled.key.empty()) headers.append("nats.messageKey", broker::text_or_bytes(pulled.key));
+  }
+
+  async<Result<void>> acknowledge(const Deliveries& done) override { return settle(done, "+ACK"); }
+
+  async<> dead_letter(std::vector<broker::DeadLetter>& letters) override {
+    Calls copies;
+    for (const broker::DeadLetter& letter : letters) copies.push_back(copy_of(letter));
+    co_await client_->run(copies);
+    Deliveries copied;
+    for (size_t i = 0; i < letters.size(); ++i) {
+      read_confirmation(*copies[i]);
+      letters[i].failure = copies[i]->failure;
+      if (!letters[i].failure) copied.push_back(letters[i].delivery);
+    }
+    const Result<void> settled = co_await settle(copied, "+ACK");
+    for (broker::DeadLetter& letter : letters)
+      if (!settled && !letter.failure) letter.failure = settled.error();
+  }
+
+  // The request also reveals a dead connection and a deleted consumer.
+  async<Result<void>> renew(const Deliveries& held) override {
+    Calls calls;
+    for (const broker::DeliveryPtr& one : with_own(held)) calls.push_back(answer(*one, "+WPI"));
+    client_->send(std::move(calls));
+    return refresh();
+  }
+
+  async<Result<void>> release(const Deliveries& held) override {
+    // A pull that waits would get the messages again.
+    co_await client_->stop_listening();
+    const Deliveries all = with_own(held);
+    const Result<void> released = co_await settle(all, "-NAK");
+    if (released) co_return released;
+    for (const broker::DeliveryPtr& one : all) source_->unsettled.push_back(answer(*one, "-NAK"));
+    source_->unsettled_until = refreshed_ + info_.ack_wait;
+    co_return released;
+  }
+
+  void interrupt() override {
+    interrupted_ = true;
+    changed_->ring();
+  }
+  void close() override { client_->close(); }
+
+ private:
+  static constexpr milliseconds kRenewPeriodMax{5000};
+
+  async<Result<void>> find_streams() {
+    stream_ = o_.stream;
+    if (stream_.empty()) {
+      Result<std::string> found = co_await find_stream(*client_, o_.subject);
+      if (!found) co_return found.error();
+      stream_ = std::move(*found);
+    } else {
+      const Result<void> there = co_await ensure_stream(*client_, stream_, o_.stream_subjects);
+      if (!there) co_return there;
+    }
+    if (o_.dead_letter_subject.empty()) co_return Result<void>();
+    const Result<std::string> dead = co_await find_stream(*client_, o_.dead_letter_subject);
+    if (dead) co_return Result<void>();
+    if (dead.error().type != kNotFound || o_.stream.empty()) co_return dead.error();
+    std::string name = o_.dead_letter_subject;
+    std::ranges::replace(name, '.', '_');
+    const std::vector<std::string> subjects(1, o_.dead_letter_subject);
+    co_return co_await ensure_stream(*client_, name, subjects);
+  }
+
+  async<Result<void>> refresh() {
+    const Result<ConsumerInfo> info = co_await consumer_info(*client_, o_, stream_);
+    if (!info) co_return info.error();
+    info_ = *info;
+    refreshed_ = clock_.steady();
+    source_->state->lag = info_.undelivered + info_.unacknowledged;
+    co_return Result<void>();
+  }
+
+  Result<void> check() const {
+    if (interrupted_) return Error(ErrorKind::cancelled, "the route has stopped");
+    if (client_->failure()) return *client_->failure();
+    return refusal_;
+  }
+
+  async<Result<void>> pause(milliseconds time) {
+    const SteadyTime end = clock_.steady() + time;
+    while (check() && clock_.steady() < end) co_await changed_->wait(until(end));
+    co_return check();
+  }
+
+  milliseconds until(SteadyTime time) const {
+    return std::chrono::ceil<milliseconds>(time - clock_.steady());
+  }
+
+  async<Result<void>> gather() {
+    Result<void> done;
+    // The pull of a connection that the server takes for alive can still swallow messages.
+    if (info_.pulls > 0) {
+      done = co_await pause(o_.pull_timeout);
+      if (done) done = co_await refresh();
+    }
+    const int64_t last = info_.delivered;
+    const SteadyTime all_due = clock_.steady() + info_.ack_wait + kServerDelay;
+    SteadyTime probe_at{};
+    size_t count = 1;
+    bool told = false;
+    // The server gives out what is due again before anything newer.
+    while (done && info_.floor < last && std::cmp_greater(info_.unacknowledged, arrived_.size())) {
+      const SteadyTime now = clock_.steady();
+      if (now < probe_at) {
+        done = co_await pause(kGatherPeriod);
+      } else {
+        const size_t before = arrived_.size();
+        done = co_await pull(count, kGatherPeriod);
+        while (done && owed_ > 0) done = co_await wait_for_pull();
+        const bool newer = arrived_.size() > before && arrived_.back()->metadata.sequence > last;
+        const bool all_here = newer || arrived_.size() == before;
+        sort_arrived();
+        // The rest is with processes that live.
+        if (all_here && now >= all_due) break;
+        count = all_here ? 1 : std::min(count * 2, o_.source.prefetch);
+        if (newer) probe_at = now + info_.ack_wait / kProbesMax;
+        if (all_here && !std::exchange(told, true))
+          source_->shard.log.info("nats", o_.uri + ": waits up to " +
+                                              std::to_string(info_.ack_wait.count()) +
+                                              " ms (ackWait) for messages that another process "
+                                              "has not finished");
+      }
+      if (done) done = co_await refresh();
+    }
+    co_return done;
+  }
+
+  void sort_arrived() {
+    const auto sequence = [](const PulledPtr& one) { return one->metadata.sequence; };
+    std::ranges::sort(arrived_, {}, sequence);
+    arrived_.erase(std::ranges::unique(arrived_, {}, sequence).begin(), arrived_.end());
+  }
+
+  // One pull is open at a time. Returns when messages have arrived or the pull has ended.
+  async<Result<void>> pull(size_t count, milliseconds expires) {
+    if (const Result<void> usable = check(); !usable) co_return usable;
+    if (owed_ == 0) {
+      owed_ = info_.batch_max > 0 ? std::min(count, static_cast<size_t>(info_.batch_max)) : count;
+      if (info_.expires_max.count() > 0) expires = std::min(expires, info_.expires_max);
+      pull_subject_ = client_->own_subject() + "." + std::to_string(++pulls_);
+      pull_end_ = clock_.steady() + expires + kServerDelay;
+      Outbound request{"$JS.API.CONSUMER.MSG.NEXT." + stream_ + "." + o_.group,
+                       R"({"batch":)" + std::to_string(owed_) + R"(,"expires":)" +
+                           std::to_string(expires.count()) + "000000}",
+                       pull_subject_};
+      client_->send(Calls(1, std::make_shared<Call>(std::move(request), Call::Wants::nothing)));
+    }
+    co_return co_await wait_for_pull();
+  }
+
+  async<Result<void>> wait_for_pull() {
+    const size_t before = arrived_.size();
+    {
+      const Counted listening(Outside::of(source_->shard.io).news);
+      while (check() && owed_ > 0 && arrived_.size() == before && clock_.steady() < pull_end_)
+        co_await changed_->wait(until(pull_end_));
+    }
+    if (!check() || owed_ == 0 || arrived_.size() > before) co_return check();
+    // A pull can vanish without a word, as when the leader changes or the user may not pull.
+    owed_ = 0;
+    co_return co_await client_->ping();
+  }
+
+  void receive(std::vector<Inbound>& messages) {
+    for (Inbound& message : messages) {
+      if (const std::optional<Metadata> metadata = parse_metadata(message.reply())) {
+        arrived_.push_back(pulled_of(std::move(message), *metadata));
+        owed_ -= owed_ > 0 ? 1 : 0;
+      } else if (message.subject() == pull_subject_) {
+        owed_ = 0;
+        const int status = message.status();
+        if (status == 404 || status == 408) continue;  // no messages came
+        refusal_ = Error(ErrorKind::not_connected,
+                         "JetStream has ended a pull: " + std::to_string(status) + " " +
+                             std::string(message.field("Description")));
+      }
+    }
+    changed_->ring();
+  }
+
+  PulledPtr pulled_of(Inbound message, const Metadata& metadata) const {
+    auto out = std::make_shared<Pulled>();
+    // A stream that is created again counts from 1.
+    out->id.reserve(stream_.size() + 42);
+    out->id.append(stream_).append(":").append(std::to_string(metadata.sequence));
+    out->id.append(":").append(std::to_string(metadata.stored_ns));
+    out->deliveries = metadata.deliveries;
+    out->bytes = message.data().size();
+    out->fields = message.fields();
+    if (o_.key_field == "nats.subject") out->key = message.subject();
+    if (out->fields)
+      for (const auto& [name, value] : *out->fields) {
+        out->bytes += name.size() + value.size();
+        if (out->key.empty() && iequals(name, o_.key_field)) out->key = value;
+      }
+    out->metadata = metadata;
+    out->message = std::move(message);
+    return out;
+  }
+
+  Deliveries with_own(Deliveries held) const {
+    held.insert(held.end(), arrived_.begin(), arrived_.end());
+    return held;
+  }
+
+  // The server works through the answers in their order, so the last one confirms all.
+  async<Result<void>> settle(const Deliveries& messages, const char* word) {
+    if (messages.empty()) co_return Result<void>();
+    Calls calls;
+    calls.reserve(messages.size());
+    for (size_t i = 0; i + 1 < messages.size(); ++i) calls.push_back(answer(*messages[i], word));
+    client_->send(std::move(calls));
+    const CallPtr last = answer(*messages.back(), word, Call::Wants::reply);
+    Calls confirmed(1, last);
+    co_await client_->run(std::move(confirmed));
+    if (!last->failure) co_return Result<void>();
+    if (last->failure->type != kNoResponders) co_return *last->failure;
+    co_return Error(ErrorKind::not_connected, "the consumer " + o_.group + " is gone");
+  }
+
+  CallPtr copy_of(const broker::DeadLetter& letter) const {
+    const auto& pulled = static_cast<const Pulled&>(*letter.delivery);
+    const DeadLetterNote note(letter.why, o_.route, pulled.message.subject(), pulled.id);
+    const auto in_note = [&](std::string_view name) {
+      return std::ranges::any_of(note.fields(), [&](auto& one) { return one.first == name; });
+    };
+    Outbound out{o_.dead_letter_subject, Bytes(letter.delivery, pulled.message.data())};
+    out.add(kIdField, o_.dead_letter_subject + ":" + o_.group + ":" + pulled.id);
+    if (pulled.fields)
+      for (const auto& [name, value] : *pulled.fields)
+        if (!is_control_field(name) && !in_note(name)) out.add(std::string(name), value);
+    const size_t without_note = out.fields.size();
+    for (const auto& [name, value] : note.fields())
+      if (!value.empty()) out.add(std::string(name), value);
+    // A message near the limit could otherwise never leave. The log has the reason.
+    if (out.size() > client_->payload_max()) out.fields.resize(without_note);
+    if (out.size() > client_->payload_max()) out.fields.erase(out.fields.begin());
+    return std::make_shared<Call>(std::move(out), Call::Wants::confirmation);
+  }
+
+  std::shared_ptr<StreamSource> source_;
+  const Options& o_;
+  Clock& clock_;
+  std::unique_ptr<Alarm> changed_ = clock_.make_alarm();
+  std::shared_ptr<Client> client_ =
+      std::make_shared<Client>(source_->shard, o_.server, source_->lane);
+  std::string stream_;
+  ConsumerInfo info_;
+  SteadyTime refreshed_{};
+
+  std::deque<PulledPtr> arrived_;  // not yet given to the kit
+  size_t owed_ = 0;                // messages that the open pull can still bring
+  uint64_t pulls_ = 0;
+  std::string pull_subject_;
+  SteadyTime pull_end_{};
+  Result<void> refusal_;
+  bool gathered_ = false;
+  bool interrupted_ = false;
+};
+
+}  // namespace
+
+std::unique_ptr<Consumer> make_stream_source(const Options& options, BuildContext& context) {
+  broker::SourceParts parts;
+  parts.system = "nats";
+  parts.uri = options.uri;
+  parts.topic = options.subject;
+  parts.count_header = "nats.deliveryCounter";
+  parts.dead_letter_option = "deadLetterSubject";
+  parts.options = options.source;
+  parts.features = {.repeats_held = true, .releases_after_error = true};
+  parts.state->dead_letters = options.dead_letter_subject;
+  const auto source = std::make_shared<StreamSource>(StreamSource{
+      options, context.shard(), parts.state, std::make_shared<LazyLane>(context.io())});
+  parts.subscribe = [source] { return std::make_unique<PullSubscription>(source); };
+  return broker::make_source(std::move(parts), context);
+}
+
+}  // namespace drom::nats

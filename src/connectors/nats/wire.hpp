@@ -1,0 +1,60 @@
+// The calls into libnats for one connection, and the queue between its threads and the event loop.
+#pragma once
+
+#include <nats/nats.h>
+
+#include <mutex>
+
+#include "connectors/nats/client.hpp"
+
+namespace drom::nats {
+
+class Wire : public std::enable_shared_from_this<Wire> {
+ public:
+  struct News {
+    std::vector<Inbound> replies;
+    std::vector<Inbound> messages;
+    std::optional<Error> end;
+  };
+
+  // `wake` runs on any thread, once between two calls of take(), and never after mute().
+  Wire(std::string inbox, std::function<void()> wake)
+      : inbox_(std::move(inbox)), wake_(std::move(wake)) {}
+  News take();
+  void mute();
+
+  // The rest blocks, and belongs to one Lane.
+
+  // Returns the server's max_payload.
+  Result<size_t> connect(const ServerSettings& server, const Address& address,
+                         const credentials::Credential& login);
+  Result<void> listen(const std::string& subject, const std::string& group);
+  void drain(milliseconds timeout);
+  // Calls are numbered from `first`. A reply comes to the inbox, followed by that number.
+  void write(const Calls& calls, uint64_t first);
+  Result<void> ping(milliseconds timeout);
+  // The server's words when it last refused a subject; empty if it never has.
+  std::string refusal();
+  void close();
+
+ private:
+  struct Listener;
+
+  natsStatus subscribe(natsSubscription*& out, const std::string& subject, const std::string& group,
+                       std::vector<Inbound> News::* queue);
+  natsStatus publish(const Outbound& message, const char* reply);
+  template <class Change>
+  void tell(Change change);
+
+  std::string inbox_;
+  natsConnection* connection_ = nullptr;
+  natsSubscription* replies_ = nullptr;
+  natsSubscription* messages_ = nullptr;
+
+  std::mutex mutex_;  // for the rest
+  std::function<void()> wake_;
+  News news_;
+  bool woken_ = false;
+};
+
+}  // namespace drom::nats
