@@ -13,6 +13,7 @@ struct Kamelet {
   std::string steps;  // YAML in flow style, as are the following
   std::string source = "uri: 'kamelet:source'";
   std::string beans = {};
+  bool stubbed_by_star = false;
 };
 
 // Endpoint options that are set by optional parameters of the same name.
@@ -57,11 +58,18 @@ void add_brokers(std::vector<Kamelet>& out) {
           "saslAuthType, saslUsername, saslPassword, oauthClientId, oauthClientSecret, "
           "oauthTokenEndpointUri, oauthScope, sslTruststoreLocation, sslTruststorePassword, "
           "sslKeystoreLocation, sslKeystorePassword, sslKeyPassword");
-  out.push_back({"kafka-source", "topic, bootstrapServers, consumerGroup", "",
-                 kafka + "groupId: '{{consumerGroup}}', " +
-                     passed("autoCommitEnable, allowManualCommit, pollOnError, autoOffsetReset, "
-                            "topicIsPattern") +
-                     "}"});
+  const std::string reader =
+      kafka + "groupId: '{{consumerGroup}}', " +
+      passed("autoCommitEnable, allowManualCommit, pollOnError, autoOffsetReset, topicIsPattern");
+  out.push_back({"kafka-source", "topic, bootstrapServers, consumerGroup", "", reader + "}"});
+  out.push_back(
+      {.names = "kafka-batch-source, kafka-batch-not-secured-source",
+       .required = "topic, bootstrapServers, consumerGroup",
+       .steps = "",
+       .source =
+           reader + passed("batchingIntervalMs, maxPollIntervalMs") +
+           "batching: true, maxPollRecords: '{{batchSize:500}}', pollTimeoutMs: '{{?pollTimeout}}'}",
+       .stubbed_by_star = true});
   out.push_back({"kafka-sink", "topic, bootstrapServers",
                  copy_header("CamelKafkaKey", "key", "ce-key") +
                      copy_header("CamelKafkaPartitionKey", "partition-key", "ce-partitionkey") +
@@ -79,6 +87,150 @@ void add_brokers(std::vector<Kamelet>& out) {
                  .required = required,
                  .steps = "{to: {" + rabbit + passed("autoDeclareProducer") + "}}}",
                  .beans = bean});
+}
+
+// The kamelets NAME-source and NAME-sink. Each adds its options to those of the open `endpoint`.
+struct Pair {
+  std::string name;
+  std::string required;
+  std::string endpoint;
+  std::string source = {};
+  std::string sink = {};
+  std::string before_sink = {};
+  std::string beans = {};
+};
+
+void add_pair(const Pair& pair, std::vector<Kamelet>& out) {
+  out.push_back(
+      {pair.name + "-source", pair.required, "", pair.endpoint + pair.source + "}", pair.beans});
+  out.push_back({.names = pair.name + "-sink",
+                 .required = pair.required,
+                 .steps = pair.before_sink + "{to: {" + pair.endpoint + pair.sink + "}}}",
+                 .beans = pair.beans});
+}
+
+void add_messaging(std::vector<Kamelet>& out) {
+  for (const auto& [name, url] : {std::pair<std::string, std::string>{"jms-amqp-10", "remoteURI"},
+                                  {"jms-apache-artemis", "brokerURL"},
+                                  {"jms-pooled-apache-artemis", "brokerURL"}})
+    add_pair({.name = name,
+              .required = "destinationName, " + url,
+              .endpoint = "uri: 'jms:{{destinationType:queue}}:{{destinationName}}', "
+                          "parameters: {connectionFactory: '{{broker}}', ",
+              .beans = "{name: broker, type: drom.amqp, properties: {" +
+                       passed("username, password") + "brokerUrl: '{{" + url + "}}'}}"},
+             out);
+  add_pair({"azure-servicebus", "topicOrQueueName",
+            "uri: 'azure-servicebus:{{topicOrQueueName}}', parameters: {" +
+                passed("connectionString, fullyQualifiedNamespace, serviceBusType, credentialType"),
+            passed("serviceBusReceiveMode, subscriptionName")},
+           out);
+  add_pair({"redis", "redisHost, redisPort",
+            "uri: 'spring-redis:{{redisHost}}:{{redisPort}}', parameters: {" + passed("serializer"),
+            "command: '{{command:SUBSCRIBE}}', channels: '{{channels:one}}'",
+            "command: '{{command:GET}}', channel: '{{channels:one}}'",
+            copy_header("CamelRedis.Key", "key", "ce-key")},
+           out);
+  add_pair({"nats", "topic, servers",
+            "uri: 'nats:{{topic}}', parameters: {" +
+                passed("servers, jetstreamEnabled, jetstreamName, jetstreamAsync"),
+            passed("durableName")},
+           out);
+}
+
+void add_aws(std::vector<Kamelet>& out) {
+  const std::string login = passed(
+      "region, accessKey, secretKey, sessionToken, useDefaultCredentialsProvider, "
+      "useProfileCredentialsProvider, useSessionCredentials, profileCredentialsName, "
+      "overrideEndpoint, uriEndpointOverride");
+  const std::string queue = "uri: 'aws2-sqs:{{queueNameOrArn}}', parameters: {" + login +
+                            passed("autoCreateQueue, amazonAWSHost, protocol");
+  add_pair({"aws-sqs", "queueNameOrArn, region", queue,
+            passed("deleteAfterRead, delay, greedy, maxMessagesPerPoll, waitTimeSeconds, "
+                   "visibilityTimeout")},
+           out);
+  const auto fifo = [](const std::string& endpoint) {
+    const auto send = [&](const std::string& strategy) {
+      return "steps: [{to: {" + endpoint +
+             "messageKey: '${header[group]} ?: ${header[ce-group]}', " + strategy + "}}}]";
+    };
+    return "{choice: {precondition: true, when: [{simple: '{{contentBasedDeduplication:false}}', " +
+           send("messageDeduplicationIdStrategy: useContentBasedDeduplication") +
+           "}], otherwise: {" + send("") + "}}}";
+  };
+  out.push_back({"aws-sqs-batch-sink", "queueNameOrArn, region, batchSeparator",
+                 "{to: {" + queue + passed("batchSeparator") + "operation: sendBatchMessage}}}"});
+  out.push_back({"aws-sqs-fifo-sink", "queueNameOrArn, region", fifo(queue)});
+  const std::string topic =
+      "uri: 'aws2-sns:{{topicNameOrArn}}', parameters: {" + login + passed("autoCreateTopic");
+  const std::string subject = copy_header("CamelAwsSnsSubject", "subject", "ce-subject");
+  out.push_back({"aws-sns-sink", "topicNameOrArn, region", subject + "{to: {" + topic + "}}}"});
+  out.push_back({"aws-sns-fifo-sink", "topicNameOrArn, region", subject + fifo(topic)});
+  // A sender cannot overrule keyName.
+  const auto key = [](const std::string& header) {
+    return "{choice: {precondition: true, when: [{simple: '${propertiesExist:!keyName}', steps: [" +
+           copy_header(header, "file", "ce-file") + "]}]}}, ";
+  };
+  add_pair({"aws-s3", "bucketNameOrArn, region",
+            "uri: 'aws2-s3:{{bucketNameOrArn}}', parameters: {" + login +
+                passed("autoCreateBucket, forcePathStyle"),
+            passed("prefix, ignoreBody, deleteAfterRead, moveAfterRead, destinationBucket, "
+                   "destinationBucketPrefix, destinationBucketSuffix, delay, maxMessagesPerPoll"),
+            passed("keyName"), key("CamelAwsS3Key")},
+           out);
+  add_pair({"minio", "bucketName, accessKey, secretKey, endpoint",
+            "uri: 'minio:{{bucketName}}', parameters: {" +
+                passed("accessKey, secretKey, endpoint, autoCreateBucket"),
+            passed("deleteAfterRead"), passed("keyName"), key("CamelMinioObjectName")},
+           out);
+}
+
+void add_actions(std::vector<Kamelet>& out) {
+  const auto edit = [&](const std::string& name, const std::string& action,
+                        const std::string& required, const std::string& properties) {
+    out.push_back({.names = name + "-action",
+                   .required = required,
+                   .steps = "{bean: {ref: '{{editor}}'}}",
+                   .beans = "{name: editor, type: drom.jsonFields, properties: {" + properties +
+                            "action: " + action + "}}"});
+  };
+  edit("extract-field", "extract", "field",
+       passed("field, headerOutput, headerOutputName, strictHeaderCheck, trimField"));
+  edit("insert-field", "insert", "field, value", passed("field, value"));
+  edit("drop-field", "drop", "field", passed("field"));
+  edit("hoist-field", "hoist", "field", passed("field"));
+  edit("mask-field", "mask", "fields, replacement", passed("fields, replacement"));
+  edit("replace-field", "replace", "renames", passed("renames, enabled, disabled"));
+  edit("value-to-key", "toKey", "fields", passed("fields"));
+  const auto drop_if = [&](const std::string& name, const std::string& required,
+                           const std::string& condition) {
+    out.push_back(
+        {name + "-filter-action", required, "{filter: {" + condition + ", steps: [{stop: {}}]}}"});
+  };
+  drop_if("simple", "expression", "simple: '{{expression}}'");
+  drop_if("predicate", "expression", "jsonpath: '$[?(!({{expression}}))]'");
+  drop_if("is-tombstone", "", R"(simple: "${body} == null || ${body} == ''")");
+  drop_if("topic-name-matches", "regex",
+          R"(simple: "${header[CamelKafkaTopic]} !regex '{{regex}}'")");
+  drop_if("header-matches", "headerName, regex",
+          R"(simple: "${header[{{headerName}}]} !regex '{{regex}}'")");
+  out.push_back(
+      {"throttle-action", "messages",
+       "{throttle: {constant: '{{messages}}', timePeriodMillis: '{{timePeriod:1000}}'}}"});
+  out.push_back(
+      {"json-schema-validator-action", "template", "{to: 'json-validator:{{template}}'}"});
+  out.push_back({"avro-serialize-action", "schema", "{marshal: {avro: {schema: '{{schema}}'}}}"});
+  out.push_back({"avro-deserialize-action", "schema",
+                 "{unmarshal: {avro: {schema: '{{schema}}'}}}, {removeHeader: Content-Type}"});
+  // A Kafka source commits a record when its route is done.
+  out.push_back(
+      {"kafka-manual-commit-action, kafka-batch-manual-commit-action", "", "{to: 'kamelet:sink'}"});
+  out.push_back({"drop-headers-action", "pattern",
+                 "{removeHeaders: {" + passed("pattern, excludePattern") + "}}"});
+  out.push_back({"set-kafka-key-action", "headerName",
+                 "{setHeader: {name: CamelKafkaKey, header: '{{headerName}}'}}, {choice: "
+                 "{precondition: true, when: [{simple: '{{forceHeaderDeletion:false}}', "
+                 "steps: [{removeHeader: '{{headerName}}'}]}]}}"});
 }
 
 std::vector<Kamelet> kamelets() {
@@ -126,6 +278,14 @@ std::vector<Kamelet> kamelets() {
        "{marshal: {json: {}}}, " + header_step("Content-Type", "application/json")},
   };
   add_brokers(out);
+  add_actions(out);
+  // Earlier releases lacked these sources and sinks, and `--stub '*'` replaced them.
+  const size_t first = out.size();
+  out.push_back({"cron-source", "schedule, message", message,
+                 "uri: 'cron:tick', parameters: {" + passed("schedule") + "}"});
+  add_messaging(out);
+  add_aws(out);
+  for (size_t i = first; i < out.size(); ++i) out[i].stubbed_by_star = true;
   add_database("postgresql", "5432", out);
   add_database("mysql", "3306", out);
   add_database("mariadb", "3306", out);
@@ -138,7 +298,8 @@ std::string parameters_of(const std::string& body, const std::string& required) 
   for (size_t at = 0; (at = body.find("{{", at)) != std::string::npos;) {
     at = body.find_first_not_of("{?", at);
     const std::string name = body.substr(at, body.find_first_of(":}", at) - at);
-    if (name == "templateId" || name == "database" || name == "broker") continue;
+    if (name == "templateId" || name == "database" || name == "broker" || name == "editor")
+      continue;
     const bool needed = std::ranges::count(split_list(required), name) > 0;
     out += "{name: " + name + (needed ? "}, " : ", required: false}, ");
   }
@@ -147,13 +308,14 @@ std::string parameters_of(const std::string& body, const std::string& required) 
 
 }  // namespace
 
-std::string builtin_kamelet(const std::string& name) {
+BuiltinKamelet builtin_kamelet(const std::string& name) {
   for (const Kamelet& kamelet : kamelets()) {
     if (std::ranges::count(split_list(kamelet.names), name) == 0) continue;
     const std::string body = "beans: [" + kamelet.beans + "], from: {" + kamelet.source +
                              ", steps: [" + kamelet.steps + "]}";
-    return "- routeTemplate: {id: " + name + ", parameters: [" +
-           parameters_of(body, kamelet.required) + "], " + body + "}";
+    return {"- routeTemplate: {id: " + name + ", parameters: [" +
+                parameters_of(body, kamelet.required) + "], " + body + "}",
+            kamelet.stubbed_by_star};
   }
   return {};
 }

@@ -5,7 +5,11 @@
 
 namespace drom {
 
-// A route file with the one template; empty if there is none of this name.
-std::string builtin_kamelet(const std::string& name);
+struct BuiltinKamelet {
+  std::string text;  // a route file with the one template; empty if there is none of this name
+  bool stubbed_by_star = false;
+};
+
+BuiltinKamelet builtin_kamelet(const std::string& name);
 
 }  // namespace drom

@@ -4,8 +4,10 @@
 #include <filesystem>
 
 #include "app/builtin_kamelets.hpp"
+#include "app/json_fields.hpp"
 #include "config/option_value.hpp"
 #include "dsl/yaml_reader.hpp"
+#include "rest/endpoint.hpp"
 #include "rt/files/text_file.hpp"
 #include "spi/specs/route_template.hpp"
 
@@ -45,8 +47,9 @@ std::shared_ptr<const RouteTemplateSpec> find(const std::string& name, const std
         found && std::ranges::count(found->parameters, "location", &TemplateParameter::name) > 0;
     return own ? found : nullptr;
   }
+  const BuiltinKamelet builtin = file.empty() ? builtin_kamelet(name) : BuiltinKamelet();
   const std::string text =
-      file.empty() ? builtin_kamelet(name) : file::read_text(file.string()).value_or("");
+      file.empty() ? builtin.text : file::read_text(file.string()).value_or("");
   ContextSpec spec;
   const std::string shown = file.empty() ? name : file.lexically_normal().string();
   if (!text.empty()) read_yaml(text, shown, context.registry(), spec, problems);
@@ -54,6 +57,7 @@ std::shared_ptr<const RouteTemplateSpec> find(const std::string& name, const std
     if (one->id != name) continue;
     auto out = std::make_shared<RouteTemplateSpec>(*one);
     out->built_in = file.empty();
+    out->stubbed_by_star = builtin.stubbed_by_star;
     return out;
   }
   if (!file.empty())
@@ -66,6 +70,8 @@ std::shared_ptr<const RouteTemplateSpec> find(const std::string& name, const std
 
 void register_kamelet_finder(Registry& registry) {
   registry.bind(KameletFinder::kName, std::make_shared<KameletFinder>(KameletFinder{find}));
+  register_json_fields(registry);
+  register_rest_endpoint(registry);
 }
 
 }  // namespace drom

@@ -26,7 +26,7 @@ TEST_F(Coverage, IsAPage) {
   for (const char* row : {
            "| `timer` | Timer | here: [timer](components/timer.md) |",
            "| `https` | HTTPS (Secure) | here as [http](components/http.md) |",
-           "| `jdbc` | JDBC | here as [sql](components/sql.md), with the statement",
+           "| `spring-jdbc` | Spring JDBC | here as [jdbc](components/jdbc.md)",
            "| `log` | Log Data | here: [log](components/log.md) |",
            "| `log` | Logger | here: [log](steps/log.md) |",
            "| `doCatch` | Do Catch | here: [doCatch](steps/doTry.md) |",

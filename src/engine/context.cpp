@@ -1,6 +1,9 @@
 #include "engine/context.hpp"
 
+#include <algorithm>
+
 #include "engine/around/arounds.hpp"
+#include "engine/catalog/catalog_names.hpp"
 #include "engine/engine_properties.hpp"
 #include "resilience/guarded_endpoint.hpp"
 #include "spi/call_sites.hpp"
@@ -9,10 +12,21 @@
 #include "spi/run_services.hpp"
 
 namespace drom {
+namespace {
+
+std::vector<std::string> with_implied(std::vector<std::string> stubs, bool implies) {
+  if (implies)
+    for (const std::string_view scheme : catalog::kStubbedByStar) stubs.emplace_back(scheme);
+  return stubs;
+}
+
+}  // namespace
 
 EngineContext::EngineContext(Services services, std::vector<std::string> stub_schemes)
     : s_(services),
-      endpoints_(*this, s_.counters, std::move(stub_schemes)),
+      star_stubs_more_(std::ranges::count(stub_schemes, "*") > 0 &&
+                       std::ranges::count(stub_schemes, catalog::kMissingOnly) == 0),
+      endpoints_(*this, s_.counters, with_implied(std::move(stub_schemes), star_stubs_more_)),
       planner_(*this, s_.counters, s_.stop),
       arounds_(std::make_unique<Arounds>(*this)) {
   Placement::of(*this);  // first, so that it is destroyed last

@@ -57,6 +57,8 @@ class EngineContext final : public BuildContext {
   Planner& planner() { return planner_; }
   Arounds& arounds() { return *arounds_; }
   EndpointTable& endpoints() { return endpoints_; }
+  // True if the parts of catalog::kStubbedByStar are replaced.
+  bool star_stubs_more() const { return star_stubs_more_; }
   std::vector<Hook>& bean_starts() { return bean_starts_; }
   std::vector<Hook>& starts() { return starts_; }
   std::vector<StopHook>& stops() { return stops_; }
@@ -98,6 +100,7 @@ class EngineContext final : public BuildContext {
   Services s_;
   std::vector<BuildPlace> places_ = {BuildPlace()};                       // innermost last
   std::deque<std::pair<std::type_index, std::shared_ptr<void>>> shared_;  // addresses stay valid
+  bool star_stubs_more_;
   EndpointTable endpoints_;
   Planner planner_;
   std::unique_ptr<Arounds> arounds_;

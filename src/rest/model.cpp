@@ -295,6 +295,20 @@ RestModel read_rest_model(const ContextSpec& spec, const PropertySource& propert
   return ModelReader(properties, diagnostics).read(spec);
 }
 
+Pairs cors_options(const Pairs& headers) {
+  Pairs out = {{"corsEnabled", "true"}};
+  for (const auto& [name, value] : headers) {
+    if (name == "Access-Control-Allow-Origin") out.emplace_back("corsAllowOrigin", value);
+    if (name == "Access-Control-Allow-Methods") out.emplace_back("corsAllowMethods", value);
+    if (name == "Access-Control-Allow-Headers") out.emplace_back("corsAllowHeaders", value);
+    if (name == "Access-Control-Expose-Headers") out.emplace_back("corsExposeHeaders", value);
+    if (name == "Access-Control-Allow-Credentials") out.emplace_back("corsAllowCredentials", value);
+    // The header value is in seconds.
+    if (name == "Access-Control-Max-Age") out.emplace_back("corsMaxAge", value + "s");
+  }
+  return out;
+}
+
 std::string join_paths(std::string_view first, std::string_view second) {
   std::string out;
   for (std::string_view part : {first, second}) {

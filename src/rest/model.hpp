@@ -83,6 +83,9 @@ struct RestModel {
 RestModel read_rest_model(const ContextSpec& spec, const PropertySource& properties,
                           Diagnostics& diagnostics);
 
+// The options of platform-http for the corsHeaders of restConfiguration.
+Pairs cors_options(const Pairs& headers);
+
 // "/a/" and "b" -> "/a/b"; nothing -> "".
 std::string join_paths(std::string_view first, std::string_view second);
 

@@ -31,17 +31,7 @@ RouteSpec route_from(const std::string& path, const std::string& method, const L
 }
 
 void set_cors(StepSpec& from, const Pairs& headers) {
-  set_parameter(from, "corsEnabled", "true");
-  for (const auto& [name, value] : headers) {
-    if (name == "Access-Control-Allow-Origin") set_parameter(from, "corsAllowOrigin", value);
-    if (name == "Access-Control-Allow-Methods") set_parameter(from, "corsAllowMethods", value);
-    if (name == "Access-Control-Allow-Headers") set_parameter(from, "corsAllowHeaders", value);
-    if (name == "Access-Control-Expose-Headers") set_parameter(from, "corsExposeHeaders", value);
-    if (name == "Access-Control-Allow-Credentials")
-      set_parameter(from, "corsAllowCredentials", value);
-    // The header value is in seconds.
-    if (name == "Access-Control-Max-Age") set_parameter(from, "corsMaxAge", value + "s");
-  }
+  for (const auto& [name, value] : cors_options(headers)) set_parameter(from, name, value);
 }
 
 std::string query_names(const RestOperation& operation) {

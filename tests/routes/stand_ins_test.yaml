@@ -4,8 +4,8 @@ inline: |
   - from: { uri: "direct:bean", steps: [{ bean: prices }, { to: "mock:after" }] }
   - from: { uri: "direct:script", steps: [{ filter: { groovy: "true", steps: [{ to: "mock:after" }] } }] }
   - from: { uri: "direct:setting", steps: [{ setBody: { constant: "{{aws:greeting:hello}}" } }, { to: "mock:after" }] }
-  - from: { uri: "direct:queue", steps: [{ to: "nats:{{unset.queue}}" }, { to: "kamelet:beer" }] }
-  - from: { uri: "nats:{{unset.queue}}", steps: [{ to: "mock:queue" }] }
+  - from: { uri: "direct:queue", steps: [{ to: "pulsar:{{unset.queue}}" }, { to: "kamelet:beer" }] }
+  - from: { uri: "pulsar:{{unset.queue}}", steps: [{ to: "mock:queue" }] }
   - from: { uri: "kamelet:beer", steps: [{ to: "mock:queue" }] }
 tests:
   - name: a step that is stood in for fails and says why

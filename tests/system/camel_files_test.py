@@ -134,7 +134,7 @@ class Settings(Folder):
 
 class Stubs(Folder):
     def test_each_stand_in_is_a_warning_and_without_stubs_an_error(self):
-        for text in (route("{to: 'nats:a'}"), route("{setBody: {groovy: a}}"), route(body("{{un.set}}")), route("{to: 'direct:none'}"),
+        for text in (route("{to: 'pulsar:a'}"), route("{setBody: {groovy: a}}"), route(body("{{un.set}}")), route("{to: 'direct:none'}"),
                      route("{to: 'sql:SELECT 1'}"), route("{kamelet: beer}"), "- beans: [{name: a, type: com.acme.A}]"):
             self.validate(78, text)
             self.assertIn("1 warning", self.validate(0, text, "--stub", "*"))
@@ -157,13 +157,13 @@ class Stubs(Folder):
             self.validate(78, text, "--stub", "*")
 
     def test_a_file_behind_schemes_is_a_file(self):
-        self.assertEqual(self.validate(0, route("{to: 'nats:a'}, {to: 'kafka:a'}"), "--stub", "kafka", "nats"), "OK\n")
+        self.assertEqual(self.validate(0, route("{to: 'pulsar:a'}, {to: 'kafka:a'}"), "--stub", "kafka", "pulsar"), "OK\n")
 
     def test_a_folder_is_summed_up(self):
         self.write("d/a.yaml", route("{to: 'direct:b'}"))
-        self.write("d/b.yaml", route("{to: 'nats:b'}", "direct:b"))
+        self.write("d/b.yaml", route("{to: 'pulsar:b'}", "direct:b"))
         self.write("d/c.yaml", route("{lg: x}", "direct:c"))
-        self.assertIn("runs             d/a.yaml\nruns with stubs  d/b.yaml  needs component 'nats'\n"
+        self.assertIn("runs             d/a.yaml\nruns with stubs  d/b.yaml  needs component 'pulsar'\n"
                       "does not load    d/c.yaml  needs a correction (E0406)\n", self.drom(78, "validate", "d"))
         self.assertIn("0 run, 2 run with stubs, 1 do not load", self.drom(78, "validate", "d", "--each"))
 

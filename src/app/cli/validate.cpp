@@ -4,6 +4,7 @@
 
 #include "app/cli/common.hpp"
 #include "app/summary.hpp"
+#include "engine/catalog/catalog_names.hpp"
 
 namespace drom::cli {
 namespace {
@@ -37,6 +38,8 @@ void survey(const std::vector<std::string>& files, const Inputs& inputs, Summary
       inputs.defines, files.size() == 1 ? folders_over(files.front(), inputs) : inputs.folders,
       problems);
   options.stub_schemes = inputs.stubs;
+  if (std::ranges::count(inputs.stubs, "*") == 0)
+    options.stub_schemes.emplace_back(catalog::kMissingOnly);
   options.stub_schemes.emplace_back("*");
   App app(std::move(options));
   for (const std::string& file : files) app.load(file);

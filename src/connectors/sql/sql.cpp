@@ -282,14 +282,19 @@ Result<std::unique_ptr<Endpoint>> make_sql(const Config& config, BuildContext& c
   options.route_empty = config.flag("routeEmptyResultSet");
   options.expected_update_count = config.integer("expectedUpdateCount");
   options.break_batch = config.flag("breakBatchOnConsumeFail");
-  SqlServices services{context.shard(), **database};
-  return std::unique_ptr<Endpoint>(
-      std::make_unique<SqlEndpoint>(context, services, std::move(options)));
+  return sqlc::make_endpoint(context, **database, std::move(options));
 }
 
 }  // namespace
 
+std::unique_ptr<Endpoint> sqlc::make_endpoint(BuildContext& context, sql::Database& database,
+                                              SqlOptions options) {
+  return std::make_unique<SqlEndpoint>(context, SqlServices{context.shard(), database},
+                                       std::move(options));
+}
+
 void register_sql_connector(Registry& registry) {
+  sqlc::register_jdbc(registry);
   declare_local(registry, "sql");
   registry.add(sqlc::claim_store_bean());
   registry.add(ComponentInfo{"sql", sql_spec, make_sql, {}, true});

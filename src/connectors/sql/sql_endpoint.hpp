@@ -26,6 +26,8 @@ struct SqlOptions {
   OutputType output = OutputType::select_list;
   std::string output_header;
   bool needs_row = false;
+  bool jdbc = false;    // the headers are those of Camel's jdbc
+  size_t rows_max = 0;  // further rows are dropped; 0: no limit
   // Consumer.
   PollOptions polling;
   size_t messages_per_poll_max = 0;
@@ -41,6 +43,10 @@ struct SqlOptions {
 struct SqlServices : Shard {
   sql::Database& database;
 };
+
+std::unique_ptr<Endpoint> make_endpoint(BuildContext& context, sql::Database& database,
+                                        SqlOptions options);
+void register_jdbc(Registry& registry);
 
 std::unique_ptr<Producer> make_producer(const SqlServices& services, const SqlOptions& options);
 std::unique_ptr<Consumer> make_consumer(const SqlServices& services, const SqlOptions& options);

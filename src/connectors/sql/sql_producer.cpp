@@ -24,12 +24,18 @@ class SqlProducer final : public Producer {
   }
 
  private:
+  const Value& fields_of(const Message& message) const {
+    const Value* const given =
+        options_.jdbc ? message.headers.find("CamelJdbcParameters") : nullptr;
+    return given ? *given : message.body;
+  }
+
   // The exchanges share one transaction, so they can share one round trip.
   async<> run_together(Batch& batch, const EvalScope& eval) {
     std::vector<sql::Command> commands;
     commands.reserve(batch.size());
     for (Exchange& exchange : batch) {
-      const SqlInput input{exchange.message.body, exchange, eval, options_.separator};
+      const SqlInput input{fields_of(exchange.message), exchange, eval, options_.separator};
       Result<sql::Command> command = bind_sql(options_.query, input);
       if (!command) {
         exchange.fail(std::move(command.error()));
@@ -48,7 +54,7 @@ class SqlProducer final : public Producer {
 
   async<> run_one(Exchange& exchange, const Scope& scope) {
     const EvalScope eval = scope.eval();
-    const SqlInput input{exchange.message.body, exchange, eval, options_.separator};
+    const SqlInput input{fields_of(exchange.message), exchange, eval, options_.separator};
     Result<sql::Command> command = bind_sql(options_.query, input);
     if (!command) {
       exchange.fail(std::move(command.error()));
@@ -72,9 +78,15 @@ class SqlProducer final : public Producer {
       return;
     }
     if (rows.columns.empty()) {
-      exchange.message.headers.set("CamelSqlUpdateCount", rows.affected);
+      exchange.message.headers.set(options_.jdbc ? "CamelJdbcUpdateCount" : "CamelSqlUpdateCount",
+                                   rows.affected);
       return;  // the body stays: an update has no result
     }
+    if (options_.rows_max > 0 && rows.rows.size() > options_.rows_max)
+      rows.rows.resize(options_.rows_max);
+    if (options_.jdbc)
+      exchange.message.headers.set("CamelJdbcColumnNames",
+                                   List(rows.columns.begin(), rows.columns.end()));
     Result<Value> result = result_of(rows);
     if (!result) {
       exchange.fail(std::move(result.error()));
@@ -82,7 +94,8 @@ class SqlProducer final : public Producer {
     }
     const size_t count =
         options_.output == OutputType::select_one && rows.rows.empty() ? 0 : rows.rows.size();
-    exchange.message.headers.set("CamelSqlRowCount", static_cast<int64_t>(count));
+    exchange.message.headers.set(options_.jdbc ? "CamelJdbcRowCount" : "CamelSqlRowCount",
+                                 static_cast<int64_t>(count));
     if (!options_.output_header.empty()) {
       exchange.message.headers.set(options_.output_header, std::move(*result));
     } else if (!options_.noop) {

@@ -43,6 +43,15 @@ constexpr std::string_view kComponents = R"(
   stream Stream
   stub Stub
   timer Timer
+  aws2-s3 AWS S3 Storage Service
+  aws2-sns AWS Simple Notification System (SNS)
+  aws2-sqs AWS Simple Queue Service (SQS)
+  jdbc JDBC
+  minio Minio
+  nats Nats
+  once Once
+  rest REST
+  xslt XSLT
 = [platform-http]
   jetty Jetty
   servlet Servlet
@@ -54,15 +63,11 @@ constexpr std::string_view kComponents = R"(
 = [seda]
   disruptor Disruptor
   disruptor-vm Disruptor VM
-= [sql], with the statement behind `sql:`
-  jdbc JDBC
+= [jdbc]
   spring-jdbc Spring JDBC
-= [timer] with `repeatCount=1`
-  once Once
 = the step [bean]
   class Class
 = `rest` at the top of the file to serve, [http] to call
-  rest REST
   rest-api REST API
   rest-openapi REST OpenApi
 ! use [platform-http] to receive webhooks; [webhook] here sends them
@@ -113,7 +118,6 @@ constexpr std::string_view kComponents = R"(
   ignite-queue Ignite Queues
   ironmq IronMQ
   jgroups JGroups
-  nats Nats
   pulsar Pulsar
   rocketmq RocketMQ
 > use [outbox], which relays the rows of a table
@@ -204,12 +208,10 @@ constexpr std::string_view kComponents = R"(
   smtp SMTP
   smtps SMTPS
 > use [http] with presigned URLs
-  aws2-s3 AWS S3 Storage Service
   azure-storage-blob Azure Storage Blob Service
   google-storage Google Storage
   hwcloud-obs Huawei Object Storage Service (OBS)
   ibm-cos IBM Cloud Object Storage
-  minio Minio
 > use [process] with a C++ function around the AWS SDK
   aws-bedrock AWS Bedrock
   aws-bedrock-agent AWS Bedrock Agent
@@ -239,8 +241,6 @@ constexpr std::string_view kComponents = R"(
   aws2-rekognition AWS Rekognition
   aws2-s3-vectors AWS S3 Vectors
   aws2-ses AWS Simple Email Service (SES)
-  aws2-sns AWS Simple Notification System (SNS)
-  aws2-sqs AWS Simple Queue Service (SQS)
   aws2-step-functions AWS StepFunctions
   aws2-sts AWS Security Token Service (STS)
   aws2-textract AWS Textract
@@ -413,7 +413,7 @@ constexpr std::string_view kComponents = R"(
   xmlsecurity-sign XML Security Sign
   xmlsecurity-verify XML Security Verify
   xquery XQuery
-  xslt XSLT
+> use [xslt] if the stylesheet is XSLT 1.0 | use [process] with a C++ function
   xslt-saxon XSLT Saxon
 > use [process] with a C++ function around its client library
   asterisk Asterisk

@@ -5,6 +5,7 @@
 #include "eip/send/written_targets.hpp"
 #include "eip/step_nodes.hpp"
 #include "engine/context.hpp"
+#include "engine/prepare/aliases.hpp"
 #include "engine/prepare/kamelet_uri.hpp"
 #include "engine/prepare/walk.hpp"
 #include "engine/stand_ins.hpp"
@@ -218,7 +219,12 @@ class Expansion {
   std::optional<RouteSpec> instantiate(const TemplateUse& use, Role role) {
     if (context_.endpoints().stubbed(std::string(kKameletScheme)) || !check_name(use))
       return std::nullopt;
-    templates_.find(use);  // outside of the trial, which would drop the text of a file
+    // Outside of the trial, which would drop the text of a file.
+    const RouteTemplateSpec* const found = templates_.find(use);
+    if (found && found->stubbed_by_star && context_.star_stubs_more()) {
+      warn_of_star(context_, "the kamelet '" + use.name + "'", use.where);
+      return std::nullopt;
+    }
     Trial trial(context_.registry(), context_.diagnostics());
     std::optional<RouteSpec> body = templates_.instantiate(use);
     if (trial.excuse(StandIn::stub) || !body) return std::nullopt;

@@ -4,7 +4,9 @@
 
 #include "config/option_value.hpp"
 #include "config/uri_text.hpp"
+#include "engine/catalog/catalog_names.hpp"
 #include "engine/context.hpp"
+#include "engine/prepare/aliases.hpp"
 #include "engine/prepare/beans.hpp"
 #include "engine/prepare/kamelets.hpp"
 #include "engine/prepare/route_settings.hpp"
@@ -73,6 +75,15 @@ void stub_unresolved_uri(StepSpec& node, BuildContext& context) {
   node.parameters.clear();
 }
 
+void note_implied_stub(const StepSpec& node, EngineContext& context) {
+  const OptionText* const uri = node.find("uri");
+  if (!uri || !context.star_stubs_more()) return;
+  const std::string scheme = uri->text.substr(0, uri->text.find_first_of(":?"));
+  if (std::ranges::count(catalog::kStubbedByStar, scheme) > 0 &&
+      context.registry().component(scheme))
+    warn_of_star(context, "the component '" + scheme + "'", uri->where);
+}
+
 void drop_absent_configurations(RouteSpec& route, const ContextSpec& spec, BuildContext& context) {
   OptionText* const wanted = find_text(route.options, "routeConfigurationId");
   Trial trial(context.registry(), context.diagnostics());
@@ -114,7 +125,9 @@ void prepare(ContextSpec& spec, EngineProperties& properties, EngineContext& con
   walk(spec, [&](StepSpec& node) {
     resolve_common_options(node, context);
     stub_unresolved_uri(node, context);
+    note_implied_stub(node, context);
   });
+  rewrite_aliases(spec, context);
 }
 
 }  // namespace drom

@@ -20,7 +20,8 @@ struct RouteTemplateSpec {
   std::vector<TemplateParameter> parameters;
   std::vector<BeanSpec> beans;  // made once per use; {{name}} refers to them
   RouteSpec route;
-  bool built_in = false;  // has no file, so its problems are reported where it is used
+  bool built_in = false;         // has no file, so its problems are reported where it is used
+  bool stubbed_by_star = false;  // like the schemes of catalog::kStubbedByStar
 };
 
 struct TemplatedRouteSpec {

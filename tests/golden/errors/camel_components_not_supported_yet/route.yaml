@@ -2,8 +2,8 @@
     uri: file-watch:reports
     steps:
       - to: sftp:files.example.com/reports
-      - to: "jdbc:shop"
-      - toD: "nats:queue.${header.queue}"
+      - to: "spring-jdbc:shop"
+      - toD: "pulsar:queue.${header.queue}"
       - to:
           uri: direct:x
           parameters: { synchronous: true, exceptionHandler: "#mine" }
