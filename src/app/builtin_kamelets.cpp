@@ -128,8 +128,9 @@ void add_messaging(std::vector<Kamelet>& out) {
   add_pair({"redis", "redisHost, redisPort",
             "uri: 'spring-redis:{{redisHost}}:{{redisPort}}', parameters: {" + passed("serializer"),
             "command: '{{command:SUBSCRIBE}}', channels: '{{channels:one}}'",
-            "command: '{{command:GET}}', channel: '{{channels:one}}'",
-            copy_header("CamelRedis.Key", "key", "ce-key")},
+            "command: '{{command:GET}}'",
+            header_step("CamelRedis.Channel", "{{channels:one}}") +
+                copy_header("CamelRedis.Key", "key", "ce-key")},
            out);
   add_pair({"nats", "topic, servers",
             "uri: 'nats:{{topic}}', parameters: {" +

@@ -227,9 +227,11 @@ void register_jdbc(Registry& registry) {
       .scheme = "jdbc",
       .spec = jdbc_spec,
       .make = make_jdbc,
+      .aliases = {"spring-jdbc"},
       .path_is_code = true,
       .steering = {{"CamelRetrieveGeneratedKeys", "end the statement with RETURNING id"}}});
-  registry.bind("jdbc", std::make_shared<Alias>(Alias{find_statement}));
+  for (const char* const scheme : {"jdbc", "spring-jdbc"})
+    registry.bind(scheme, std::make_shared<Alias>(Alias{find_statement}));
   registry.bind("", std::make_shared<BodyFlow>(BodyFlow{body_effect}));
   registry.allow_copies(PartKind::component, "jdbc");
 }

@@ -89,9 +89,8 @@ TEST_F(Catalog, TellsWhatCamelHasFromWhatNobodyHas) {
   EXPECT_EQ(text(unknown(registry, Kind::component, "sftp")),
             "E0303 the component 'sftp' is known in Camel, not supported yet | "
             "use `file` in a folder that another program mounts or mirrors");
-  EXPECT_EQ(
-      text(unknown(registry, Kind::component, "spring-jdbc")),
-      "E0303 the component 'spring-jdbc' is known in Camel, not supported yet | write `jdbc`");
+  EXPECT_EQ(text(unknown(registry, Kind::component, "disruptor")),
+            "E0303 the component 'disruptor' is known in Camel, not supported yet | write `seda`");
   EXPECT_EQ(text(unknown(registry, Kind::language, "groovy")),
             "E0303 the language 'groovy' is known in Camel, not supported yet | use `lua`");
   EXPECT_EQ(text(unknown(registry, Kind::component, "carrier-pigeon")),

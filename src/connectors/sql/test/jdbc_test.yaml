@@ -23,7 +23,7 @@ inline: |
       uri: direct:like
       steps:
         - setBody: { simple: "SELECT brand FROM cars -- don't\n WHERE brand LIKE '%${body}%' AND brand <> 'it''s'" }
-        - to: jdbc:db?readSize=1
+        - to: spring-jdbc:db?readSize=1
   - from:
       uri: direct:in
       steps: [setBody: { simple: "SELECT count(*) FROM cars WHERE year IN (${body})" }, to: "jdbc:db?outputType=SelectOne"]

@@ -2,7 +2,7 @@
     uri: file-watch:reports
     steps:
       - to: sftp:files.example.com/reports
-      - to: "spring-jdbc:shop"
+      - to: "disruptor:shop"
       - toD: "pulsar:queue.${header.queue}"
       - to:
           uri: direct:x
