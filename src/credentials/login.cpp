@@ -159,21 +159,20 @@ Result<Login> read_login(const Config& config, BuildContext& context, const Logi
   Login out;
   Texts texts;
   Texts origins;
-  std::string followed;
   for (size_t i = 0; i < names.size(); ++i) {
     if (!names[i]) continue;
     texts[i] = config.text(names[i]);
     origins[i] = origin_of(config, names[i]);
     if (origins[i].empty()) continue;
     out.origin_ += origins[i] + '\0';
-    followed += (followed.empty() ? "" : " and ") + std::string(names[i]);
   }
   out.written_ = login_of(texts, options);
   out.target_ = std::move(target);
   out.target_.user = out.written_.user;
-  if (!followed.empty()) {
+  if (!out.origin_.empty()) {
     auto provider = std::make_shared<FollowedOptions>(texts, origins, options, context);
-    out.followed_ = std::make_shared<Source>("option " + followed, std::move(provider), context);
+    out.followed_ =
+        std::make_shared<Source>("reading the login again", std::move(provider), context);
     Credential first = out.written_;
     first.keep = milliseconds(0);  // serves if the first read fails
     out.followed_->put(out.target_, std::move(first));

@@ -132,8 +132,8 @@ class OAuthProvider final : public Provider {
   Error refusal(const http::Response& response) const {
     const bool later = response.status == 408 || response.status == 429 || response.status >= 500;
     Error error(later ? ErrorKind::transient : ErrorKind::denied,
-                options_.uri + " gives no token: " + std::to_string(response.status) +
-                    error_code(response));
+                options_.uri + " answers the request for a token with " +
+                    std::to_string(response.status) + error_code(response));
     if (!later) error.hint = options_.hint;
     if (later)
       error.retry_after =

@@ -15,6 +15,7 @@ struct Counter final : Provider {
   async<Result<Credential>> fetch(Target) override {
     const int number = ++fetches;
     co_await clock.sleep(delay);
+    co_await clock.sleep(milliseconds(0));  // a cancelled coroutine unwinds here
     if (failure) co_return *failure;
     Credential out;
     out.secret = "t" + std::to_string(number);

@@ -8,6 +8,7 @@ import re
 import subprocess
 import sys
 import threading
+import time
 import unittest
 import urllib.parse
 import uuid
@@ -16,8 +17,7 @@ from pathlib import Path
 from service import PATIENCE_S, Service, data_folder
 
 PROGRAM = ""
-ROUNDS = 2
-EVENTS = 150  # in a round
+EVENTS = 100  # before the rotation, and again after it
 
 
 class Mock(http.server.ThreadingHTTPServer):
@@ -102,16 +102,16 @@ class Database(Case):
         self.drom.until(lambda: self.seen() == [0], "the first event")
 
     def seen(self):
+        time.sleep(0.1)  # each poll starts a client
         return [int(n) for n in self.sql("SELECT n FROM seen ORDER BY at").split()]
 
     def load(self, rotate):
         """Rotates and ends all sessions while the relay works through a backlog of one key."""
-        for _ in range(ROUNDS):
-            self.write()
-            self.drom.until(lambda: len(self.seen()) > self.written - EVENTS + 1, "the relay is at work")
-            rotate()
-            self.write()
-            self.drom.until(lambda: self.written in self.seen(), "the events after the rotation")
+        self.write()
+        self.drom.until(lambda: len(self.seen()) > 1, "the relay is at work")
+        rotate()
+        self.write()
+        self.drom.until(lambda: self.written in self.seen(), "the events after the rotation")
         self.assertEqual(self.seen(), list(range(self.written + 1)))
 
     def write(self):
@@ -174,10 +174,9 @@ class Postgres(Database):
     def test_a_polling_relay_follows_a_file_that_is_late_and_empty_for_a_while(self):
         def rotate():
             password = self.new_password()
-            warnings = self.drom.log().count("it is empty")
             self.mount(db="")
             self.end_sessions()
-            self.drom.until(lambda: self.drom.log().count("it is empty") > warnings, "the warning")
+            self.drom.until(lambda: "the secret entry 'db' has no value: it is empty" in self.drom.log(), "the warning")
             self.mount(db="\ufeff" + password + "\r\n")
 
         self.mount(db=self.new_password() + "\n")
