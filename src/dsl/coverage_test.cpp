@@ -44,9 +44,9 @@ TEST_F(Coverage, IsAPage) {
 }
 
 TEST_F(Coverage, ExplainsANameOfCamelByEachThingThatHasIt) {
-  EXPECT_EQ(explained("Once"),
-            "the component 'once' is known in Camel, not supported yet | "
-            "write `timer` with `repeatCount=1`\n");
+  EXPECT_EQ(explained("Disruptor"),
+            "the component 'disruptor' is known in Camel, not supported yet | "
+            "write `seda`\n");
   EXPECT_EQ(explained("crypto"),
             "the component 'crypto' is known in Camel, not supported yet | "
             "use `process` with a C++ function\n"
