@@ -50,7 +50,7 @@ Result<Broker> find_broker(const Config& config, BuildContext& context) {
   return *registry.find<Broker>(*name);
 }
 
-Result<void> prepare_login(Broker& broker, bool will_start) {
+Result<void> prepare_login(Broker& broker, BuildContext& context) {
   amqp::ConnectOptions& connect = broker.connect;
   if (connect.user.empty() && !connect.password.empty())
     return wrong("there is a password but no user", "set username");
@@ -70,10 +70,10 @@ Result<void> prepare_login(Broker& broker, bool will_start) {
   if (!tls && broker.tls.has_files())
     return wrong("there are certificates, but the connection has no TLS",
                  "write amqps://, or useSsl=true");
-  if (!tls || !will_start) return {};
+  if (!tls || !context.will_start()) return {};
   net::ClientTls files = broker.tls;
   if (files.key_file.empty()) files.key_file = files.certificate_file;
-  Result<net::TlsContext> made = http::make_client_tls(files);
+  Result<net::TlsContext> made = http::make_client_tls(files, &context.log());
   if (!made)
     return wrong(
         made.error().what,
@@ -203,7 +203,7 @@ Result<EndpointOptions> read_endpoint(const Config& config, BuildContext& contex
   if (!broker) return broker.error();
   out.broker = std::move(*broker);
   Result<void> read = read_broker(config, out.broker);
-  if (read) read = prepare_login(out.broker, context.will_start());
+  if (read) read = prepare_login(out.broker, context);
   if (read) read = read_reply(config, out.reply);
   if (read) read = refuse_java(config);
   if (!read) return read.error();

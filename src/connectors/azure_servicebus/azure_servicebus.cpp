@@ -191,7 +191,7 @@ Result<Options> read_options(const Config& config, const BuildContext& context) 
   net::ClientTls files;
   if (Result<void> named = net::read_tls(config, files, kTlsNames); !named) return named.error();
   if (out.access.target.tls && context.will_start()) {
-    Result<http::TlsContext> tls = http::make_client_tls(files);
+    Result<http::TlsContext> tls = http::make_client_tls(files, &context.log());
     if (!tls) return tls.error();
     out.connect.tls = std::move(*tls);
   }

@@ -25,11 +25,13 @@ Client::Client(BuildContext& context, Options own, Producer* reply_target)
 
 void Client::connect() {
   const Transport& own = options.transport;
-  grpc_ssl_pem_key_cert_pair identity{own.key.c_str(), own.chain.c_str()};
+  certificates_ = net::latest(own.certificates.files);
+  const net::TlsPem pem = own.certificates.pem(certificates_);
+  grpc_ssl_pem_key_cert_pair identity{pem.key.c_str(), pem.chain.c_str()};
   grpc_channel_credentials* const credentials =
       own.tls
-          ? grpc_ssl_credentials_create(own.authorities.empty() ? nullptr : own.authorities.c_str(),
-                                        own.key.empty() ? nullptr : &identity, nullptr, nullptr)
+          ? grpc_ssl_credentials_create(pem.authorities.empty() ? nullptr : pem.authorities.c_str(),
+                                        pem.key.empty() ? nullptr : &identity, nullptr, nullptr)
           : grpc_insecure_credentials_create();
   std::vector<grpc_arg> list = own.library_arguments();
   list.push_back({GRPC_ARG_STRING,
@@ -44,8 +46,18 @@ void Client::connect() {
       grpc_channel_register_call(channel_.get(), options.method->path.c_str(), nullptr, nullptr);
 }
 
+// A channel reconnects by itself with the certificates that it was made with. Running calls keep
+// the old channel.
+void Client::follow_certificates() {
+  const SteadyTime now = shard.clock.steady();
+  if (now < next_look_) return;
+  next_look_ = now + std::chrono::seconds(1);
+  if (net::latest(options.transport.certificates.files) != certificates_) reconnect();
+}
+
 std::shared_ptr<Call> Client::begin(Headers& headers, milliseconds deadline) {
   grpc_completion_queue* const queue = queue_.handle();
+  if (certificates_) follow_certificates();
   if (!channel_) connect();
   const gpr_timespec limit = deadline != milliseconds::max()
                                  ? gpr_time_from_millis(deadline.count(), GPR_TIMESPAN)

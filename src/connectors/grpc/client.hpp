@@ -31,6 +31,7 @@ class Client {
 
  private:
   void connect();
+  void follow_certificates();
   async<Result<void>> forward(const Call& call, Event event, Value body, const Exchange& model,
                               Scope& scope);
 
@@ -38,6 +39,8 @@ class Client {
   Tally::Calls& counts_;
   std::shared_ptr<grpc_channel> channel_;
   void* method_ = nullptr;  // registered with channel_
+  net::TlsContext certificates_;  // of channel_
+  SteadyTime next_look_{};
 };
 
 // Replaces the entries of this name.

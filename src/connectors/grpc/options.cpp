@@ -1,7 +1,5 @@
 #include "connectors/grpc/options.hpp"
 
-#include <openssl/pem.h>
-
 #include <algorithm>
 
 #include "base/to_number.hpp"
@@ -92,17 +90,7 @@ Result<std::string> read_descriptors(const Config& config) {
   return compile(*file, std::move(folders));
 }
 
-// The library cannot decrypt a key.
-std::string plain_key(SSL_CTX* context) {
-  const std::unique_ptr<BIO, int (*)(BIO*)> memory(BIO_new(BIO_s_mem()), BIO_free);
-  PEM_write_bio_PrivateKey(memory.get(), SSL_CTX_get0_privatekey(context), nullptr, nullptr, 0,
-                           nullptr, nullptr);
-  char* text = nullptr;
-  const long size = BIO_get_mem_data(memory.get(), &text);
-  return {text, static_cast<size_t>(size)};
-}
-
-Result<void> read_tls(const Config& config, bool will_start, net::ClientTls& files,
+Result<void> read_tls(const Config& config, BuildContext& context, net::ClientTls& files,
                       Transport& out) {
   out.tls = config.text("negotiationType") == "TLS";
   if (Result<void> read = net::read_tls(config, files, kTlsNames); !read) return read;
@@ -118,12 +106,10 @@ Result<void> read_tls(const Config& config, bool will_start, net::ClientTls& fil
     const Result<fs::path> found = codec::find_schema(*file, config.where());
     if (found) *file = found->string();  // else make_client_tls reports it
   }
-  if (!out.tls || !will_start) return {};
-  const Result<http::TlsContext> checked = http::make_client_tls(files);
-  if (!checked) return checked.error();
-  out.authorities = file::read_text(files.ca_file).value_or("");
-  out.chain = file::read_text(files.certificate_file).value_or("");
-  if (!out.chain.empty()) out.key = plain_key((*checked)->native_handle());
+  if (!out.tls || !context.will_start()) return {};
+  const Result<http::TlsContext> loaded = http::make_client_tls(files, &context.log());
+  if (!loaded) return loaded.error();
+  out.certificates = {*loaded, !files.ca_file.empty()};
   return {};
 }
 
@@ -141,6 +127,16 @@ Result<void> read_jwt(const Config& config, Transport& out) {
 }
 
 }  // namespace
+
+net::TlsPem Certificates::pem(const net::TlsContext& version) const {
+  net::TlsPem out = version ? net::pem_of(version) : net::TlsPem();
+  if (!own_authorities) out.authorities.clear();
+  return out;
+}
+
+bool Certificates::operator==(const Certificates& other) const {
+  return pem(files) == other.pem(other.files);
+}
 
 std::vector<grpc_arg> Transport::library_arguments() const {
   std::vector<grpc_arg> out;
@@ -170,7 +166,7 @@ Result<Options> read_options(const Config& config, BuildContext& context) {
   out.service = std::move(*service);
   out.uri = "grpc:" + transport.address() + "/" + out.service.name();
   if (config.has("method")) out.uri += "?method=" + config.text("method");
-  Result<void> secured = read_tls(config, context.will_start(), out.files, transport);
+  Result<void> secured = read_tls(config, context, out.files, transport);
   if (secured) secured = read_jwt(config, transport);
   if (!secured) return secured.error();
   transport.message_max = static_cast<size_t>(config.integer("maxMessageSize"));

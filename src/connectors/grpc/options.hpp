@@ -8,12 +8,21 @@
 #include "codec/protobuf/service.hpp"
 #include "connectors/grpc/jwt.hpp"
 #include "drom/spi/build_context.hpp"
-#include "net/stream/tls_options.hpp"
+#include "net/stream/tls_reload.hpp"
 
 namespace drom::grpc {
 
 inline constexpr net::TlsNames kTlsNames{"trustCertCollectionResource", "keyCertChainResource",
                                          "keyResource"};
+
+struct Certificates {
+  net::TlsContext files;  // null: no TLS, or the engine will not start
+  bool own_authorities = false;
+
+  // `version` is a result of net::latest(files).
+  net::TlsPem pem(const net::TlsContext& version) const;
+  bool operator==(const Certificates& other) const;
+};
 
 // What the routes on one port share.
 struct Transport {
@@ -23,7 +32,7 @@ struct Transport {
   std::map<std::string, int> arguments;  // of the library
   bool tls = false;
   bool client_certificates = false;
-  std::string chain, key, authorities;  // PEM; the key is not encrypted
+  Certificates certificates;
   std::optional<Jwt> jwt;
   bool reflection = true;
 

@@ -2,6 +2,8 @@
 
 #include <grpc/grpc_security.h>
 
+#include <mutex>
+
 #include "observe/listening.hpp"
 #include "rt/outside.hpp"
 
@@ -89,18 +91,37 @@ Server::~Server() {
   if (handle_) grpc_server_cancel_all_calls(handle_.get());
 }
 
+// The library's threads call fetch() before each handshake.
+struct Server::ServedCertificates {
+  static grpc_ssl_certificate_config_reload_status fetch(void* self,
+                                                         grpc_ssl_server_certificate_config** out) {
+    auto& own = *static_cast<ServedCertificates*>(self);
+    const std::lock_guard lock(own.mutex);
+    const net::TlsContext now = net::latest(own.certificates.files);
+    if (std::exchange(own.served, now) == now) return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
+    const net::TlsPem pem = own.certificates.pem(now);
+    const grpc_ssl_pem_key_cert_pair identity{pem.key.c_str(), pem.chain.c_str()};
+    *out = grpc_ssl_server_certificate_config_create(
+        pem.authorities.empty() ? nullptr : pem.authorities.c_str(), &identity, 1);
+    return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
+  }
+
+  Certificates certificates;
+  std::mutex mutex;
+  net::TlsContext served;
+};
+
 // Returns the port; 0 on failure.
 int Server::bind() {
   const Transport& own = transport_;
-  grpc_ssl_pem_key_cert_pair identity{own.key.c_str(), own.chain.c_str()};
   grpc_server_credentials* const credentials =
-      own.tls
-          ? grpc_ssl_server_credentials_create_ex(
-                own.client_certificates ? own.authorities.c_str() : nullptr, &identity, 1,
-                own.client_certificates ? GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY
-                                        : GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE,
-                nullptr)
-          : grpc_insecure_server_credentials_create();
+      own.tls ? grpc_ssl_server_credentials_create_with_options(
+                    grpc_ssl_server_credentials_create_options_using_config_fetcher(
+                        own.client_certificates
+                            ? GRPC_SSL_REQUEST_AND_REQUIRE_CLIENT_CERTIFICATE_AND_VERIFY
+                            : GRPC_SSL_DONT_REQUEST_CLIENT_CERTIFICATE,
+                        &ServedCertificates::fetch, certificates_.get()))
+              : grpc_insecure_server_credentials_create();
   const int port = grpc_server_add_http2_port(handle_.get(), own.address().c_str(), credentials);
   grpc_server_credentials_release(credentials);
   return port;
@@ -110,7 +131,10 @@ async<Result<void>> Server::start() {
   grpc_completion_queue* const queue = queue_.handle();
   std::vector<grpc_arg> list = transport_.library_arguments();
   const grpc_channel_args arguments{list.size(), list.data()};
-  handle_.reset(grpc_server_create(&arguments, nullptr), grpc_server_destroy);
+  certificates_ = std::make_shared<ServedCertificates>();
+  certificates_->certificates = transport_.certificates;
+  handle_.reset(grpc_server_create(&arguments, nullptr),
+                [kept = certificates_](grpc_server* server) { grpc_server_destroy(server); });
   grpc_server_register_completion_queue(handle_.get(), queue, nullptr);
   const int port = bind();
   if (port == 0)

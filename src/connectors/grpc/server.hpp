@@ -38,6 +38,7 @@ class Server {
  private:
   class Accept;
   class Shutdown;
+  struct ServedCertificates;
   struct Open {
     std::shared_ptr<Call> call;
     Handler handler;
@@ -55,6 +56,7 @@ class Server {
   Queue& queue_;
   Tally& tally_;
   Transport transport_;
+  std::shared_ptr<ServedCertificates> certificates_;  // handle_ owns them too
   std::shared_ptr<grpc_server> handle_;
   std::unordered_map<Call*, Open> open_;
   std::unique_ptr<Alarm> quiet_;  // rung during a stop

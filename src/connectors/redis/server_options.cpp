@@ -137,7 +137,7 @@ Result<void> read_tls(const Layers& layers, BuildContext& context, Server& out) 
   if (!context.will_start()) return {};
   http::TlsContext& shared =
       context.shared<TlsContexts>([] { return std::make_shared<TlsContexts>(); })[files.id()];
-  Result<http::TlsContext> made = shared ? shared : http::make_client_tls(files);
+  Result<http::TlsContext> made = shared ? shared : http::make_client_tls(files, &context.log());
   if (!made) return made.error();
   out.tls = shared = *made;
   return {};

@@ -112,6 +112,7 @@ async<Result<void>> connect_socket(std::shared_ptr<Wire> wire, Clock& clock, Con
 }
 
 async<Result<void>> start_tls(std::shared_ptr<Wire> wire, Clock& clock, ConnectPlan plan) {
+  plan.tls = latest(plan.tls);
   wire->tls = std::make_unique<asio::ssl::stream<tcp::socket&>>(wire->socket, *plan.tls);
   SSL* const ssl = wire->tls->native_handle();
   expect_host(ssl, plan);

@@ -9,6 +9,7 @@ Result<TlsContext> pinned_tls(const std::string& file) {
   files.ca_file = file;
   Result<TlsContext> context = make_client_tls(files);
   if (!context) return context;
+  context = net::latest(*context);  // one that never reloads, which would drop the callback
   const std::unique_ptr<BIO, int (*)(BIO*)> pem(BIO_new_file(file.c_str(), "r"), BIO_free);
   const std::shared_ptr<X509> own(
       pem ? PEM_read_bio_X509(pem.get(), nullptr, nullptr, nullptr) : nullptr, X509_free);

@@ -69,16 +69,7 @@ Error certificate_error(long verdict, const std::string& peer) {
   }
 }
 
-}  // namespace
-
-Result<TlsContext> make_server_tls(const std::string& certificate_file,
-                                   const std::string& key_file) {
-  if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
-  return with_identity(make_context(ssl::context::tls_server), certificate_file, key_file, "");
-}
-
-Result<TlsContext> make_client_tls(const ClientTls& files) {
-  if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
+Result<TlsContext> load_client_tls(const ClientTls& files) {
   TlsContext context = make_context(ssl::context::tls_client);
   boost::system::error_code error;
   if (files.ca_file.empty())
@@ -95,6 +86,20 @@ Result<TlsContext> make_client_tls(const ClientTls& files) {
   return with_identity(std::move(context), files.certificate_file, files.key_file,
                        password.empty() ? "; an encrypted key needs keyPassword"
                                         : "; is keyPassword the right one?");
+}
+
+}  // namespace
+
+Result<TlsContext> make_server_tls(const std::string& certificate_file,
+                                   const std::string& key_file) {
+  if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
+  return with_identity(make_context(ssl::context::tls_server), certificate_file, key_file, "");
+}
+
+Result<TlsContext> make_client_tls(const ClientTls& files, Log* log) {
+  if (Result<void> loaded = load_libraries("openssl"); !loaded) return loaded.error();
+  return net::reloading({files.certificate_file, files.key_file, files.ca_file},
+                        std::bind_front(load_client_tls, files), log);
 }
 
 std::optional<Error> refused_by_alert(const std::string& peer,

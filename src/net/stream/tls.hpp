@@ -7,7 +7,7 @@
 #include <string>
 
 #include "drom/base/error.hpp"
-#include "net/stream/tls_options.hpp"
+#include "net/stream/tls_reload.hpp"
 
 namespace drom::http {
 
@@ -18,7 +18,8 @@ using net::TlsContext;
 Result<TlsContext> make_server_tls(const std::string& certificate_file,
                                    const std::string& key_file);
 
-Result<TlsContext> make_client_tls(const ClientTls& files);
+// New connections use changed files: see net::reloading(), also for `log`.
+Result<TlsContext> make_client_tls(const ClientTls& files, Log* log = nullptr);
 
 // Why a handshake with `peer` ("host:port") has failed: `denied` when trying again cannot help (a
 // wrong, expired or unknown certificate, no TLS there at all), else `not_connected`.

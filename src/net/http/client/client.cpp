@@ -65,6 +65,7 @@ Result<void> read_client_tls(const Config& config, ClientTls& out) {
 HttpClient& HttpClient::of(BuildContext& context) {
   return context.shared<HttpClient>([&] {
     auto made = std::make_shared<HttpClient>(context.io(), context.clock());
+    made->log_ = &context.log();
     context.on_stop("http client", [made] { return stop_client(made); });
     return made;
   });
@@ -88,7 +89,7 @@ Result<std::shared_ptr<HttpClient::Host>> HttpClient::host(const ClientOptions& 
   way.target = options.target;
   if (proxied) way.proxy = options.proxy;
   if (options.target.tls) {
-    Result<TlsContext> tls = make_client_tls(options.tls);
+    Result<TlsContext> tls = make_client_tls(options.tls, log_);
     if (!tls) return std::move(tls.error());
     way.tls = std::move(*tls);
   }

@@ -71,6 +71,7 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   boost::asio::io_context& io_;
   Outside& outside_;
   Clock& clock_;
+  Log* log_ = nullptr;  // set by of()
   Sweep sweep_;
   std::shared_ptr<ConnectionPool> pool_;
   std::set<Alarm*> pauses_;

@@ -39,9 +39,7 @@ Result<void> trust_clients(SSL_CTX* context, const ServerTlsFiles& files) {
   return {};
 }
 
-}  // namespace
-
-Result<TlsContext> make_server_context(const ServerTlsFiles& files, Log& log) {
+Result<TlsContext> load_server_context(const ServerTlsFiles& files, Log& log) {
   Result<TlsContext> context = make_server_tls(files.certificate, files.key);
   if (!context) return context;
   check_dates((*context)->native_handle(), files.certificate, log);
@@ -49,6 +47,13 @@ Result<TlsContext> make_server_context(const ServerTlsFiles& files, Log& log) {
   const Result<void> trusted = trust_clients((*context)->native_handle(), files);
   if (!trusted) return trusted.error();
   return context;
+}
+
+}  // namespace
+
+Result<TlsContext> make_server_context(const ServerTlsFiles& files, Log& log) {
+  return net::reloading({files.certificate, files.key, files.client_ca},
+                        [files, &log] { return load_server_context(files, log); }, &log);
 }
 
 }  // namespace drom::http

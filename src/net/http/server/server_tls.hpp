@@ -25,7 +25,7 @@ struct ServerTlsFiles {
   ClientAuth client_auth = ClientAuth::none;
 };
 
-// Warns of a certificate that is not valid now.
+// Warns of a certificate that is not valid now. New connections use changed files.
 Result<TlsContext> make_server_context(const ServerTlsFiles& files, Log& log);
 
 }  // namespace drom::http

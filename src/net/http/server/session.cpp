@@ -491,7 +491,7 @@ class SessionOf final : public Session, public std::enable_shared_from_this<Sess
 void start_session(std::shared_ptr<HttpServer> server, tcp::socket socket, const TlsContext& tls) {
   if (tls)
     std::make_shared<SessionOf<asio::ssl::stream<tcp::socket>>>(std::move(server),
-                                                                std::move(socket), tls)
+                                                                std::move(socket), net::latest(tls))
         ->start();
   else
     std::make_shared<SessionOf<tcp::socket>>(std::move(server), std::move(socket))->start();
