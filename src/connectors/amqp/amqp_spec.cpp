@@ -44,6 +44,7 @@ void add_broker_options(ConfigSpec& spec) {
           option("clientId", text, "The client id, to which durable subscriptions belong."),
           option("useTopicPrefix", boolean, "Whether the addresses of topics begin with topic://."),
       });
+  credentials::add_option(spec.options);
   net::add_tls_options(spec.options, kTlsNames);
   refuse(spec, "stores are PEM files here; convert with `keytool -list -rfc` or `openssl pkcs12`",
          {"trustStoreType", "keyStoreType", "trustStorePassword"});

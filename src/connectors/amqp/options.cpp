@@ -54,15 +54,23 @@ Result<void> prepare_login(Broker& broker, BuildContext& context) {
   amqp::ConnectOptions& connect = broker.connect;
   if (connect.user.empty() && !connect.password.empty())
     return wrong("there is a password but no user", "set username");
+  const http::Target& farthest = credentials::farthest(broker.targets);
+  const bool all_tls = std::ranges::all_of(broker.targets, [](const http::Target& one) {
+    return one.tls || credentials::is_this_machine(one.host);
+  });
+  Result<void> read = broker.secrets.read(context, {farthest.host, farthest.port, all_tls});
+  if (!read) return read;
+  connect.login = broker.secrets.login();
+  const bool has_user = !connect.user.empty() || connect.login.has_provider();
   const std::string wanted = std::exchange(connect.mechanisms, "");
   const auto allowed = [&](const char* name) {
     return wanted.empty() || wanted.find(name) != std::string::npos;
   };
-  if (!connect.user.empty() && allowed("PLAIN"))
+  if (has_user && allowed("PLAIN"))
     connect.mechanisms = "PLAIN";
   else if (!broker.tls.certificate_file.empty() && allowed("EXTERNAL"))
     connect.mechanisms = "EXTERNAL";
-  else if (!connect.user.empty() || !allowed("ANONYMOUS"))
+  else if (has_user || !allowed("ANONYMOUS"))
     return wrong(
         "amqp.saslMechanisms=" + wanted + " does not fit the credentials",
         "PLAIN needs a user, EXTERNAL a keyStoreLocation, and ANONYMOUS no user; there are no others");
@@ -153,7 +161,7 @@ std::string Broker::identity() const {
   std::string out;
   for (const http::Target& target : targets) out += target.place() + (target.tls ? "s " : " ");
   for (const std::string& part :
-       {connect.user, connect.password, connect.hostname, connect.mechanisms, tls.id(),
+       {connect.user, connect.password, connect.login.id(), connect.hostname, connect.mechanisms, tls.id(),
         queue_prefix, topic_prefix, preset ? preset->name : ""})
     out += part + '\0';
   return out + (connect.verify_host ? "v" : "");
@@ -182,6 +190,7 @@ Result<void> read_broker(const Config& config, Broker& out) {
   if (config.has("useTopicPrefix") && config.flag("useTopicPrefix")) out.topic_prefix = "topic://";
   if (config.has("username")) out.connect.user = config.text("username");
   if (config.has("password")) out.connect.password = config.text("password");
+  out.secrets.add(config, {.user = "username"});
   if (config.has("clientId")) out.connect.container = config.text("clientId");
   return net::read_tls(config, out.tls, kTlsNames);
 }

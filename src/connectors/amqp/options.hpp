@@ -2,6 +2,7 @@
 #pragma once
 
 #include "connectors/amqp/peers.hpp"
+#include "credentials/layered_login.hpp"
 #include "net/amqp/connection.hpp"
 #include "spi/checkup.hpp"
 
@@ -15,6 +16,7 @@ struct Broker : std::enable_shared_from_this<Broker> {
   std::vector<http::Target> targets = {{false, "localhost", 5672}};
   amqp::ConnectOptions connect;  // `container` is the client id
   net::ClientTls tls;            // without a key file, the file of the certificate has the key
+  credentials::LayeredLogin secrets;
   std::string queue_prefix;
   std::string topic_prefix;
   size_t prefetch = 1000;

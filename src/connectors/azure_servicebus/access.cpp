@@ -116,6 +116,13 @@ Result<Access> parse_connection_string(std::string_view text) {
   return out;
 }
 
+Result<http::Target> parse_namespace(std::string_view text) {
+  Result<http::Target> out = target_of(text, false);
+  if (out) return out;
+  return Error(ErrorKind::config, "a login with Entra ID needs the host of the namespace",
+               "set fullyQualifiedNamespace to NAME.servicebus.windows.net");
+}
+
 std::string make_token(const Access& access, std::string_view audience, int64_t expiry_s) {
   if (!access.signature.empty()) return access.signature;
   const std::string expiry = std::to_string(expiry_s);

@@ -1,5 +1,6 @@
 // The component azure-servicebus: its options and its endpoint.
 #include "connectors/azure_servicebus/options.hpp"
+#include "credentials/entra.hpp"
 #include "net/stream/tls.hpp"
 #include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
@@ -18,7 +19,8 @@ constexpr int64_t kDay = 86'400'000;
 constexpr size_t kSessionsMax = 200;  // the service allows 256 links on an AMQP session
 constexpr size_t kNameMax = 400;
 constexpr milliseconds kConnectTimeMax{15'000};
-constexpr const char* kUseKey = "give connectionString, from a shared access policy";
+constexpr const char* kUseKey = "give connectionString, credentialType=AZURE_IDENTITY or credentialsProvider";
+constexpr const char* kAzureScope = "https://servicebus.azure.net/.default";
 constexpr const char* kUsePort = "leave it out, and open port 5671 to the namespace";
 constexpr net::TlsNames kTlsNames{"sslCaLocation", nullptr, nullptr, nullptr};
 
@@ -35,14 +37,14 @@ std::vector<OptionSpec> endpoint_options() {
        .secret = true},
       enum_option("serviceBusType", {"queue", "topic"}, "The kind of the entity.", "queue"),
       enum_option("credentialType", {"CONNECTION_STRING", "AZURE_IDENTITY", "TOKEN_CREDENTIAL"},
-                  "Only CONNECTION_STRING is supported.", "CONNECTION_STRING"),
+                  "AZURE_IDENTITY logs in with Entra ID, by the AZURE_ variables or credentialsProvider; TOKEN_CREDENTIAL needs credentialsProvider.", "CONNECTION_STRING"),
       enum_option("amqpTransportType", {"Amqp", "AmqpWebSockets"}, "Only Amqp is supported.",
                   "Amqp"),
-      inert_option("fullyQualifiedNamespace", text, "the connection string names the namespace"),
+      option("fullyQualifiedNamespace", text, "The host of the namespace, for Entra ID; a connection string names its own.", "", "shop.servicebus.windows.net"),
       bounded(option("tryTimeout", duration, "How long the service may take to answer.", "60s"),
               100, kDay),
       bounded(option("tokenTimeToLive", duration,
-                     "How long a token is valid; it is renewed after half of that time.", "1h"),
+                     "How long a token from a key is valid; it is renewed after half of that time.", "1h"),
               1000, kDay),
       option(
           "sessionEnabled", boolean,
@@ -121,6 +123,7 @@ ConfigSpec endpoint_spec() {
   spec.syntax = "azure-servicebus:topicOrQueueName";
   spec.consumes = spec.produces = true;
   spec.options = endpoint_options();
+  credentials::add_option(spec.options);
   net::add_tls_options(spec.options, kTlsNames);
   spec.foreign = {
       {"amqpRetryOptions", "set tryTimeout, and redeliveries in the error handler"},
@@ -129,7 +132,7 @@ ConfigSpec endpoint_spec() {
       {"proxyOptions", kUsePort},
       {"processorClient", kUseKey},
       {"senderClient", kUseKey},
-      {"tokenCredential", kUseKey},
+      {"tokenCredential", "name a drom.entra bean in credentialsProvider"},
       {"maxConcurrentSessions", "write maxConcurrentCalls"},
       {"serviceBusTransactionContext", "send inside `transacted`, or through an outbox"}};
   spec.example =
@@ -148,17 +151,38 @@ Error wrong(std::string what, std::string hint) {
   return {ErrorKind::config, std::move(what), std::move(hint)};
 }
 
-Result<void> read_entity(const Config& config, Options& out) {
-  if (config.text("credentialType") != "CONNECTION_STRING")
-    return Error(ErrorKind::config, "logging in with Microsoft Entra ID is not supported yet",
-                 kUseKey, LoadCause::unsupported);
-  if (config.text("amqpTransportType") != "Amqp")
-    return Error(ErrorKind::config, "AMQP over WebSockets is not supported yet", kUsePort,
-                 LoadCause::unsupported);
+Result<credentials::Login> read_identity(const Config& config, BuildContext& context, Access& out) {
+  if (!config.text("connectionString").empty())
+    return wrong("both a connection string and a login with Entra ID are given", "choose one");
+  Result<http::Target> target = parse_namespace(config.text("fullyQualifiedNamespace"));
+  if (!target) return target.error();
+  out.target = std::move(*target);
+  const credentials::Target server{out.target.host, out.target.port, true, kAzureScope};
+  if (config.has(credentials::kOption))
+    return credentials::read_login(config, context, {.password = nullptr}, server);
+  if (config.text("credentialType") == "AZURE_IDENTITY")
+    return credentials::entra_login(context, server);
+  return wrong("credentialType=TOKEN_CREDENTIAL needs credentialsProvider",
+               "name a drom.entra bean, or use AZURE_IDENTITY");
+}
+
+Result<credentials::Login> read_key(const Config& config, BuildContext& context, Access& out) {
   if (!config.has("connectionString")) return wrong("azure-servicebus needs credentials", kUseKey);
   Result<Access> access = parse_connection_string(config.text("connectionString"));
   if (!access) return access.error();
-  out.access = std::move(*access);
+  out = std::move(*access);
+  return credentials::read_login(config, context,
+                                 {.password = "connectionString", .provider = nullptr}, {});
+}
+
+Result<void> read_entity(const Config& config, BuildContext& context, Options& out) {
+  if (config.text("amqpTransportType") != "Amqp")
+    return Error(ErrorKind::config, "AMQP over WebSockets is not supported yet", kUsePort,
+                 LoadCause::unsupported);
+  out.entra = config.text("credentialType") != "CONNECTION_STRING" || config.has(credentials::kOption);
+  Result<credentials::Login> login = (out.entra ? read_identity : read_key)(config, context, out.access);
+  if (!login) return login.error();
+  out.login = std::move(*login);
   std::string name = config.text("topicOrQueueName");
   name.erase(name.find_last_not_of('/') + 1);
   const std::string& entity = out.access.entity;
@@ -177,9 +201,9 @@ Result<void> read_entity(const Config& config, Options& out) {
   return {};
 }
 
-Result<Options> read_options(const Config& config, const BuildContext& context) {
+Result<Options> read_options(const Config& config, BuildContext& context) {
   Options out;
-  const Result<void> read = read_entity(config, out);
+  const Result<void> read = read_entity(config, context, out);
   if (!read) return read.error();
   out.config = config;
   out.uri = std::string(kScheme) + ":" + out.path;

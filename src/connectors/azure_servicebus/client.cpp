@@ -13,6 +13,7 @@ using amqp::Data;
 
 constexpr size_t kSeriesMax = 1000;  // toD can make any number of endpoints
 constexpr milliseconds kTokenRetry{10'000};
+constexpr milliseconds kRenewPauseMin{500};
 
 struct Tally {
   Figures& of(const std::string& uri) {
@@ -40,7 +41,7 @@ struct Meaning {
   std::string_view hint;
 };
 constexpr std::string_view kCheckKey =
-    "check the key, the clock of this machine, and that the policy has the right Send or Listen";
+    "check the key, the clock of this machine, and that the policy or role has the right Send or Listen";
 constexpr std::string_view kRenewLonger = "raise maxAutoLockRenewDuration, or lower prefetchCount";
 constexpr Meaning kMeanings[] = {
     {kBusy, 503, ""},
@@ -75,6 +76,17 @@ Result<Data> read_reply(amqp::WireMessage reply, const std::string& node) {
     if (why.name.empty() && meaning.status == status) why.name = meaning.condition;
   return amqp::to_error(why, "'" + node + "' answered " + std::to_string(status),
                         status / 100 == 4 ? ErrorKind::rejected : ErrorKind::transient);
+}
+
+// `connection_string` can be newer than `options`, but only its key is used.
+Result<std::string> sign(const Options& options, const std::string& connection_string,
+                         const std::string& audience, int64_t expiry_s) {
+  const Result<Access> access = parse_connection_string(connection_string);
+  if (!access) return Error(ErrorKind::denied, access.error().what, access.error().hint);
+  if (access->target.place() != options.access.target.place())
+    return Error(ErrorKind::denied, "the changed connection string is for another namespace",
+                 "restart the process to move there");
+  return make_token(*access, audience, expiry_s);
 }
 
 }  // namespace
@@ -112,38 +124,55 @@ Client::Client(std::shared_ptr<Site> site)
 
 async<Result<void>> Client::open() {
   co_await pause();
+  // First, because the service closes a connection that puts no token within seconds.
+  Result<credentials::Credential> who = co_await site_->options.login.get();
+  if (!who) co_return who.error();
   const Result<void> opened = co_await connection_->open();
   if (!opened) co_return site_->judge(opened.error());
-  Result<void> put = co_await put_token();
-  if (put) tasks_.spawn(kScheme, renew_token(shared_from_this()));
-  co_return put;
+  const Result<milliseconds> put = co_await put_token(std::move(*who));
+  if (!put) co_return put.error();
+  tasks_.spawn(kScheme, renew_token(shared_from_this(), *put));
+  co_return Result<void>();
 }
 
-async<Result<void>> Client::put_token() {
+async<Result<milliseconds>> Client::put_token(credentials::Credential who) {
   const Options& options = site_->options;
   const std::string audience = "sb://" + options.access.target.host + "/" + options.path;
-  const int64_t expiry_s = (site_->now_ms() + options.token_life.count()) / 1000 + 1;
+  const WallTime now = site_->clock->wall();
+  const WallTime end = who.expires.value_or(now + options.token_life + std::chrono::seconds(1));
+  const int64_t expiry_s = std::chrono::floor<std::chrono::seconds>(end.time_since_epoch()).count();
+  const Result<std::string> token =
+      options.entra ? who.secret : sign(options, who.secret, audience, expiry_s);
+  if (!token) co_return token.error();
+  const char* const type = options.entra ? "jwt" : "servicebus.windows.net:sastoken";
   amqp::WireMessage request;
-  request.body.push_back(Data::string(make_token(options.access, audience, expiry_s)));
+  request.body.push_back(Data::string(*token));
   request.properties.add(Data::string("operation"), Data::string("put-token"))
-      .add(Data::string("type"), Data::string("servicebus.windows.net:sastoken"))
+      .add(Data::string("type"), Data::string(type))
       .add(Data::string("name"), Data::string(audience))
       .add(Data::string("expiration"), Data::of(amqp::Type::timestamp, expiry_s * 1000));
   const std::string node = "$cbs";
   Result<Data> reply = co_await call(node, std::move(request));
-  if (reply) co_return Result<void>();
+  if (reply && !who.renew_at) co_return options.token_life / 2;
+  if (reply)
+    co_return std::max(std::chrono::ceil<milliseconds>(*who.renew_at - site_->clock->wall()),
+                       kRenewPauseMin);
   // No message is at fault, so an outbox must not give one up.
   if (reply.error().kind == ErrorKind::rejected) reply.error().kind = ErrorKind::denied;
+  if (reply.error().refused()) options.login.refused(who);
   co_return reply.error();
 }
 
-async<> Client::renew_token([[maybe_unused]] std::shared_ptr<Client> self) {
-  const milliseconds half = site_->options.token_life / 2;
-  for (milliseconds wait = half; !failure();) {
+async<> Client::renew_token([[maybe_unused]] std::shared_ptr<Client> self, milliseconds wait) {
+  const milliseconds retry = std::clamp(wait / 2, milliseconds(250), kTokenRetry);
+  while (!failure()) {
     co_await ended_.wait(*site_->clock, wait);
     if (failure()) break;
-    const Result<void> put = co_await put_token();
-    wait = put ? half : std::min(half / 2, kTokenRetry);
+    Result<credentials::Credential> who = co_await site_->options.login.renew();
+    if (failure()) break;
+    Result<milliseconds> put = who ? Result<milliseconds>(wait) : who.error();
+    if (who) put = co_await put_token(std::move(*who));
+    wait = put ? *put : retry;
     if (!put && !failure())
       site_->shard.log.warn(
           kScheme, site_->options.uri +

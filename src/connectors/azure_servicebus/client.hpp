@@ -54,8 +54,9 @@ class Client : public std::enable_shared_from_this<Client> {
 
  private:
   async<Result<amqp::Data>> call(std::string node, amqp::WireMessage request);
-  async<Result<void>> put_token();
-  async<> renew_token(std::shared_ptr<Client> self);
+  // Returns the time until the next one is due.
+  async<Result<milliseconds>> put_token(credentials::Credential who);
+  async<> renew_token(std::shared_ptr<Client> self, milliseconds wait);
 
   std::shared_ptr<Site> site_;
   std::shared_ptr<amqp::Connection> connection_;

@@ -21,6 +21,8 @@ struct Access {
 
 // Errors: config; they quote nothing of the text.
 Result<Access> parse_connection_string(std::string_view text);
+// "NAME.servicebus.windows.net", with a port if it is not 5671. Errors: config.
+Result<http::Target> parse_namespace(std::string_view text);
 // A shared access signature for `audience` that expires at this second since 1970.
 std::string make_token(const Access& access, std::string_view audience, int64_t expiry_s);
 
@@ -31,6 +33,8 @@ struct Options {
   std::string uri;
   std::string path;  // the address of the entity
   Access access;
+  credentials::Login login;  // gives a connection string, or with `entra` a token
+  bool entra = false;
   amqp::ConnectOptions connect;
   milliseconds timeout{};
   milliseconds token_life{};

@@ -145,7 +145,9 @@ class CallProducer final : public Producer,
   async<Result<void>> handle(Exchange& exchange, Scope& scope, Attempt& attempt) {
     const milliseconds limit = std::min(options_.deadline, attempt.timeout);
     const std::shared_ptr<CallRecord> record = attached<CallRecord>(exchange);
-    Result<std::shared_ptr<Call>> sent = send(exchange, scope, attempt, limit);
+    Result<credentials::Credential> token = credentials::Credential();
+    if (options_.login.has_provider()) token = co_await client_.log_in(limit);
+    Result<std::shared_ptr<Call>> sent = token ? send(exchange, scope, attempt, limit) : token.error();
     attempt.sent = sent.ok();
     // Counted before the wait, which a caller can cancel.
     if (record) ++(sent ? record->sent : record->unsent);
@@ -177,6 +179,7 @@ class CallProducer final : public Producer,
       }
     }
     attempt.sent = !call.status().unsent;
+    client_.note_failure(call, *token);
     Result<void> told;
     if (client_.replies) told = co_await client_.forward_end(call, exchange, scope);
     if (!call.status().ok())

@@ -55,6 +55,22 @@ void Client::follow_certificates() {
   if (net::latest(options.transport.certificates.files) != certificates_) reconnect();
 }
 
+async<Result<credentials::Credential>> Client::log_in(milliseconds limit) {
+  Result<credentials::Credential> token =
+      co_await options.login.get(std::min(limit, credentials::Source::kBudget));
+  if (!token) co_return token;
+  const auto unprintable = [](unsigned char c) { return c < ' ' || c > '~'; };
+  if (std::ranges::any_of(token->secret, unprintable))
+    co_return Error(ErrorKind::denied, options.uri + ": the token is not printable ASCII",
+                    "check what credentialsProvider gives");
+  authorization_ = "Bearer " + token->secret;
+  co_return token;
+}
+
+void Client::note_failure(const Call& call, const credentials::Credential& token) const {
+  if (call.status().code == GRPC_STATUS_UNAUTHENTICATED) options.login.refused(token);
+}
+
 std::shared_ptr<Call> Client::begin(Headers& headers, milliseconds deadline) {
   grpc_completion_queue* const queue = queue_.handle();
   if (certificates_) follow_certificates();
@@ -68,6 +84,7 @@ std::shared_ptr<Call> Client::begin(Headers& headers, milliseconds deadline) {
                                      options.transport.message_max);
   call->outgoing = request_metadata(headers, shard.log);
   keep_from_callers(headers);
+  if (!authorization_.empty()) set_metadata(call->outgoing, "authorization", authorization_);
   if (options.transport.jwt)
     set_metadata(call->outgoing, "jwt", options.transport.jwt->token(shard.clock.wall()));
   return call;

@@ -10,6 +10,10 @@ class Client {
  public:
   Client(BuildContext& context, Options own, Producer* reply_target);
 
+  // With a provider, call it right before begin(). Errors: not_connected, denied.
+  async<Result<credentials::Credential>> log_in(milliseconds limit);
+  // Reports a call that had this token and has failed.
+  void note_failure(const Call& call, const credentials::Credential& token) const;
   // Connects in the background if necessary. Nothing is sent yet.
   std::shared_ptr<Call> begin(Headers& headers, milliseconds deadline);
   // Later calls use a new connection.
@@ -41,6 +45,7 @@ class Client {
   void* method_ = nullptr;  // registered with channel_
   net::TlsContext certificates_;  // of channel_
   SteadyTime next_look_{};
+  std::string authorization_;
 };
 
 // Replaces the entries of this name.

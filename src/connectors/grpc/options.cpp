@@ -187,6 +187,9 @@ Result<Options> read_options(const Config& config, BuildContext& context) {
 }
 
 Result<void> read_source_options(const Config& config, Options& out) {
+  if (config.has(credentials::kOption))
+    return wrong("credentialsProvider does not protect a source",
+                 "use authenticationType=JWT, or certificates of the clients");
   out.aggregates = config.text("consumerStrategy") == "AGGREGATION";
   out.route_controlled = config.flag("routeControlledStreamObserver");
   if (out.aggregates && out.route_controlled)

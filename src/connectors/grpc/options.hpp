@@ -7,6 +7,7 @@
 
 #include "codec/protobuf/service.hpp"
 #include "connectors/grpc/jwt.hpp"
+#include "credentials/login.hpp"
 #include "drom/spi/build_context.hpp"
 #include "net/stream/tls_reload.hpp"
 
@@ -61,6 +62,7 @@ struct Options {
   bool streaming = false;
   bool inherit_properties = false;
   std::string user_agent;
+  credentials::Login login;  // gives a bearer token, if it has a provider
   ExpressionPtr idempotency_key;
 
   // Sources.

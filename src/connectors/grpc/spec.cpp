@@ -123,9 +123,10 @@ ConfigSpec grpc_spec() {
   spec.consumes = spec.produces = true;
   for (const auto& group : {common_options(), target_options(), source_options()})
     spec.options.insert(spec.options.end(), group.begin(), group.end());
+  credentials::add_option(spec.options);
   net::add_tls_options(spec.options, kTlsNames);
   constexpr const char* kProxy = "the library has no such limit: set it in a proxy in front";
-  spec.foreign = {{"serviceAccountResource", "set the header authorization to a bearer token"},
+  spec.foreign = {{"serviceAccountResource", "credentialsProvider gives a bearer token"},
                   {"jwtMaxTokenAge", "issue tokens with the claim exp, which is checked"},
                   {"maxRstFramesPerWindow", kProxy},
                   {"maxRstPeriodSeconds", kProxy}};

@@ -159,6 +159,10 @@ class StreamProducer final : public Producer {
       if (!requests) co_return std::move(requests.error());
       if (requests->empty()) co_return Result<void>();
     }
+    if (options.login.has_provider()) {
+      const Result<credentials::Credential> token = co_await client_.log_in(options.deadline);
+      if (!token) co_return token.error();
+    }
     const std::shared_ptr<Stream> stream = stream_for(exchange, scope);
     keep_from_callers(exchange.message.headers);
     Call& call = *stream->call;

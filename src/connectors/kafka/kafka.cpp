@@ -4,6 +4,7 @@
 #include "connectors/kafka/kafka_endpoint.hpp"
 #include "connectors/kafka/kafka_login.hpp"
 #include "connectors/kafka/kafka_message.hpp"
+#include "connectors/kafka/kafka_renewals.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "drom/spi/build_context.hpp"
 #include "drom/spi/registry.hpp"
@@ -105,10 +106,11 @@ class KafkaEndpoint final : public Endpoint,
     Result<Options> options = read_options(config_, factory_, Role::source);
     if (!options) return options.error();
     Result<void> fit = check_consumer(*options);
+    if (fit) fit = read_renewals(config_, factory_, context_, *options);
     if (fit) fit = add_serde(*options, Conversion::unmarshal);
     if (!fit) return fit.error();
     place_member(*options, context_);
-    Result<ClientSettings> settings = ClientSettings::make(uri_, options->consumer_settings);
+    Result<ClientSettings> settings = ClientSettings::make(uri_, options->consumer_settings, options->renewals);
     if (!settings) return settings.error();
     if (context_.will_start()) fit = settings->check(RD_KAFKA_CONSUMER, uri_);
     if (!fit) return fit.error();
@@ -122,9 +124,10 @@ class KafkaEndpoint final : public Endpoint,
                                 RouteGraph::current(context_).downstream);
   }
   DoctorCheck check(EndpointUse use) override {
-    const Result<Options> options =
+    Result<Options> options =
         read_options(config_, factory_, use == EndpointUse::source ? Role::source : Role::target);
-    return options ? kafka_check(context_.shard(), *options, use) : DoctorCheck();
+    if (!options || !read_renewals(config_, factory_, context_, *options)) return {};
+    return kafka_check(context_.shard(), *options, use);
   }
   Result<std::unique_ptr<Producer>> make_producer() override {
     return with_call_ids(make_sender(), context_, {.endpoint = uri_, .message_ids = false});
@@ -136,10 +139,11 @@ class KafkaEndpoint final : public Endpoint,
         read_options(config_, factory_, Role::target, context_.env().instance());
     if (!options) return options.error();
     Result<void> fit = check_producer(*options);
+    if (fit) fit = read_renewals(config_, factory_, context_, *options);
     if (fit) fit = add_serde(*options, Conversion::marshal);
     if (!fit) return fit.error();
     warn_target(config_, *options, context_.diagnostics());
-    Result<ClientSettings> settings = ClientSettings::make(uri_, options->producer_settings);
+    Result<ClientSettings> settings = ClientSettings::make(uri_, options->producer_settings, options->renewals);
     if (!settings) return settings.error();
     // toD makes many endpoints of the same settings.
     if (context_.will_start() && !shared_.senders.knows(*options))

@@ -3,6 +3,7 @@
 #include <span>
 
 #include "connectors/kafka/kafka_client.hpp"
+#include "connectors/kafka/kafka_login_feed.hpp"
 #include "net/stream/tls_checkup.hpp"
 #include "rt/lane.hpp"
 
@@ -168,7 +169,11 @@ class KafkaExamination {
 
 async<> examine_kafka(Shard shard, Options options, Settings given, EndpointUse use,
                       Findings& out) {
-  const Result<ClientSettings> settings = ClientSettings::make(options.uri, given);
+  if (options.renewals) {
+    const Result<credentials::Credential> who = co_await options.renewals->login.get();
+    if (!who) co_return out.cannot_connect(who.error());
+  }
+  const Result<ClientSettings> settings = ClientSettings::make(options.uri, given, options.renewals);
   if (!settings) co_return out.cannot_connect(settings.error());
   Settings harmless = {{"allow.auto.create.topics", "false"}, {"log_level", "0"}};
   if (use != EndpointUse::source) harmless.emplace_back("enable.idempotence", "false");

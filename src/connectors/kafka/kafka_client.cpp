@@ -8,6 +8,7 @@
 
 #include "config/secrets.hpp"
 #include "connectors/kafka/kafka_error.hpp"
+#include "connectors/kafka/kafka_login_feed.hpp"
 #include "rt/lane.hpp"
 
 namespace drom::kafka {
@@ -61,6 +62,16 @@ bool is_set_to(const rd_kafka_conf_t* conf, const char* name, std::string_view w
   return rd_kafka_conf_get(conf, name, text, &size) == RD_KAFKA_CONF_OK && text == wanted;
 }
 
+std::string take_brokers(rd_kafka_conf_t* conf) {
+  size_t size = 0;
+  rd_kafka_conf_get(conf, "bootstrap.servers", nullptr, &size);
+  std::string out(size + 1, '\0');
+  rd_kafka_conf_get(conf, "bootstrap.servers", out.data(), &size);
+  out.resize(out.find('\0'));
+  rd_kafka_conf_set(conf, "bootstrap.servers", nullptr, nullptr, 0);
+  return out;
+}
+
 // In TLS 1.3 the broker checks the client certificate after the client's handshake has finished, so
 // a rejection looks like a lost connection.
 bool wants_our_certificate(std::string_view text) {
@@ -72,10 +83,13 @@ bool wants_our_certificate(std::string_view text) {
 
 }  // namespace
 
-Result<ClientSettings> ClientSettings::make(const std::string& uri, const Settings& settings) {
+Result<ClientSettings> ClientSettings::make(const std::string& uri, const Settings& settings,
+ std::shared_ptr<const Renewals> renewals) {
   ClientSettings out;
+  out.renewals_ = std::move(renewals);
   out.conf_.reset(rd_kafka_conf_new(), &rd_kafka_conf_destroy);
   for (const auto& [name, value] : settings) {
+    if (name == kLoginId) continue;
     Result<void> done = set(out.conf_.get(), uri, name, value);
     if (!done) return done.error();
   }
@@ -115,13 +129,23 @@ Result<std::unique_ptr<Client>> Client::make(rd_kafka_type_t type, const std::st
   rd_kafka_conf_set_ssl_cert_verify_cb(conf, &Client::on_certificate);
   if (type == RD_KAFKA_CONSUMER)
     rd_kafka_conf_interceptor_add_on_new(conf, "drom", &Client::on_new, out.get());
+  const Renewals none;
+  const Renewals& renewals = settings.renewals() ? *settings.renewals() : none;
+  // Without a token librdkafka waits by itself, but it would try a password that is out of date.
+  std::string brokers = renewals.feeds() && !renewals.bearer ? take_brokers(conf) : "";
   char text[512] = {};
-  out->handle_ = rd_kafka_new(type, conf, text, sizeof text);
+  {
+    // librdkafka reads the files once, and a new consumer would cost the group a rebalance.
+    const net::FollowLatest following(renewals.tls, renewals.tls_parts);
+    out->handle_ = rd_kafka_new(type, conf, text, sizeof text);
+  }
   if (!out->handle_) {
     // If creation fails after on_new(), librdkafka destroys the interceptors, and destroying the
     // conf would free them again and crash. Leak these few kilobytes instead.
     if (!out->intercepted_) rd_kafka_conf_destroy(conf);
-    return cannot_be_made(uri, text);
+    Error error = cannot_be_made(uri, text);
+    if (renewals.tls) error.kind = ErrorKind::denied;  // the files were good, and are being replaced
+    return error;
   }
   if (type == RD_KAFKA_CONSUMER) rd_kafka_poll_set_consumer(out->handle_);
   out->queue_ = type == RD_KAFKA_CONSUMER ? rd_kafka_queue_get_consumer(out->handle_)
@@ -130,10 +154,16 @@ Result<std::unique_ptr<Client>> Client::make(rd_kafka_type_t type, const std::st
   if (out->fd_ < 0) return Error(ErrorKind::transient, uri + ": no more file descriptors");
   rd_kafka_queue_io_event_enable(out->queue_, out->fd_, &kWake, sizeof kWake);
   out->watcher_.assign(out->fd_);
+  if (renewals.feeds()) {
+    out->feed_ =
+        std::make_shared<LoginFeed>(io, settings.renewals(), out->handle_, std::move(brokers));
+    out->feed_->start();
+  }
   return out;
 }
 
 Client::~Client() {
+  if (feed_) feed_->stop();
   if (queue_) {
     rd_kafka_queue_io_event_enable(queue_, -1, nullptr, 0);
     rd_kafka_queue_destroy(queue_);
@@ -144,6 +174,7 @@ Client::~Client() {
 }
 
 async<> Client::destroy() {
+  if (feed_) feed_->stop();
   rd_kafka_queue_io_event_enable(queue_, -1, nullptr, 0);
   rd_kafka_queue_destroy(queue_);
   queue_ = nullptr;
@@ -156,7 +187,14 @@ async<> Client::destroy() {
   co_await lane.call(work);
 }
 
-EventPtr Client::next() { return EventPtr(rd_kafka_queue_poll(queue_, 0)); }
+EventPtr Client::next() {
+  while (true) {
+    EventPtr event(rd_kafka_queue_poll(queue_, 0));
+    if (!feed_ || rd_kafka_event_type(event.get()) != RD_KAFKA_EVENT_OAUTHBEARER_TOKEN_REFRESH)
+      return event;
+    feed_->refresh();
+  }
+}
 
 async<> Client::wait(milliseconds timeout) {
   const FdWatcher::Event event = co_await watcher_.wait(FdWatcher::Interest::read, timeout);
@@ -170,6 +208,9 @@ Error Client::trouble(rd_kafka_event_t* event) const {
 }
 
 Error Client::trouble(rd_kafka_resp_err_t code, std::string_view text) const {
+  if (feed_ && code == RD_KAFKA_RESP_ERR__AUTHENTICATION)
+    if (const Error* const cause = feed_->denied())
+      return Error(cause->kind, uri_ + ": " + cause->what, cause->hint);
   if (refuses_scram_ && code == RD_KAFKA_RESP_ERR__AUTHENTICATION)
     return Error(ErrorKind::denied,
                  uri_ + ": the brokers are Kafka 4, which refuses SCRAM from librdkafka before " +

@@ -16,6 +16,8 @@
 
 namespace drom::kafka {
 
+class LoginFeed;
+
 struct EventCloser {
   void operator()(rd_kafka_event_t* event) const { rd_kafka_event_destroy(event); }
 };
@@ -31,14 +33,17 @@ using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t, ListClose
 class ClientSettings {
  public:
   // Fails if librdkafka rejects a name or value.
-  static Result<ClientSettings> make(const std::string& uri, const Settings& settings);
+  static Result<ClientSettings> make(const std::string& uri, const Settings& settings,
+ std::shared_ptr<const Renewals> renewals = nullptr);
   // Verifies that certificates are readable and mechanisms are available. Creates a client without
   // brokers, which takes a few milliseconds.
   Result<void> check(rd_kafka_type_t type, const std::string& uri) const;
   rd_kafka_conf_t* copy() const { return rd_kafka_conf_dup(conf_.get()); }
+  const std::shared_ptr<const Renewals>& renewals() const { return renewals_; }
 
  private:
   std::shared_ptr<rd_kafka_conf_t> conf_;  // immutable
+  std::shared_ptr<const Renewals> renewals_;
 };
 
 class Client {
@@ -88,6 +93,7 @@ class Client {
   int fd_ = -1;
   rd_kafka_t* handle_ = nullptr;
   rd_kafka_queue_t* queue_ = nullptr;
+  std::shared_ptr<LoginFeed> feed_;  // null: the login is fixed
   bool intercepted_ = false;  // on_new() was called
   bool reads_log_ = false;    // only to detect broker features; never shown
   std::atomic<bool> joining_ = false;

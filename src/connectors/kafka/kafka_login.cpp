@@ -13,34 +13,15 @@ Error refused(std::string what, std::string hint) {
 
 Result<void> read_auth_type(const std::string& type, Login& out) {
   if (type.empty() || type == "NONE") return {};
-  if (type == "OAUTH" || type == "AWS_MSK_IAM")
-    return refused("saslAuthType " + type + " is not supported",
-                   "use PLAIN, SCRAM_SHA_256, SCRAM_SHA_512, KERBEROS, or SSL with a certificate");
   if (type == "SSL") {
     out.protocol = "SSL";
     return {};
   }
   if (!out.protocol_given || out.protocol != "SASL_PLAINTEXT") out.protocol = "SASL_SSL";
   out.mechanism = type == "KERBEROS" ? "GSSAPI" : type;
+  if (type == "OAUTH" || type == "AWS_MSK_IAM") out.mechanism = kBearer;
   std::ranges::replace(out.mechanism, '_', '-');
   return {};
-}
-
-// The value of `name="..."` in `Module required name="..." other='...';`.
-std::optional<std::string> jaas_value(std::string_view text, std::string_view name) {
-  constexpr std::string_view kBlanks = " \t\r\n";
-  for (size_t at = 0; (at = text.find('=', at)) != std::string_view::npos;) {
-    const std::string_view before = text.substr(0, text.find_last_not_of(" \t=", at) + 1);
-    const bool wanted = before.substr(before.find_last_of(kBlanks) + 1) == name;
-    at = std::min(text.find_first_not_of(kBlanks, at + 1), text.size());
-    const bool quoted = at < text.size() && (text[at] == '"' || text[at] == '\'');
-    const std::string_view ends = quoted ? text.substr(at++, 1) : " \t\r\n;";
-    std::string value;
-    for (; at < text.size() && ends.find(text[at]) == std::string_view::npos; ++at)
-      value += text[quoted && text[at] == '\\' && at + 1 < text.size() ? ++at : at];
-    if (wanted) return value;
-  }
-  return std::nullopt;
 }
 
 Result<void> read_jaas(const std::string& text, Login& out) {
@@ -51,8 +32,8 @@ Result<void> read_jaas(const std::string& text, Login& out) {
   if (known && out.username && out.password && !jaas_value(text, "tokenauth")) return {};
   return refused(
       "saslJaasConfig is supported only with PlainLoginModule or ScramLoginModule, a user and a "
-      "password; OAuth and IAM are not",
-      "write saslUsername and saslPassword");
+      "password",
+      "write saslUsername and saslPassword, or saslAuthType=OAUTH or AWS_MSK_IAM");
 }
 
 // The type option, else the file's name, says what a store is.
@@ -86,12 +67,28 @@ Result<void> read_stores(const Config& config, Settings& out) {
 
 }  // namespace
 
+std::optional<std::string> jaas_value(std::string_view text, std::string_view name) {
+  constexpr std::string_view kBlanks = " \t\r\n";
+  for (size_t at = 0; (at = text.find('=', at)) != std::string_view::npos;) {
+    const std::string_view before = text.substr(0, text.find_last_not_of(" \t=", at) + 1);
+    const bool wanted = before.substr(before.find_last_of(kBlanks) + 1) == name;
+    at = std::min(text.find_first_not_of(kBlanks, at + 1), text.size());
+    const bool quoted = at < text.size() && (text[at] == '"' || text[at] == '\'');
+    const std::string_view ends = quoted ? text.substr(at++, 1) : " \t\r\n;";
+    std::string value;
+    for (; at < text.size() && ends.find(text[at]) == std::string_view::npos; ++at)
+      value += text[quoted && text[at] == '\\' && at + 1 < text.size() ? ++at : at];
+    if (wanted) return value;
+  }
+  return std::nullopt;
+}
+
 std::vector<OptionSpec> camels_login_options() {
   return {
       {.name = "saslAuthType",
        .type = OptionType::enumeration,
        .doc = "Sets saslMechanism, and securityProtocol to SASL_SSL unless that says "
-              "SASL_PLAINTEXT. NONE changes nothing; OAUTH and AWS_MSK_IAM are refused.",
+              "SASL_PLAINTEXT. NONE changes nothing; OAUTH and AWS_MSK_IAM mean OAUTHBEARER.",
        .values = {"NONE", "PLAIN", "SCRAM_SHA_256", "SCRAM_SHA_512", "SSL", "KERBEROS", "OAUTH",
                   "AWS_MSK_IAM"}},
       {.name = "saslJaasConfig",

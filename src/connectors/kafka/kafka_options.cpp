@@ -9,6 +9,7 @@
 #include "connectors/kafka/kafka_delivery.hpp"
 #include "connectors/kafka/kafka_login.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
+#include "credentials/login.hpp"
 #include "net/stream/tls_options.hpp"
 
 namespace drom::kafka {
@@ -35,7 +36,15 @@ Result<Login> read_login(const Reader& r, const Config& config, const std::strin
   if (r.has("saslUsername")) out.username = r.text("saslUsername");
   if (r.has("saslPassword")) out.password = r.text("saslPassword");
   if (Result<void> read = read_camels_login(config, out); !read) return read.error();
-  if (out.protocol.starts_with("SASL") && out.mechanism != "GSSAPI" &&
+  if (r.has(credentials::kOption)) {
+    if (!out.protocol.starts_with("SASL") || out.mechanism == "GSSAPI")
+      return Error(ErrorKind::config, uri + ": credentialsProvider has no effect with this login",
+                   "set saslAuthType to OAUTH, AWS_MSK_IAM, PLAIN or one of SCRAM");
+    // librdkafka demands both when a client is made. They are replaced before it connects.
+    out.username = out.username.value_or("-");
+    out.password = out.password.value_or("-");
+  }
+  if (out.protocol.starts_with("SASL") && out.mechanism != "GSSAPI" && out.mechanism != kBearer &&
       (!out.username || !out.password))
     return Error(ErrorKind::config, uri + " lacks saslUsername or saslPassword",
                  "securityProtocol " + out.protocol + " needs both");

@@ -23,6 +23,10 @@ inline constexpr const char* kFeatureLog = "feature";
 // librdkafka's names and values, in the order in which they are set.
 using Settings = std::vector<std::pair<std::string, std::string>>;
 
+// Among the settings, but not for librdkafka: it keeps endpoints with different sources of
+// credentials from sharing a client.
+inline constexpr const char* kLoginId = "sasl.drom.login";
+
 struct SeekTo {
   enum class Kind : uint8_t { committed, beginning, end, offset, timestamp };
   Kind kind = Kind::committed;
@@ -30,6 +34,7 @@ struct SeekTo {
 };
 
 class Serde;
+struct Renewals;
 
 struct Warning {
   Location where;
@@ -44,6 +49,7 @@ struct Options {
   Settings consumer_settings;
   Settings producer_settings;
   Settings serde_settings;
+  std::shared_ptr<const Renewals> renewals;  // null before read_renewals()
   std::shared_ptr<Serde> serde;  // null: keys and values are plain
 
   // Consumer.

@@ -253,8 +253,8 @@ TEST_F(KafkaOptions, CamelsAuthTypeChoosesProtocolAndMechanism) {
   EXPECT_EQ(login({{"saslAuthType", "SCRAM_SHA_512"}}), "SASL_SSL SCRAM-SHA-512");
   EXPECT_EQ(login({{"saslAuthType", "PLAIN"}, {"securityProtocol", "SASL_PLAINTEXT"}}),
             "SASL_PLAINTEXT PLAIN");
-  EXPECT_EQ(login({{"saslAuthType", "OAUTH"}}), "saslAuthType OAUTH is not supported");
-  EXPECT_EQ(login({{"saslAuthType", "AWS_MSK_IAM"}}), "saslAuthType AWS_MSK_IAM is not supported");
+  EXPECT_EQ(login({{"saslAuthType", "OAUTH"}}), "SASL_SSL OAUTHBEARER");
+  EXPECT_EQ(login({{"saslAuthType", "AWS_MSK_IAM"}}), "SASL_SSL OAUTHBEARER");
 }
 
 TEST_F(KafkaOptions, AJaasLineGivesUserAndPassword) {

@@ -1,6 +1,7 @@
 #include "connectors/kafka/kafka_login.hpp"
 #include "connectors/kafka/kafka_options.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
+#include "credentials/login.hpp"
 #include "net/stream/tls_options.hpp"
 
 namespace drom::kafka {
@@ -64,11 +65,16 @@ std::vector<OptionSpec> security_options() {
              {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}),
       choice(
           "saslMechanism",
-          "How a SASL connection authenticates. There is no OAUTHBEARER: the packaged librdkafka "
-          "cannot fetch tokens.",
-          "PLAIN", {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI"}),
+          "How a SASL connection authenticates. OAUTHBEARER takes its token from the oauth "
+          "options, credentialsProvider or saslPassword.",
+          "PLAIN", {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI", "OAUTHBEARER"}),
       text("saslUsername", "The SASL user (PLAIN and SCRAM)."),
       secret("saslPassword", "The password of the SASL user."),
+      text("oauthTokenEndpointUri", "OAUTHBEARER: the token endpoint of OAuth 2.0 client credentials.",
+           "https://login.example.com/token"),
+      text("oauthClientId", "The client at that endpoint."),
+      secret("oauthClientSecret", "The secret of that client."),
+      text("oauthScope", "The scope that the token is asked for."),
       choice("sslEndpointIdentificationAlgorithm",
              "Whether the certificate of a broker must be for its host name; none switches that "
              "off.",
@@ -314,9 +320,6 @@ std::vector<ForeignOption> foreign_options() {
       {"sslTruststorePassword", "leave it out: sslTruststoreLocation is a PEM file"},
       {"useIterator", "leave it out: a list as body is a record for each element"},
   };
-  for (const char* const name :
-       {"oauthClientId", "oauthClientSecret", "oauthTokenEndpointUri", "oauthScope"})
-    out.push_back({name, "there is no OAuth login; use SCRAM, PLAIN or a client certificate"});
   for (const char* const name : {"bridgeErrorHandler",
                                  "checkCrcs",
                                  "commitTimeoutMs",
@@ -381,6 +384,7 @@ std::vector<OptionSpec> shared_options(std::string brokers_fallback) {
   brokers.example = "kafka-1:9092,kafka-2:9092";
   std::vector<OptionSpec> out = {std::move(brokers)};
   append(out, security_options());
+  credentials::add_option(out);
   net::add_tls_options(out, net::kSslLocationNames);
   append(out, network_options());
   append(out, shared_consumer_options());

@@ -11,7 +11,9 @@
 
 #include <algorithm>
 
+#include "connectors/rabbitmq/login.hpp"
 #include "connectors/rabbitmq/unroutable.hpp"
+#include "net/stream/tls_reload.hpp"
 
 namespace drom::rabbitmq {
 namespace {
@@ -110,15 +112,23 @@ Error reply_error(int code, std::string_view text, const std::string& doing) {
 
 Result<std::unique_ptr<Connection>> Connection::open(const Broker& broker, const std::string& uri,
                                                      Cut& cut) {
+  Result<credentials::Credential> who = ask_login(broker, cut);
+  if (!who) {
+    who.error().what.insert(0, uri + ": ");
+    return who.error();
+  }
   Error last;
   for (const Address& address : broker.addresses) {
     if (cut.stopped()) return Error(ErrorKind::cancelled, uri + ": stopped while connecting");
     std::unique_ptr<Connection> made(new Connection(uri, cut));
-    Result<void> connected = made->connect(broker, address);
+    Result<void> connected = made->connect(broker, address, *who);
     if (connected) return made;
     last = std::move(connected.error());
     // Another host of the cluster would refuse the same user, but may have a better certificate.
-    if (last.refused() && made->socket() >= 0) break;
+    if (last.refused() && made->socket() >= 0) {
+ report_refusal(broker, *who);
+ break;
+}
   }
   return last;
 }
@@ -128,7 +138,8 @@ Connection::~Connection() {
   amqp_destroy_connection(state_);
 }
 
-Result<void> Connection::connect(const Broker& broker, const Address& address) {
+Result<void> Connection::connect(const Broker& broker, const Address& address,
+ const credentials::Credential& who) {
   const int port = address.port > 0 ? address.port : broker.tls ? 5671 : 5672;
   const std::string place = address.host + ":" + std::to_string(port);
   const std::string doing = uri_ + ": connecting to " + place;
@@ -140,8 +151,12 @@ Result<void> Connection::connect(const Broker& broker, const Address& address) {
     amqp_ssl_socket_set_verify_peer(socket, 1);
     amqp_ssl_socket_set_verify_hostname(socket, broker.verify_hostname ? 1 : 0);
     amqp_ssl_socket_set_ssl_versions(socket, AMQP_TLSv1_2, AMQP_TLSvLATEST);
-    if (files.ca_file.empty()) {
-      SSL_CTX_set_default_verify_paths(static_cast<SSL_CTX*>(amqp_ssl_socket_get_context(socket)));
+    auto* const context = static_cast<SSL_CTX*>(amqp_ssl_socket_get_context(socket));
+    const net::TlsContext& kept = broker.certificates.context;
+    if (kept) {
+      net::copy_latest(kept, context);
+    } else if (files.ca_file.empty()) {
+      SSL_CTX_set_default_verify_paths(context);
     } else if (amqp_ssl_socket_set_cacert(socket, files.ca_file.c_str()) != AMQP_STATUS_OK) {
       return Error(ErrorKind::denied,
                    uri_ + ": cannot use the certificates in '" + files.ca_file + "'",
@@ -149,7 +164,7 @@ Result<void> Connection::connect(const Broker& broker, const Address& address) {
     }
     // Also an empty one: without it OpenSSL asks the terminal for the password of an encrypted key.
     amqp_ssl_socket_set_key_passwd(socket, files.key_password.c_str());
-    if (!files.key_file.empty() &&
+    if (!kept && !files.key_file.empty() &&
         amqp_ssl_socket_set_key(socket, files.certificate_file.c_str(), files.key_file.c_str()) !=
             AMQP_STATUS_OK)
       return Error(
@@ -181,10 +196,9 @@ Result<void> Connection::connect(const Broker& broker, const Address& address) {
   Table properties(announced);
   const amqp_rpc_reply_t login = amqp_login_with_properties(
       state_, broker.virtual_host.c_str(), AMQP_DEFAULT_MAX_CHANNELS, AMQP_DEFAULT_FRAME_SIZE,
-      broker.heartbeat_s, properties.get(), AMQP_SASL_METHOD_PLAIN, broker.username.c_str(),
-      broker.password.c_str());
+      broker.heartbeat_s, properties.get(), AMQP_SASL_METHOD_PLAIN, who.user.c_str(), who.secret.c_str());
   Result<void> logged_in = check(
-      login, doing + " as '" + broker.username + "', virtual host '" + broker.virtual_host + "'");
+      login, doing + " as '" + who.user + "', virtual host '" + broker.virtual_host + "'");
   if (!logged_in) return logged_in;
   amqp_channel_open(state_, kChannel);
   return check(amqp_get_rpc_reply(state_), doing);

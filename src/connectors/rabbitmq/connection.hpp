@@ -78,7 +78,8 @@ class Connection {
   int gather(amqp_basic_publish_t& method, amqp_basic_properties_t& properties,
              std::string_view body);
   void write_gathered();
-  Result<void> connect(const Broker& broker, const Address& address);
+  Result<void> connect(const Broker& broker, const Address& address,
+ const credentials::Credential& who);
   Result<void> check(const amqp_rpc_reply_t& reply, const std::string& doing);
   Result<void> declare_exchange(const std::string& name, const std::string& type,
                                 const Topology& topology, const Headers& arguments);

@@ -4,6 +4,7 @@
 
 #include "base/to_number.hpp"
 #include "config/simple_text.hpp"
+#include "net/stream/tls.hpp"
 #include "net/http/wire/http_text.hpp"
 #include "spi/step_support.hpp"
 
@@ -95,6 +96,14 @@ Result<void> read_uri(std::string_view text, Broker& out) {
 Result<void> make_bean(const std::string& name, const Config& config, BuildContext& context) {
   auto broker = std::make_shared<Broker>();
   Result<void> read = config.has("uri") ? read_uri(config.text("uri"), *broker) : Result<void>();
+  const auto login_of = [](const std::string& uri) {
+    Broker parsed;
+    if (!read_uri(uri, parsed)) return credentials::Credential();  // the broker denies it
+    return credentials::Credential{parsed.username, parsed.password};
+  };
+  credentials::LoginOptions names{.user = "username"};
+  if (!config.has(credentials::kOption)) names = {"username", "password", nullptr, "uri", login_of};
+  broker->secrets.add(config, names);
   if (read) read = read_broker(config, *broker);
   if (!read) return read;
   if (config.has("addresses") && (config.has("host") || config.has("port")))
@@ -229,6 +238,7 @@ Result<EndpointOptions> read_endpoint(const Config& config, const Registry& regi
     if (!broker) return broker.error();
     out.broker = std::move(*broker);
   }
+  out.broker.secrets.add(config, {.user = "username"});
   Result<void> read = read_broker(config, out.broker);
   if (read) read = read_topologies(config, out);
   if (read) read = read_sender(config, out.sender);
@@ -239,6 +249,21 @@ Result<EndpointOptions> read_endpoint(const Config& config, const Registry& regi
   out.sender.uri = out.uri;
   out.sender.broker = out.broker;
   return out;
+}
+
+Result<void> follow_secrets(EndpointOptions& options, BuildContext& context) {
+  Broker& broker = options.broker;
+  const Address& address = credentials::farthest(broker.addresses);
+  Result<void> read =
+      broker.secrets.read(context, {address.host, static_cast<uint16_t>(address.port), broker.tls});
+  if (!read) return read;
+  broker.io = &context.io();
+  // Files that cannot be used yet are reported by each connection.
+  if (broker.tls && broker.files.has_files() && context.will_start())
+    if (Result<net::TlsContext> made = http::make_client_tls(broker.files, &context.log()))
+      broker.certificates.context = std::move(*made);
+  options.sender.broker = broker;
+  return {};
 }
 
 RetryRules retry_rules(const ConsumerOptions& options) {

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "credentials/layered_login.hpp"
 #include "drom/config/config.hpp"
 #include "drom/model/headers.hpp"
 #include "drom/spi/build_context.hpp"
@@ -25,6 +26,12 @@ struct Address {
 };
 
 // The connection factory, bound in the registry by the bean drom.rabbitmq.
+// The last good content of the files. The names of the files decide whether brokers are equal.
+struct Certificates {
+  net::TlsContext context;  // null: each connection reads the files itself
+  bool operator==(const Certificates&) const { return true; }
+};
+
 struct Broker {
   std::vector<Address> addresses;  // tried in this order
   std::string virtual_host = "/";
@@ -36,6 +43,9 @@ struct Broker {
   bool tls = false;
   net::ClientTls files;
   bool verify_hostname = true;
+  Certificates certificates;
+  credentials::LayeredLogin secrets;
+  boost::asio::io_context* io = nullptr;  // where `secrets` is asked
   bool operator==(const Broker&) const = default;
 };
 
@@ -132,6 +142,8 @@ bool has_queue_type(const Topology& topology, std::string_view type);
 Error no_stream(const std::string& uri);
 Result<Topology> read_topology(const Config& config);
 Result<EndpointOptions> read_endpoint(const Config& config, const Registry& registry);
+// Makes the brokers of `options` follow changes of their login and certificates. Errors: config.
+Result<void> follow_secrets(EndpointOptions& options, BuildContext& context);
 BeanInfo broker_bean();
 
 }  // namespace drom::rabbitmq

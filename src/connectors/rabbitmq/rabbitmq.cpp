@@ -97,6 +97,7 @@ class RabbitEndpoint final : public Endpoint,
 Result<std::unique_ptr<Endpoint>> make_rabbitmq(const Config& config, BuildContext& context) {
   Result<rabbitmq::EndpointOptions> options = rabbitmq::read_endpoint(config, context.registry());
   if (!options) return options.error();
+  if (Result<void> read = rabbitmq::follow_secrets(*options, context); !read) return read.error();
   return std::unique_ptr<Endpoint>(
       std::make_unique<RabbitEndpoint>(std::move(*options), config.text("routingKey"), context));
 }

@@ -38,6 +38,7 @@ std::vector<OptionSpec> broker_options() {
              "Whether the broker's certificate must name its host (default true)."),
   };
   out[3].secret = true;
+  credentials::add_option(out);
   net::add_tls_options(out, net::kSslLocationNames);
   return out;
 }

@@ -36,7 +36,8 @@ class Socket final : public Connection,
   }
 
   void start() {
-    spawn_detached(shard_.io, "redis", connect(), shared_from_this());
+    const bool asks = server_.login.secrets.login().changes();
+    spawn_detached(shard_.io, "redis", asks ? log_in_and_connect() : connect(), shared_from_this());
     spawn_detached(shard_.io, "redis", watch(), shared_from_this());
   }
 
@@ -79,6 +80,16 @@ class Socket final : public Connection,
                ready_ ? "" : "check whether the server needs ssl=true or a certificateFile"));
   }
 
+  async<> log_in_and_connect() {
+    const credentials::Login login = server_.login.secrets.login().at(address_.host, address_.port);
+    Result<credentials::Credential> who = co_await login.get(server_.connect_timeout);
+    if (!who) co_return close(who.error());
+    if (!who->user.empty()) server_.login.username = who->user;
+    server_.login.password = who->secret;
+    who_ = std::move(*who);
+    if (!closed_) co_await connect();
+  }
+
   async<> connect() {
     const auto unreachable = [this](const ErrorCode& ec) {
       return lost("cannot connect: " + ec.message(), "check the host and the port");
@@ -94,7 +105,8 @@ class Socket final : public Connection,
 
   CallPtr greeting() const {
     auto out = std::make_shared<Call>();
-    const auto& [user, password] = server_.login;
+    const std::string& user = server_.login.username;
+    const std::string& password = server_.login.password;
     if (!user.empty())
       out->add({"AUTH", user, password});
     else if (!password.empty())
@@ -108,6 +120,8 @@ class Socket final : public Connection,
 
   void greeted(Call& call) {
     if (call.error && call.error->kind == ErrorKind::rejected) call.error->kind = ErrorKind::denied;
+    if (call.error && call.error->refused())
+      server_.login.secrets.login().at(address_.host, address_.port).refused(who_);
     if (call.error) return close(*call.error);
     if (server_.topology == Topology::sentinel && call.reply[0].text != "master")
       return close(lost("the sentinel names it, but it is not a master"));
@@ -257,6 +271,7 @@ class Socket final : public Connection,
 
   std::vector<Reply> replies_;
   bool ready_ = false;
+  credentials::Credential who_;  // empty if the login never changes
   bool paused_ = false;
   bool closed_ = false;
 };

@@ -27,6 +27,8 @@ struct Factory {
   bool is_template = false;
 };
 struct TextSerializer {};
+constexpr const char* kAzureScope = "https://redis.azure.com/.default";
+
 struct Clusters : std::map<std::string, std::shared_ptr<std::vector<Address>>> {};
 struct TlsContexts : std::map<std::string, http::TlsContext> {};
 
@@ -143,6 +145,14 @@ Result<void> read_tls(const Layers& layers, BuildContext& context, Server& out) 
   return {};
 }
 
+Result<void> follow(const Layers& layers, const credentials::LoginOptions& names,
+                    const Server& server, BuildContext& context, Login& out) {
+  for (size_t i = layers.size(); i > 0; --i) out.secrets.add(*layers[i - 1], names);
+  const Address& address = credentials::farthest(server.addresses);
+  const bool tls = layers.flag("ssl") || layers.flag("useSsl");
+  return out.secrets.read(context, {address.host, address.port, tls, kAzureScope});
+}
+
 Result<void> read_server(const Layers& layers, BuildContext& context, Server& out) {
   // As in Camel, a bean's address replaces that of the URI. Its password thus goes nowhere else.
   const auto place = std::find_if(layers.begin() + 1, layers.end(),
@@ -173,7 +183,11 @@ Result<void> read_server(const Layers& layers, BuildContext& context, Server& ou
     if (!known) known = std::make_shared<std::vector<Address>>();
     out.known_nodes = known;
   }
-  return read_tls(layers, context, out);
+  read = follow(layers, {.user = "username"}, out, context, out.login);
+  if (read)
+    read = follow(layers, {"sentinelUsername", "sentinelPassword", nullptr}, out, context,
+                  out.sentinel_login);
+  return read ? read_tls(layers, context, out) : read;
 }
 
 ConfigSpec bean_spec(const std::string& type, std::string title, std::string doc,
@@ -276,6 +290,7 @@ void add_server_options(ConfigSpec& spec) {
               65536, int64_t{1} << 30),
   };
   spec.options.insert(spec.options.end(), options.begin(), options.end());
+  credentials::add_option(spec.options);
   net::add_tls_options(spec.options);
 }
 

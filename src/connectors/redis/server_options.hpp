@@ -1,6 +1,7 @@
 // How to reach Redis: the options that endpoints, repositories and connection beans share. Load time.
 #pragma once
 
+#include "credentials/layered_login.hpp"
 #include "drom/spi/build_context.hpp"
 #include "net/stream/target.hpp"
 #include "net/stream/tls_options.hpp"
@@ -12,6 +13,7 @@ using Address = http::Target;
 struct Login {
   std::string username;
   std::string password;
+  credentials::LayeredLogin secrets{};
   friend bool operator==(const Login&, const Login&) = default;
 };
 

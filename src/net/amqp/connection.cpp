@@ -60,6 +60,8 @@ class Driver final : public Connection,
     if (!loaded) co_return loaded;
     const Counted awaited(awaited_answers());
     const SteadyTime end = clock_->steady() + options_.timeout;
+    if (options_.login.changes()) co_await ask_login();
+    if (failure_) co_return *failure_;
     const net::ConnectPlan plan{
         .target = options_.target,
         .tls = options_.target.tls ? options_.tls : nullptr,
@@ -73,6 +75,7 @@ class Driver final : public Connection,
     const Check opened = [this] { return opened_; };
     co_await until(opened, end);
     if (!opened_) fail(unreachable("no answer in time"));
+    if (failure_ && failure_->refused()) options_.login.refused(who_);
     if (failure_) co_return *failure_;
     co_return Result<void>();
   }
@@ -142,6 +145,17 @@ class Driver final : public Connection,
 
  private:
   using Check = std::function<bool()>;
+
+  async<> ask_login() {
+    options_.login = options_.login.at(options_.target.host, options_.target.port);
+    const Result<credentials::Credential> who = co_await options_.login.get(options_.timeout);
+    if (!who) co_return fail(who.error());
+    who_ = *who;
+    if (!who_.user.empty()) options_.user = who_.user;
+    options_.password = who_.secret;
+    if (options_.user.empty())
+      fail(Error(ErrorKind::denied, "the login to " + place_ + " has no user", "set username"));
+  }
 
   // Also ends when the connection fails.
   async<> until(const Check& done, SteadyTime end) {
@@ -366,6 +380,7 @@ class Driver final : public Connection,
 
   asio::io_context& io_;
   ConnectOptions options_;
+  credentials::Credential who_;
   std::string place_;
   std::string id_;
   std::unique_ptr<Clock> clock_;

@@ -3,6 +3,7 @@
 // and virtual time does not run ahead while it awaits the peer. Event loop thread only.
 #pragma once
 
+#include "credentials/login.hpp"
 #include "drom/spi/build_context.hpp"
 #include "net/amqp/link.hpp"
 #include "net/stream/target.hpp"
@@ -16,6 +17,7 @@ struct ConnectOptions {
   bool verify_host = true;
   std::string user;
   std::string password;
+  credentials::Login login;  // if it changes(), it is asked for the password, and perhaps the user
   // SASL names, separated by spaces. Empty: PLAIN with a user, otherwise ANONYMOUS.
   std::string mechanisms;
   std::string container;              // empty: a unique one of letters, digits and dots

@@ -3,6 +3,8 @@
 #   DROM_TEST_KAFKA          host:port, plain, everything allowed
 #   DROM_TEST_KAFKA_SASL     host:port, SASL_PLAINTEXT with PLAIN or SCRAM-SHA-256: app/app-secret may do
 #                            everything, guest/guest-secret (PLAIN only) nothing
+#   DROM_TEST_KAFKA_OAUTH    host:port, SASL_PLAINTEXT with OAUTHBEARER (unsigned JWTs, sub app) or PLAIN
+#                            (as above); it cuts a connection when its token expires, or after 3 seconds
 #   DROM_TEST_KAFKA_SSL      host:port, TLS with a certificate for 127.0.0.1 (not for localhost)
 #   DROM_TEST_KAFKA_EXPIRED  host:port, TLS with a certificate that has expired
 #   DROM_TEST_KAFKA_MUTUAL   host:port, TLS that asks for a certificate of the client: that of
@@ -35,13 +37,14 @@ kafka_certificate() {
 }
 
 server_start() {
-  local dir=$1 jars plain sasl ssl expired mutual controller behind proxy
+  local dir=$1 jars plain sasl ssl expired mutual controller behind proxy oauth
   if ! jars=$(kafka_jars); then
     echo "kafka: no jars of Apache Kafka from Maven: the Kafka system tests are not run" >&2
     return 1
   fi
   plain=$(free_port) && sasl=$(free_port) && ssl=$(free_port) && expired=$(free_port) &&
-    mutual=$(free_port) && controller=$(free_port) && behind=$(free_port) && proxy=$(free_port) || return 1
+    mutual=$(free_port) && controller=$(free_port) && behind=$(free_port) && proxy=$(free_port) &&
+    oauth=$(free_port) || return 1
   {
     kafka_certificate "$dir/good" 30 && kafka_certificate "$dir/old" -1 && kafka_certificate "$dir/plain" 30 &&
       openssl pkcs8 -topk8 -in "$dir/plain.key" -passout pass:key-secret -out "$dir/client.key" &&
@@ -52,13 +55,18 @@ process.roles=broker,controller
 node.id=1
 controller.quorum.voters=1@127.0.0.1:$controller
 controller.listener.names=CONTROLLER
-listeners=PLAIN://127.0.0.1:$plain,SASL://127.0.0.1:$sasl,TLS://127.0.0.1:$ssl,OLD://127.0.0.1:$expired,MUTUAL://127.0.0.1:$mutual,BEHIND://127.0.0.1:$behind,CONTROLLER://127.0.0.1:$controller
-advertised.listeners=PLAIN://127.0.0.1:$plain,SASL://127.0.0.1:$sasl,TLS://127.0.0.1:$ssl,OLD://127.0.0.1:$expired,MUTUAL://127.0.0.1:$mutual,BEHIND://127.0.0.1:$proxy
-listener.security.protocol.map=PLAIN:PLAINTEXT,SASL:SASL_PLAINTEXT,TLS:SSL,OLD:SSL,MUTUAL:SSL,BEHIND:PLAINTEXT,CONTROLLER:PLAINTEXT
+listeners=OAUTH://127.0.0.1:$oauth,PLAIN://127.0.0.1:$plain,SASL://127.0.0.1:$sasl,TLS://127.0.0.1:$ssl,OLD://127.0.0.1:$expired,MUTUAL://127.0.0.1:$mutual,BEHIND://127.0.0.1:$behind,CONTROLLER://127.0.0.1:$controller
+advertised.listeners=OAUTH://127.0.0.1:$oauth,PLAIN://127.0.0.1:$plain,SASL://127.0.0.1:$sasl,TLS://127.0.0.1:$ssl,OLD://127.0.0.1:$expired,MUTUAL://127.0.0.1:$mutual,BEHIND://127.0.0.1:$proxy
+listener.security.protocol.map=OAUTH:SASL_PLAINTEXT,PLAIN:PLAINTEXT,SASL:SASL_PLAINTEXT,TLS:SSL,OLD:SSL,MUTUAL:SSL,BEHIND:PLAINTEXT,CONTROLLER:PLAINTEXT
 inter.broker.listener.name=PLAIN
 listener.name.sasl.sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256
 listener.name.sasl.scram-sha-256.sasl.jaas.config=org.apache.kafka.common.security.scram.ScramLoginModule required;
 listener.name.sasl.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_app="app-secret" user_guest="guest-secret";
+listener.name.oauth.sasl.enabled.mechanisms=OAUTHBEARER,PLAIN
+listener.name.oauth.oauthbearer.sasl.jaas.config=org.apache.kafka.common.security.oauthbearer.OAuthBearerLoginModule required unsecuredLoginStringClaim_sub="broker";
+listener.name.oauth.plain.sasl.jaas.config=org.apache.kafka.common.security.plain.PlainLoginModule required user_app="app-secret" user_guest="guest-secret";
+listener.name.oauth.oauthbearer.connections.max.reauth.ms=3000
+listener.name.oauth.plain.connections.max.reauth.ms=3000
 listener.name.tls.ssl.keystore.type=PEM
 listener.name.tls.ssl.keystore.location=$dir/good.pem
 listener.name.old.ssl.keystore.type=PEM
@@ -92,6 +100,7 @@ CONF
   (keep_running "$dir" "$(id -un)" "${java[@]}" kafka.Kafka "$dir/server.properties" >>"$dir/log" 2>&1) &
   wait_until 180 bash -c "exec 3<>/dev/tcp/127.0.0.1/$plain" || return 1
   export DROM_TEST_KAFKA=127.0.0.1:$plain DROM_TEST_KAFKA_SASL=127.0.0.1:$sasl
+  export DROM_TEST_KAFKA_OAUTH=127.0.0.1:$oauth
   export DROM_TEST_KAFKA_SSL=127.0.0.1:$ssl DROM_TEST_KAFKA_EXPIRED=127.0.0.1:$expired
   export DROM_TEST_KAFKA_MUTUAL=127.0.0.1:$mutual DROM_TEST_KAFKA_CLIENT=$dir/client
   export DROM_TEST_KAFKA_CA=$dir/good.crt DROM_TEST_KAFKA_EXPIRED_CA=$dir/old.crt

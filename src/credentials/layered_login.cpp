@@ -1,0 +1,27 @@
+#include "credentials/layered_login.hpp"
+
+namespace drom::credentials {
+
+void LayeredLogin::add(const Config& config, LoginOptions names) {
+  const auto gives = [&](const char* name) { return name && config.given(name); };
+  if (gives(names.password) || gives(names.provider) || gives(names.url)) {
+    config_ = std::make_shared<const Config>(config);
+    names_ = std::move(names);
+  } else if (gives(names.user)) {
+    names_.user = nullptr;
+    if (!names_.url) return;
+    names_.login_of_url = [parse = names_.login_of_url](const std::string& url) {
+      return Credential{.secret = parse(url).secret};
+    };
+  }
+}
+
+Result<void> LayeredLogin::read(BuildContext& context, Target target) {
+  if (!config_) return {};
+  Result<Login> made = read_login(*config_, context, names_, std::move(target));
+  if (!made) return made.error();
+  if (made->changes()) login_ = std::move(*made);
+  return {};
+}
+
+}  // namespace drom::credentials
