@@ -1,5 +1,7 @@
 #include "credentials/layered_login.hpp"
 
+#include "drom/spi/registry.hpp"
+
 namespace drom::credentials {
 
 void LayeredLogin::add(const Config& config, LoginOptions names) {
@@ -22,6 +24,28 @@ Result<void> LayeredLogin::read(BuildContext& context, Target target) {
   if (!made) return made.error();
   if (made->changes()) login_ = std::move(*made);
   return {};
+}
+
+Result<Login> login_of_bean(const std::string& name, BuildContext& context, Target target) {
+  ConfigSpec spec;
+  add_option(spec.options);
+  OptionText option;
+  option.name = kOption;
+  option.text = name;
+  const Config config =
+      Config::validate(spec, {option}, {}, context.properties(), context.diagnostics());
+  return read_login(config, context, {.password = nullptr}, std::move(target));
+}
+
+Result<Login> login_of_type(const std::string& type, BuildContext& context, Target target) {
+  if (!context.registry().find<Bean>(type)) {
+    const BeanInfo* const bean = context.registry().bean_type(type);
+    if (!bean) return Error(ErrorKind::config, "this program has no " + type);
+    const Config none =
+        Config::validate(bean->spec(), {}, {}, context.properties(), context.diagnostics());
+    if (Result<void> made = bean->make(type, none, context); !made) return made.error();
+  }
+  return login_of_bean(type, context, std::move(target));
 }
 
 }  // namespace drom::credentials

@@ -4,6 +4,7 @@
 #include "config/secrets.hpp"
 #include "machines/backoff.hpp"
 #include "net/http/client/status_error.hpp"
+#include "net/http/wire/http_text.hpp"
 
 namespace drom::otel {
 namespace {
@@ -42,6 +43,7 @@ Collector::Collector(const Shard& shard, Destination destination)
       destination_(std::move(destination)),
       client_(std::make_shared<http::HttpClient>(shard.io, shard.clock)),
       head_(head_of(destination_)) {
+  client_->log_to(shard.log);
   options_.target = destination_.url.target;
   options_.tls = destination_.tls;
   options_.connect_timeout = options_.response_timeout = destination_.request_timeout;
@@ -58,9 +60,26 @@ async<Result<Accepted>> Collector::send(std::string_view request) {
     if (!packed) co_return std::move(packed.error());
     wire.body = Value(Bytes(std::move(*packed)));
   }
-  wire.head = head_ + std::to_string(wire.body.raw().size()) + "\r\n\r\n";
+  wire.head = head_ + std::to_string(wire.body.raw().size()) + "\r\n";
   wire.idempotent = true;
   co_return co_await repeat(wire);
+}
+
+async<Result<http::Response>> Collector::post(http::WireRequest request, milliseconds limit) {
+  const credentials::Login& login = destination_.login;
+  if (login.has_provider()) {
+    Result<credentials::Credential> token = co_await login.get(limit);
+    if (!token) co_return token.error();
+    token_ = std::move(*token);
+    if (!http::append_header(request.head, "Authorization", Value("Bearer " + token_.secret)))
+      co_return Error(ErrorKind::denied, "the token contains a line break");
+  }
+  request.head += "\r\n";
+  const credentials::Credential sent = token_;
+  Result<http::Response> answer = co_await client_->send(options_, request, limit);
+  if (answer && answer->status == 401 && login.refused(sent))
+    co_return Error(ErrorKind::transient, "the token was refused");
+  co_return answer;
 }
 
 async<Result<Accepted>> Collector::repeat(const http::WireRequest& request) {
@@ -72,8 +91,8 @@ async<Result<Accepted>> Collector::repeat(const http::WireRequest& request) {
   const SteadyTime deadline = clock.steady() + destination_.export_timeout;
   for (int attempt = 1;; ++attempt) {
     const bool last = stop_.stopping();
-    Result<http::Response> answer = co_await client_->send(
-        options_, request, std::min(until(deadline), destination_.request_timeout));
+    Result<http::Response> answer =
+        co_await post(request, std::min(until(deadline), destination_.request_timeout));
     Result<Accepted> outcome = judge(std::move(answer));
     if (outcome || !outcome.error().retryable() || last) co_return outcome;
     const milliseconds wait =
@@ -114,6 +133,7 @@ std::string Collector::quoted(std::string_view said) const {
     const std::string_view secret = std::string_view(value).substr(value.rfind(' ') + 1);
     if (!secret.empty() && said.find(secret) != std::string_view::npos) return "";
   }
+  if (!token_.secret.empty() && said.find(token_.secret) != std::string_view::npos) return "";
   std::string buffer;
   return mask_secrets(valid_text(said, kSaidMax, buffer));
 }

@@ -32,6 +32,8 @@ class Collector {
   std::function<void(const Error&)> on_retry = [](const Error&) {};
 
  private:
+  // The head of `request` lacks its last line break.
+  async<Result<http::Response>> post(http::WireRequest request, milliseconds limit);
   async<Result<Accepted>> repeat(const http::WireRequest& request);
   Result<Accepted> judge(Result<http::Response> answer);
   std::string quoted(std::string_view said) const;
@@ -40,8 +42,9 @@ class Collector {
   Destination destination_;
   std::shared_ptr<http::HttpClient> client_;
   http::ClientOptions options_;
-  std::string head_;            // up to the value of Content-Length
-  std::unique_ptr<Lane> lane_;  // compresses; made on first use
+  std::string head_;               // up to the value of Content-Length
+  std::unique_ptr<Lane> lane_;     // compresses; made on first use
+  credentials::Credential token_;  // the last one sent
   StopSource stop_;
   SteadyTime not_before_{};  // by Retry-After, for all requests
 };

@@ -1,5 +1,6 @@
 #include "otel/otel.hpp"
 
+#include "credentials/layered_login.hpp"
 #include "engine/context.hpp"
 #include "net/http/client/client_checkup.hpp"
 #include "observe/all_shards.hpp"
@@ -18,7 +19,8 @@ class Exporters {
   explicit Exporters(BuildContext& context) : context_(context) {}
 
   // False after a warning.
-  bool add_spans(const Settings& settings, const EngineProperties& properties) {
+  bool add_spans(Settings settings, const EngineProperties& properties) {
+    if (!log_in(*settings.traces)) return false;
     if (!adopt(std::make_unique<SpanExporter>(context_.shard(), settings, properties), spans_))
       return false;
     SpanExport::of(context_).on = true;
@@ -26,7 +28,8 @@ class Exporters {
     ObserverBoard::of(context_).add(*spans_);
     return true;
   }
-  bool add_metrics(const Settings& settings, const EngineProperties& properties) {
+  bool add_metrics(Settings settings, const EngineProperties& properties) {
+    if (!log_in(*settings.metrics)) return false;
     return adopt(std::make_unique<MetricExporter>(context_, settings, properties), metrics_);
   }
 
@@ -44,6 +47,20 @@ class Exporters {
   }
 
  private:
+  bool log_in(Destination& to) {
+    const std::string bean =
+        resolved_property(context_.properties(), "drom.tracing.credentialsProvider").value_or("");
+    if (bean.empty()) return true;
+    const http::Target& server = to.url.target;
+    Result<credentials::Login> login =
+        credentials::login_of_bean(bean, context_, {server.host, server.port, server.tls});
+    if (login)
+      to.login = std::move(*login);
+    else
+      context_.log().warn("otel", "nothing is exported: " + login.error().message() + " [E0615]");
+    return login.ok();
+  }
+
   template <class T>
   bool adopt(std::unique_ptr<T> made, std::unique_ptr<T>& place) {
     if (const Result<void> prepared = made->prepare(); !prepared) {

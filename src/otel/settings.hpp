@@ -2,6 +2,7 @@
 // wrong one is ignored with a warning. No endpoint has a default. Load time.
 #pragma once
 
+#include "credentials/login.hpp"
 #include "drom/config/config.hpp"
 #include "net/http/wire/url.hpp"
 #include "net/stream/tls_options.hpp"
@@ -15,6 +16,7 @@ struct Destination {
   http::Url url;
   net::ClientTls tls;
   std::vector<std::pair<std::string, std::string>> headers;  // the values are secret
+  credentials::Login login{};  // gives a bearer token, if it has a provider
   bool gzip = false;
   milliseconds request_timeout{10'000};
   milliseconds export_timeout{30'000};  // of a request and its retries

@@ -161,8 +161,8 @@ std::string Broker::identity() const {
   std::string out;
   for (const http::Target& target : targets) out += target.place() + (target.tls ? "s " : " ");
   for (const std::string& part :
-       {connect.user, connect.password, connect.login.id(), connect.hostname, connect.mechanisms, tls.id(),
-        queue_prefix, topic_prefix, preset ? preset->name : ""})
+       {connect.user, connect.password, connect.login.id(), connect.hostname, connect.mechanisms,
+        tls.id(), queue_prefix, topic_prefix, preset ? preset->name : ""})
     out += part + '\0';
   return out + (connect.verify_host ? "v" : "");
 }

@@ -1,6 +1,6 @@
 // The component azure-servicebus: its options and its endpoint.
 #include "connectors/azure_servicebus/options.hpp"
-#include "credentials/entra.hpp"
+#include "credentials/layered_login.hpp"
 #include "net/stream/tls.hpp"
 #include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
@@ -19,7 +19,8 @@ constexpr int64_t kDay = 86'400'000;
 constexpr size_t kSessionsMax = 200;  // the service allows 256 links on an AMQP session
 constexpr size_t kNameMax = 400;
 constexpr milliseconds kConnectTimeMax{15'000};
-constexpr const char* kUseKey = "give connectionString, credentialType=AZURE_IDENTITY or credentialsProvider";
+constexpr const char* kUseKey =
+    "give connectionString, credentialType=AZURE_IDENTITY or credentialsProvider";
 constexpr const char* kAzureScope = "https://servicebus.azure.net/.default";
 constexpr const char* kUsePort = "leave it out, and open port 5671 to the namespace";
 constexpr net::TlsNames kTlsNames{"sslCaLocation", nullptr, nullptr, nullptr};
@@ -36,15 +37,20 @@ std::vector<OptionSpec> endpoint_options() {
        .example = "{{env:SERVICEBUS}}",
        .secret = true},
       enum_option("serviceBusType", {"queue", "topic"}, "The kind of the entity.", "queue"),
-      enum_option("credentialType", {"CONNECTION_STRING", "AZURE_IDENTITY", "TOKEN_CREDENTIAL"},
-                  "AZURE_IDENTITY logs in with Entra ID, by the AZURE_ variables or credentialsProvider; TOKEN_CREDENTIAL needs credentialsProvider.", "CONNECTION_STRING"),
+      enum_option(
+          "credentialType", {"CONNECTION_STRING", "AZURE_IDENTITY", "TOKEN_CREDENTIAL"},
+          "AZURE_IDENTITY logs in with Entra ID, by the AZURE_ variables or credentialsProvider; TOKEN_CREDENTIAL needs credentialsProvider.",
+          "CONNECTION_STRING"),
       enum_option("amqpTransportType", {"Amqp", "AmqpWebSockets"}, "Only Amqp is supported.",
                   "Amqp"),
-      option("fullyQualifiedNamespace", text, "The host of the namespace, for Entra ID; a connection string names its own.", "", "shop.servicebus.windows.net"),
+      option("fullyQualifiedNamespace", text,
+             "The host of the namespace, for Entra ID; a connection string names its own.", "",
+             "shop.servicebus.windows.net"),
       bounded(option("tryTimeout", duration, "How long the service may take to answer.", "60s"),
               100, kDay),
       bounded(option("tokenTimeToLive", duration,
-                     "How long a token from a key is valid; it is renewed after half of that time.", "1h"),
+                     "How long a token from a key is valid; it is renewed after half of that time.",
+                     "1h"),
               1000, kDay),
       option(
           "sessionEnabled", boolean,
@@ -161,7 +167,7 @@ Result<credentials::Login> read_identity(const Config& config, BuildContext& con
   if (config.has(credentials::kOption))
     return credentials::read_login(config, context, {.password = nullptr}, server);
   if (config.text("credentialType") == "AZURE_IDENTITY")
-    return credentials::entra_login(context, server);
+    return credentials::login_of_type("drom.entra", context, server);
   return wrong("credentialType=TOKEN_CREDENTIAL needs credentialsProvider",
                "name a drom.entra bean, or use AZURE_IDENTITY");
 }
@@ -179,8 +185,10 @@ Result<void> read_entity(const Config& config, BuildContext& context, Options& o
   if (config.text("amqpTransportType") != "Amqp")
     return Error(ErrorKind::config, "AMQP over WebSockets is not supported yet", kUsePort,
                  LoadCause::unsupported);
-  out.entra = config.text("credentialType") != "CONNECTION_STRING" || config.has(credentials::kOption);
-  Result<credentials::Login> login = (out.entra ? read_identity : read_key)(config, context, out.access);
+  out.entra =
+      config.text("credentialType") != "CONNECTION_STRING" || config.has(credentials::kOption);
+  Result<credentials::Login> login =
+      (out.entra ? read_identity : read_key)(config, context, out.access);
   if (!login) return login.error();
   out.login = std::move(*login);
   std::string name = config.text("topicOrQueueName");

@@ -147,7 +147,8 @@ class CallProducer final : public Producer,
     const std::shared_ptr<CallRecord> record = attached<CallRecord>(exchange);
     Result<credentials::Credential> token = credentials::Credential();
     if (options_.login.has_provider()) token = co_await client_.log_in(limit);
-    Result<std::shared_ptr<Call>> sent = token ? send(exchange, scope, attempt, limit) : token.error();
+    Result<std::shared_ptr<Call>> sent =
+        token ? send(exchange, scope, attempt, limit) : token.error();
     attempt.sent = sent.ok();
     // Counted before the wait, which a caller can cancel.
     if (record) ++(sent ? record->sent : record->unsent);

@@ -42,7 +42,7 @@ class Client {
   Queue& queue_;
   Tally::Calls& counts_;
   std::shared_ptr<grpc_channel> channel_;
-  void* method_ = nullptr;  // registered with channel_
+  void* method_ = nullptr;        // registered with channel_
   net::TlsContext certificates_;  // of channel_
   SteadyTime next_look_{};
   std::string authorization_;

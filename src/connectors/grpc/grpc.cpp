@@ -69,8 +69,9 @@ class GrpcEndpoint final : public Endpoint,
     Options options = options_;
     if (Result<void> read = read_target_options(config_, options); !read) return read.error();
     const Transport& to = options.transport;
-    Result<credentials::Login> login = credentials::read_login(
-        config_, context_, {.password = nullptr}, {to.host, static_cast<uint16_t>(to.port), to.tls});
+    Result<credentials::Login> login =
+        credentials::read_login(config_, context_, {.password = nullptr},
+                                {to.host, static_cast<uint16_t>(to.port), to.tls});
     if (!login) return login.error();
     options.login = std::move(*login);
     if (!config_.has("streamRepliesTo"))

@@ -110,7 +110,8 @@ class KafkaEndpoint final : public Endpoint,
     if (fit) fit = add_serde(*options, Conversion::unmarshal);
     if (!fit) return fit.error();
     place_member(*options, context_);
-    Result<ClientSettings> settings = ClientSettings::make(uri_, options->consumer_settings, options->renewals);
+    Result<ClientSettings> settings =
+        ClientSettings::make(uri_, options->consumer_settings, options->renewals);
     if (!settings) return settings.error();
     if (context_.will_start()) fit = settings->check(RD_KAFKA_CONSUMER, uri_);
     if (!fit) return fit.error();
@@ -143,7 +144,8 @@ class KafkaEndpoint final : public Endpoint,
     if (fit) fit = add_serde(*options, Conversion::marshal);
     if (!fit) return fit.error();
     warn_target(config_, *options, context_.diagnostics());
-    Result<ClientSettings> settings = ClientSettings::make(uri_, options->producer_settings, options->renewals);
+    Result<ClientSettings> settings =
+        ClientSettings::make(uri_, options->producer_settings, options->renewals);
     if (!settings) return settings.error();
     // toD makes many endpoints of the same settings.
     if (context_.will_start() && !shared_.senders.knows(*options))

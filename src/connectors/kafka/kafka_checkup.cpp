@@ -173,7 +173,8 @@ async<> examine_kafka(Shard shard, Options options, Settings given, EndpointUse 
     const Result<credentials::Credential> who = co_await options.renewals->login.get();
     if (!who) co_return out.cannot_connect(who.error());
   }
-  const Result<ClientSettings> settings = ClientSettings::make(options.uri, given, options.renewals);
+  const Result<ClientSettings> settings =
+      ClientSettings::make(options.uri, given, options.renewals);
   if (!settings) co_return out.cannot_connect(settings.error());
   Settings harmless = {{"allow.auto.create.topics", "false"}, {"log_level", "0"}};
   if (use != EndpointUse::source) harmless.emplace_back("enable.idempotence", "false");

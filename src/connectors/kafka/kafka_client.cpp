@@ -84,7 +84,7 @@ bool wants_our_certificate(std::string_view text) {
 }  // namespace
 
 Result<ClientSettings> ClientSettings::make(const std::string& uri, const Settings& settings,
- std::shared_ptr<const Renewals> renewals) {
+                                            std::shared_ptr<const Renewals> renewals) {
   ClientSettings out;
   out.renewals_ = std::move(renewals);
   out.conf_.reset(rd_kafka_conf_new(), &rd_kafka_conf_destroy);
@@ -144,7 +144,8 @@ Result<std::unique_ptr<Client>> Client::make(rd_kafka_type_t type, const std::st
     // conf would free them again and crash. Leak these few kilobytes instead.
     if (!out->intercepted_) rd_kafka_conf_destroy(conf);
     Error error = cannot_be_made(uri, text);
-    if (renewals.tls) error.kind = ErrorKind::denied;  // the files were good, and are being replaced
+    if (renewals.tls)
+      error.kind = ErrorKind::denied;  // the files were good, and are being replaced
     return error;
   }
   if (type == RD_KAFKA_CONSUMER) rd_kafka_poll_set_consumer(out->handle_);

@@ -34,7 +34,7 @@ class ClientSettings {
  public:
   // Fails if librdkafka rejects a name or value.
   static Result<ClientSettings> make(const std::string& uri, const Settings& settings,
- std::shared_ptr<const Renewals> renewals = nullptr);
+                                     std::shared_ptr<const Renewals> renewals = nullptr);
   // Verifies that certificates are readable and mechanisms are available. Creates a client without
   // brokers, which takes a few milliseconds.
   Result<void> check(rd_kafka_type_t type, const std::string& uri) const;
@@ -94,8 +94,8 @@ class Client {
   rd_kafka_t* handle_ = nullptr;
   rd_kafka_queue_t* queue_ = nullptr;
   std::shared_ptr<LoginFeed> feed_;  // null: the login is fixed
-  bool intercepted_ = false;  // on_new() was called
-  bool reads_log_ = false;    // only to detect broker features; never shown
+  bool intercepted_ = false;         // on_new() was called
+  bool reads_log_ = false;           // only to detect broker features; never shown
   std::atomic<bool> joining_ = false;
   std::atomic<bool> refuses_scram_ = false;  // whatever the password
   mutable std::mutex mutex_;                 // guards refused_, which librdkafka's threads write

@@ -50,7 +50,7 @@ struct Options {
   Settings producer_settings;
   Settings serde_settings;
   std::shared_ptr<const Renewals> renewals;  // null before read_renewals()
-  std::shared_ptr<Serde> serde;  // null: keys and values are plain
+  std::shared_ptr<Serde> serde;              // null: keys and values are plain
 
   // Consumer.
   std::string group;

@@ -6,7 +6,6 @@
 #include "connectors/kafka/kafka_login_feed.hpp"
 #include "credentials/layered_login.hpp"
 #include "credentials/oauth.hpp"
-#include "net/aws/credentials.hpp"
 #include "net/stream/tls.hpp"
 
 namespace drom::kafka {
@@ -35,7 +34,8 @@ credentials::Target login_target(const Options& options) {
       host.erase(0, scheme + 3);
     if (!host.empty()) brokers.push_back({.host = host.substr(0, host.rfind(':'))});
   }
-  credentials::Target out = brokers.empty() ? credentials::Target() : credentials::farthest(brokers);
+  credentials::Target out =
+      brokers.empty() ? credentials::Target() : credentials::farthest(brokers);
   out.tls = iequals(setting_of(options, "security.protocol"), "SASL_SSL");
   out.azure_scope = "https://" + out.host + "/.default";  // Event Hubs
   return out;
@@ -60,17 +60,21 @@ Result<credentials::Login> read_password(const Config& config, const ConnectionF
 
 Result<credentials::Login> read_oauth(const Reader& r, BuildContext& context, std::string& id) {
   if (r.text("oauthClientId").empty() || r.text("oauthClientSecret").empty())
-    return Error(ErrorKind::config, "oauthTokenEndpointUri lacks oauthClientId or oauthClientSecret",
-                 "set both");
+    return Error(ErrorKind::config,
+                 "oauthTokenEndpointUri lacks oauthClientId or oauthClientSecret", "set both");
   const Config& layer = r.of("oauthClientSecret");
   if (&layer != &r.of("oauthClientId"))
-    return Error(ErrorKind::config, "oauthClientId and oauthClientSecret are set in different places",
+    return Error(ErrorKind::config,
+                 "oauthClientId and oauthClientSecret are set in different places",
                  "set both at the endpoint, or both at its bean");
   credentials::OAuthOptions oauth;
   const Result<void> named = set_token_endpoint(r.text("oauthTokenEndpointUri"), oauth);
   if (!named)
     return Error(ErrorKind::config, "oauthTokenEndpointUri: " + named.error().what,
                  named.error().hint);
+  if (!oauth.client.target.tls && !credentials::is_this_machine(oauth.client.target.host))
+    return Error(ErrorKind::config, "oauthClientSecret would go to " + oauth.uri + " without TLS",
+                 "write https://, or use a drom.oauth2 bean with allowWithoutTls");
   Result<credentials::Login> client =
       credentials::read_login(layer, context, {"oauthClientId", "oauthClientSecret", nullptr}, {});
   if (!client) return client;
@@ -89,14 +93,12 @@ Result<credentials::Login> read_source(const Config& config, const ConnectionFac
   const bool msk = config.text("saslAuthType") == "AWS_MSK_IAM";
   if (bearer && !msk && !r.text("oauthTokenEndpointUri").empty()) {
     if (r.has(credentials::kOption))
-      return Error(ErrorKind::config, "both oauthTokenEndpointUri and credentialsProvider are given",
-                   "choose one");
+      return Error(ErrorKind::config,
+                   "both oauthTokenEndpointUri and credentialsProvider are given", "choose one");
     return read_oauth(r, context, id);
   }
-  if (msk && !r.has(credentials::kOption)) {
-    id = "msk";
-    return aws::msk_login(context, login_target(options).host);
-  }
+  if (msk && !r.has(credentials::kOption))
+    return credentials::login_of_type("drom.awsMsk", context, login_target(options));
   Result<credentials::Login> out = read_password(config, factory, context, options);
   if (!out || !bearer || out->changes()) return out;
   if (!r.text("saslPassword").empty())

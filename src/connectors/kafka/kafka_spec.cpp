@@ -63,14 +63,14 @@ std::vector<OptionSpec> security_options() {
   return {
       choice("securityProtocol", "How the connection is secured.", "PLAINTEXT",
              {"PLAINTEXT", "SSL", "SASL_PLAINTEXT", "SASL_SSL"}),
-      choice(
-          "saslMechanism",
-          "How a SASL connection authenticates. OAUTHBEARER takes its token from the oauth "
-          "options, credentialsProvider or saslPassword.",
-          "PLAIN", {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI", "OAUTHBEARER"}),
+      choice("saslMechanism",
+             "How a SASL connection authenticates. OAUTHBEARER takes its token from the oauth "
+             "options, credentialsProvider or saslPassword.",
+             "PLAIN", {"PLAIN", "SCRAM-SHA-256", "SCRAM-SHA-512", "GSSAPI", "OAUTHBEARER"}),
       text("saslUsername", "The SASL user (PLAIN and SCRAM)."),
       secret("saslPassword", "The password of the SASL user."),
-      text("oauthTokenEndpointUri", "OAUTHBEARER: the token endpoint of OAuth 2.0 client credentials.",
+      text("oauthTokenEndpointUri",
+           "OAUTHBEARER: the token endpoint of OAuth 2.0 client credentials.",
            "https://login.example.com/token"),
       text("oauthClientId", "The client at that endpoint."),
       secret("oauthClientSecret", "The secret of that client."),

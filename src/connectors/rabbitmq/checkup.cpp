@@ -60,7 +60,8 @@ DoctorCheck rabbitmq_check(boost::asio::io_context& io, const EndpointOptions& o
                            EndpointUse use) {
   const Broker& broker = options.broker;
   std::string server = "rabbitmq " + broker.virtual_host + " " + broker.username + " " +
-                       broker.password + broker.secrets.login().id() + " " + (broker.tls ? broker.files.id() : "plain");
+                       broker.password + broker.secrets.login().id() + " " +
+                       (broker.tls ? broker.files.id() : "plain");
   for (const Address& address : broker.addresses)
     server += " " + address.host + ":" + std::to_string(address.port);
   return {server, std::bind_front(examine_broker, std::ref(io), options, use)};

@@ -126,9 +126,9 @@ Result<std::unique_ptr<Connection>> Connection::open(const Broker& broker, const
     last = std::move(connected.error());
     // Another host of the cluster would refuse the same user, but may have a better certificate.
     if (last.refused() && made->socket() >= 0) {
- report_refusal(broker, *who);
- break;
-}
+      report_refusal(broker, *who);
+      break;
+    }
   }
   return last;
 }
@@ -139,7 +139,7 @@ Connection::~Connection() {
 }
 
 Result<void> Connection::connect(const Broker& broker, const Address& address,
- const credentials::Credential& who) {
+                                 const credentials::Credential& who) {
   const int port = address.port > 0 ? address.port : broker.tls ? 5671 : 5672;
   const std::string place = address.host + ":" + std::to_string(port);
   const std::string doing = uri_ + ": connecting to " + place;
@@ -194,11 +194,12 @@ Result<void> Connection::connect(const Broker& broker, const Address& address,
   announced.append("connection_name", Value(broker.connection_name));
   announced.append("capabilities", Value(std::move(capabilities)));
   Table properties(announced);
-  const amqp_rpc_reply_t login = amqp_login_with_properties(
-      state_, broker.virtual_host.c_str(), AMQP_DEFAULT_MAX_CHANNELS, AMQP_DEFAULT_FRAME_SIZE,
-      broker.heartbeat_s, properties.get(), AMQP_SASL_METHOD_PLAIN, who.user.c_str(), who.secret.c_str());
-  Result<void> logged_in = check(
-      login, doing + " as '" + who.user + "', virtual host '" + broker.virtual_host + "'");
+  const amqp_rpc_reply_t login =
+      amqp_login_with_properties(state_, broker.virtual_host.c_str(), AMQP_DEFAULT_MAX_CHANNELS,
+                                 AMQP_DEFAULT_FRAME_SIZE, broker.heartbeat_s, properties.get(),
+                                 AMQP_SASL_METHOD_PLAIN, who.user.c_str(), who.secret.c_str());
+  Result<void> logged_in =
+      check(login, doing + " as '" + who.user + "', virtual host '" + broker.virtual_host + "'");
   if (!logged_in) return logged_in;
   amqp_channel_open(state_, kChannel);
   return check(amqp_get_rpc_reply(state_), doing);

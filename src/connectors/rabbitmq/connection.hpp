@@ -79,7 +79,7 @@ class Connection {
              std::string_view body);
   void write_gathered();
   Result<void> connect(const Broker& broker, const Address& address,
- const credentials::Credential& who);
+                       const credentials::Credential& who);
   Result<void> check(const amqp_rpc_reply_t& reply, const std::string& doing);
   Result<void> declare_exchange(const std::string& name, const std::string& type,
                                 const Topology& topology, const Headers& arguments);

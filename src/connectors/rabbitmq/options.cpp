@@ -4,8 +4,8 @@
 
 #include "base/to_number.hpp"
 #include "config/simple_text.hpp"
-#include "net/stream/tls.hpp"
 #include "net/http/wire/http_text.hpp"
+#include "net/stream/tls.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::rabbitmq {

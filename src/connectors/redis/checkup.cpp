@@ -38,10 +38,11 @@ async<> examine_redis(Shard shard, Server server, Findings& out) {
 
 void add_server_check(const Access& access, const Location& where, BuildContext& context) {
   const Server& server = access.server;
-  add_check(context, {"redis " + access.name + " " + server.login.username + " " +
-                          server.login.password + server.login.secrets.login().id() + (server.tls ? " tls" : ""),
-                      std::bind_front(examine_redis, context.shard(), server),
-                      "Redis " + access.name, where});
+  add_check(
+      context,
+      {"redis " + access.name + " " + server.login.username + " " + server.login.password +
+           server.login.secrets.login().id() + (server.tls ? " tls" : ""),
+       std::bind_front(examine_redis, context.shard(), server), "Redis " + access.name, where});
 }
 
 }  // namespace drom::redis

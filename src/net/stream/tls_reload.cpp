@@ -70,7 +70,7 @@ struct Identity {
   }
   X509* certificate;  // null: none
   EVP_PKEY* key;
-  STACK_OF(X509)* chain = nullptr;
+  STACK_OF(X509) * chain = nullptr;
 };
 
 struct Followed {

@@ -65,7 +65,7 @@ Result<void> read_client_tls(const Config& config, ClientTls& out) {
 HttpClient& HttpClient::of(BuildContext& context) {
   return context.shared<HttpClient>([&] {
     auto made = std::make_shared<HttpClient>(context.io(), context.clock());
-    made->log_ = &context.log();
+    made->log_to(context.log());
     context.on_stop("http client", [made] { return stop_client(made); });
     return made;
   });

@@ -60,6 +60,8 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   // Closes idle connections and stops pooling.
   async<> stop();
   Clock& clock() { return clock_; }
+  // Is told of changed certificates. Call it before prepare(); of() does.
+  void log_to(Log& log) { log_ = &log; }
 
  private:
   using Host = ConnectionPool::Host;
@@ -71,7 +73,7 @@ class HttpClient : public std::enable_shared_from_this<HttpClient> {
   boost::asio::io_context& io_;
   Outside& outside_;
   Clock& clock_;
-  Log* log_ = nullptr;  // set by of()
+  Log* log_ = nullptr;
   Sweep sweep_;
   std::shared_ptr<ConnectionPool> pool_;
   std::set<Alarm*> pauses_;

@@ -52,8 +52,9 @@ Result<TlsContext> load_server_context(const ServerTlsFiles& files, Log& log) {
 }  // namespace
 
 Result<TlsContext> make_server_context(const ServerTlsFiles& files, Log& log) {
-  return net::reloading({files.certificate, files.key, files.client_ca},
-                        [files, &log] { return load_server_context(files, log); }, &log);
+  return net::reloading(
+      {files.certificate, files.key, files.client_ca},
+      [files, &log] { return load_server_context(files, log); }, &log);
 }
 
 }  // namespace drom::http
