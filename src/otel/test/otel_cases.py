@@ -1,4 +1,5 @@
 """What a collector gets from the running program."""
+import json
 import os
 import re
 import shutil
@@ -10,6 +11,7 @@ from pathlib import Path
 from unittest import mock
 
 from collector import HANG, Collector, attributes
+from jwt_issuer import Issuer
 from service import Service, data_folder, free_port
 
 HERE = Path(__file__).resolve().parent
@@ -130,6 +132,16 @@ class Http(Case):
         status = service.request("GET", "/slow")[0]
         self.assertEqual(service.terminate(), 0)
         self.assertEqual(self.one("GET /slow").attributes["http.response.status_code"], status)
+
+    def test_a_refused_token_is_replaced_and_its_spans_are_sent_again(self):
+        issuer, beans = Issuer(self), Path(self.data, "beans.yaml")
+        beans.write_text(json.dumps([issuer.bean()]))
+        self.collector.answers = [401]
+        service = self.start(beans, str(HERE / "calls.yaml"), "--threads", "2", "-D", "drom.tracing.credentialsProvider=login")
+        service.request("GET", "/echo/a")
+        service.until(lambda: self.collector.spans, "a span")
+        sent = [one.headers["Authorization"] for one in self.collector.requests]
+        self.assertEqual(sent, ["Bearer " + token for token in issuer.tokens])
 
     def test_threads_export_each_span_and_all_metrics_once(self):
         service = self.start("calls.yaml", "--threads", "2", "-D", "drom.tracing.steps=true", BSP_MAX_EXPORT_BATCH_SIZE="7")

@@ -35,6 +35,14 @@ class IbmMq(PeerCase):
         self.carry_quickstart(self.at(), self.at(), lambda: self.peer.texts("IN"))
         self.assertEqual(set(self.peer.logins), {"PLAIN"})
 
+    def test_a_password_follows_its_file(self):
+        (self.folder / "password").write_text("expired")
+        self.peer.put("IN", "a")
+        self.start(route(self.at(password="{{secret:password}}"), {"log": "got"}), arguments=[f"-Ddrom.vault.secret.folder={self.folder}"])
+        self.until_logged("refused the login")
+        (self.folder / "password").write_text("passw0rd")
+        self.until(lambda: not self.peer.texts("IN"))
+
     def test_a_failed_message_is_retried_here_and_keeps_its_group_in_order(self):
         for text in "abc":
             self.peer.put("IN", text, group="g")

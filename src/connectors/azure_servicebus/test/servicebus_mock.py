@@ -6,6 +6,7 @@ import base64
 import collections
 import copy
 import hmac
+import json
 import re
 import time
 import urllib.parse
@@ -63,6 +64,7 @@ class ServiceBus(Server):
         self.entities, self.locks, self.number = {}, {}, 0
         self.counts = collections.Counter()  # of operations and events
         self.faults = collections.defaultdict(list)  # by operation: the next refusals; None lets one pass
+        self.jwts = set()  # that were accepted
         self.skew_s = 0  # of its clock
         self.session_wait_s = 65
 
@@ -106,6 +108,8 @@ class ServiceBus(Server):
 
     def put_token(self, link, request):
         assert request.application["type"] in ("servicebus.windows.net:sastoken", "jwt") and type(request.body) is str
+        if request.application["type"] == "jwt" and not request.body.startswith("SharedAccessSignature"):
+            return self.put_jwt(link, request)
         kind, _, text = request.body.partition(" ")
         token = dict(part.split("=") for part in text.split("&"))
         signature = base64.b64encode(hmac.digest(KEY.encode(), f"{token['sr']}\n{token['se']}".encode(), "sha256"))
@@ -119,6 +123,14 @@ class ServiceBus(Server):
             if wrong:
                 raise Refusal("amqp:unauthorized-access", description)
         link.connection.tokens[audience] = (int(token["se"]) * 1000, RIGHTS[token["skn"]])
+
+    def put_jwt(self, link, request):
+        """A token of Entra ID; its signature is not checked."""
+        claims = json.loads(base64.urlsafe_b64decode(request.body.split(".")[1] + "=="))
+        if claims["aud"] != "https://servicebus.azure.net/.default" or claims["exp"] * 1000 <= self.now():
+            raise Refusal("amqp:unauthorized-access", "InvalidAudience or ExpiredToken")
+        self.jwts.add(request.body)
+        link.connection.tokens[path_of(request.application["name"])] = (claims["exp"] * 1000, RIGHTS["all"])
 
     def rights(self, link):
         tokens = link.connection.tokens.items()

@@ -3,14 +3,17 @@
 import base64
 import hmac
 import json
+import os
 import subprocess
 import sys
 import urllib.parse
 import uuid
+from unittest import mock
 
 from amqp_peer.case import GATE, TRACE, PeerCase, body, main, route, throw, when
 from amqp_peer.wire import Described, Float, Int, Short, Symbol, Timestamp, UInt, encode
 from doctor import doctor
+from jwt_issuer import Issuer
 from servicebus_mock import BUSY, KEY, SCHEDULED, ServiceBus
 
 JSON = {"unmarshal": {"json": {}}}
@@ -381,6 +384,31 @@ class Receiving(Case):
 
 
 class Access(Case):
+    def test_a_token_of_entra_id_is_renewed_on_the_open_connection(self):
+        context, authority = self.certificate()
+        self.serve(ServiceBus(), context)
+        self.peer.skew_s = -3600  # a slow machine lets no token expire
+        queue, out, issuer = self.filled("a"), self.peer.queue("out"), Issuer(self, life_s=2)
+        at = {"fullyQualifiedNamespace": f"127.0.0.1:{self.peer.port}", "sslCaLocation": authority}
+        source = {"uri": "azure-servicebus:q", "parameters": at | {"credentialType": "AZURE_IDENTITY"}}
+        variables = {"TENANT_ID": "t", "CLIENT_ID": "c", "CLIENT_SECRET": issuer.secret, "AUTHORITY_HOST": issuer.url}
+        bean = {"beans": [{"name": "login", "type": "drom.entra"}]}
+        with mock.patch.dict(os.environ, {"AZURE_" + name: value for name, value in variables.items()}):
+            self.start(bean, route(source, {"to": {"uri": "azure-servicebus:out", "parameters": at | {"credentialsProvider": "login"}}}))
+        self.until(lambda: len(self.peer.jwts) >= 6 and out.all())
+        self.peer.put(queue, b"b")
+        self.until(lambda: out.texts() == ["a", "b"])
+        self.assertEqual(self.peer.counts["attach"], 2)
+
+    def test_a_connection_string_follows_its_file(self):
+        queue, file = self.filled("a"), self.folder / "access"
+        file.write_text(self.peer.connection_string(key="d3Jvbmc="))
+        source = self.at(connectionString="{{secret:access}}")
+        self.start(route(source, {"log": "got"}), arguments=[f"-Ddrom.vault.secret.folder={self.folder}"])
+        self.until_logged("InvalidSignature")
+        file.write_text(self.peer.connection_string())
+        self.until(lambda: not queue.all())
+
     def test_tls_with_a_finished_signature_and_an_entity_path(self):
         context, authority = self.certificate()
         self.serve(ServiceBus(), context)

@@ -9,6 +9,7 @@ from contextlib import closing
 from pathlib import Path
 
 from doctor import Report
+from jwt_issuer import Issuer
 from peers import HERE, OWN, PEER, PROGRAM, ROOT, Case, Order, grpc, header, route, signed, when
 from service import Service
 
@@ -145,6 +146,13 @@ class Client(Case):
         for name in ("nameless", "plain"):
             self.assertIn("UNAVAILABLE", self.post(name, "a"))
         self.assertEqual(len(peer.calls), 1)
+
+    def test_a_refused_token_is_replaced(self):
+        peer, issuer = self.serve(), Issuer(self)
+        self.start(issuer.bean(), caller("one", ONE + "&credentialsProvider=login"))
+        self.assertRegex(self.post("one", "UNAUTHENTICATED"), "^denied: ")
+        self.assertEqual(self.post("one", "a", Authorization="of the caller"), {"item": "a"})
+        self.assertEqual([call["authorization"] for call in peer.calls], ["Bearer " + token for token in issuer.tokens])
 
     def test_the_certificate_of_another_host_is_denied(self):
         self.serve(grpc.ssl_server_credentials([self.certificate("server", "127.0.0.2")]))

@@ -3,6 +3,7 @@ a dead letter exchange is missing. The broker is looked after through its manage
 import base64
 import json
 import os
+import pathlib
 import random
 import sqlite3
 import sys
@@ -11,6 +12,7 @@ import unittest
 import urllib.error
 import urllib.parse
 import urllib.request
+from unittest import mock
 
 from batch_events import BatchEvents
 from doctor import doctor, reading, sending
@@ -129,6 +131,30 @@ class RabbitMq(BatchEvents, unittest.TestCase):
         made = [one["name"] for kind in ("/queues", "/exchanges") for one in self.broker.call("GET", kind + "?columns=name")]
         self.assertEqual([one for one in made if one.startswith(name + ".")], [])
         self.assertEqual([(one["payload"], one["redelivered"]) for one in self.broker.take(name)], [("stays", False)])
+
+    def test_a_rotated_password_costs_no_event_and_no_attempt(self):
+        def set_user(password):
+            self.broker.call("PUT", f"/users/{self.name}", {"password": password, "tags": ""})
+            self.broker.call("PUT", f"/permissions/%2F/{self.name}", {"configure": ".*", "write": ".*", "read": ".*"})
+
+        secret = pathlib.Path(self.folder.name, "password")
+        secret.write_text("hunter2")
+        set_user("hunter2")
+        self.addCleanup(self.broker.call, "DELETE", f"/users/{self.name}")
+        self.broker.queue(self.name)
+        self.addCleanup(self.broker.remove, self.name)
+        with mock.patch.dict(os.environ, {"DROM_VAULT_SECRET_FOLDER": self.folder.name}):
+            service = self.start_routes(ROTATION)
+        service.request("POST", "/event", "a")
+        service.until(lambda: "got a" in service.log(), "the first event")
+        self.broker.call("DELETE", f"/users/{self.name}")  # closes its connections
+        set_user("hunter3")
+        service.until(lambda: "403" in service.log(), "a refused login")
+        service.request("POST", "/event", "b")
+        service.until(lambda: self.metric("drom_outbox_failed_total") > 0, "a refused send")
+        secret.write_text("hunter3")
+        service.until(lambda: "got b" in service.log(), "the second event")
+        self.assertNotIn("hunter", service.log())
 
     def metric(self, name):
         """The sum over all routes."""
@@ -312,6 +338,25 @@ HEAD = """
       uri: platform-http:/alive
       steps:
         - setBody: { constant: yes }
+"""
+ROTATION = """
+- beans:
+    - { name: db, type: drom.sqlite, properties: { file: "{{data}}/db" } }
+    - name: rotating
+      type: drom.rabbitmq
+      properties: { addresses: "{{broker}}", username: NAME, password: "{{secret:password}}" }
+- from:
+    uri: platform-http:/event
+    steps:
+      - transacted: { steps: [to: outbox:events] }
+- from:
+    uri: outbox:events?maximumAttempts=1&initialDelay=20ms
+    steps:
+      - to: rabbitmq:default?routingKey=NAME&connectionFactory=rotating
+- from:
+    uri: rabbitmq:default?queues=NAME&autoDeclare=false&connectionFactory=rotating
+    steps:
+      - log: got ${body}
 """
 C33 = """
 - route:

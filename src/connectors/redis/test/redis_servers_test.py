@@ -46,6 +46,25 @@ class Servers(Case):
         self.until(lambda: sorted(self.redis("KEYS", "*")), ["app:in", "app:out"])
         self.assertNotIn("hunter", drom.log() + drom.page("/metrics"))
 
+    def test_a_rotated_password_costs_no_event_and_no_attempt(self):
+        self.redis("ACL", "SETUSER", "app", "on", ">hunter2", "~*", "+@all")
+        (self.folder / "password").write_text("hunter2")
+        drom = self.start(bean("db", "drom.sqlite", file="{{data}}/db"),
+                          route("platform-http:/event", {"transacted": {"steps": [{"to": "outbox:events?key=k"}]}}),
+                          route("outbox:events?maximumAttempts=1&initialDelay=20ms", OUT),
+                          files=["-D", f"drom.vault.secret.folder={self.folder}"],
+                          host=self.redis.address, username="app", password="{{secret:password}}")
+        drom.post("event", "a")
+        self.until_list("out", "a")
+        self.redis("ACL", "SETUSER", "app", "resetpass", ">hunter3")
+        self.redis("CLIENT", "KILL", "USER", "app")
+        drom.post("event", "b")
+        self.until(lambda: "WRONGPASS" in drom.log())
+        (self.folder / "password").write_text("hunter3")
+        drom.post("event", "c")
+        self.until_list("out", "abc")
+        self.assertNotIn("hunter", drom.log())
+
     def test_a_write_without_its_replicas_is_no_success(self):
         drom = self.start(served("set", to("SET", key="a", minReplicas=1, replicaTimeout="20ms")))
         self.assertIn("has reached 0 replicas", drom.post("set", "x"))

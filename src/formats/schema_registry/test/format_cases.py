@@ -2,11 +2,13 @@
 import base64
 import importlib
 import json
+import os
 import subprocess
 import urllib.request
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 from confluent_kafka.schema_registry.avro import AvroDeserializer, AvroSerializer
 from confluent_kafka.schema_registry.json_schema import JSONDeserializer, JSONSerializer
@@ -283,6 +285,16 @@ class Registry(WithFormat):
             self.registry.authorization = expected
             self.start(**options)
             self.assertEqual(self.write(ONE), prefix(200) + ONE_BYTES)
+
+    def test_a_token_follows_its_file(self):
+        self.registry.add("orders-value", ORDER)
+        self.registry.authorization = "Bearer new"
+        folder = os.path.dirname(self.file("token", "old"))
+        with mock.patch.dict(os.environ, {"DROM_VAULT_SECRET_FOLDER": folder}):
+            self.start(bearerToken="{{secret:token}}")
+        self.assertIn("401", self.write(ONE))
+        self.file("token", "new")
+        self.service.until(lambda: self.write(ONE) == prefix(200) + ONE_BYTES, "the new token")
 
     def test_refusals(self):
         schema = self.file("order.avsc", ORDER)
