@@ -1,7 +1,5 @@
 #include "credentials/layered_login.hpp"
 
-#include "drom/spi/registry.hpp"
-
 namespace drom::credentials {
 
 void LayeredLogin::add(const Config& config, LoginOptions names) {
@@ -35,17 +33,6 @@ Result<Login> login_of_bean(const std::string& name, BuildContext& context, Targ
   const Config config =
       Config::validate(spec, {option}, {}, context.properties(), context.diagnostics());
   return read_login(config, context, {.password = nullptr}, std::move(target));
-}
-
-Result<Login> login_of_type(const std::string& type, BuildContext& context, Target target) {
-  if (!context.registry().find<Bean>(type)) {
-    const BeanInfo* const bean = context.registry().bean_type(type);
-    if (!bean) return Error(ErrorKind::config, "this program has no " + type);
-    const Config none =
-        Config::validate(bean->spec(), {}, {}, context.properties(), context.diagnostics());
-    if (Result<void> made = bean->make(type, none, context); !made) return made.error();
-  }
-  return login_of_bean(type, context, std::move(target));
 }
 
 }  // namespace drom::credentials

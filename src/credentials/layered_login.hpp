@@ -25,9 +25,6 @@ class LayeredLogin {
 // The login that the bean `name` gives, for a user without options. Errors: config.
 Result<Login> login_of_bean(const std::string& name, BuildContext& context, Target target);
 
-// The same for a bean of this type without options, which all who ask share.
-Result<Login> login_of_type(const std::string& type, BuildContext& context, Target target);
-
 // For a load-time check of several servers: the first that is not this machine, else the first.
 template <class Servers>
 const auto& farthest(const Servers& servers) {

@@ -1,6 +1,6 @@
 // The component azure-servicebus: its options and its endpoint.
 #include "connectors/azure_servicebus/options.hpp"
-#include "credentials/layered_login.hpp"
+#include "credentials/login.hpp"
 #include "net/stream/tls.hpp"
 #include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
@@ -167,7 +167,7 @@ Result<credentials::Login> read_identity(const Config& config, BuildContext& con
   if (config.has(credentials::kOption))
     return credentials::read_login(config, context, {.password = nullptr}, server);
   if (config.text("credentialType") == "AZURE_IDENTITY")
-    return credentials::login_of_type("drom.entra", context, server);
+    return credentials::entra_login(context, server);
   return wrong("credentialType=TOKEN_CREDENTIAL needs credentialsProvider",
                "name a drom.entra bean, or use AZURE_IDENTITY");
 }

@@ -6,6 +6,7 @@
 #include "connectors/kafka/kafka_login_feed.hpp"
 #include "credentials/layered_login.hpp"
 #include "credentials/oauth.hpp"
+#include "net/aws/beans.hpp"
 #include "net/stream/tls.hpp"
 
 namespace drom::kafka {
@@ -97,8 +98,15 @@ Result<credentials::Login> read_source(const Config& config, const ConnectionFac
                    "both oauthTokenEndpointUri and credentialsProvider are given", "choose one");
     return read_oauth(r, context, id);
   }
-  if (msk && !r.has(credentials::kOption))
-    return credentials::login_of_type("drom.awsMsk", context, login_target(options));
+  if (msk && !r.has(credentials::kOption)) {
+    const credentials::Target broker = login_target(options);
+    if (!broker.tls && !credentials::is_this_machine(broker.host))
+      return Error(ErrorKind::config,
+                   "the token of MSK would go to " + broker.host + " without TLS",
+                   "leave out securityProtocol");
+    id = "msk " + broker.host;
+    return aws::msk_login(context, broker);
+  }
   Result<credentials::Login> out = read_password(config, factory, context, options);
   if (!out || !bearer || out->changes()) return out;
   if (!r.text("saslPassword").empty())

@@ -84,7 +84,7 @@ class RealBroker(PeerCase):
         self.send()
         for refusal in "Invalid username or password", "mechanism SCRAM-SHA-256":
             self.until_logged(refusal)
-        self.drom.until(lambda: self.metric("drom_outbox_failed_total") > 0, "a refused send")
+        self.until_logged("of key 'k' waits")
         (self.folder / "password").write_text("app-secret")
         self.send()
         self.expect_all()
@@ -95,7 +95,7 @@ class RealBroker(PeerCase):
         by_bean = self.at(oauthTokenEndpointUri="", credentialsProvider="login", partitionNumber=3)
         steps = {"to": self.at()}, {"to": self.at("-wrong", oauthClientSecret="hunter3")}, {"to": by_bean}
         report = doctor(sys.argv[1], [issuer.bean(), route("direct:a", *steps)])
-        report.expect("E0702.*401 invalid_client", "E0703.*none with the number 3")
+        report.expect("E0702.*-wrong: OAuth", "E0703.*none with the number 3")
         self.assertIn(f"topic {self.topic} has 1 partition", report.ok)
 
 
@@ -134,6 +134,7 @@ class WithoutBroker(PeerCase):
             "no source of tokens": {"saslAuthType": "OAUTH"},
             "lacks oauthClientId": {"saslAuthType": "OAUTH", "oauthTokenEndpointUri": "https://login.invalid"},
             "oauthClientSecret would go to": oauth | {"oauthTokenEndpointUri": "http://login.invalid"},
+            "MSK would go to": OPEN | {"saslAuthType": "AWS_MSK_IAM"},
             "has no effect with this login": {"credentialsProvider": "login"},
             "go to far.invalid without TLS": OPEN | {"saslAuthType": "OAUTH", "credentialsProvider": "login"},
         }.items():

@@ -151,7 +151,7 @@ class RabbitMq(BatchEvents, unittest.TestCase):
         set_user("hunter3")
         service.until(lambda: "403" in service.log(), "a refused login")
         service.request("POST", "/event", "b")
-        service.until(lambda: self.metric("drom_outbox_failed_total") > 0, "a refused send")
+        service.until(lambda: "waits" in service.log(), "a refused send")
         secret.write_text("hunter3")
         service.until(lambda: "got b" in service.log(), "the second event")
         self.assertNotIn("hunter", service.log())
