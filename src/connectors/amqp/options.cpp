@@ -50,19 +50,27 @@ Result<Broker> find_broker(const Config& config, BuildContext& context) {
   return *registry.find<Broker>(*name);
 }
 
-Result<void> prepare_login(Broker& broker, bool will_start) {
+Result<void> prepare_login(Broker& broker, BuildContext& context) {
   amqp::ConnectOptions& connect = broker.connect;
   if (connect.user.empty() && !connect.password.empty())
     return wrong("there is a password but no user", "set username");
+  const http::Target& farthest = credentials::farthest(broker.targets);
+  const bool all_tls = std::ranges::all_of(broker.targets, [](const http::Target& one) {
+    return one.tls || credentials::is_this_machine(one.host);
+  });
+  Result<void> read = broker.secrets.read(context, {farthest.host, farthest.port, all_tls});
+  if (!read) return read;
+  connect.login = broker.secrets.login();
+  const bool has_user = !connect.user.empty() || connect.login.has_provider();
   const std::string wanted = std::exchange(connect.mechanisms, "");
   const auto allowed = [&](const char* name) {
     return wanted.empty() || wanted.find(name) != std::string::npos;
   };
-  if (!connect.user.empty() && allowed("PLAIN"))
+  if (has_user && allowed("PLAIN"))
     connect.mechanisms = "PLAIN";
   else if (!broker.tls.certificate_file.empty() && allowed("EXTERNAL"))
     connect.mechanisms = "EXTERNAL";
-  else if (!connect.user.empty() || !allowed("ANONYMOUS"))
+  else if (has_user || !allowed("ANONYMOUS"))
     return wrong(
         "amqp.saslMechanisms=" + wanted + " does not fit the credentials",
         "PLAIN needs a user, EXTERNAL a keyStoreLocation, and ANONYMOUS no user; there are no others");
@@ -70,10 +78,10 @@ Result<void> prepare_login(Broker& broker, bool will_start) {
   if (!tls && broker.tls.has_files())
     return wrong("there are certificates, but the connection has no TLS",
                  "write amqps://, or useSsl=true");
-  if (!tls || !will_start) return {};
+  if (!tls || !context.will_start()) return {};
   net::ClientTls files = broker.tls;
   if (files.key_file.empty()) files.key_file = files.certificate_file;
-  Result<net::TlsContext> made = http::make_client_tls(files);
+  Result<net::TlsContext> made = http::make_client_tls(files, &context.log());
   if (!made)
     return wrong(
         made.error().what,
@@ -153,8 +161,8 @@ std::string Broker::identity() const {
   std::string out;
   for (const http::Target& target : targets) out += target.place() + (target.tls ? "s " : " ");
   for (const std::string& part :
-       {connect.user, connect.password, connect.hostname, connect.mechanisms, tls.id(),
-        queue_prefix, topic_prefix, preset ? preset->name : ""})
+       {connect.user, connect.password, connect.login.id(), connect.hostname, connect.mechanisms,
+        tls.id(), queue_prefix, topic_prefix, preset ? preset->name : ""})
     out += part + '\0';
   return out + (connect.verify_host ? "v" : "");
 }
@@ -182,6 +190,7 @@ Result<void> read_broker(const Config& config, Broker& out) {
   if (config.has("useTopicPrefix") && config.flag("useTopicPrefix")) out.topic_prefix = "topic://";
   if (config.has("username")) out.connect.user = config.text("username");
   if (config.has("password")) out.connect.password = config.text("password");
+  out.secrets.add(config, {.user = "username"});
   if (config.has("clientId")) out.connect.container = config.text("clientId");
   return net::read_tls(config, out.tls, kTlsNames);
 }
@@ -203,7 +212,7 @@ Result<EndpointOptions> read_endpoint(const Config& config, BuildContext& contex
   if (!broker) return broker.error();
   out.broker = std::move(*broker);
   Result<void> read = read_broker(config, out.broker);
-  if (read) read = prepare_login(out.broker, context.will_start());
+  if (read) read = prepare_login(out.broker, context);
   if (read) read = read_reply(config, out.reply);
   if (read) read = refuse_java(config);
   if (!read) return read.error();

@@ -25,11 +25,13 @@ Client::Client(BuildContext& context, Options own, Producer* reply_target)
 
 void Client::connect() {
   const Transport& own = options.transport;
-  grpc_ssl_pem_key_cert_pair identity{own.key.c_str(), own.chain.c_str()};
+  certificates_ = net::latest(own.certificates.files);
+  const net::TlsPem pem = own.certificates.pem(certificates_);
+  grpc_ssl_pem_key_cert_pair identity{pem.key.c_str(), pem.chain.c_str()};
   grpc_channel_credentials* const credentials =
       own.tls
-          ? grpc_ssl_credentials_create(own.authorities.empty() ? nullptr : own.authorities.c_str(),
-                                        own.key.empty() ? nullptr : &identity, nullptr, nullptr)
+          ? grpc_ssl_credentials_create(pem.authorities.empty() ? nullptr : pem.authorities.c_str(),
+                                        pem.key.empty() ? nullptr : &identity, nullptr, nullptr)
           : grpc_insecure_credentials_create();
   std::vector<grpc_arg> list = own.library_arguments();
   list.push_back({GRPC_ARG_STRING,
@@ -44,8 +46,34 @@ void Client::connect() {
       grpc_channel_register_call(channel_.get(), options.method->path.c_str(), nullptr, nullptr);
 }
 
+// A channel reconnects by itself with the certificates that it was made with. Running calls keep
+// the old channel.
+void Client::follow_certificates() {
+  const SteadyTime now = shard.clock.steady();
+  if (now < next_look_) return;
+  next_look_ = now + std::chrono::seconds(1);
+  if (net::latest(options.transport.certificates.files) != certificates_) reconnect();
+}
+
+async<Result<credentials::Credential>> Client::log_in(milliseconds limit) {
+  Result<credentials::Credential> token =
+      co_await options.login.get(std::min(limit, credentials::Source::kBudget));
+  if (!token) co_return token;
+  const auto unprintable = [](unsigned char c) { return c < ' ' || c > '~'; };
+  if (std::ranges::any_of(token->secret, unprintable))
+    co_return Error(ErrorKind::denied, options.uri + ": the token is not printable ASCII",
+                    "check what credentialsProvider gives");
+  authorization_ = "Bearer " + token->secret;
+  co_return token;
+}
+
+void Client::note_failure(const Call& call, const credentials::Credential& token) const {
+  if (call.status().code == GRPC_STATUS_UNAUTHENTICATED) options.login.refused(token);
+}
+
 std::shared_ptr<Call> Client::begin(Headers& headers, milliseconds deadline) {
   grpc_completion_queue* const queue = queue_.handle();
+  if (certificates_) follow_certificates();
   if (!channel_) connect();
   const gpr_timespec limit = deadline != milliseconds::max()
                                  ? gpr_time_from_millis(deadline.count(), GPR_TIMESPAN)
@@ -56,6 +84,7 @@ std::shared_ptr<Call> Client::begin(Headers& headers, milliseconds deadline) {
                                      options.transport.message_max);
   call->outgoing = request_metadata(headers, shard.log);
   keep_from_callers(headers);
+  if (!authorization_.empty()) set_metadata(call->outgoing, "authorization", authorization_);
   if (options.transport.jwt)
     set_metadata(call->outgoing, "jwt", options.transport.jwt->token(shard.clock.wall()));
   return call;
