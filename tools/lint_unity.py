@@ -13,7 +13,7 @@ ENUM = re.compile(r"\benum (?:class )?(\w+)[\w: ]*\{([^}]*)\}")
 NO_NAME = re.compile(r"[A-Z_]+\(|using |namespace |enum : |static_assert|template <.*>$")
 TYPE = re.compile(r"(?:template +)?(?:class|struct|enum class|enum|concept) (\w+)(?![\w:])")
 OTHER = re.compile(r"[^(={\[]*?[ *&](\w+) ?[(={\[;]")
-TARGET = re.compile(r"src/(?:(?:connectors|formats|languages)/\w+|\w+)/|tests/(?:chaos|combination)/")
+TARGET = re.compile(r"src/(?:(?:connectors|formats|languages)/\w+|net/aws|\w+)/|tests/(?:chaos|combination)/")
 
 Name = tuple[str, ...]  # named namespaces, then the name itself
 
