@@ -202,6 +202,8 @@ bool Client::fits(Call& call) const {
 async<> Client::run(Calls calls) {
   Flight flight(*this, std::move(calls));
   if (failure_) co_return flight.fail_all(*failure_);
+  if (!connected_)
+    co_return flight.fail_all(Error(ErrorKind::not_connected, "there is no connection to NATS"));
   for (CallPtr& call : flight.waiting)
     if (!fits(*call)) flight.finish(call);
   if (flight.left == 0) co_return;

@@ -19,7 +19,7 @@ Value member(const Value& of, std::string_view name) {
   return found ? *found : Value();
 }
 
-int64_t number(const Value& of, std::string_view name) {
+int64_t integer_in(const Value& of, std::string_view name) {
   return member(of, name).to_int().value_or(0);
 }
 
@@ -33,13 +33,13 @@ Result<Value> read_answer(std::string_view text) {
   if (!answer) return Error(ErrorKind::transient, "the answer of JetStream is not JSON");
   const Value error = member(*answer, "error");
   if (error.is_null()) return answer;
-  const int64_t code = number(error, "err_code");
+  const int64_t code = integer_in(error, "err_code");
   Error out(ErrorKind::denied, "JetStream says: " + member(error, "description").to_text());
   if (code == kStreamNotFound || code == kConsumerNotFound) {
     out.type = kNotFound;
   } else if (code == kMessageTooLarge || code == kHeadersTooLarge) {
     out.kind = ErrorKind::rejected;
-  } else if (code == kAccountFull || number(error, "code") >= 429) {
+  } else if (code == kAccountFull || integer_in(error, "code") >= 429) {
     out.kind = ErrorKind::transient;  // full, or without a leader
     out.blame = Blame::nobody;
   }
@@ -59,11 +59,11 @@ async<Result<Value>> ask(Client& client, std::string operation, Object request) 
 std::string consumer_fault(const Value& config) {
   if (!member(config, "deliver_subject").is_null()) return "pushes its messages";
   if (member(config, "ack_policy").to_text() != "explicit") return "has no explicit ack policy";
-  if (number(config, "max_deliver") > 0)
+  if (integer_in(config, "max_deliver") > 0)
     return "has max_deliver, so it drops messages in an outage";
   if (!items(config, "backoff").empty()) return "has a backoff";
   if (member(config, "headers_only") == Value(true)) return "delivers no bodies";
-  if (number(config, "max_bytes") > 0) return "limits the bytes of a pull";
+  if (integer_in(config, "max_bytes") > 0) return "limits the bytes of a pull";
   return "";
 }
 
@@ -141,14 +141,14 @@ async<Result<ConsumerInfo>> consumer_info(Client& client, const Options& options
     co_return Error(ErrorKind::denied, "the consumer " + options.group + " " + fault,
                     "change the consumer, or choose another durableName");
   ConsumerInfo out;
-  out.delivered = number(member(*answer, "delivered"), "stream_seq");
-  out.floor = number(member(*answer, "ack_floor"), "stream_seq");
-  out.unacknowledged = number(*answer, "num_ack_pending");
-  out.undelivered = number(*answer, "num_pending");
-  out.pulls = number(*answer, "num_waiting");
-  out.ack_wait = milliseconds(number(config, "ack_wait") / kNsPerMs);
-  out.batch_max = number(config, "max_batch");
-  out.expires_max = milliseconds(number(config, "max_expires") / kNsPerMs);
+  out.delivered = integer_in(member(*answer, "delivered"), "stream_seq");
+  out.floor = integer_in(member(*answer, "ack_floor"), "stream_seq");
+  out.unacknowledged = integer_in(*answer, "num_ack_pending");
+  out.undelivered = integer_in(*answer, "num_pending");
+  out.pulls = integer_in(*answer, "num_waiting");
+  out.ack_wait = milliseconds(integer_in(config, "ack_wait") / kNsPerMs);
+  out.batch_max = integer_in(config, "max_batch");
+  out.expires_max = milliseconds(integer_in(config, "max_expires") / kNsPerMs);
   co_return out;
 }
 

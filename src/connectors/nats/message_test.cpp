@@ -6,9 +6,8 @@ namespace drom::nats {
 namespace {
 
 TEST(NatsMetadata, IsReadFromBothFormsOfTheReplySubject) {
-  for (const char* const reply :
-       {"$JS.ACK.in.g.2.41.7.1700.5", "$JS.ACK._.hash.in.g.2.41.7.1700.5",
-        "$JS.ACK.hub.hash.in.g.2.41.7.1700.5.more.tokens"}) {
+  for (const char* const reply : {"$JS.ACK.in.g.2.41.7.1700.5", "$JS.ACK._.hash.in.g.2.41.7.1700.5",
+                                  "$JS.ACK.hub.hash.in.g.2.41.7.1700.5.more.tokens"}) {
     const Metadata read = parse_metadata(reply).value_or(Metadata());
     EXPECT_EQ(read.deliveries, 2) << reply;
     EXPECT_EQ(read.sequence, 41) << reply;

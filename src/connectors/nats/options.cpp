@@ -262,6 +262,8 @@ ConfigSpec endpoint_spec() {
   broker::add_source_options(spec.options, kSourceNames);
   credentials::add_option(spec.options);
   net::add_tls_options(spec.options, kTlsNames);
+  std::ranges::find(spec.options, "caFile", &OptionSpec::name)->doc =
+      "A PEM file with authorities to trust, besides the system's.";
   spec.foreign = {{"exceptionHandler", "use `onException`"},
                   {"connection", "set servers"},
                   {"sslContextParameters", "set secure=true, caFile, certificateFile and keyFile"},

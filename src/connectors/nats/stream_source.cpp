@@ -229,6 +229,7 @@ class PullSubscription final : public broker::Subscription {
       }
       if (done) done = co_await refresh();
     }
+    sort_arrived();
     co_return done;
   }
 

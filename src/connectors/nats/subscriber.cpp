@@ -6,6 +6,7 @@
 #include "broker/message.hpp"
 #include "connectors/nats/client.hpp"
 #include "rt/outside.hpp"
+#include "rt/task_failures.hpp"
 #include "spi/unreadable.hpp"
 
 namespace drom::nats {
@@ -82,14 +83,15 @@ class Subscriber final : public Consumer {
   }
 
   void stop() override {
-    stopped_ = true;
+    // The other members of its group get the messages while this route finishes.
+    if (!std::exchange(stopped_, true) && client_ && client_->usable())
+      spawn_detached(shard_.io, o_.uri, client_->stop_listening(), client_);
     changed_->ring();
   }
 
   async<> close() override {
     const std::shared_ptr<Client> client = client_;
     if (!client) co_return;
-    // It also writes the last replies.
     co_await client->stop_listening();
     client->close();
     if (!stopped_) co_return;

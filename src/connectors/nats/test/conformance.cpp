@@ -9,7 +9,7 @@ class Nats final : public OnServer {
   std::string name() const override { return "nats"; }
   Features features() const override {
     Features out = OnServer::features();
-    out.again_in_order = true;
+    out.again_in_order = out.drops_repeats = true;
     return out;
   }
   void create(const std::string&) override {
@@ -20,9 +20,8 @@ class Nats final : public OnServer {
            (is_limited(queue) ? "nackWait=1ms&maxDeliver=2&deadLetterSubject=dead." + queue
                               : "nackWait=50ms");
   }
-  // The suite sends one event twice, and expects it twice. nats_streams_test.py covers the default.
   std::string sink(const std::string& queue) const override {
-    return uri(queue) + "&deduplicate=false&messageKey=${header.key}";
+    return uri(queue) + "&messageKey=${header.key}";
   }
 
  private:

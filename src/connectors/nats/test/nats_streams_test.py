@@ -66,12 +66,12 @@ class Streams(Case):
                    route(stream("mid", jetstreamName="mid", durableName="g"),
                          {"setBody": {"simple": "[${header.lines}|${header.empty}|${header.padded}|${header.lookalike}|${header.CamelNatsSubject}]"}},
                          {"removeHeaders": {"pattern": "*", "excludePattern": "plain"}}, OUT))
-        self.nats.add("x", plain="grüße", **{"Nats-Msg-Id": "theirs", "Nats-Expected-Stream": "in", "nats.subject": "forged"})
+        self.nats.add("x", plain="a b", **{"Nats-Msg-Id": "theirs", "Nats-Expected-Stream": "in", "nats.subject": "forged"})
         self.until_out(["[" + "|".join(odd.values()) + "|mid]"])
         sent = self.nats.stored("mid")[0].headers
         self.assertEqual([name for name in sent if name.lower().startswith("nats")], ["Nats-Msg-Id"])
         self.assertNotIn("theirs", sent["Nats-Msg-Id"])
-        self.assertEqual(self.nats.stored("out")[0].headers["plain"], "grüße")
+        self.assertEqual(self.nats.stored("out")[0].headers["plain"], "a b")
 
     def test_a_missing_or_full_stream_costs_no_attempt(self):
         self.nats.api("STREAM.DELETE.out")
