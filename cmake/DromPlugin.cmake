@@ -115,7 +115,6 @@ endfunction()
 function(_drom_header_names)
   get_property(reserved GLOBAL PROPERTY DROM_HEADERS)
   list(PREPEND reserved Camel org.apache.camel drom.)
-  list(APPEND reserved nats.)  # of a connector to come
   list(REMOVE_DUPLICATES reserved)
   list(JOIN reserved "\", \"" reserved)
   foreach(table camel renamed)

@@ -676,6 +676,7 @@ exempt_components:
   ibmmq: modelled by the source queue and the target broker
   rabbitmq: modelled by the source partitions and the target broker
   redis: modelled by the source partitions and the target broker
+  nats: modelled by the source partitions and the target broker
   kafka: modelled by the sources partitions and batches, and the target broker
   file: modelled by the source batches and the target broker
   platform-http: modelled by the source caller

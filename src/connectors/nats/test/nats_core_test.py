@@ -1,4 +1,5 @@
 """NATS without JetStream, logins, TLS and wrong options. Argument: the program `drom`."""
+
 import base64
 import binascii
 import json
@@ -19,9 +20,12 @@ class Core(Case):
 
     def test_requests_in_both_directions(self):
         self.nats.listen("upper", bytes.upper)
-        drom = self.start(route(core("greet.*"), fails("bad", "data"), {"setBody": {"simple": "${body} on ${header.CamelNatsSubject}"}}),
-                          served("ask", {"to": core("upper")}, {"setBody": {"simple": "${body} by ${header.by}"}}),
-                          served("own", {"to": core("greet.b")}), served("nobody", {"to": core("nobody")}))
+        drom = self.start(
+            route(core("greet.*"), fails("bad", "data"), {"setBody": {"simple": "${body} on ${header.CamelNatsSubject}"}}),
+            served("ask", {"to": core("upper")}, {"setBody": {"simple": "${body} by ${header.by}"}}),
+            served("own", {"to": core("greet.b")}),
+            served("nobody", {"to": core("nobody")}),
+        )
         self.until(lambda: self.nats.request("greet.a", "hi").data, b"hi on greet.a")
         self.assertEqual(self.nats.request("greet.a", "bad").headers["Nats-Service-Error-Code"], "400")
         self.assertEqual(drom.post("ask", "hi"), "HI by python")
@@ -37,8 +41,16 @@ class Core(Case):
         self.assertNotIn("error", self.nats.api("STREAM.INFO.kept"))
 
     def test_a_queue_group_shares_messages_and_subscribes_again_after_a_restart(self):
-        self.start(*(route(core("jobs", queueName="workers", connectionTimeout=f"{seconds}s"), {"setBody": {"simple": f"${{body}}/{seconds}"}}, send("done"))
-                     for seconds in (10, 20)))
+        self.start(
+            *(
+                route(
+                    core("jobs", queueName="workers", connectionTimeout=f"{seconds}s"),
+                    {"setBody": {"simple": f"${{body}}/{seconds}"}},
+                    send("done"),
+                )
+                for seconds in (10, 20)
+            )
+        )
         self.nats.kill()
         self.nats.start()
         members = set()
@@ -64,11 +76,16 @@ class Core(Case):
         self.until(lambda: [message.data for message in seen], [b"last"])
 
     def test_options_that_would_lose_messages_or_mean_nothing_are_refused(self):
-        cases = {stream("a"): "needs a durableName", core("a", durableName="g"): "needs jetstreamEnabled",
-                 stream("a", durableName="g", maxDeliver=3): "needs a deadLetterSubject",
-                 stream("a.>", durableName="g", deadLetterSubject="a.dead"): "its own deadLetterSubject",
-                 stream("b", durableName="g.h"): "is not a name", stream("c", durableName="g", ackPolicy="None"): "Explicit",
-                 core("d", caFile="ca.pem"): "has no TLS", core("e.>.f"): "goes on after"}
+        cases = {
+            stream("a"): "needs a durableName",
+            core("a", durableName="g"): "needs jetstreamEnabled",
+            stream("a", durableName="g", maxDeliver=3): "needs a deadLetterSubject",
+            stream("a.>", durableName="g", deadLetterSubject="a.dead"): "its own deadLetterSubject",
+            stream("b", durableName="g.h"): "is not a name",
+            stream("c", durableName="g", ackPolicy="None"): "Explicit",
+            core("d", caFile="ca.pem"): "has no TLS",
+            core("e.>.f"): "goes on after",
+        }
         said = self.command("validate", *(route(uri, {"log": "a"}) for uri in cases))
         for expected in cases.values():
             self.assertIn(expected, said)
@@ -89,7 +106,10 @@ class NKey:
         self.seed = base32(bytes([18 << 3 | kind >> 5, (kind & 31) << 3]) + bytes(self.key))
 
     def jwt(self, subject, kind, **claims):
-        parts = ({"typ": "JWT", "alg": "ed25519-nkey"}, {"iss": self.public, "sub": subject.public, "iat": 1, "nats": {"type": kind, "version": 2, **claims}})
+        parts = (
+            {"typ": "JWT", "alg": "ed25519-nkey"},
+            {"iss": self.public, "sub": subject.public, "iat": 1, "nats": {"type": kind, "version": 2, **claims}},
+        )
         text = ".".join(base64url(json.dumps(part).encode()) for part in parts)
         return text + "." + base64url(self.key.sign(text.encode()).signature)
 
@@ -102,9 +122,14 @@ class Logins(Case):
         secret.mkdir()
         (secret / "password").write_text("first-word")
         login = {"username": "ada", "password": "{{secret:login/password}}"}
-        drom = self.start(served("good", send(**login)), served("forbidden", send("b", **login)), served("asks", {"to": core("b", **login)}),
-                          served("url", send(servers="nats://ada:first-word@{{nats}}")), route(core("c", **login), {"log": "c"}),
-                          arguments=["-D", f"camel.kubernetes-config.mount-path-secrets={secret.parent}"])
+        drom = self.start(
+            served("good", send(**login)),
+            served("forbidden", send("b", **login)),
+            served("asks", {"to": core("b", **login)}),
+            served("url", send(servers="nats://ada:first-word@{{nats}}")),
+            route(core("c", **login), {"log": "c"}),
+            arguments=["-D", f"camel.kubernetes-config.mount-path-secrets={secret.parent}"],
+        )
         for path in ("forbidden", "asks"):
             self.assertIn("Permissions Violation", drom.post(path, "x"))
         self.until_logged(drom, "Permissions Violation for Subscription")
@@ -120,7 +145,10 @@ class Logins(Case):
         self.nats = Nats(self, "authorization {token: sesame}")
         gone = Nats(self, "# plain")
         gone.kill()
-        drom = self.start(served("good", send(token="sesame", servers=gone.address + ",{{nats}}", noRandomizeServers="true")), served("bad", send(token="other")))
+        drom = self.start(
+            served("good", send(token="sesame", servers=gone.address + ",{{nats}}", noRandomizeServers="true")),
+            served("bad", send(token="other")),
+        )
         self.assertEqual(drom.post("good", "x"), "x")
         self.assertIn("Authorization Violation", drom.post("bad", "x"))
 
@@ -137,7 +165,9 @@ class Logins(Case):
         operator, account, user, file = NKey("O"), NKey("A"), NKey("U"), self.folder / "creds"
         free = {"subs": -1, "data": -1, "payload": -1}
         known = operator.jwt(account, "account", limits={"conn": -1, **free})
-        self.nats = Nats(self, f'operator: "{operator.jwt(operator, "operator")}"\nresolver: MEMORY\nresolver_preload: {{{account.public}: "{known}"}}')
+        self.nats = Nats(
+            self, f'operator: "{operator.jwt(operator, "operator")}"\nresolver: MEMORY\nresolver_preload: {{{account.public}: "{known}"}}'
+        )
         drom = self.start(served("send", send(credentialsFilePath=file)))
         self.assertIn(str(file), drom.post("send", "x"))
         blocks = {"NATS USER JWT": account.jwt(user, "user", **free), "USER NKEY SEED": user.seed}
@@ -145,18 +175,48 @@ class Logins(Case):
         self.assertEqual(drom.post("send", "x"), "x")
 
     def certificate(self):
-        subprocess.run(["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=test",
-                        "-addext", "subjectAltName=IP:127.0.0.1", "-keyout", self.folder / "key", "-out", self.folder / "pem"], check=True, capture_output=True)
+        subprocess.run(
+            [
+                "openssl",
+                "req",
+                "-x509",
+                "-newkey",
+                "ec",
+                "-pkeyopt",
+                "ec_paramgen_curve:P-256",
+                "-nodes",
+                "-subj",
+                "/CN=test",
+                "-addext",
+                "subjectAltName=IP:127.0.0.1",
+                "-keyout",
+                self.folder / "key",
+                "-out",
+                self.folder / "pem",
+            ],
+            check=True,
+            capture_output=True,
+        )
         return f'tls {{cert_file: "{self.folder}/pem", key_file: "{self.folder}/key", ca_file: "{self.folder}/pem", verify: true, timeout: 30}}'
 
     def test_tls_verifies_both_sides_and_reads_renewed_files(self):
         self.nats, plain = Nats(self, self.certificate()), Nats(self, "# plain")
         tls = {"secure": "true", "connectionTimeout": "30s"}
         whole = {**tls, "caFile": self.folder / "pem", "certificateFile": self.folder / "pem", "keyFile": self.folder / "key"}
-        drom = self.start(served("good", send(**whole)), served("stranger", send(**tls)), served("nameless", send(caFile=whole["caFile"], **tls)),
-                          served("misnamed", send(servers=f"localhost:{self.nats.port}", **whole)), served("plain", send(servers=plain.address, **whole)))
+        drom = self.start(
+            served("good", send(**whole)),
+            served("stranger", send(**tls)),
+            served("nameless", send(caFile=whole["caFile"], **tls)),
+            served("misnamed", send(servers=f"localhost:{self.nats.port}", **whole)),
+            served("plain", send(servers=plain.address, **whole)),
+        )
         self.assertEqual(drom.post("good", "x"), "x")
-        for path, reason in {"stranger": "self-signed", "nameless": "failed: ", "misnamed": "hostname mismatch", "plain": "offers no TLS"}.items():
+        for path, reason in {
+            "stranger": "self-signed",
+            "nameless": "failed: ",
+            "misnamed": "hostname mismatch",
+            "plain": "offers no TLS",
+        }.items():
             self.assertIn(reason, drom.post(path, "x"))
         self.nats.kill()
         self.nats.start(self.certificate())

@@ -1,4 +1,5 @@
 """JetStream as a target and as a source. Argument: the program `drom`."""
+
 import unittest
 
 from nats_support import PATIENCE_S, ROOT, Case, Nats, core, fails, route, served, source, stream, wait
@@ -34,8 +35,13 @@ class Streams(Case):
         for _ in range(3):
             drom = self.start(files=[orders], data=orders.parent)
             for _ in range(10):
-                drom.post("orders", '{"customer": "ada", "item": "tea"}', traceparent=TRACE, Authorization="secret",
-                          **{"Content-Type": "application/json"})
+                drom.post(
+                    "orders",
+                    '{"customer": "ada", "item": "tea"}',
+                    traceparent=TRACE,
+                    Authorization="secret",
+                    **{"Content-Type": "application/json"},
+                )
             drom.kill()
         self.nats.api("CONSUMER.DELETE.in.g")  # everything comes again
         drom = self.start(files=[orders], data=orders.parent)
@@ -48,7 +54,9 @@ class Streams(Case):
         self.assertNotIn("secret", str(stored))
 
     def test_a_repeated_id_is_dropped_once_for_each_subject_and_that_is_told(self):
-        sends = [{"to": stream(subject, jetstreamName="news", streamSubjects="news.>", messageId="${body}")} for subject in ("news.a", "news.b")]
+        sends = [
+            {"to": stream(subject, jetstreamName="news", streamSubjects="news.>", messageId="${body}")} for subject in ("news.a", "news.b")
+        ]
         drom = self.start(served("send", *sends, {"setBody": {"simple": "[${header[nats.duplicate]}]"}}))
         self.assertEqual([drom.post("send", body) for body in "xxy"], ["[]", "[true]", "[]"])
         self.assertEqual(self.nats.bodies("news"), list("xxyy"))
@@ -61,11 +69,23 @@ class Streams(Case):
 
     def test_control_headers_do_not_travel_and_odd_values_do(self):
         odd = {"lines": "a\r\nNats-Rollup: all", "empty": "", "padded": " a ", "lookalike": "drom.base64:YQ=="}
-        self.start(route(source(), *({"setHeader": {"name": name, "constant": {"expression": value, "trim": False}}} for name, value in odd.items()),
-                         {"to": stream("mid", jetstreamName="mid")}),
-                   route(stream("mid", jetstreamName="mid", durableName="g"),
-                         {"setBody": {"simple": "[${header.lines}|${header.empty}|${header.padded}|${header.lookalike}|${header.CamelNatsSubject}]"}},
-                         {"removeHeaders": {"pattern": "*", "excludePattern": "plain"}}, OUT))
+        self.start(
+            route(
+                source(),
+                *({"setHeader": {"name": name, "constant": {"expression": value, "trim": False}}} for name, value in odd.items()),
+                {"to": stream("mid", jetstreamName="mid")},
+            ),
+            route(
+                stream("mid", jetstreamName="mid", durableName="g"),
+                {
+                    "setBody": {
+                        "simple": "[${header.lines}|${header.empty}|${header.padded}|${header.lookalike}|${header.CamelNatsSubject}]"
+                    }
+                },
+                {"removeHeaders": {"pattern": "*", "excludePattern": "plain"}},
+                OUT,
+            ),
+        )
         self.nats.add("x", plain="a b", **{"Nats-Msg-Id": "theirs", "Nats-Expected-Stream": "in", "nats.subject": "forged"})
         self.until_out(["[" + "|".join(odd.values()) + "|mid]"])
         sent = self.nats.stored("mid")[0].headers
@@ -139,7 +159,9 @@ class Streams(Case):
     def test_a_route_that_is_slower_than_ack_wait_keeps_its_messages(self):
         self.nats.add("ab")
         count = {"setBody": {"simple": "${body}${header.CamelNatsDeliveryCounter}"}}
-        self.start(route(source(ackWait="2s"), {"filter": {"simple": "${body} == 'a'", "steps": [{"delay": {"constant": 3000}}]}}, count, OUT))
+        self.start(
+            route(source(ackWait="2s"), {"filter": {"simple": "${body} == 'a'", "steps": [{"delay": {"constant": 3000}}]}}, count, OUT)
+        )
         self.until_out(["a1", "b1"])
         self.assertEqual(self.nats.consumer()["delivered"]["consumer_seq"], 2)
 
@@ -156,7 +178,9 @@ class Streams(Case):
         self.until_out("abc")  # the stream `out` drops a and b, which come again
 
     def test_a_consumer_that_would_lose_messages_is_refused(self):
-        self.nats.api("CONSUMER.DURABLE.CREATE.in.g", stream_name="in", config={"durable_name": "g", "ack_policy": "explicit", "max_deliver": 3})
+        self.nats.api(
+            "CONSUMER.DURABLE.CREATE.in.g", stream_name="in", config={"durable_name": "g", "ack_policy": "explicit", "max_deliver": 3}
+        )
         self.assertIn("has max_deliver", self.command("doctor", route(source(), OUT)))
         self.assertIn("no stream stores 'other'", self.command("doctor", route("direct:a", {"to": stream("other")})))
         self.until_logged(self.start(route(source(), OUT)), "has max_deliver")

@@ -1,4 +1,5 @@
 """A real NATS server, nats-py on its other side, and running route files, for the tests beside this file."""
+
 import asyncio
 import importlib
 import itertools
@@ -159,15 +160,22 @@ class Case(unittest.TestCase):
 
     def start(self, *items, files=(), data=None, arguments=()):
         file = self.write([route("platform-http:/up", {"log": "up"}), *items])
-        drom = Drom([PROGRAM, "run", file, *files, "-D", "drom.http.port={{port}}", "-D", "nats=" + self.nats.address, *arguments],
-                    data or file.parent)
+        drom = Drom(
+            [PROGRAM, "run", file, *files, "-D", "drom.http.port={{port}}", "-D", "nats=" + self.nats.address, *arguments],
+            data or file.parent,
+        )
         self.addCleanup(drom.kill)
         self.programs.append(drom)
         return drom
 
     def command(self, verb, *items):
-        done = subprocess.run([PROGRAM, verb, self.write(list(items)), "-D", "nats=" + self.nats.address],
-                              capture_output=True, text=True, timeout=5 * PATIENCE_S, check=False)
+        done = subprocess.run(
+            [PROGRAM, verb, self.write(list(items)), "-D", "nats=" + self.nats.address],
+            capture_output=True,
+            text=True,
+            timeout=5 * PATIENCE_S,
+            check=False,
+        )
         return done.stdout + done.stderr
 
     def until(self, look, expected=True):
