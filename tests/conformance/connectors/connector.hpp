@@ -30,7 +30,8 @@ struct Features {
   bool in_order = true;   // the messages of one sender and key
   bool spreads = false;   // the source is tested on kThreads threads
   bool empty_bodies = true;
-  bool drops_repeats = false;  // its server drops a message with the id of a recent one
+  bool slow_server = false;               // an emulator: the cases with many messages send fewer
+  bool drops_repeats = false;             // its server drops a message with the id of a recent one
   size_t body_bytes = size_t{10} << 20U;  // of the largest body that is tried
 };
 

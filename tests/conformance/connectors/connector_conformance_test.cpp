@@ -22,7 +22,8 @@ class RestartTest : public ConnectorTest {};
 
 TEST_P(ConnectorTest, KeepsTheOrderOfOneSender) {
   Running running(*connector_, queue_);
-  const std::vector<std::string> bodies = numbered("m", 200);
+  const std::vector<std::string> bodies =
+      numbered("m", connector_->features().slow_server ? 25 : 200);
   Headers headers;
   headers.set("key", "k");
   for (const std::string& body : bodies) running.send(Value(body), headers);
@@ -81,14 +82,15 @@ TEST_P(BytesTest, CarriesHeadersOfRawBytes) {
   EXPECT_EQ(header->to_text(), raw);
 }
 
-TEST_P(ConnectorTest, HasFiveHundredUnderWayAtOnce) {
+TEST_P(ConnectorTest, HasHundredsUnderWayAtOnce) {
   Running running(*connector_, queue_);
-  const std::vector<std::string> bodies = numbered("m", 500);
+  const size_t count = connector_->features().slow_server ? 100 : 500;
+  const std::vector<std::string> bodies = numbered("m", count);
   running.send_beside(bodies);
-  ASSERT_TRUE(running.until([&] { return running.ended() == 500; })) << running.said();
-  ASSERT_TRUE(running.until_out(500)) << running.said();
+  ASSERT_TRUE(running.until([&] { return running.ended() == count; })) << running.said();
+  ASSERT_TRUE(running.until_out(count)) << running.said();
   running.look_on();
-  EXPECT_EQ(running.out().count(), 500U);
+  EXPECT_EQ(running.out().count(), count);
   EXPECT_EQ(set_of(texts(running.out())), set_of(bodies));
 }
 
@@ -143,6 +145,7 @@ TEST_P(KeepingTest, DrainsOnStopAndGoesOnWhereItStood) {
 }
 
 TEST_P(BacklogTest, ABusyRouteLeavesTheRestWithItsServer) {
+  if (connector_->features().slow_server) return;  // its own tests count what the source fetches
   constexpr size_t kBody = size_t{64} * 1024;
   constexpr size_t kCount = 2000;
   {

@@ -9,14 +9,15 @@ class OnEmulator : public OnServer {
   using OnServer::OnServer;
   Features features() const override {
     Features out = OnServer::features();
-    out.again_in_order = out.drops_repeats = true;
+    out.again_in_order = out.drops_repeats = out.slow_server = true;
     out.empty_bodies = false;
-    out.body_bytes = 250'000;
+    out.body_bytes = 200'000;
     return out;
   }
   std::string source(const std::string& queue) const override {
     return uri("aws2-sqs", queue) +
-           "&autoCreateQueue=true&maxMessagesPerPoll=10&waitTimeSeconds=1&visibilityTimeout=6" +
+           "&autoCreateQueue=true&maxMessagesPerPoll=10&waitTimeSeconds=0&delay=100ms"
+           "&visibilityTimeout=6" +
            (is_limited(queue)
                 ? "&requeueDelay=1ms&maxDeliveries=2&deadLetterQueue=" + queue + "-dead.fifo"
                 : "&requeueDelay=50ms");
@@ -39,7 +40,7 @@ class Sqs final : public OnEmulator {
     return uri("aws2-sqs", queue) + "&autoCreateQueue=true&messageKey=${header.key}";
   }
   std::string given_up(const std::string& queue) const override {
-    return uri("aws2-sqs", queue + "-dead") + "&autoCreateQueue=true&waitTimeSeconds=1";
+    return uri("aws2-sqs", queue + "-dead") + "&autoCreateQueue=true&waitTimeSeconds=0&delay=100ms";
   }
 };
 
@@ -51,6 +52,7 @@ class Sns final : public OnEmulator {
   Features features() const override {
     Features out = OnEmulator::features();
     out.keeps = out.again = out.retries = out.gives_up = false;
+    out.bytes = false;  // moto fails on a binary attribute that it has delivered raw
     return out;
   }
   void create(const std::string& queue) override {

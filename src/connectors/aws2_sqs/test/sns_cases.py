@@ -63,12 +63,17 @@ class Publishing(Emulated):
     def test_creates_and_subscribes_and_reports_failures(self):
         self.queue("q.fifo")
         create = {"autoCreateTopic": True, "subscribeSNStoSQS": True, "queueArn": self.attributes("q.fifo")["QueueArn"]}
-        self.start(served("/send", self.publish("t.fifo", messageKey="k", **create)), served("/missing", self.publish("missing")))
+        send = self.publish("t.fifo", messageKey="k", **create)
+        self.start(served("/send", send), served("/binary", header("escape", "\x1b"), send), served("/missing", self.publish("missing")))
         self.assertIn("the topic does not exist", self.post("/missing")[1])
         self.assertIn("the limit is 262144", self.post("/send", "x" * 2**18)[1])
         for code, by_sender in (b"InternalError", b"false"), (b"InvalidParameter", b"true"):
             self.peer.hooks["PublishBatch"] = lambda *_, entry=(code, by_sender): (200, FAILED % entry)
             self.assertIn("failed with " + code.decode(), self.post("/send")[1])
+        sent = []  # moto cannot deliver a binary attribute
+        self.peer.hooks["PublishBatch"] = lambda request, _: sent.append(request) or (200, FAILED % (b"InvalidParameter", b"true"))
+        self.post("/binary")
+        self.assertIn(b"Value.BinaryValue=Gw%3D%3D", sent[0])
         self.peer.hooks.clear()
         self.post("/send", "m")
         (got,) = self.take("q.fifo", 1)

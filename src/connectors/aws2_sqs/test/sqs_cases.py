@@ -268,6 +268,13 @@ class Receiving(Case):
         self.assertRegex(self.drom.log(), r"id [-0-9a-f]{36} 1\.")
         self.until_empty("q")
 
+    def test_a_busy_route_leaves_the_rest_in_the_queue(self):
+        self.queue("q", VisibilityTimeout="4")
+        self.put("q", *"abcdefghijkl")
+        self.start(route(self.at("q", maxMessagesPerPoll=10, prefetchCount=5), GATE))
+        self.until_calls("ChangeMessageVisibilityBatch", 1)
+        self.until(lambda: self.counts("q") == (7, 5))
+
     def test_a_slow_route_and_an_outage_cost_no_receive(self):
         self.queue("q", VisibilityTimeout="2", RedrivePolicy=self.redrive("dead", 1))
         self.put("q", "slow", "waits")
