@@ -14,9 +14,10 @@ class Emulated final : public MockBroker {
     if (service_ == "sns") subscribe_queue("chaos.fifo");
   }
   std::string sink() const override { return uri(service_); }
+  // moto spends processor time on a long poll.
   std::string source() const override {
-    return uri("sqs") +
-           "&maxMessagesPerPoll=10&waitTimeSeconds=1&visibilityTimeout=2&requeueDelay=50ms";
+    return uri("sqs") + "&maxMessagesPerPoll=10&visibilityTimeout=2&requeueDelay=50ms" +
+           (service_ == "sns" ? "&waitTimeSeconds=0&delay=200ms" : "&waitTimeSeconds=1");
   }
 
  private:

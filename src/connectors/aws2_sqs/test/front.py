@@ -87,7 +87,7 @@ class Front(http.server.ThreadingHTTPServer):
 def accepted_by_sqs(body, answer):
     accepted = {one["Id"] for one in json.loads(answer)["Successful"]}
     return [
-        (one["MessageAttributes"]["seq"]["StringValue"], one["MessageGroupId"], one["MessageBody"])
+        (one["MessageAttributes"]["seq"]["StringValue"], one["MessageGroupId"], one["MessageDeduplicationId"], one["MessageBody"])
         for one in json.loads(body)["Entries"]
         if one["Id"] in accepted
     ]
@@ -100,18 +100,27 @@ def accepted_by_sns(body, answer):
     for index in accepted:
         entry = f"PublishBatchRequestEntries.member.{int(index) + 1}."
         name = next(name for name, value in form.items() if name.startswith(entry) and value == "seq")
-        out.append((form[name.removesuffix("Name") + "Value.StringValue"], form[entry + "MessageGroupId"], form[entry + "Message"]))
+        seq = form[name.removesuffix("Name") + "Value.StringValue"]
+        out.append((seq, *(form[entry + part] for part in ("MessageGroupId", "MessageDeduplicationId", "Message"))))
     return out
 
 
-def audited(file, accepted):
+def audited(file, ids, accepted):
+    """A FIFO queue holds one message of a deduplication id, so a repeat is listed only if its id has changed."""
+    ids.seek(0)
+    seen = set(ids.read().decode().split())
+
     def hook(body, forward):
         status, answer = forward(body)
         if status == 200 and b"chaos.fifo" in body:
-            for seq, group, payload in accepted(body, answer):
+            for seq, group, token, payload in accepted(body, answer):
+                if token in seen:
+                    continue
+                seen.add(token)
                 # A message in the group of another key counts as corrupt.
                 shown = payload if json.loads(payload)["key"] == group else "{}"
                 file.write(f"{time.monotonic_ns()} {seq} {shown}\n".encode())
+                ids.write(f"{token}\n".encode())
         return status, answer
 
     return hook
@@ -119,6 +128,6 @@ def audited(file, accepted):
 
 if __name__ == "__main__":
     front = Front(int(sys.argv[3]), int(sys.argv[1]))
-    with open(sys.argv[2] + "/audit", "ab", buffering=0) as audit:
-        front.hooks = {"SendMessageBatch": audited(audit, accepted_by_sqs), "PublishBatch": audited(audit, accepted_by_sns)}
+    with open(sys.argv[2] + "/audit", "ab", buffering=0) as audit, open(sys.argv[2] + "/ids", "a+b", buffering=0) as ids:
+        front.hooks = {"SendMessageBatch": audited(audit, ids, accepted_by_sqs), "PublishBatch": audited(audit, ids, accepted_by_sns)}
         front.serve_forever()
