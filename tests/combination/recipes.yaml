@@ -672,6 +672,8 @@ exempt_steps: {}
 
 exempt_components:
   amqp: modelled by the source queue and the target broker
+  aws2-sns: modelled by the target broker
+  aws2-sqs: modelled by the source partitions and the target broker
   azure-servicebus: modelled by the source partitions and the target broker
   ibmmq: modelled by the source queue and the target broker
   rabbitmq: modelled by the source partitions and the target broker
