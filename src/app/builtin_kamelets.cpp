@@ -126,7 +126,8 @@ void add_messaging(std::vector<Kamelet>& out) {
             passed("serviceBusReceiveMode, subscriptionName")},
            out);
   add_pair({"redis", "redisHost, redisPort",
-            "uri: 'spring-redis:{{redisHost}}:{{redisPort}}', parameters: {" + passed("serializer"),
+            "uri: 'spring-redis:{{redisHost}}:{{redisPort}}', parameters: {"
+            "serializer: '{{serializer:string}}', ",
             "command: '{{command:SUBSCRIBE}}', channels: '{{channels:one}}'",
             "command: '{{command:GET}}'",
             header_step("CamelRedis.Channel", "{{channels:one}}") +

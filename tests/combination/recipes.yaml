@@ -692,5 +692,9 @@ exempt_components:
   controlbus: acts on routes, not on messages
   vm: another name of seda
   saga: signals need a second source, and have the tests of their connector
+  jdbc: the producer of sql, with a statement that is found at load time
+  once: loaded as timer
+  rest: loaded as platform-http or http
+  xslt: only rewrites the body
   validator: the step validate with a schema file
   json-validator: the step validate with a schema file
