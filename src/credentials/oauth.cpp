@@ -114,6 +114,7 @@ class OAuthProvider final : public Provider {
     request.idempotent = true;  // an extra token is harmless
     std::string& head = request.head;
     head = "POST ";
+    // lint: allow(plugin-name) the grammar of web addresses
     if (server.asks_proxy()) head.append("http://").append(server.target.authority());
     head.append(options_.path).append(" HTTP/1.1\r\nHost: ").append(server.target.authority());
     head.append("\r\nUser-Agent: drom/" DROM_VERSION "\r\nAccept: application/json\r\n");
@@ -181,6 +182,7 @@ Result<void> set_token_endpoint(const std::string& url, OAuthOptions& options) {
   if (!parsed) return std::move(parsed.error());
   options.client.target = parsed->target;
   options.client.body_bytes_max = kAnswerMax;
+  // lint: allow(plugin-name) the grammar of web addresses
   options.uri = (parsed->target.tls ? "https://" : "http://") + parsed->target.authority() +
                 parsed->path.substr(0, parsed->path.find('?'));
   options.path = std::move(parsed->path);
