@@ -25,7 +25,8 @@ from pages import PAGES, ROOT, STEPS, blocks, broken_links, files, name_of, writ
 PROGRAM = ""
 TESTS = Path(__file__).resolve().parent
 # Servers that an example takes for granted.
-OUTSIDE = re.compile(r"https?://|(?:amqp|azure-servicebus|ibmmq|kafka|rabbitmq|redis|webhook):|drom.postgres")
+OUTSIDE = re.compile(r"https?://|(?:amqp|aws2-\w+|azure-servicebus|ibmmq|kafka|minio|nats|rabbitmq|redis|webhook):"
+                     r"|drom\.(?:postgres|aws|entra|s3)")
 COMMAND = re.compile(r"^    (?:\$ )?(drom .*)", re.MULTILINE)
 CURL = re.compile(r"^    \$ (curl .*)\n    (.*)", re.MULTILINE)
 EXCHANGE_ID = re.compile(r"drom-[0-9a-f]+-\d+")
