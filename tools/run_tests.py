@@ -133,7 +133,9 @@ def main() -> int:
     command = ["ctest", "-j", str(schedule.slots(args.jobs)), "-L", schedule.SELECTED, "--no-label-summary", "--output-on-failure",
                "--test-output-truncation", "tail", "--test-output-size-passed", "100000", "--no-tests=error", "--timeout", "900",
                "--output-junit", str(junit)]
-    environment = dict(os.environ)
+    # No test may find this machine's cloud account, or ask for instance metadata.
+    environment = {name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "AZURE_"))}
+    environment |= {"AWS_EC2_METADATA_DISABLED": "true", "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull}
     if args.cases:
         environment["GTEST_FILTER"] = args.cases
     if args.quick:

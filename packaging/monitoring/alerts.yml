@@ -161,6 +161,12 @@ groups:
         annotations:
           summary: "{{ $labels.source }} has moved messages to its deadLetterKey"
           action: "The log has their errors."
+      - alert: SourceGotDeadLetters
+        expr: sum by (job, source) (increase(drom_source_dead_letters_total{source!~".*redis:.*"}[1h])) > 0
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.source }} has given messages up"
+          action: "The log has their errors."
       - alert: AmqpGotDeadLetters
         expr: sum by (job, broker) (increase(drom_amqp_rejected_total[1h])) > 0
         labels: { severity: warning }

@@ -672,6 +672,8 @@ exempt_steps: {}
 
 exempt_components:
   amqp: modelled by the source queue and the target broker
+  aws2-s3: modelled by the source batches and the target broker
+  minio: another name of aws2-s3
   aws2-sns: modelled by the target broker
   aws2-sqs: modelled by the source partitions and the target broker
   azure-servicebus: modelled by the source partitions and the target broker

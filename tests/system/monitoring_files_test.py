@@ -54,7 +54,8 @@ ROUTES = """
 OF_SERVERS = {
     "drom_outbox_oldest_transaction_seconds": ("outbox/relay/figures.cpp", ["outbox", "reads"]),
     "drom_source_lag": ("connectors/kafka/kafka_lag.hpp", ["source", "nth", "topic", "partition"]),
-    "drom_redis_dead_letters_total": ("connectors/redis/queue_consumer.cpp", ["source", "nth"]),
+    "drom_redis_dead_letters_total": ("connectors/redis/queue.cpp", ["source", "nth"]),
+    "drom_source_dead_letters_total": ("broker/source.cpp", ["source", "nth"]),
     "drom_amqp_rejected_total": ("connectors/amqp/client.cpp", ["broker"]),
     "drom_servicebus_dead_letters_total": ("connectors/azure_servicebus/client.cpp", ["endpoint"]),
 }
@@ -82,6 +83,7 @@ FAULTS = {
     "HistoryFails": ("drom_history_failing", "0x14 1x5", "0x15 1x4"),
     "TimersAreLate": ("drom_timers_lag_seconds", "301x20", "300x20"),
     "RedisGotDeadLetters": ("drom_redis_dead_letters_total", "0 1x19", "3x10 0x9"),
+    "SourceGotDeadLetters": ("drom_source_dead_letters_total", "0 1x19", "3x10 0x9"),
     "AmqpGotDeadLetters": ("drom_amqp_rejected_total", "0 1x19", "3x10 0x9"),
     "ServiceBusGotDeadLetters": ("drom_servicebus_dead_letters_total", "0 1x19", "3x10 0x9"),
 }
