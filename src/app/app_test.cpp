@@ -219,6 +219,20 @@ TEST_F(Fluent, AUsersComponentIsLikeAnyOther) {
   EXPECT_EQ(reply("direct:in", "hey"), "hey!");
 }
 
+TEST(UsersComponent, IsNeitherRewrittenNorStubbedLikeTheBuiltInOneOfItsName) {
+  for (const std::string scheme : {"jdbc", "nats", "once", "rest", "spring-jdbc"}) {
+    EngineOptions options;
+    options.stub_schemes = {"*"};
+    App app(options);
+    app.registry().add(ComponentInfo{scheme, shout_spec, make_shout, {}});
+    app.routes().from("direct:in").set_body(constant("hey")).to(scheme + ":!");
+    ASSERT_TRUE(app.build()) << problems(app.engine());
+    ASSERT_TRUE(app.engine().start_now().ok());
+    EXPECT_EQ(app.engine().send_now("direct:in", with_body("")).message.body.to_text(), "hey!")
+        << scheme;
+  }
+}
+
 TEST_F(Fluent, AUsersComponentHasItsOptionsChecked) {
   app.registry().add(ComponentInfo{"shout", shout_spec, make_shout, {}});
   app.routes().from("direct:in").to("shout:!?loudly=true");

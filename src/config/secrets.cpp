@@ -145,6 +145,7 @@ bool is_secret_name(std::string_view name) {
   // The language name tokenize is not a secret.
   for (const std::string_view harmless : {"tokenize", "tokenizer"})
     if (text == harmless) return false;
+  if (text.ends_with("credentialsprovider")) return false;  // a switch, or the name of a bean
   if (text == "sig") return true;  // shared access signatures; too common as a substring
   for (const std::string_view word :
        {"authorization", "connectionstring", "cookie", "password", "passwd", "pwd", "passphrase",

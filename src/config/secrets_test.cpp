@@ -10,7 +10,8 @@ TEST(Secrets, AreKnownByName) {
        {"password", "sslKeyPassword", "api-key", "API_KEY", "Authorization", "clientSecret",
         "access.token", "sig", "X-Amz-Signature", "ssl.key.pem", "sasl.oauthbearer.config"})
     EXPECT_TRUE(is_secret_name(name)) << name;
-  for (const char* name : {"key", "tokenize", "note", "topic", "user", "design"})
+  for (const char* name :
+       {"key", "tokenize", "note", "topic", "user", "design", "useDefaultCredentialsProvider"})
     EXPECT_FALSE(is_secret_name(name)) << name;
 }
 

@@ -12,21 +12,12 @@
 #include "spi/run_services.hpp"
 
 namespace drom {
-namespace {
-
-std::vector<std::string> with_implied(std::vector<std::string> stubs, bool implies) {
-  if (implies)
-    for (const std::string_view scheme : catalog::kStubbedByStar) stubs.emplace_back(scheme);
-  return stubs;
-}
-
-}  // namespace
 
 EngineContext::EngineContext(Services services, std::vector<std::string> stub_schemes)
     : s_(services),
       star_stubs_more_(std::ranges::count(stub_schemes, "*") > 0 &&
                        std::ranges::count(stub_schemes, catalog::kMissingOnly) == 0),
-      endpoints_(*this, s_.counters, with_implied(std::move(stub_schemes), star_stubs_more_)),
+      endpoints_(*this, s_.counters, std::move(stub_schemes)),
       planner_(*this, s_.counters, s_.stop),
       arounds_(std::make_unique<Arounds>(*this)) {
   Placement::of(*this);  // first, so that it is destroyed last

@@ -9,6 +9,7 @@
 #include "engine/common_options.hpp"
 #include "engine/context.hpp"
 #include "engine/endpoint_options.hpp"
+#include "engine/prepare/aliases.hpp"
 #include "engine/prepare/beans.hpp"
 #include "engine/stand_ins.hpp"
 #include "engine/uri.hpp"
@@ -78,6 +79,7 @@ std::string with_sample_data(std::string_view text, std::string_view sample = "1
 bool EndpointTable::stubbed(const std::string& scheme) const {
   const auto* const bean = context_.registry().find<ComponentBean>(scheme);
   if (bean && std::ranges::count(stub_schemes_, bean->scheme) > 0) return true;
+  if (is_stubbed_by_star(context_, bean ? bean->scheme : scheme)) return true;
   for (const std::string& name : stub_schemes_)
     if (name == scheme || (name == "*" && !context_.registry().component(scheme))) return true;
   return false;

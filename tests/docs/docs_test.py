@@ -27,6 +27,7 @@ TESTS = Path(__file__).resolve().parent
 # Servers that an example takes for granted.
 OUTSIDE = re.compile(r"https?://|(?:amqp|aws2-\w+|azure-servicebus|ibmmq|kafka|minio|nats|rabbitmq|redis|webhook):"
                      r"|drom\.(?:postgres|aws|entra|s3)")
+MISSING = "*,*missing"  # stubs what this build lacks, and nothing else
 COMMAND = re.compile(r"^    (?:\$ )?(drom .*)", re.MULTILINE)
 CURL = re.compile(r"^    \$ (curl .*)\n    (.*)", re.MULTILINE)
 EXCHANGE_ID = re.compile(r"drom-[0-9a-f]+-\d+")
@@ -107,7 +108,7 @@ class Docs(unittest.TestCase):
             for name, text in route_files(page).items():
                 with self.subTest(page=page.name, example=name):
                     beside = ["../shop.yaml"] if text.startswith(STEPS) else []
-                    result = drom("validate", name, *beside, "--stub", "*", cwd=self.shown / name_of(page))
+                    result = drom("validate", name, *beside, "--stub", MISSING, cwd=self.shown / name_of(page))
                     self.assertEqual((result.stdout, result.stderr), ("OK\n", ""), text)
 
     def test_every_example_of_the_reference_is_valid(self):
@@ -118,7 +119,7 @@ class Docs(unittest.TestCase):
             write(page, folder)
             for name, text in files(page).items():
                 with self.subTest(page=page.name, example=name):
-                    result = drom("validate", name, "--stub", "*", cwd=folder)
+                    result = drom("validate", name, "--stub", MISSING, cwd=folder)
                     problems = set(re.findall(r"^(?:error|warning)\[(\w+)\]", result.stderr, re.MULTILINE))
                     self.assertLessEqual(problems, elsewhere, result.stderr + text)
                     self.assertIn(result.returncode, (0, 78), result.stderr)

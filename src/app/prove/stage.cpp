@@ -7,6 +7,7 @@
 #include "engine/endpoint_options.hpp"
 #include "model/attachment.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/replaced_component.hpp"
 
 namespace drom::prove {
 
@@ -36,7 +37,8 @@ std::unique_ptr<Endpoint> Stage::replace(std::unique_ptr<Endpoint> real,
   const std::optional<MockScript> mock =
       mock_of(text_test::spellings_of(*real, component, config), context);
   const bool local =
-      component.stays_in_process() || context.registry().find<LocalComponent>(component.scheme);
+      component.stays_in_process() || (context.registry().find<LocalComponent>(component.scheme) &&
+                                       !is_replaced(context.registry(), component.scheme));
   if (local && !declared && !component.stands_in && !mock) {
     const bool stores = !component.stays_in_process() || interface_of<StoredSource>(*real);
     if (!stores) return real;

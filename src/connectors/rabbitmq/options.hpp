@@ -25,13 +25,13 @@ struct Address {
   bool operator==(const Address&) const = default;
 };
 
-// The connection factory, bound in the registry by the bean drom.rabbitmq.
 // The last good content of the files. The names of the files decide whether brokers are equal.
 struct Certificates {
   net::TlsContext context;  // null: each connection reads the files itself
   bool operator==(const Certificates&) const { return true; }
 };
 
+// The connection factory, bound in the registry by the bean drom.rabbitmq.
 struct Broker {
   std::vector<Address> addresses;  // tried in this order
   std::string virtual_host = "/";

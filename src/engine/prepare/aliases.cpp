@@ -3,9 +3,11 @@
 #include <algorithm>
 
 #include "config/uri_text.hpp"
+#include "engine/catalog/catalog_names.hpp"
 #include "engine/endpoint_options.hpp"
 #include "engine/stand_ins.hpp"
 #include "spi/alias.hpp"
+#include "spi/replaced_component.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom {
@@ -79,7 +81,8 @@ class AliasRewriter {
     const EndpointUri uri =
         split_uri(resolve_uri(written->text, context_.properties(), where, problems).value_or(""));
     const Alias* const alias = registry.find<Alias>(uri.scheme);
-    if (!alias || context_.endpoints().stubbed(uri.scheme)) return;
+    if (!alias || is_replaced(registry, uri.scheme) || context_.endpoints().stubbed(uri.scheme))
+      return;
     const ComponentInfo& component = *registry.component(uri.scheme);
     const ConfigSpec spec = component.spec();
     const Config config = Config::validate(
@@ -97,6 +100,11 @@ class AliasRewriter {
 };
 
 }  // namespace
+
+bool is_stubbed_by_star(EngineContext& context, std::string_view scheme) {
+  return context.star_stubs_more() && std::ranges::count(catalog::kStubbedByStar, scheme) > 0 &&
+         context.registry().component(scheme) && !is_replaced(context.registry(), scheme);
+}
 
 void warn_of_star(BuildContext& context, const std::string& part, const Location& where) {
   Trial trial(context.registry(), context.diagnostics());

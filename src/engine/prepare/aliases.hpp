@@ -7,7 +7,9 @@ namespace drom {
 
 void rewrite_aliases(ContextSpec& spec, EngineContext& context);
 
-// For a part that `--stub '*'` replaces although it exists.
+// True for a component that `--stub '*'` replaces although it exists.
+bool is_stubbed_by_star(EngineContext& context, std::string_view scheme);
+// For such a component or kamelet.
 void warn_of_star(BuildContext& context, const std::string& part, const Location& where);
 
 }  // namespace drom

@@ -4,7 +4,6 @@
 
 #include "config/option_value.hpp"
 #include "config/uri_text.hpp"
-#include "engine/catalog/catalog_names.hpp"
 #include "engine/context.hpp"
 #include "engine/prepare/aliases.hpp"
 #include "engine/prepare/beans.hpp"
@@ -77,10 +76,9 @@ void stub_unresolved_uri(StepSpec& node, BuildContext& context) {
 
 void note_implied_stub(const StepSpec& node, EngineContext& context) {
   const OptionText* const uri = node.find("uri");
-  if (!uri || !context.star_stubs_more()) return;
+  if (!uri) return;
   const std::string scheme = uri->text.substr(0, uri->text.find_first_of(":?"));
-  if (std::ranges::count(catalog::kStubbedByStar, scheme) > 0 &&
-      context.registry().component(scheme))
+  if (is_stubbed_by_star(context, scheme))
     warn_of_star(context, "the component '" + scheme + "'", uri->where);
 }
 

@@ -2,6 +2,7 @@
 
 #include "net/aws/access.hpp"
 #include "net/aws/names.hpp"
+#include "spi/rehearsal.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::aws {
@@ -47,8 +48,19 @@ Result<std::shared_ptr<KeySource>> read_keys(const Config& config, const Access&
   return shared_chain(access, by_profile ? profile_name(access.variables, profile) : "", context);
 }
 
-Result<void> choose_region(const Config& config, const Given& given, bool will_start,
-                           std::string& region) {
+Error no_region(ErrorKind kind) {
+  return Error(kind, "no AWS region is named", "set the option region, or AWS_REGION",
+               LoadCause::absent);
+}
+
+// Lets routes load where they are only checked or tested, and lets no request leave.
+class WithoutRegion final : public KeySource {
+ public:
+  async<Result<Keys>> keys() override { co_return no_region(ErrorKind::denied); }
+  bool refused(const Keys&) override { return false; }
+};
+
+Result<void> choose_region(const Config& config, const Given& given, std::string& region) {
   if (!given.region.empty()) {
     if (!config.text("region").empty() && region != given.region)
       return Error(ErrorKind::config, "region is " + region + ", but the ARN has " + given.region,
@@ -56,11 +68,7 @@ Result<void> choose_region(const Config& config, const Given& given, bool will_s
     region = given.region;
   }
   if (region.empty()) region = given.region_fallback;
-  // The machine that runs the routes can have a variable that this one lacks.
-  if (region.empty() && !will_start) region = "us-east-1";
-  if (!region.empty()) return {};
-  return Error(ErrorKind::config, "no AWS region is named", "set the option region, or AWS_REGION",
-               LoadCause::absent);
+  return {};
 }
 
 }  // namespace
@@ -107,8 +115,12 @@ Result<Settings> read_settings(const Config& config, BuildContext& context,
   if (!url.empty() && !config.flag("overrideEndpoint"))
     return Error(ErrorKind::config, "uriEndpointOverride is given, but overrideEndpoint is false",
                  "add overrideEndpoint=true, or leave the URL empty to reach AWS");
-  if (auto chosen = choose_region(config, given, context.will_start(), access->region); !chosen)
-    return chosen.error();
+  if (auto chosen = choose_region(config, given, access->region); !chosen) return chosen.error();
+  // The machine that runs the routes can have a variable that this one lacks.
+  const bool has_region = !access->region.empty();
+  if (!has_region && context.will_start() && !Rehearsal::of(context))
+    return no_region(ErrorKind::config);
+  if (!has_region) access->region = "us-east-1";
   Result<Settings> out = locate(*access, service, url.empty() ? given.endpoint : url);
   if (!out) return out;
   if (config.flag("overrideEndpoint") && !out->own_endpoint)
@@ -120,7 +132,7 @@ Result<Settings> read_settings(const Config& config, BuildContext& context,
   if (Result<void> tls = http::read_client_tls(config, out->http.tls); !tls) return tls.error();
   Result<std::shared_ptr<KeySource>> keys = read_keys(config, *access, context);
   if (!keys) return keys.error();
-  out->keys = std::move(*keys);
+  out->keys = has_region ? std::move(*keys) : std::make_shared<WithoutRegion>();
   return out;
 }
 

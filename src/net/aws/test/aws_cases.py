@@ -7,6 +7,7 @@ import os
 import re
 import socket
 import struct
+import subprocess
 import threading
 import time
 import unittest
@@ -107,10 +108,12 @@ class Case(unittest.TestCase):
         (self.folder / "new").write_text(text)
         return (self.folder / "new").rename(self.folder / name)
 
-    def start(self, routes, **variables):
+    def command(self, verb, routes, **variables):
         variables = {"ENDPOINT_URL": self.aws.url, "REGION": "eu-west-1"} | variables
-        self.drom = Service(["env", *(f"AWS_{name}={value}" for name, value in variables.items()), os.environ["DROM_PROGRAM"], "run",
-                             self.replace("routes.yaml", routes), "-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port={{port}}"], self.folder)
+        return ["env", *(f"AWS_{name}={value}" for name, value in variables.items()), os.environ["DROM_PROGRAM"], verb, self.replace("routes.yaml", routes)]
+
+    def start(self, routes, **variables):
+        self.drom = Service([*self.command("run", routes, **variables), "-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port={{port}}"], self.folder)
         self.addCleanup(self.drom.kill)
 
 
@@ -121,7 +124,11 @@ class Keys(Case):
         self.start(f"""
 - beans: [{{ name: db, type: drom.sqlite, properties: {{ file: "{self.folder}/db" }} }}, {beans}]
 - from: {{ uri: "platform-http:/", steps: [transacted: {{}}, to: "outbox:x?key=k"] }}
-- from: {{ uri: "outbox:x?maximumAttempts=1", steps: [to: {{ uri: "aws2-s3:b?{login}", parameters: {{ keyName: "a b+ü/${{body}}" }} }}] }}
+- from:
+    uri: outbox:x?maximumAttempts=1
+    steps:
+      - setHeaders: {{ headers: [{{ name: letters, constant: groß }}, {{ name: blanks, constant: "a  b" }}] }}
+      - to: {{ uri: "aws2-s3:b?{login}", parameters: {{ keyName: "a b+ü@//${{body}}", metadataHeaders: "*" }} }}
 """, **variables)
 
     def send_until(self, count):
@@ -183,6 +190,20 @@ class Keys(Case):
         self.drom.until(lambda: "AWS_EC2_METADATA_DISABLED is true" in self.drom.log(), "the error")
         self.assertIn("AWS_PROFILE", self.drom.log())
 
+    def test_a_test_needs_no_region_but_sends_nothing_without_one(self):
+        routes = "- from: { uri: 'direct:a', steps: [to: 'aws2-s3:b?useDefaultCredentialsProvider=true'] }"
+        keys = self.aws.issue()
+        *command, _ = self.command("test", routes, REGION="", ACCESS_KEY_ID=keys["AccessKeyId"], SECRET_ACCESS_KEY=keys["SecretAccessKey"],
+                                   SESSION_TOKEN=keys["SessionToken"])
+        test = self.replace("a_test.yaml", """
+routes: routes.yaml
+tests:
+  - { name: mocked, mocks: { "aws2-s3:*": {} }, do: [send: { to: "direct:a", body: "1" }] }
+  - { name: real, do: [{ send: { to: "direct:a", body: "1" }, expect: { error: denied } }] }
+""")
+        done = subprocess.run([*command, test], capture_output=True, text=True, timeout=60, check=False)
+        self.assertEqual((done.returncode, self.aws.objects), (0, []), done.stdout + done.stderr)
+
 
 def parts_of(url):
     place, _, query = url.partition("?")
@@ -208,18 +229,17 @@ class Tokens(Case):
             listener.close()
 
         threading.Thread(target=ask_for_password, daemon=True).start()
-        self.start(f"""
+        doctor = subprocess.run(self.command("doctor", f"""
 - beans:
     - {{ name: db, type: drom.postgres, properties: {{ url: "postgresql://a%40b@127.0.0.1:{port}/d?sslmode=disable", credentialsProvider: rds }} }}
     - {{ name: rds, type: drom.awsRds }}
-- from: {{ uri: "platform-http:/", steps: [to: "sql:SELECT 1"] }}
-""", **self.KEYS)
-        self.drom.request("GET", "/")
+- from: {{ uri: "direct:a", steps: [to: "sql:SELECT 1"] }}
+""", **self.KEYS), capture_output=True, text=True, timeout=60, check=False)
         ours = parts_of(passwords[0])
         rds = aws_clients.client("rds", self.aws.url, "eu-west-1", signatures.KEY, signatures.SECRET)
         with signatures.at(ours[1]["X-Amz-Date"]):
             self.assertEqual(ours, parts_of(rds.generate_db_auth_token("127.0.0.1", port, "a@b")))
-        self.assertNotIn(ours[1]["X-Amz-Signature"], self.drom.log())
+        self.assertNotIn(ours[1]["X-Amz-Signature"], doctor.stdout + doctor.stderr)
 
     def test_the_token_of_msk_is_that_of_the_signer_of_aws(self):
         def read(token):
