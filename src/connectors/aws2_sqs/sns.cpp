@@ -313,6 +313,11 @@ Result<std::unique_ptr<Endpoint>> make_topic_endpoint(const Config& config, Buil
 
 }  // namespace
 
-ComponentInfo sns_component() { return {"aws2-sns", topic_spec, make_topic_endpoint}; }
+ComponentInfo sns_component() {
+  ComponentInfo out{"aws2-sns", topic_spec, make_topic_endpoint};
+  // Marks a broker, to which a dead letter that is too large goes again without its reason.
+  out.message_id_headers = {"CamelAwsSnsMessageId"};
+  return out;
+}
 
 }  // namespace drom::sqs

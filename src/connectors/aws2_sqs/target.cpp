@@ -5,6 +5,7 @@
 
 #include "broker/publisher.hpp"
 #include "spi/call_id.hpp"
+#include "spi/send_targets.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::sqs {
@@ -254,6 +255,10 @@ Result<std::unique_ptr<Producer>> make_target(TargetSetup setup, const Config& c
   const bool own_groups = setup.destination->address().is_fifo() &&
                           (config.has("messageKey") || config.has(kGroupStrategy)) &&
                           config.text(kGroupStrategy) != "useExchangeId";
+  // A captured send keeps only the properties that its endpoint is known to read.
+  if (config.text(kGroupStrategy) == "usePropertyValue")
+    SendTargets::of(context).note_expressions(
+        setup.uri, "${exchangeProperty." + setup.group_property + "}", {}, context);
   broker::TargetParts parts;
   parts.uri = parts.scope = setup.uri;
   parts.limits = {kBatchEntriesMax, kBatchBytesMax, own_groups ? 1 : kBatchesInFlight};

@@ -27,8 +27,8 @@ class KafkaClient : public KafkaTest {
     std::ofstream(text_file()) << "this is no certificate\n";
   }
   static std::string text_file() { return ::testing::TempDir() + "drom-kafka-client-test.pem"; }
-  static void expect_config_error(const Error& error) {
-    EXPECT_EQ(error.kind, ErrorKind::config) << error.message();
+  static void expect_config_error(const Error& error, ErrorKind kind = ErrorKind::config) {
+    EXPECT_EQ(error.kind, kind) << error.message();
     EXPECT_NE(error.message().find("kafka:"), std::string::npos) << error.message();
     EXPECT_EQ(error.message().find("key-secret"), std::string::npos) << error.message();
   }
@@ -89,12 +89,12 @@ TEST_F(KafkaClient, ACertificateThatHasGoneIsAnErrorWhereverAClientIsMadeAgain) 
   for (int i = 0; i < 2; ++i) {
     const Result<void> opened = harness.run(source->open());
     ASSERT_FALSE(opened.ok());
-    expect_config_error(opened.error());
+    expect_config_error(opened.error(), ErrorKind::denied);  // the engine tries again
     harness.run(source->close());
     for (Producer* const to : {target.get(), transactional.get()}) {
       const Exchange sent = send(*to, with_body("x"));
       ASSERT_TRUE(sent.failed());
-      expect_config_error(*sent.error);
+      expect_config_error(*sent.error, ErrorKind::denied);
     }
   }
   harness.run(target->close());

@@ -13,7 +13,7 @@ struct Row {
 };
 
 constexpr const char* kSecurity =
-    "look at securityProtocol, saslMechanism, and the user, password or token";
+    "look at securityProtocol, saslMechanism, and saslUsername and saslPassword or the token";
 constexpr const char* kCertificate =
     "look at sslCaLocation, at the host name in brokers, at the dates of the certificates, and at "
     "sslCertificateLocation if the broker asks for one";

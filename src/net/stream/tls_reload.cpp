@@ -77,7 +77,7 @@ struct Followed {
   TlsContext context;
   FollowLatest::Parts parts;
 };
-// OpenSSL's hook for new contexts has no other way to learn who makes one.
+// lint: allow(global) OpenSSL's hook for new contexts has no other way to learn who makes one
 thread_local const Followed* followed = nullptr;
 
 int followed_index();

@@ -283,8 +283,8 @@ TEST(Connectors, C52HeadersStayWhatTheyAreThroughKafkaRabbitMqAndHttp) {
 }
 
 TEST(Connectors, AllThatCarryMessagesAreInThisSuite) {
-  // They keep no messages between a target and a source.
-  const std::set<std::string> exempt = {"dataset", "direct", "kamelet", "stream", "stub"};
+  // They keep no messages between a target and a source, or are loaded as other connectors.
+  const std::set<std::string> exempt = {"dataset", "direct", "kamelet", "rest", "stream", "stub"};
   Registry registry;
   register_builtin(registry);
   for (const std::string& name : registry.component_names()) {

@@ -7,7 +7,7 @@ import sys
 import unittest
 import uuid
 
-from amqp_peer.case import PeerCase, route
+from amqp_peer.case import PeerCase, route, throw
 from aws_clients import REGION, client, isolate
 from front import Front
 
@@ -75,6 +75,15 @@ class Emulated(PeerCase):
         for body in bodies:
             order = {"MessageGroupId": body[0], "MessageDeduplicationId": body} if name.endswith(".fifo") else {}
             self.sqs.send_message(QueueUrl=self.urls[name], MessageBody=body, **order, **more)
+
+    def expect_full_dead_letter(self, target):
+        """`target` leads to the queue `dead`."""
+        uri = target["uri"] + "?" + "&".join(f"{name}={value}" for name, value in target["parameters"].items())
+        names = [f"h{number}" for number in range(8)]
+        failing = route("platform-http:/send", *(header(name, "x") for name in names), throw())
+        self.start({"route": {"errorHandler": {"deadLetterChannel": {"deadLetterUri": uri}}, **failing}})
+        self.post("/send", "a")
+        self.assertLessEqual(set(names), set(self.take("dead", 1)[0]["MessageAttributes"]))
 
     def take(self, name, count):
         """Waits for exactly that many messages, and deletes them."""

@@ -36,6 +36,9 @@ class Publishing(Emulated):
         source = self.at("q.fifo", unwrapSns=True, visibilityTimeout=2, maxMessagesPerPoll=10)
         self.carry_quickstart(target, source, lambda: self.counts("q.fifo") != (0, 0))
 
+    def test_a_dead_letter_without_room_for_its_reason_arrives_with_its_own_headers(self):
+        self.expect_full_dead_letter(self.publish(self.topic("t", dead=True))["to"])
+
     def test_boto3_reads_what_is_published_raw_and_wrapped(self):
         self.topic("t", raw=True, wrapped=False)
         steps = header("CamelAwsSnsSubject", "ü" * 120), self.publish("t", subject="unused", messageKey="k")

@@ -104,6 +104,20 @@ class Sending(Case):
         groups = {one["Body"]: one["Attributes"]["MessageGroupId"] for one in self.take("q.fifo", 3)}
         self.assertEqual(groups, {"a": "mine", "b": "CamelSingleMessageGroup", "c": "mine"})
 
+    def test_a_captured_send_keeps_the_property_of_its_group(self):
+        self.queue("q.fifo")
+        group = {"setProperty": {"name": "CamelAwsMessageGroupId", "constant": "mine"}}
+        self.start(
+            {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/db", "outbox": "sends"}}]},
+            route("platform-http:/send", group, {"transacted": {"steps": [self.to("q.fifo", messageGroupIdStrategy="usePropertyValue")]}}),
+        )
+        self.post("/send", "a")
+        self.assertEqual(self.take("q.fifo", 1)[0]["Attributes"]["MessageGroupId"], "mine")
+
+    def test_a_dead_letter_without_room_for_its_reason_arrives_with_its_own_headers(self):
+        self.queue("dead")
+        self.expect_full_dead_letter(self.at("dead"))
+
     def test_each_entry_of_a_batch_has_its_own_outcome(self):
         self.queue("q")
         sizes, hold = [], threading.Event()
