@@ -50,11 +50,11 @@ ROUTES = """
     steps:
       - saga: { name: order, correlation: { constant: a }, steps: [sagaWait: { name: packed, timeout: 1h }] }
 """
-# The metrics that need a server: the source that publishes each, and its labels.
+# The metrics that need a server: the sources that publish each, and its labels.
 OF_SERVERS = {
     "drom_outbox_oldest_transaction_seconds": ("outbox/relay/figures.cpp", ["outbox", "reads"]),
     "drom_source_lag": ("connectors/kafka/kafka_lag.hpp", ["source", "nth", "topic", "partition"]),
-    "drom_redis_dead_letters_total": ("connectors/redis/queue.cpp", ["source", "nth"]),
+    "drom_redis_dead_letters_total": ("connectors/redis/queue.cpp broker/source.cpp", ["source", "nth"]),
     "drom_source_dead_letters_total": ("broker/source.cpp", ["source", "nth"]),
     "drom_amqp_rejected_total": ("connectors/amqp/client.cpp", ["broker"]),
     "drom_servicebus_dead_letters_total": ("connectors/azure_servicebus/client.cpp", ["endpoint"]),
@@ -181,7 +181,7 @@ class MonitoringFiles(unittest.TestCase):
     def test_the_metrics_of_servers_are_in_their_sources(self):
         for name, (source, labels) in OF_SERVERS.items():
             for word in (name, *labels):
-                self.assertIn(f'{{"{word}",', (ROOT / "src" / source).read_text())
+                self.assertIn(f'{{"{word}",', "".join((ROOT / "src" / file).read_text() for file in source.split()))
 
     def test_promtool_accepts_the_rules_and_the_page(self):
         self.promtool("check", "rules", str(RULES))

@@ -275,7 +275,8 @@ class BesideAProcess(Operator):
         url = f"https://localhost:{self.management}"
         self.drom("status", "--url", url, "--ca-file", "own.pem", env=token)
         self.drom("status", "--url", url, env=token, code=1)
-        certificate("own")
+        certificate("other")
+        os.replace(f"{self.folder}/other.pem", f"{self.folder}/own.pem")  # without its key, so the port keeps the first
         self.drom("status", code=1)
         self.assertIn("certificate", self.errors)
 

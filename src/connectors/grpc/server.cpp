@@ -101,8 +101,9 @@ struct Server::ServedCertificates {
     if (std::exchange(own.served, now) == now) return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_UNCHANGED;
     const net::TlsPem pem = own.certificates.pem(now);
     const grpc_ssl_pem_key_cert_pair identity{pem.key.c_str(), pem.chain.c_str()};
-    *out = grpc_ssl_server_certificate_config_create(
-        pem.authorities.empty() ? nullptr : pem.authorities.c_str(), &identity, 1);
+    // The library aborts without authorities, also if it asks no client for a certificate.
+    const std::string& authorities = pem.authorities.empty() ? pem.chain : pem.authorities;
+    *out = grpc_ssl_server_certificate_config_create(authorities.c_str(), &identity, 1);
     return GRPC_SSL_CERTIFICATE_CONFIG_RELOAD_NEW;
   }
 

@@ -89,7 +89,8 @@ Result<ClientSettings> ClientSettings::make(const std::string& uri, const Settin
   out.renewals_ = std::move(renewals);
   out.conf_.reset(rd_kafka_conf_new(), &rd_kafka_conf_destroy);
   for (const auto& [name, value] : settings) {
-    if (name == kLoginId) continue;
+    if (name == kLoginId || (name == kExtensions && out.renewals_ && out.renewals_->bearer))
+      continue;
     Result<void> done = set(out.conf_.get(), uri, name, value);
     if (!done) return done.error();
   }

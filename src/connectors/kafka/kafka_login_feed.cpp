@@ -10,10 +10,7 @@ constexpr milliseconds kLookPeriod{500};
 constexpr std::chrono::hours kUnknownLifetime{1};
 
 // "a=1,b=2" as a, 1, b, 2. Confluent Cloud needs them to find the cluster.
-std::vector<std::string> extensions_of(rd_kafka_t* handle) {
-  char text[2048] = {};
-  size_t size = sizeof text;
-  rd_kafka_conf_get(rd_kafka_conf(handle), "sasl.oauthbearer.extensions", text, &size);
+std::vector<std::string> extensions_of(std::string_view text) {
   std::vector<std::string> out;
   for (std::string_view rest = text; !rest.empty();) {
     const std::string_view entry = rest.substr(0, rest.find(','));
@@ -84,7 +81,7 @@ Result<void> LoginFeed::hand_over(const credentials::Credential& credential) {
 
 Result<void> LoginFeed::set_token(const credentials::Credential& credential) {
   const WallTime end = credential.expires.value_or(clock_->wall() + kUnknownLifetime);
-  const std::vector<std::string> extensions = extensions_of(handle_);
+  const std::vector<std::string> extensions = extensions_of(renewals_->extensions);
   std::vector<const char*> texts;
   texts.reserve(extensions.size());
   for (const std::string& one : extensions) texts.push_back(one.c_str());

@@ -10,12 +10,16 @@
 
 namespace drom::kafka {
 
+// Debian 12's librdkafka refuses this setting, but takes its values with a token.
+inline constexpr const char* kExtensions = "sasl.oauthbearer.extensions";
+
 // What can change while a client lives.
 struct Renewals {
   credentials::Login login;  // used if it changes(), or is a token
   bool bearer = false;
-  std::string user;     // of a credential that names none
-  net::TlsContext tls;  // null: no files are followed
+  std::string extensions;  // of a token
+  std::string user;        // of a credential that names none
+  net::TlsContext tls;     // null: no files are followed
   net::FollowLatest::Parts tls_parts = net::FollowLatest::Parts::all;
 
   bool feeds() const { return bearer || login.changes(); }

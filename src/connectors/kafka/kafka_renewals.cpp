@@ -156,6 +156,7 @@ Result<void> read_renewals(const Config& config, const ConnectionFactory* factor
     if (!login) return login.error();
     out->login = std::move(*login);
     out->bearer = mechanism == kBearer;
+    out->extensions = setting_of(options, kExtensions);
     out->user = setting_of(options, "sasl.username");
     if (out->feeds())
       for (Settings* const to : {&options.consumer_settings, &options.producer_settings})

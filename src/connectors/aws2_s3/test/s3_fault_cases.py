@@ -116,8 +116,8 @@ class WithFaults(Case):
             return answer
         self.store.put("b/k", LARGE)
         self.count(reads, cut_and_replace, 2)
-        catch = {"exception": ["java.lang.Exception"], "steps": [seen("${exception.message}")]}
-        drom = self.start(route(self.source(includeBody=False), {"doTry": {"steps": [self.to(bucket="out")], "doCatch": [catch]}}))
+        catch = {"exception": ["java.lang.Exception"], "handled": {"constant": "true"}, "steps": [body("${exception.message}"), seen("${body}")]}
+        drom = self.start({"onException": catch}, route(self.source(includeBody=False), self.to(bucket="out")))
         self.until(self.keys, ["out/k"])
         self.assertTrue(self.store.objects["out/k"][1] == LARGE[::-1])
         self.assertIn("has changed while it was read", drom.seen()[0])

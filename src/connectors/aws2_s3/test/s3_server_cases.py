@@ -4,7 +4,6 @@ import logging
 import os
 import pathlib
 import sqlite3
-import subprocess
 import urllib.request
 import uuid
 
@@ -152,14 +151,14 @@ class OnServer(Case):
         put = self.to(keyName="k", conditionalWritesEnabled=True)
         drom = self.start(served("put", put))
         self.assertEqual(drom.post("put", "1"), "1")
-        self.assertIn("the object exists", drom.post("put", "2"))
+        self.assertIn("PreconditionFailed", drom.post("put", "2"))
         self.assertEqual(self.get("k")["Body"], b"1")
 
     def test_the_orders_of_the_quickstart_ship_once(self):
         text = (QUICKSTART / "orders.yaml").read_text()
-        # The relay fails after its first put, so each event is written twice.
-        relay = (f'- to: "{self.uri()}"\n        - filter: {{simple: "${{header[outbox.attempts]}} == 0", '
-                 'steps: [{throwException: {exceptionType: transient, message: again}}]}')
+        # The relay fails after its first put, so that event is written twice.
+        relay = (f'- to: "{self.uri()}"\n        - filter: {{simple: "${{variable.global:failed}} == null", steps: ['
+                 'setVariable: {name: "global:failed", constant: x}, throwException: {exceptionType: transient, message: again}]}')
         for old, new in {"- to: direct:shipping": relay, "uri: outbox:orders": "uri: outbox:orders?initialDelay=10ms",
                          "uri: direct:shipping": f'uri: "{self.uri(**FAST, deleteAfterRead=False)}"',
                          "header[outbox.eventId]": "header.eventId", "header[outbox.key]": "header.CamelAwsS3MessageKey"}.items():
@@ -185,13 +184,13 @@ class OnServer(Case):
             self.put(key, "x")
         store = {"beans": [{"name": "s", "type": "drom.s3ClaimStore", "properties": self.access() | {"bucketNameOrArn": self.bucket}}]}
         take = {"claimCheck": {"operation": "GetAndRemove", "store": "s"}}
-        first = self.start(store, served("set", {"claimCheck": {"operation": "Set", "store": "s"}}))
-        content = "grüße " * 300_000
+        first = self.start(store, served("set", body("${body}" * 3), {"claimCheck": {"operation": "Set", "store": "s"}}))
+        content = "grüße " * 100_000
         ticket = first.post("set", content.encode())
         first.kill()
         second = self.start(store, route("platform-http:/fail", take, FAIL), served("take", take))
         second.post("fail", ticket)
-        self.assertTrue(second.post("take", ticket) == content)
+        self.assertTrue(second.post("take", ticket) == 3 * content)
         self.until(self.keys, ["claims/0-foreign"])
         self.assertIn("no payload", second.post("take", ticket))
 
@@ -208,6 +207,5 @@ class OnServer(Case):
         self.assertIn("SignatureDoesNotMatch", self.start(served("put", self.to(secretKey="wrong"))).post("put", "x"))
 
     def test_a_dry_run_writes_nothing(self):
-        file = self.write([route("timer:t?delay=0&repeatCount=1", body("x"), self.to())])
-        subprocess.run([PROGRAM, "run", file, "--stub", "*", "--max-messages", "1"], check=True, capture_output=True, timeout=60)
+        self.assertEqual(self.start(served("put", self.to()), arguments=["--stub", "*"]).post("put", "x"), "x")
         self.assertEqual(self.keys(), [])

@@ -86,9 +86,9 @@ class Case(unittest.TestCase):
         file.write_text(json.dumps(items, indent=1))
         return file
 
-    def start(self, *items):
+    def start(self, *items, arguments=()):
         file = self.write([route("platform-http:/up", {"log": "up"}), *items], str(len(self.programs)))
-        drom = Drom([PROGRAM, "run", file, "-D", "drom.http.port={{port}}"], file.parent)
+        drom = Drom([PROGRAM, "run", file, "-D", "drom.http.port={{port}}", *arguments], file.parent)
         self.addCleanup(drom.kill)
         self.programs.append(drom)
         return drom
