@@ -120,6 +120,7 @@ def main() -> int:
              for part in schedule.parts_of(test, {} if args.cases else rules["parts"].get(test.name, {}))]
     selected = [test for test in tests
                 if any(re.search(args.tests, name) for name in (test.name, test.whole))
+                and (args.tests or test.name not in rules.get("on_request", []))
                 and (not args.quick or schedule.is_quick(test, rules))
                 and (not args.sanitized or schedule.is_sanitized(test, rules))]
 

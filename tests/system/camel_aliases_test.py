@@ -26,7 +26,8 @@ USES = [(scheme, f"{name}-source?{query}", f"{name}-sink?{query}") for name, (sc
     (scheme, "cron-source?schedule=0 * * * *&message=a", sink + AWS) for scheme, sink in [
         ("aws2-sqs", "aws-sqs-fifo-sink?queueNameOrArn=q.fifo&"), ("aws2-sns", "aws-sns-sink?topicNameOrArn=t&"),
         ("aws2-sns", "aws-sns-fifo-sink?topicNameOrArn=t.fifo&contentBasedDeduplication=true&"),
-        ("aws2-sqs", "aws-sqs-batch-sink?queueNameOrArn=q&batchSeparator=;&"), ("aws2-s3", "aws-s3-sink?bucketNameOrArn=bucket&keyName=k&")]] + [
+        ("aws2-sqs", "aws-sqs-batch-sink?queueNameOrArn=q&batchSeparator=;&"),
+        ("aws2-s3", "aws-s3-sink?bucketNameOrArn=bucket&keyName=k&")]] + [
     ("kafka", "kafka-batch-source?topic=a&bootstrapServers=127.0.0.1:1&consumerGroup=g&pollTimeout=100",
      "jms-pooled-apache-artemis-sink?destinationName=q&brokerURL=tcp://127.0.0.1:1")]
 

@@ -65,7 +65,8 @@ class Kamelets(Folder):
     def test_misuse_is_named(self):
         known = template("a", "{kamelet: b}") + template("b", "{kamelet: a}") + template("m", "{to: 'mock:{{x}}'}")
         for steps, words in (("{kamelet: a}", "a > b > a"), ("{to: 'kamelet:sink'}", "cannot be used here"),
-                             ("{kamelet: azure-storage-blob-sink}", "presigned"), ("{kamelet: set-body-action}", "the parameter 'value' of"),
+                             ("{kamelet: azure-storage-blob-sink}", "presigned"),
+                             ("{kamelet: set-body-action}", "the parameter 'value' of"),
                              ("{kamelet: 'timer-source?message=x'}", "is a source"), ("{toD: 'kamelet:${body}'}", "would choose"),
                              ("{toD: 'kamelet:m?x=${body}'}", "from the message"), ("{kamelet: 'm?x=1&x=2'}", "given twice"),
                              ("{kamelet: log-sink}," * 300, "levels deep")):

@@ -76,9 +76,11 @@ class Reload(PeerCase):
     def test_servers(self):
         grpc = free_port()
         files = {"certificateFile": self.pem, "keyFile": self.key}
-        source = {"uri": f"grpc:127.0.0.1:{grpc}/p.S", "parameters": {"protoFile": "p.proto", "negotiationType": "TLS", "caFile": self.pem} | files}
+        source = {"uri": f"grpc:127.0.0.1:{grpc}/p.S",
+                  "parameters": {"protoFile": "p.proto", "negotiationType": "TLS", "caFile": self.pem} | files}
         settings = [f"-Ddrom.{server}.{name}={file}" for server in ("http", "management") for name, file in files.items()]
-        self.start(route(source, {"log": "a"}), arguments=[*settings, f"-Ddrom.http.clientCaFile={self.pem}", "-Ddrom.http.clientAuth=need"])
+        self.start(route(source, {"log": "a"}), arguments=[*settings, f"-Ddrom.http.clientCaFile={self.pem}",
+                                                           "-Ddrom.http.clientAuth=need"])
         self.until_logged("grpc listening")
         self.until_logged("management listening")
 

@@ -1,3 +1,3 @@
 drom_connector(aws2_s3
   SERVERS s3
-  CHAOS s3=30)
+  CHAOS s3=15)

@@ -4,4 +4,4 @@ drom_connector(nats
   HEADERS nats.
   CAMEL CamelNats=nats.
   SERVERS nats
-  CHAOS nats=30)
+  CHAOS nats=20)

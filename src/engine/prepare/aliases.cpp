@@ -51,7 +51,7 @@ class AliasRewriter {
       const bool childless = node.steps.empty() && node.clauses.empty();
       if (effect == BodyEffect::sets && value && value->is_expression) {
         body = {&value->expression, &added[i]};
-      } else if (effect != BodyEffect::keeps && !(effect == BodyEffect::passes && childless)) {
+      } else if (effect != BodyEffect::keeps && (effect != BodyEffect::passes || !childless)) {
         body = {};
       }
     }

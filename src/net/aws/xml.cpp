@@ -88,8 +88,8 @@ class XmlReader {
     const bool hex = word.starts_with("#x");
     word.remove_prefix(hex ? 2 : 1);
     uint32_t code = 0;
-    const char* const end = word.data() + word.size();
-    const auto parsed = std::from_chars(word.data(), end, code, hex ? 16 : 10);
+    const char* const end = std::to_address(word.end());
+    const auto parsed = std::from_chars(std::to_address(word.begin()), end, code, hex ? 16 : 10);
     if (parsed.ec != std::errc() || parsed.ptr != end || code > 0x10FFFF ||
         (code >= 0xD800 && code <= 0xDFFF))
       return fail("a character reference is invalid");

@@ -32,7 +32,8 @@ struct Reloader {
     const std::lock_guard lock(mutex);
     // Taken before the load, so that a change during it causes another one.
     std::vector<int64_t> now = stamp_of(files);
-    if (now == stamp && (asks_since_failure == 0 || ++asks_since_failure % kAsksPerRetry != 0))
+    if (asks_since_failure > 0) ++asks_since_failure;
+    if (now == stamp && (asks_since_failure == 0 || asks_since_failure % kAsksPerRetry != 0))
       return good;
     stamp = std::move(now);
     Result<TlsContext> loaded = load();
@@ -66,7 +67,7 @@ struct Origin {
 struct Identity {
   explicit Identity(SSL_CTX* context)
       : certificate(SSL_CTX_get0_certificate(context)), key(SSL_CTX_get0_privatekey(context)) {
-    if (certificate) SSL_CTX_get0_chain_certs(context, &chain);
+    if (certificate) SSL_CTX_get0_chain_certs(context, static_cast<void*>(&chain));
   }
   X509* certificate;  // null: none
   EVP_PKEY* key;

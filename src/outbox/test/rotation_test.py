@@ -180,7 +180,8 @@ class Postgres(Database):
             self.mount(db="\ufeff" + password + "\r\n")
 
         self.mount(db=self.new_password() + "\n")
-        self.relay(f'url: "postgresql://{self.name}@{self.place}", password: "{{{{db.password}}}}"', arguments=["-Ddb.password={{secret:db}}"])
+        self.relay(f'url: "postgresql://{self.name}@{self.place}", password: "{{{{db.password}}}}"',
+                   arguments=["-Ddb.password={{secret:db}}"])
         self.load(rotate)
         self.drom.until(lambda: self.sessions("query LIKE 'LISTEN%'") == 1, "the listener is back")
         self.finish()
@@ -218,9 +219,11 @@ class Postgres(Database):
         self.with_tokens("claim")
         self.load(rotate)
         self.finish()
-        self.assertIn("PostgreSQL", output(*self.environment, PROGRAM, "doctor", str(self.routes), "-Ddrom.http.port=0", "-Ddrom.http.host=127.0.0.1"))
+        self.assertIn("PostgreSQL", output(*self.environment, PROGRAM, "doctor", str(self.routes), "-Ddrom.http.port=0",
+                                           "-Ddrom.http.host=127.0.0.1"))
         output(*self.environment, PROGRAM, "dlq", "list", "--routes", str(self.routes))
-        output("env", "PGPASSWORD=" + self.new_password(), PROGRAM, "outbox", "status", "--name", "x", "--url", f"postgresql://{self.name}@{self.place}")
+        output("env", "PGPASSWORD=" + self.new_password(), PROGRAM, "outbox", "status", "--name", "x", "--url",
+               f"postgresql://{self.name}@{self.place}")
 
     def test_a_cdc_relay_gets_a_new_token_for_its_stream(self):
         self.with_tokens("cdc")
@@ -238,7 +241,8 @@ class MariaDb(Database):
         self.addCleanup(self.sql, f"DROP USER {self.name}; DROP DATABASE {self.name}")
 
     def sql(self, text, database=None):
-        return output("mariadb", "--no-defaults", "-NB", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"], "-uroot", database or self.name, "-e", text)
+        return output("mariadb", "--no-defaults", "-NB", "-S", os.environ["DROM_TEST_MARIADB_SOCKET"], "-uroot", database or self.name,
+                      "-e", text)
 
     def set_password(self, password):
         self.sql(f"ALTER USER {self.name} IDENTIFIED BY '{password}'")
@@ -270,7 +274,8 @@ class Http(Case):
         url = Mock(self, answer).url
         self.mount(a="S3CRET", b="S3CRET", c="S3CRET")  # equal values must not be mixed up
         self.start(f"""
-- beans: [{{ name: login, type: drom.oauth2, properties: {{ tokenEndpoint: "{url}/token", clientId: shop, clientSecret: "{{{{secret:c}}}}" }} }}]
+- beans:
+    - {{ name: login, type: drom.oauth2, properties: {{ tokenEndpoint: "{url}/token", clientId: shop, clientSecret: "{{{{secret:c}}}}" }} }}
 - from:
     uri: "platform-http:/"
     steps:
@@ -283,7 +288,8 @@ class Http(Case):
         self.assertEqual(self.drom.request("POST", "/", "x")[0], 200)
         self.mount(a="S3CRET&a%", b="S3CRET-b", c="S3CRET-c")
         valid = "Bearer shop:S3CRET-c"
-        expected = {"/query": "Bearer S3CRET&a%", "/literal": "Bearer S3CRET", "/basic": "Basic " + base64.b64encode(b"u:S3CRET-b").decode(),
+        expected = {"/query": "Bearer S3CRET&a%", "/literal": "Bearer S3CRET",
+                    "/basic": "Basic " + base64.b64encode(b"u:S3CRET-b").decode(),
                     "/hook": True, "/oauth": valid}
         self.drom.until(lambda: self.drom.request("POST", "/", "x")[0] == 200 and got == expected, "the new secrets")
         self.finish()

@@ -68,7 +68,8 @@ class WithFaults(Case):
     def test_a_delete_names_the_etag_unless_the_server_cannot_check_it(self):
         etag, conditions = self.store.put("b/k", b"x"), []
         answers = [None, fault(501, "NotImplemented"), fault(412, "PreconditionFailed")]
-        self.count(lambda request: request.command == "DELETE", lambda request: conditions.append(request.headers["If-Match"]) or answers.pop(), 3)
+        self.count(lambda request: request.command == "DELETE",
+                   lambda request: conditions.append(request.headers["If-Match"]) or answers.pop(), 3)
         drom = self.start(route(self.source(), seen(KEY)))
         self.until(self.keys, [])
         self.assertEqual(conditions, [etag, etag, None])
@@ -116,7 +117,8 @@ class WithFaults(Case):
             return answer
         self.store.put("b/k", LARGE)
         self.count(reads, cut_and_replace, 2)
-        catch = {"exception": ["java.lang.Exception"], "handled": {"constant": "true"}, "steps": [body("${exception.message}"), seen("${body}")]}
+        catch = {"exception": ["java.lang.Exception"], "handled": {"constant": "true"},
+                 "steps": [body("${exception.message}"), seen("${body}")]}
         drom = self.start({"onException": catch}, route(self.source(includeBody=False), self.to(bucket="out")))
         self.until(self.keys, ["out/k"])
         self.assertTrue(self.store.objects["out/k"][1] == LARGE[::-1])
@@ -188,5 +190,6 @@ class WithFaults(Case):
             route("direct:a", self.to(streamingUploadMode=True), self.to(bucket="b/folder")),
             route("direct:b", {"setHeader": {"name": "CamelAwsS3Operation", "constant": "deleteObject"}}, self.to()))
         self.assertNotEqual(status, 0)
-        for text in ("that nobody has read", "add moveAfterRead=true", "could not tell", "`aggregate`", "no name of a bucket", "steers nothing"):
+        for text in ("that nobody has read", "add moveAfterRead=true", "could not tell", "`aggregate`", "no name of a bucket",
+                     "steers nothing"):
             self.assertIn(text, said)

@@ -77,7 +77,8 @@ class OnServer(Case):
     def test_a_listing_goes_on_page_by_page(self):
         for key in ("in/a", "in/b +", "in/c", "in/d", "in/e", "in/sub/f", "out"):
             self.put(key, "x")
-        page = [self.to(operation="listObjects", prefix="in/", delimiter="/", pageSize=2), {"split": {"simple": "${body}", "steps": [seen("${body[key]}")]}}]
+        page = [self.to(operation="listObjects", prefix="in/", delimiter="/", pageSize=2),
+                {"split": {"simple": "${body}", "steps": [seen("${body[key]}")]}}]
         more = {"simple": "${header.CamelAwsS3ContinuationToken} != null", "doWhile": True, "steps": page}
         drom = self.start(served("pages", *page, {"loop": more}))
         drom.post("pages")
@@ -103,9 +104,11 @@ class OnServer(Case):
 
     def test_minio_has_its_own_names_and_creates_its_bucket(self):
         def minio(**options):
-            return {"uri": f"minio:{self.bucket}-new", "parameters": {"endpoint": self.url, "accessKey": "test", "secretKey": "secret"} | options}
+            return {"uri": f"minio:{self.bucket}-new",
+                    "parameters": {"endpoint": self.url, "accessKey": "test", "secretKey": "secret"} | options}
         drom = self.start(served("put", header("CamelMinioObjectName", "${header.key}"), {"to": minio()}),
-                          route(minio(**FAST, moveAfterRead=True, destinationBucketName=self.bucket), seen("${header.CamelMinioObjectName} ${body}")))
+                          route(minio(**FAST, moveAfterRead=True, destinationBucketName=self.bucket),
+                                seen("${header.CamelMinioObjectName} ${body}")))
         self.assertEqual([drom.post("put", "1", key="sub/a"), drom.post("put", "2", key="top")], ["1", "2"])
         self.until(self.keys, ["top"])
         self.until(drom.seen, ["top 2"])
@@ -130,7 +133,8 @@ class OnServer(Case):
         content = os.urandom(11 * MEGABYTE)
         (self.folder / "in").mkdir()
         (self.folder / "in/big").write_bytes(content)
-        self.start(route(f"file:{self.folder}/in?initialDelay=0&maxBodySize=2MB", self.to(keyName="p=1/${file:name}", partSize=5 * MEGABYTE)))
+        self.start(route(f"file:{self.folder}/in?initialDelay=0&maxBodySize=2MB",
+                         self.to(keyName="p=1/${file:name}", partSize=5 * MEGABYTE)))
         self.until(lambda: "p=1/big" in self.keys())
         found = self.get("p=1/big")
         self.assertTrue(found["Body"] == content and found["ETag"].endswith('-3"'), found["ETag"])

@@ -50,7 +50,8 @@ class Store(http.server.ThreadingHTTPServer):
 
     def put(self, path, body, fields=()):
         fields = {name.lower(): value for name, value in dict(fields).items() if name.lower().startswith(KEPT_FIELDS)}
-        fields |= {"ETag": f'"{hashlib.md5(body, usedforsecurity=False).hexdigest()}"', "Last-Modified": email.utils.formatdate(usegmt=True)}
+        fields |= {"ETag": f'"{hashlib.md5(body, usedforsecurity=False).hexdigest()}"',
+                   "Last-Modified": email.utils.formatdate(usegmt=True)}
         if self.journal:
             self.note(path=path, fields=fields, body=base64.b64encode(body).decode())
         self.objects[path] = fields, body

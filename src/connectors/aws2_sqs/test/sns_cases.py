@@ -84,7 +84,8 @@ class Publishing(Emulated):
 
     def test_the_doctor_finds_a_missing_topic_and_one_without_subscribers(self):
         self.topic("good", q=True)
-        targets = self.publish("good"), self.publish(self.topic("lonely")), self.publish("missing"), self.publish("new", autoCreateTopic=True)
+        targets = self.publish("good"), self.publish(self.topic("lonely")), self.publish("missing"), self.publish("new",
+                                                                                                                  autoCreateTopic=True)
         report = doctor(sys.argv[1], [sending(*targets)]).expect("E0704.*lonely.*no subscription", "E0703.*missing")
         self.assertIn("good' exists", report.ok)
         self.assertEqual(set(self.peer.calls), {"ListTopics", "ListSubscriptionsByTopic"})

@@ -169,7 +169,8 @@ class Sending(Case):
         self.queue("q.fifo")
         self.queue("q")
         self.peer.hooks["SendMessageBatch"] = failing("InternalError", False, first_times(1, lambda one: one["MessageBody"] == "b"))
-        redeliver = {"onException": {"exception": ["java.lang.Exception"], "redeliveryPolicy": {"maximumRedeliveries": 1, "redeliveryDelay": 1}}}
+        redeliver = {"onException": {"exception": ["java.lang.Exception"],
+                                     "redeliveryPolicy": {"maximumRedeliveries": 1, "redeliveryDelay": 1}}}
         self.start(
             redeliver,
             route("platform-http:/text", header("eventId", "e"), self.to("q.fifo", operation="sendBatchMessage", batchSeparator="|")),
@@ -257,12 +258,15 @@ class Sending(Case):
     def test_a_proof_needs_an_inbox_behind_a_queue(self):
         db = {"file": "{{test.dir}}/db", "init": "CREATE TABLE IF NOT EXISTS seen (body TEXT)"}
         insert = {"to": "sql:INSERT INTO seen VALUES (:#${body})"}
-        once = {"transacted": {"steps": [{"idempotentConsumer": {"header": "eventId", "idempotentRepository": "inbox", "steps": [insert]}}]}}
-        case = {"name": "one", "do": [{"send": {"route": "in", "body": "x"}}], "expect": {"sql": [{"query": "SELECT * FROM seen", "rows": [{"body": "x"}]}]}}
+        once = {"transacted": {"steps": [{"idempotentConsumer": {"header": "eventId", "idempotentRepository": "inbox",
+                                                                 "steps": [insert]}}]}}
+        case = {"name": "one", "do": [{"send": {"route": "in", "body": "x"}}],
+                "expect": {"sql": [{"query": "SELECT * FROM seen", "rows": [{"body": "x"}]}]}}
         (self.folder / "routes_test.yaml").write_text(json.dumps({"routes": "routes.yaml", "tests": [case]}))
         for step, holds in (once, True), (insert, False):
             beans = [{"name": "db", "type": "drom.sqlite", "properties": db}, {"name": "inbox", "type": "drom.sqlIdempotentRepository"}]
-            self.write([{"beans": beans}, {"route": {"id": "in", **route("direct:in", header("eventId", "e"), self.to("q"))}}, route(self.at("q"), step)])
+            self.write([{"beans": beans}, {"route": {"id": "in", **route("direct:in", header("eventId", "e"), self.to("q"))}},
+                        route(self.at("q"), step)])
             done = subprocess.run([sys.argv[1], "prove", self.folder / "routes_test.yaml"], capture_output=True, text=True, check=False)
             self.assertEqual(done.returncode == 0, holds, done.stdout + done.stderr)
         self.assertEqual(self.peer.calls, {})
@@ -272,8 +276,10 @@ class Receiving(Case):
     def test_attributes_become_headers_and_back_but_steer_nothing(self):
         self.queue("q")
         self.queue("out")
-        plain = {"n": {"DataType": "Number", "StringValue": "7"}, "raw": {"DataType": "Binary", "BinaryValue": b"\xff\0"}, "traceparent": text(TRACE)}
-        self.put("q", "grüße\r\n🐪", MessageAttributes=plain | {"CamelAwsSqsDelaySeconds": text("900"), "CamelAwsSqsMessageId": text("forged")})
+        plain = {"n": {"DataType": "Number", "StringValue": "7"}, "raw": {"DataType": "Binary", "BinaryValue": b"\xff\0"},
+                 "traceparent": text(TRACE)}
+        self.put("q", "grüße\r\n🐪", MessageAttributes=plain | {"CamelAwsSqsDelaySeconds": text("900"),
+                                                               "CamelAwsSqsMessageId": text("forged")})
         show = {"log": "id ${header.CamelAwsSqsMessageId} ${header.CamelAwsSqsAttributes[ApproximateReceiveCount]}."}
         self.start(route(self.at("q"), show, self.to("out")))
         (got,) = self.take("out", 1)
@@ -310,7 +316,8 @@ class Receiving(Case):
             handles.extend(one["ReceiptHandle"] for one in json.loads(answer).get("Messages", []))
             return status, answer
 
-        self.peer.hooks = {"ReceiveMessage": receive, "DeleteMessageBatch": lambda request, forward: deleted.append(request) or forward(request)}
+        self.peer.hooks = {"ReceiveMessage": receive, "DeleteMessageBatch": lambda request,
+                           forward: deleted.append(request) or forward(request)}
         self.start(route(self.at("q", visibilityTimeout=1, extendMessageVisibility=False, concurrentConsumers=2), BEGUN, GATE))
         self.until(lambda: len(handles) > 1)
         self.open_gate()

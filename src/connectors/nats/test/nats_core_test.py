@@ -197,7 +197,8 @@ class Logins(Case):
             check=True,
             capture_output=True,
         )
-        return f'tls {{cert_file: "{self.folder}/pem", key_file: "{self.folder}/key", ca_file: "{self.folder}/pem", verify: true, timeout: 30}}'
+        pem = self.folder / "pem"
+        return f'tls {{cert_file: "{pem}", key_file: "{self.folder}/key", ca_file: "{pem}", verify: true, timeout: 30}}'
 
     def test_tls_verifies_both_sides_and_reads_renewed_files(self):
         self.nats, plain = Nats(self, self.certificate()), Nats(self, "# plain")

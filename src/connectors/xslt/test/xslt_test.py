@@ -25,7 +25,8 @@ SHEETS = {
     "copy": "\ufeff" + sheet(COPY),
     "latin": sheet(COPY, '<xsl:output encoding="ISO-8859-1"/>'),
     "html": sheet("<html><br/></html>"),
-    "param": sheet('<xsl:value-of select="concat($who, $deep)"/>', '<xsl:import href="lib/base.xsl"/><xsl:param name="who" select="1"/>' + TEXT),
+    "param": sheet('<xsl:value-of select="concat($who, $deep)"/>',
+                   '<xsl:import href="lib/base.xsl"/><xsl:param name="who" select="1"/>' + TEXT),
     "lookup": '<!DOCTYPE a [<!ENTITY dash "-">]>' + sheet("""<xsl:value-of select="document('lib/codes.xml')"/>&dash;"""
                                                           """<xsl:value-of select="document('')/*/@version"/>""", TEXT),
     "read": sheet('<xsl:copy-of select="document(string(/a))"/>'),
@@ -60,7 +61,8 @@ class Xslt(unittest.TestCase):
                   "routes.yaml": "".join(ROUTE.format(name, OPTIONS.get(name, "")) for name in SHEETS)}
         for name, text in files.items():
             (cls.folder / name).write_text(text, encoding="utf-8")
-        cls.service = Service([PROGRAM, "run", str(cls.folder / "routes.yaml"), "-D", "drom.http.host=127.0.0.1", "-D", "drom.http.port={{port}}"],
+        cls.service = Service([PROGRAM, "run", str(cls.folder / "routes.yaml"), "-D", "drom.http.host=127.0.0.1", "-D",
+                               "drom.http.port={{port}}"],
                               folder.name)
         cls.addClassCleanup(cls.service.terminate)
 
@@ -70,10 +72,12 @@ class Xslt(unittest.TestCase):
     def refusal(self, text):
         (self.folder / "bad.xsl").write_text(text)
         (self.folder / "bad.yaml").write_text("- from: {uri: 'direct:a', steps: [to: 'xslt:bad.xsl']}")
-        return subprocess.run([PROGRAM, "validate", self.folder / "bad.yaml"], capture_output=True, text=True, timeout=60, check=False).stderr
+        return subprocess.run([PROGRAM, "validate", self.folder / "bad.yaml"], capture_output=True, text=True, timeout=60,
+                              check=False).stderr
 
     def test_inputs_in_other_encodings_give_the_same_result(self):
-        for body in ("<a>é</a>".encode("utf-8-sig"), "<a>é</a>".encode("utf-16"), b'<?xml version="1.0" encoding="ISO-8859-1"?><a>\xe9</a>'):
+        for body in ("<a>é</a>".encode("utf-8-sig"), "<a>é</a>".encode("utf-16"),
+                     b'<?xml version="1.0" encoding="ISO-8859-1"?><a>\xe9</a>'):
             self.assertEqual(self.post("copy", body).decode(), '<?xml version="1.0" encoding="UTF-8"?><a>é</a>')
 
     def test_the_output_has_its_encoding_and_method(self):

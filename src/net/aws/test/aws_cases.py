@@ -65,7 +65,8 @@ class Aws(http.server.ThreadingHTTPServer):
         keys, end = self.keys.get(key, (None, 0))
         if time.time() > end or request.headers["X-Amz-Security-Token"] != keys.token:
             return "ExpiredToken"
-        same = AWSRequest(request.command, self.url + request.path, {name: request.headers[name] for name in names.split(";")}, request.body)
+        same = AWSRequest(request.command, self.url + request.path, {name: request.headers[name] for name in names.split(";")},
+                          request.body)
         same.context["timestamp"] = request.headers["X-Amz-Date"]
         signer = (auth.S3SigV4Auth if service == "s3" else auth.SigV4Auth)(keys, service, region)
         if signer.signature(signer.string_to_sign(same, signer.canonical_request(same)), same) != signature:
@@ -110,10 +111,12 @@ class Case(unittest.TestCase):
 
     def command(self, verb, routes, **variables):
         variables = {"ENDPOINT_URL": self.aws.url, "REGION": "eu-west-1"} | variables
-        return ["env", *(f"AWS_{name}={value}" for name, value in variables.items()), os.environ["DROM_PROGRAM"], verb, self.replace("routes.yaml", routes)]
+        return ["env", *(f"AWS_{name}={value}" for name, value in variables.items()), os.environ["DROM_PROGRAM"], verb,
+                self.replace("routes.yaml", routes)]
 
     def start(self, routes, **variables):
-        self.drom = Service([*self.command("run", routes, **variables), "-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port={{port}}"], self.folder)
+        self.drom = Service([*self.command("run", routes, **variables), "-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port={{port}}"],
+                            self.folder)
         self.addCleanup(self.drom.kill)
 
 
@@ -164,7 +167,8 @@ class Keys(Case):
 
     def test_a_profile_is_followed_also_when_its_file_is_late(self):
         def profile():
-            return self.replace("profiles", "\ufeff[shop]\r\naws_access_key_id = {AccessKeyId}\r\naws_secret_access_key={SecretAccessKey}\r\n"
+            return self.replace("profiles", "\ufeff[shop]\r\naws_access_key_id = {AccessKeyId}\r\n"
+                                            "aws_secret_access_key={SecretAccessKey}\r\n"
                                             "AWS_SESSION_TOKEN={SessionToken}\r\n".format(**self.aws.issue()))
 
         self.relay(PROFILE="shop", SHARED_CREDENTIALS_FILE=profile())
@@ -231,7 +235,9 @@ class Tokens(Case):
         threading.Thread(target=ask_for_password, daemon=True).start()
         doctor = subprocess.run(self.command("doctor", f"""
 - beans:
-    - {{ name: db, type: drom.postgres, properties: {{ url: "postgresql://a%40b@127.0.0.1:{port}/d?sslmode=disable", credentialsProvider: rds }} }}
+    - name: db
+      type: drom.postgres
+      properties: {{ url: "postgresql://a%40b@127.0.0.1:{port}/d?sslmode=disable", credentialsProvider: rds }}
     - {{ name: rds, type: drom.awsRds }}
 - from: {{ uri: "direct:a", steps: [to: "sql:SELECT 1"] }}
 """, **self.KEYS), capture_output=True, text=True, timeout=60, check=False)

@@ -12,7 +12,7 @@ server_start() {
   # Without its cache of byte code, each start takes several seconds more.
   (unset PYTHONDONTWRITEBYTECODE "${!AWS_@}"
     export AWS_EC2_METADATA_DISABLED=true AWS_CONFIG_FILE=/dev/null AWS_SHARED_CREDENTIALS_FILE=/dev/null
-    as_child "$(id -un)" "$python" -m moto.server -H 127.0.0.1 -p "$port") >>"$dir/log" 2>&1 &
+    as_child "$(id -un)" "$python" "$moto_tests/serve_moto.py" -H 127.0.0.1 -p "$port") >>"$dir/log" 2>&1 &
   echo $! >"$dir/pid"
   wait_until 180 curl -fs --noproxy '*' "http://127.0.0.1:$port/moto-api/data.json" || return 1
   export DROM_TEST_MOTO=http://127.0.0.1:$port

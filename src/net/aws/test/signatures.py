@@ -34,7 +34,8 @@ def at(stamp):
 def signed(case):
     """The header Authorization, or with `expires` the query of a presigned URL."""
     query = "&".join(f"{quote(name, safe='')}={quote(value, safe='')}" for name, value in case.get("query", []))
-    request = AWSRequest(case.get("method", "GET"), f"https://{HOST}{quote(case.get('path', '/'))}?{query}", data=case.get("body", "").encode())
+    request = AWSRequest(case.get("method", "GET"), f"https://{HOST}{quote(case.get('path', '/'))}?{query}",
+                         data=case.get("body", "").encode())
     for name, value in case.get("headers", []):
         request.headers[name] = value  # appends
     keys = Credentials(KEY, SECRET, case.get("token"))
