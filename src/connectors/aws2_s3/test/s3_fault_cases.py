@@ -173,7 +173,7 @@ class WithFaults(Case):
         self.count(lambda request: request.command == "PUT", lose_answer, 1000)
         drom = self.start(served("put", self.to(keyName="k", conditionalWritesEnabled=True)))
         self.assertEqual(drom.post("put", "first"), "first")
-        self.assertIn("the object exists", drom.post("put", "second"))
+        self.assertIn("PreconditionFailed", drom.post("put", "second"))
 
     def test_received_data_chooses_neither_bucket_nor_operation_nor_stale_fields(self):
         self.store.put("b/k", b"x", {"Content-Encoding": "gzip", "x-amz-meta-CamelAwsS3OverrideBucketName": "evil",

@@ -29,7 +29,7 @@ def route(source, *steps):
 def served(path, *steps):
     """Replies with the body, or with the text of the error."""
     catch = {"exception": ["java.lang.Exception"], "steps": [{"setBody": {"simple": "failed: ${exception.message}"}}]}
-    return route("platform-http:/" + path, {"doTry": {"steps": steps, "doCatch": [catch]}})
+    return route(f"platform-http:/{path}?maxBodySize=16MB", {"doTry": {"steps": steps, "doCatch": [catch]}})
 
 
 def header(name, simple):
