@@ -141,7 +141,7 @@ class WithFaults(Case):
         put = self.to(keyName="k", partSize=5 * MEGABYTE, multiPartUpload=True)
         slow = {"circuitBreaker": {"resilience4jConfiguration": {"timeoutEnabled": True, "timeoutDuration": 2000}, "steps": [put]}}
         drom = self.start(served("put", put, body("stored")), served("slow", slow))
-        self.count(lambda request: request.query.get("partNumber") == "2", lambda _: fault(400, "BadDigest"), 1)
+        self.count(lambda request: request.query.get("partNumber") == "2", lambda _: fault(400, "BadDigest"), 1000)
         self.assertIn("BadDigest", drom.post("put", LARGE * 2))
         self.count(lambda request: request.command == "POST" and "uploadId" in request.query, lambda _: fault(200, "InternalError"), 1000)
         self.assertIn("InternalError", drom.post("put", LARGE * 2))
