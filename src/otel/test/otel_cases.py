@@ -49,15 +49,19 @@ class Case(unittest.TestCase):
 
 
 class OneTrace(Case):
-    def start_redis(self):
-        if not shutil.which("redis-server"):
-            self.assertFalse(os.environ.get("DROM_CI"), "redis-server is not installed")
-            self.skipTest("redis-server is not installed")
-        port = free_port()
-        server = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", "redis-server", "--bind", "127.0.0.1", "--port", str(port),
-                                   "--save", "", "--dir", self.data], stdout=subprocess.DEVNULL)
+    def start_server(self, name, *arguments):
+        program = shutil.which(name, path=os.environ["PATH"] + ":/usr/sbin")
+        if not program:
+            self.assertFalse(os.environ.get("DROM_CI"), name + " is not installed")
+            self.skipTest(name + " is not installed")
+        server = subprocess.Popen(["setpriv", "--pdeathsig", "KILL", program, *map(str, arguments)],
+                                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         self.addCleanup(server.wait)
         self.addCleanup(server.kill)
+
+    def start_redis(self):
+        port = free_port()
+        self.start_server("redis-server", "--bind", "127.0.0.1", "--port", port, "--save", "", "--dir", self.data)
         return f"redis=127.0.0.1:{port}"
 
     def ancestors(self, span):
@@ -104,6 +108,23 @@ class OneTrace(Case):
         for line in ("accepted 42", "order 42 waits"):
             self.assertIn(TRACE, re.search(f".*{line}.*", third.log())[0])
         self.assertNotRegex(b"".join(one.body for one in self.collector.requests if one.path != "/ship"), b"card-4111|private")
+
+    def test_it_runs_through_nats_and_a_bucket_to_a_queue_and_a_topic(self):
+        nats, s3 = free_port(), free_port()
+        self.start_server("nats-server", "-a", "127.0.0.1", "-p", nats, "-js", "-sd", self.data)
+        self.start_server("python3", HERE.parents[1] / "connectors/aws2_s3/test/small_s3.py", s3, f"{self.data}/journal")
+        drom = self.start("brokers.yaml", f"-Dnats=servers=127.0.0.1:{nats}&jetstreamEnabled=true&jetstreamName=S", f"-Ds3={s3}",
+                          f"-Dclosed={free_port()}",
+                          "-Daws=region=eu-west-1&accessKey=a&secretKey=b&overrideEndpoint=true&uriEndpointOverride=http://127.0.0.1:")
+        drom.until(lambda: drom.request("POST", "/in", "x", {"traceparent": f"00-{TRACE}-{CALLER}-01"})[0] == 200, "NATS")
+        drom.until(lambda: self.collector.named("process reports"), "the last route")
+        self.assertEqual(drom.terminate(), 0)
+        way = ["POST /in", "send orders", "process orders", "S3.PutObject", "process reports"]
+        for name, system in ("send jobs", "aws_sqs"), ("send news", "aws.sns"):
+            self.assertEqual(self.ancestors(self.one(name)), way)
+            self.assert_has(self.one(name), {"messaging.system": system, "server.address": "127.0.0.1"})
+        self.assert_has(self.collector.named("process orders")[-1], {"messaging.system": "nats", "messaging.consumer.group.name": "stock"})
+        self.assert_has(self.one("process reports"), {"aws.s3.bucket": "reports", "aws.s3.key": "a", "cloud.region": "eu-west-1"})
 
 
 class Http(Case):
