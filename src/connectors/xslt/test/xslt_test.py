@@ -1,4 +1,5 @@
 """Stylesheets behind an HTTP route, and those that do not load. Argument: the program `drom`."""
+import os
 import select
 import socket
 import subprocess
@@ -8,6 +9,10 @@ import unittest
 from pathlib import Path
 
 from service import Service
+
+# Else the sanitizers abort where a sheet meets its limit of memory.
+for variable in "ASAN_OPTIONS", "TSAN_OPTIONS":
+    os.environ[variable] = os.environ.get(variable, "") + " allocator_may_return_null=1"
 
 PROGRAM = ""
 
