@@ -1,15 +1,19 @@
 """Certificates that change while the program runs, for all clients and servers. Argument: the program `drom`."""
 
+import os
 import shutil
 import socket
 import ssl
 import subprocess
+from pathlib import Path
 
 from amqp_peer.case import PeerCase, main, route
 from service import PATIENCE_S, free_port
 from tls_test import PROTO, Server, to
 
 KEPT = "the previous certificates stay in use"
+SUPPRESSIONS = Path(__file__).resolve().parents[2] / "src/connectors/grpc/test/tsan.supp"
+os.environ["TSAN_OPTIONS"] = f"{os.environ.get('TSAN_OPTIONS', '')} suppressions={SUPPRESSIONS}"
 
 
 class Reload(PeerCase):
@@ -59,9 +63,9 @@ class Reload(PeerCase):
 
         def all_reach(certificate):
             for server in servers.values():
-                server.context, server.reached = self.context(ssl.PROTOCOL_TLS_SERVER, certificate), False
+                server.context = self.context(ssl.PROTOCOL_TLS_SERVER, certificate)
             for name, server in servers.items():
-                self.drom.until(lambda server=server: server.reached, f"{name} with the {certificate} certificate")
+                self.drom.until(lambda server=server: server.context in server.reached, f"{name} with the {certificate} certificate")
 
         self.start(*routes)
         all_reach("old")

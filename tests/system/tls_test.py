@@ -32,7 +32,7 @@ CASES = {
 class Server:
     def __init__(self, context):
         self.context = context
-        self.reached = False
+        self.reached = set()  # the contexts with which a client has sent something
         self.listener = socket.create_server(("127.0.0.1", 0))
         self.place = f"127.0.0.1:{self.listener.getsockname()[1]}"
         threading.Thread(target=self.accept, daemon=True).start()
@@ -43,9 +43,11 @@ class Server:
                 threading.Thread(target=self.serve, args=self.listener.accept()[:1], daemon=True).start()
 
     def serve(self, plain):
+        context = self.context
         with plain, contextlib.suppress(OSError):
-            with contextlib.suppress(OSError), self.context.wrap_socket(plain.dup(), server_side=True) as secure:
-                self.reached |= bool(secure.recv(1))
+            with contextlib.suppress(OSError), context.wrap_socket(plain.dup(), server_side=True) as secure:
+                if secure.recv(1):
+                    self.reached.add(context)
             plain.shutdown(socket.SHUT_WR)
             while plain.recv(4096):  # closing with unread bytes would discard the alert
                 pass
@@ -103,7 +105,7 @@ class Tls(PeerCase):
             self.drom.until(lambda label=label, server=server: server.reached or f"{label}: " in self.drom.log(), label)
             said = re.search(f"{label}: (.*)|$", self.drom.log())[1]
             with self.subTest(label):
-                self.assertEqual(server.reached, passes, said)
+                self.assertEqual(bool(server.reached), passes, said)
                 if not passes and not (hides_alerts and "no client certificate" in label):
                     self.assertRegex(said, "^denied: ")
         self.assertNotIn("sesame", self.drom.log())
