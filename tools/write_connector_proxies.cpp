@@ -29,7 +29,7 @@ void write_component(std::ostream& out, const ComponentInfo& info) {
   out << "}, " << info.calls_route << ", " << info.stands_in << ", InProcess{"
       << static_cast<int>(info.in_process) << "}, {";
   write_texts(out, info.message_id_headers);
-  out << "}});\n";
+  out << "}, " << info.limits_size << ", " << info.stubbed_by_star << "});\n";
 }
 
 void write_bean(std::ostream& out, const BeanInfo& info) {

@@ -6,6 +6,7 @@
 #include <cerrno>
 
 #include "base/stated_charset.hpp"
+#include "base/text.hpp"
 #include "base/text_decoder.hpp"
 #include "base/utf8.hpp"
 
@@ -15,13 +16,6 @@ namespace {
 constexpr size_t kNameMax = 40;
 constexpr size_t kDeclarationBytesMax = 200;
 constexpr std::string_view kDeclarationStart = "<?xml";
-
-std::string lower(std::string_view name) {
-  std::string out(name);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c + 32);
-  return out;
-}
 
 // Keeps remote input from passing iconv options such as "//TRANSLIT".
 bool is_name(std::string_view charset) {
@@ -33,7 +27,7 @@ bool is_name(std::string_view charset) {
 
 // Maps charsets to the supersets that senders mean by them. iconv's Shift_JIS has no backslash.
 std::string iconv_name(const std::string& charset) {
-  const std::string name = lower(charset);
+  const std::string name = ascii_lower(charset);
   if (name == "shift_jis" || name == "shift-jis" || name == "sjis") return "cp932";
   if (name == "gb2312") return "gbk";
   return charset;
@@ -85,7 +79,7 @@ Error unknown(std::string_view charset) {
 
 // Without a byte order mark UTF-16 and UTF-32 are big-endian (RFC 2781); iconv takes the machine's.
 std::string with_byte_order(std::string_view bytes, std::string_view charset) {
-  std::string name = lower(charset);
+  std::string name = ascii_lower(charset);
   const bool marked = bytes.starts_with("\xFE\xFF") || bytes.starts_with("\xFF\xFE") ||
                       bytes.starts_with(std::string_view("\0\0\xFE\xFF", 4));
   if (!marked && (name == "utf-16" || name == "utf-32")) name += "be";
@@ -110,7 +104,7 @@ bool begins_with_utf8_letter(std::string_view bytes) {
 
 // Windows labels windows-1252 as ISO-8859-1, which has control characters where the two differ.
 bool is_western(std::string_view charset) {
-  const std::string name = lower(charset);
+  const std::string name = ascii_lower(charset);
   return name == "iso-8859-1" || name == "latin1" || name == "windows-1252" || name == "cp1252";
 }
 
@@ -140,7 +134,7 @@ std::string_view declared_charset(std::string_view bytes) {
   const std::string_view rest = head.substr(quote + 1);
   const std::string_view name = rest.substr(0, rest.find(head[quote]));
   // A declaration that is readable as ASCII is not in UTF-16, although .NET often says so.
-  return lower(name).starts_with("utf") && !is_utf8_charset(name) ? "" : name;
+  return ascii_lower(name).starts_with("utf") && !is_utf8_charset(name) ? "" : name;
 }
 
 std::string_view stated_charset(std::string_view bytes) {
@@ -159,7 +153,7 @@ bool has_utf8_letters(std::string_view bytes) {
 }
 
 bool is_utf8_charset(std::string_view charset) {
-  const std::string name = lower(charset);
+  const std::string name = ascii_lower(charset);
   return name == "utf-8" || name == "utf8" || name == "us-ascii" || name == "ascii";
 }
 
@@ -262,7 +256,7 @@ class TextDecoder::State {
     if (charset_.empty() && (zeros(0) || zeros(1)))
       return Error(ErrorKind::data, "the text looks like UTF-16 without a byte order mark", kHint);
     if (charset_.empty()) charset_ = "UTF-8";
-    if (lower(charset_) == "utf-16" && zeros(1)) charset_ += "LE";
+    if (ascii_lower(charset_) == "utf-16" && zeros(1)) charset_ += "LE";
     return open();
   }
 

@@ -1,6 +1,7 @@
 // Small tools for parsers of ASCII text. Pure; independent of the locale.
 #pragma once
 
+#include <string>
 #include <string_view>
 
 namespace drom {
@@ -12,6 +13,13 @@ inline std::string_view trim(std::string_view text) {
   while (!text.empty() && (text.front() == ' ' || text.front() == '\t')) text.remove_prefix(1);
   while (!text.empty() && (text.back() == ' ' || text.back() == '\t')) text.remove_suffix(1);
   return text;
+}
+
+inline std::string ascii_lower(std::string_view text) {
+  std::string out(text);
+  for (char& c : out)
+    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
+  return out;
 }
 
 // -1 for any other character.

@@ -57,7 +57,7 @@ class EngineContext final : public BuildContext {
   Planner& planner() { return planner_; }
   Arounds& arounds() { return *arounds_; }
   EndpointTable& endpoints() { return endpoints_; }
-  // True if the parts of catalog::kStubbedByStar are replaced.
+  // True if the parts with ComponentInfo::stubbed_by_star are replaced.
   bool star_stubs_more() const { return star_stubs_more_; }
   std::vector<Hook>& bean_starts() { return bean_starts_; }
   std::vector<Hook>& starts() { return starts_; }

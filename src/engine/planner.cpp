@@ -280,7 +280,8 @@ RoutePolicy::DeadLetter Planner::build_dead_letter(const StepSpec& spec, const C
   letter.use_original_message = config.flag("useOriginalMessage");
   letter.routes = &RouteGraph::of(context_);
   const ComponentInfo* const component = context_.registry().component_of(uri);
-  letter.limits_size = component && !component->message_id_headers.empty();
+  letter.limits_size =
+      component && (component->limits_size || !component->message_id_headers.empty());
   return letter;
 }
 

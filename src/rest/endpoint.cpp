@@ -140,7 +140,10 @@ Result<std::unique_ptr<Endpoint>> make_rest_endpoint(const Config&, BuildContext
 }  // namespace
 
 void register_rest_endpoint(Registry& registry) {
-  registry.add(ComponentInfo{"rest", rest_endpoint_spec, make_rest_endpoint});
+  registry.add(ComponentInfo{.scheme = "rest",
+                             .spec = rest_endpoint_spec,
+                             .make = make_rest_endpoint,
+                             .stubbed_by_star = true});
   registry.bind("rest", std::make_shared<Alias>(Alias{become_http}));
 }
 

@@ -20,6 +20,11 @@ inline OptionSpec inert_option(std::string name, OptionType type, const std::str
   return {.name = std::move(name), .type = type, .doc = "Has no effect: " + reason + "."};
 }
 
+inline OptionSpec as_secret(OptionSpec spec) {
+  spec.secret = true;
+  return spec;
+}
+
 // bridgeErrorHandler, for a source without errors of its own.
 inline OptionSpec nothing_to_bridge() {
   return inert_option("bridgeErrorHandler", OptionType::boolean, "this source cannot fail");

@@ -55,6 +55,11 @@ struct ComponentInfo {
   InProcess in_process = InProcess::no;
   // The headers that identify a message of a source, with the same values in each delivery.
   std::vector<std::string> message_id_headers = {};
+  // A target can refuse a message for its headers. It goes without saying with message_id_headers.
+  bool limits_size = false;
+  // `--stub '*'` replaces it although it exists. Earlier releases lacked it, so a dry run that
+  // relies on its stub would start to reach real servers, or to trigger routes that do.
+  bool stubbed_by_star = false;
 
   bool stays_in_process() const { return calls_route || stands_in || in_process != InProcess::no; }
 };

@@ -170,6 +170,7 @@ ComponentInfo component() {
   ComponentInfo info{kDialect.scheme, spec_of<kDialect>, make_bucket_endpoint<kDialect>};
   info.message_id_headers = {kDialect.key_header, kDialect.header("ETag"),
                              kDialect.header("LastModified")};
+  info.stubbed_by_star = true;
   return info;
 }
 

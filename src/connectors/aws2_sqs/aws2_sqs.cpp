@@ -253,6 +253,7 @@ void register_aws2_sqs_connector(Registry& registry) {
   ComponentInfo info{"aws2-sqs", sqs::queue_spec, sqs::make_queue_endpoint};
   info.steering = {{"CamelAwsSqsOperation", "write operation at the endpoint"}};
   info.message_id_headers = {sqs::kMessageIdHeader};
+  info.stubbed_by_star = true;
   registry.add(std::move(info));
   registry.add(sqs::sns_component());
 }

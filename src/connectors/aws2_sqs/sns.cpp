@@ -315,8 +315,7 @@ Result<std::unique_ptr<Endpoint>> make_topic_endpoint(const Config& config, Buil
 
 ComponentInfo sns_component() {
   ComponentInfo out{"aws2-sns", topic_spec, make_topic_endpoint};
-  // Marks a broker, to which a dead letter that is too large goes again without its reason.
-  out.message_id_headers = {"CamelAwsSnsMessageId"};
+  out.limits_size = out.stubbed_by_star = true;
   return out;
 }
 

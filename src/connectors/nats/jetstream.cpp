@@ -1,9 +1,12 @@
 #include "connectors/nats/jetstream.hpp"
 
+#include "codec/member.hpp"
 #include "drom/base/json.hpp"
 
 namespace drom::nats {
 namespace {
+
+using codec::member;
 
 // From the server's errors.json.
 constexpr int64_t kAccountFull = 10002;
@@ -12,12 +15,6 @@ constexpr int64_t kMessageTooLarge = 10054;
 constexpr int64_t kStreamNotFound = 10059;
 constexpr int64_t kHeadersTooLarge = 10097;
 constexpr int64_t kNsPerMs = 1'000'000;
-
-// Null if it is missing.
-Value member(const Value& of, std::string_view name) {
-  const Value* const found = of.is_object() ? of.as_object()->find(name) : nullptr;
-  return found ? *found : Value();
-}
 
 int64_t integer_in(const Value& of, std::string_view name) {
   return member(of, name).to_int().value_or(0);

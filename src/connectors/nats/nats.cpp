@@ -115,6 +115,7 @@ void register_nats_connector(Registry& registry) {
   registry.bind("nats", std::make_shared<AttemptHeader>(AttemptHeader{"nats.deliveryCounter", 1}));
   ComponentInfo info{"nats", nats::endpoint_spec, nats::make_endpoint};
   info.message_id_headers = {"nats.id"};
+  info.stubbed_by_star = true;
   registry.add(std::move(info));
 }
 

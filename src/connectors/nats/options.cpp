@@ -25,11 +25,6 @@ Error wrong(std::string what, std::string hint) {
   return Error(ErrorKind::config, std::move(what), std::move(hint));
 }
 
-OptionSpec secret(OptionSpec spec) {
-  spec.secret = true;
-  return spec;
-}
-
 OptionSpec time_option(const char* name, const char* doc, const char* fallback) {
   return bounded(option(name, duration, doc, fallback), 100, kHourMs);
 }
@@ -38,10 +33,11 @@ std::vector<OptionSpec> own_options() {
   return {
       required_option("topic", text,
                       "The subject; that of a source can have the wildcards * and >."),
-      secret(option("servers", text,
-                    "Addresses with commas between them: HOST:PORT, nats://USER:PASSWORD@HOST:PORT "
-                    "or tls://HOST:PORT.",
-                    "localhost:4222")),
+      as_secret(
+          option("servers", text,
+                 "Addresses with commas between them: HOST:PORT, nats://USER:PASSWORD@HOST:PORT "
+                 "or tls://HOST:PORT.",
+                 "localhost:4222")),
       option("jetstreamEnabled", boolean,
              "Whether a stream keeps the messages; without it they arrive at most once.", "false"),
       option(
@@ -51,8 +47,8 @@ std::vector<OptionSpec> own_options() {
       option("streamSubjects", list,
              "The subjects of a stream that is created; by default the topic.", "", "orders.>"),
       option("username", text, "The user."),
-      secret(option("password", text, "The password.", "", "{{env:NATS_PASSWORD}}")),
-      secret(option("token", text, "The token, instead of a user.")),
+      as_secret(option("password", text, "The password.", "", "{{env:NATS_PASSWORD}}")),
+      as_secret(option("token", text, "The token, instead of a user.")),
       option("credentialsFilePath", text, "A file with the user's JWT and seed.", "", "shop.creds"),
       option("nkey", text, "The user's public NKey."),
       option("nkeySeedFile", text, "A file with the seed of that key."),

@@ -77,7 +77,8 @@ Result<std::unique_ptr<Endpoint>> make_once(const Config&, BuildContext&) {
 }  // namespace
 
 void register_once_connector(Registry& registry) {
-  registry.add(ComponentInfo{"once", once_spec, make_once});
+  registry.add(ComponentInfo{
+      .scheme = "once", .spec = once_spec, .make = make_once, .stubbed_by_star = true});
   registry.bind("once", std::make_shared<Alias>(Alias{become_timer}));
 }
 

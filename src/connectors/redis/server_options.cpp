@@ -36,11 +36,6 @@ Error wrong(std::string what, std::string hint) {
   return Error(ErrorKind::config, std::move(what), std::move(hint));
 }
 
-OptionSpec secret(OptionSpec spec) {
-  spec.secret = true;
-  return spec;
-}
-
 // The first argument of Spring's constructors is a host or another bean.
 std::string_view parent_of(const Config& config) {
   for (const char* const name : {"redisTemplate", "listenerContainer", "connectionFactory"})
@@ -273,9 +268,9 @@ void add_server_options(ConfigSpec& spec) {
       option("serializer", text,
              "string (StringRedisSerializer) or bytes; only bytes lets Java-serialized data pass."),
       option("username", text, "The ACL user."),
-      secret(option("password", text, "The password.", "", "{{env:REDIS_PASSWORD}}")),
+      as_secret(option("password", text, "The password.", "", "{{env:REDIS_PASSWORD}}")),
       option("sentinelUsername", text, "The ACL user at the sentinels."),
-      secret(option("sentinelPassword", text, "The password at the sentinels.")),
+      as_secret(option("sentinelPassword", text, "The password at the sentinels.")),
       bounded(option("database", integer, "The number of the database.", "0"), 0, INT32_MAX),
       option("clientName", text, "The name that CLIENT LIST shows."),
       option("ssl", boolean, "Whether connections use TLS.", "false"),

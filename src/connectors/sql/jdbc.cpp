@@ -229,7 +229,8 @@ void register_jdbc(Registry& registry) {
       .make = make_jdbc,
       .aliases = {"spring-jdbc"},
       .path_is_code = true,
-      .steering = {{"CamelRetrieveGeneratedKeys", "end the statement with RETURNING id"}}});
+      .steering = {{"CamelRetrieveGeneratedKeys", "end the statement with RETURNING id"}},
+      .stubbed_by_star = true});
   for (const char* const scheme : {"jdbc", "spring-jdbc"})
     registry.bind(scheme, std::make_shared<Alias>(Alias{find_statement}));
   registry.bind("", std::make_shared<BodyFlow>(BodyFlow{body_effect}));

@@ -12,12 +12,7 @@ inline constexpr std::string_view kOptional = "Dromedary has it";
 // Those among them that Camel lacks.
 inline constexpr std::string_view kOwnOptional[] = {"ibmmq", "rabbitmq", "redis"};
 
-// `--stub '*'` replaces these although they exist. Earlier releases lacked them, so a dry run that
-// relies on their stubs would start to reach real servers, or to trigger routes that do.
-inline constexpr std::string_view kStubbedByStar[] = {
-    "aws2-s3", "aws2-sns", "aws2-sqs", "jdbc", "minio", "nats", "once", "rest", "spring-jdbc"};
-
-// Beside "*" in a list of stubs, for a build that never starts: only what is missing is replaced.
+// Beside "*" in a list of stubs: only what is missing is replaced.
 inline constexpr std::string_view kMissingOnly = "*missing";
 
 std::string_view rows(Kind kind);

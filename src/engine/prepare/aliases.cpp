@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "config/uri_text.hpp"
-#include "engine/catalog/catalog_names.hpp"
 #include "engine/endpoint_options.hpp"
 #include "engine/stand_ins.hpp"
 #include "spi/alias.hpp"
@@ -102,8 +101,8 @@ class AliasRewriter {
 }  // namespace
 
 bool is_stubbed_by_star(EngineContext& context, std::string_view scheme) {
-  return context.star_stubs_more() && std::ranges::count(catalog::kStubbedByStar, scheme) > 0 &&
-         context.registry().component(scheme) && !is_replaced(context.registry(), scheme);
+  const ComponentInfo* const component = context.registry().component(scheme);
+  return context.star_stubs_more() && component && component->stubbed_by_star;
 }
 
 void warn_of_star(BuildContext& context, const std::string& part, const Location& where) {

@@ -21,7 +21,7 @@ struct RouteTemplateSpec {
   std::vector<BeanSpec> beans;  // made once per use; {{name}} refers to them
   RouteSpec route;
   bool built_in = false;         // has no file, so its problems are reported where it is used
-  bool stubbed_by_star = false;  // like the schemes of catalog::kStubbedByStar
+  bool stubbed_by_star = false;  // like ComponentInfo::stubbed_by_star
 };
 
 struct TemplatedRouteSpec {

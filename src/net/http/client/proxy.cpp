@@ -1,14 +1,9 @@
 #include "net/http/client/proxy.hpp"
 
+#include "base/text.hpp"
+
 namespace drom::http {
 namespace {
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c + 32);
-  return out;
-}
 
 bool matches(std::string_view pattern, std::string_view host) {
   if (pattern == "*") return true;
@@ -20,7 +15,7 @@ bool matches(std::string_view pattern, std::string_view host) {
 }  // namespace
 
 bool Proxy::serves(std::string_view target_host) const {
-  const std::string folded = lower(target_host);
+  const std::string folded = ascii_lower(target_host);
   for (const std::string& pattern : direct_hosts)
     if (matches(pattern, folded)) return false;
   return true;
@@ -32,7 +27,7 @@ std::vector<std::string> parse_direct_hosts(std::string_view text) {
     const size_t end = text.find_first_of("|, ");
     const std::string_view one = text.substr(0, end);
     text = end == std::string_view::npos ? std::string_view() : text.substr(end + 1);
-    if (!one.empty()) out.push_back(lower(one));
+    if (!one.empty()) out.push_back(ascii_lower(one));
   }
   return out;
 }
