@@ -4,6 +4,7 @@
 
 #include "base/base64.hpp"
 #include "base/hex.hpp"
+#include "base/text.hpp"
 #include "broker/message.hpp"
 #include "net/http/wire/http_text.hpp"
 
@@ -14,14 +15,8 @@ constexpr std::string_view kMetadataPrefix = "x-amz-meta-";
 constexpr size_t kMetadataBytesMax = 2048;
 constexpr std::string_view kWordStart = "=?UTF-8?";
 // S3 returns names in lower case, and other systems mind the spelling.
-constexpr std::string_view kSpellings[] = {"eventId", "eventType", "Idempotency-Key"};
-
-std::string in_lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out)
-    if (c >= 'A' && c <= 'Z') c = static_cast<char>(c | ' ');
-  return out;
-}
+constexpr std::string_view kSpellings[] = {"eventId", "eventType", "Idempotency-Key",
+                                           "deadLetterReason", "deadLetterRoute"};
 
 std::optional<std::string> decode_quoted(std::string_view text) {
   std::string out;
@@ -78,7 +73,7 @@ std::string decode_words(std::string_view text) {
 Metadata read_metadata(const Headers& fields) {
   Metadata out;
   for (const auto& [field, value] : fields) {
-    const std::string name = in_lower_case(field);
+    const std::string name = ascii_lower(field);
     if (name.starts_with(kMetadataPrefix))
       out[name.substr(kMetadataPrefix.size())] = decode_words(field_of(fields, field));
   }
@@ -87,7 +82,7 @@ Metadata read_metadata(const Headers& fields) {
 
 Result<void> append_metadata(const Metadata& metadata, aws::Pairs& fields) {
   Metadata encoded;  // names can differ in case only
-  for (const auto& [name, value] : metadata) encoded[in_lower_case(name)] = encode_words(value);
+  for (const auto& [name, value] : metadata) encoded[ascii_lower(name)] = encode_words(value);
   size_t bytes = 0;
   for (const auto& [name, value] : encoded) {
     if (!http::is_token(name))

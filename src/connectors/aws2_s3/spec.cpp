@@ -92,7 +92,8 @@ std::vector<OptionSpec> target_options() {
        .type = list,
        .doc = "putObject: the headers that are stored as user metadata; * means all that a broker "
               "would get.",
-       .fallback = "eventId,eventType,Idempotency-Key,traceparent,tracestate"},
+       .fallback = "eventId,eventType,Idempotency-Key,traceparent,tracestate,deadLetterReason,"
+                   "deadLetterRoute"},
       flag("multiPartUpload", false,
            "putObject: sends a body in memory in parts. A stream is always sent so."),
       {.name = "partSize",
