@@ -8,6 +8,7 @@ import urllib.request
 import uuid
 
 from s3_support import DATABASE, FAIL, FAST, KEY, MEGABYTE, PROGRAM, Case, Drom, body, header, route, seen, served, when
+from seams import check_seams, seam_routes
 
 SEAWEED = bool(os.environ.get("DROM_PREFIX_S3"))
 # SeaweedFS stores keys as paths, so it cannot keep the last three.
@@ -150,6 +151,9 @@ class OnServer(Case):
         drom.post("put", '{"n":2}', key="done")
         self.until(self.keys, ["done"])
         self.assertEqual(self.get("done")["Body"], b'{"n":2}')
+
+    def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
+        check_seams(self, self.start(*seam_routes(self.uri(), self.source())))
 
     def test_a_conditional_write_keeps_the_object_of_another_message(self):
         put = self.to(keyName="k", conditionalWritesEnabled=True)

@@ -10,6 +10,7 @@ import uuid
 from amqp_peer.case import PeerCase, route, throw
 from aws_clients import REGION, client, isolate
 from front import Front
+from seams import check_seams, seam_routes
 
 cached_client = functools.cache(client)
 
@@ -20,6 +21,10 @@ def text(value):
 
 def header(name, value):
     return {"setHeader": {"name": name, "simple": value}}
+
+
+def uri_of(endpoint):
+    return endpoint["uri"] + "?" + "&".join(f"{name}={value}" for name, value in endpoint["parameters"].items())
 
 
 def served(path, *steps):
@@ -78,12 +83,16 @@ class Emulated(PeerCase):
 
     def expect_full_dead_letter(self, target):
         """`target` leads to the queue `dead`."""
-        uri = target["uri"] + "?" + "&".join(f"{name}={value}" for name, value in target["parameters"].items())
         names = [f"h{number}" for number in range(8)]
         failing = route("platform-http:/send", *(header(name, "x") for name in names), throw())
-        self.start({"route": {"errorHandler": {"deadLetterChannel": {"deadLetterUri": uri}}, **failing}})
+        self.start({"route": {"errorHandler": {"deadLetterChannel": {"deadLetterUri": uri_of(target)}}, **failing}})
         self.post("/send", "a")
         self.assertLessEqual(set(names), set(self.take("dead", 1)[0]["MessageAttributes"]))
+
+    def expect_seams(self, target):
+        """`target` leads to the queue `q.fifo`."""
+        self.start(*seam_routes(uri_of(target), self.at("q.fifo", maxMessagesPerPoll=10, unwrapSns=True)))
+        check_seams(self, self.drom)
 
     def take(self, name, count):
         """Waits for exactly that many messages, and deletes them."""

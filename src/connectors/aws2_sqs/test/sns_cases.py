@@ -36,6 +36,9 @@ class Publishing(Emulated):
         source = self.at("q.fifo", unwrapSns=True, visibilityTimeout=2, maxMessagesPerPoll=10)
         self.carry_quickstart(target, source, lambda: self.counts("q.fifo") != (0, 0))
 
+    def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
+        self.expect_seams(self.publish(self.topic("t.fifo", q=False))["to"])
+
     def test_a_dead_letter_without_room_for_its_reason_arrives_with_its_own_headers(self):
         self.expect_full_dead_letter(self.publish(self.topic("t", dead=True))["to"])
 
@@ -84,8 +87,7 @@ class Publishing(Emulated):
 
     def test_the_doctor_finds_a_missing_topic_and_one_without_subscribers(self):
         self.topic("good", q=True)
-        targets = self.publish("good"), self.publish(self.topic("lonely")), self.publish("missing"), self.publish("new",
-                                                                                                                  autoCreateTopic=True)
+        targets = [self.publish(name) for name in ("good", self.topic("lonely"), "missing")] + [self.publish("new", autoCreateTopic=True)]
         report = doctor(sys.argv[1], [sending(*targets)]).expect("E0704.*lonely.*no subscription", "E0703.*missing")
         self.assertIn("good' exists", report.ok)
         self.assertEqual(set(self.peer.calls), {"ListTopics", "ListSubscriptionsByTopic"})

@@ -55,6 +55,10 @@ class Sending(Case):
             self.carry_quickstart(self.at(name), source, lambda name=name: self.counts(name) != (0, 0))
             self.folder = outer
 
+    def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
+        self.queue("q.fifo")
+        self.expect_seams(self.at("q.fifo"))
+
     def test_key_and_event_id_become_group_and_deduplication_id(self):
         self.queue("q.fifo")
         self.queue("q")
@@ -309,21 +313,24 @@ class Receiving(Case):
     def test_a_message_that_is_received_twice_runs_once_and_is_deleted_by_its_latest_handle(self):
         self.queue("q")
         self.put("q", "a")
-        handles, deleted = [], []
+        handles, deleted, has_both = [], [], threading.Event()
 
         def receive(request, forward):
-            status, answer = forward(request)
+            if len(handles) > 1:
+                has_both.set()  # the source asks again only when it has read the last answer
+            hidden = {"VisibilityTimeout": 600} if handles else {}  # so that there is no third time
+            status, answer = forward(json.dumps(json.loads(request) | hidden).encode())
             handles.extend(one["ReceiptHandle"] for one in json.loads(answer).get("Messages", []))
             return status, answer
 
-        self.peer.hooks = {"ReceiveMessage": receive, "DeleteMessageBatch": lambda request,
-                           forward: deleted.append(request) or forward(request)}
+        self.peer.hooks["ReceiveMessage"] = receive
+        self.peer.hooks["DeleteMessageBatch"] = lambda request, forward: deleted.append(request) or forward(request)
         self.start(route(self.at("q", visibilityTimeout=1, extendMessageVisibility=False, concurrentConsumers=2), BEGUN, GATE))
-        self.until(lambda: len(handles) > 1)
+        self.until(has_both.is_set)
         self.open_gate()
         self.until_empty("q")
         (entry,) = json.loads(deleted[0])["Entries"]
-        self.assertIn(entry["ReceiptHandle"], handles[1:])
+        self.assertEqual([entry["ReceiptHandle"]], handles[1:])
         self.assertEqual(self.begun(), ["a"])
 
     def test_passing_failures_of_receive_and_delete_repeat_no_message(self):

@@ -175,28 +175,8 @@ class Logins(Case):
         self.assertEqual(drom.post("send", "x"), "x")
 
     def certificate(self):
-        subprocess.run(
-            [
-                "openssl",
-                "req",
-                "-x509",
-                "-newkey",
-                "ec",
-                "-pkeyopt",
-                "ec_paramgen_curve:P-256",
-                "-nodes",
-                "-subj",
-                "/CN=test",
-                "-addext",
-                "subjectAltName=IP:127.0.0.1",
-                "-keyout",
-                self.folder / "key",
-                "-out",
-                self.folder / "pem",
-            ],
-            check=True,
-            capture_output=True,
-        )
+        command = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=test -addext subjectAltName=IP:127.0.0.1"
+        subprocess.run([*command.split(), "-keyout", "key", "-out", "pem"], cwd=self.folder, check=True, capture_output=True)
         pem = self.folder / "pem"
         return f'tls {{cert_file: "{pem}", key_file: "{self.folder}/key", ca_file: "{pem}", verify: true, timeout: 30}}'
 

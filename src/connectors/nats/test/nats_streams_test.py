@@ -3,6 +3,7 @@
 import unittest
 
 from nats_support import PATIENCE_S, ROOT, Case, Nats, core, fails, route, served, source, stream, wait
+from seams import check_seams, seam_routes
 
 OUT = {"to": stream("out")}
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -52,6 +53,9 @@ class Streams(Case):
         stored = self.nats.stored("in")
         self.assertEqual([message.headers["traceparent"] for message in stored], [TRACE] * 30)
         self.assertNotIn("secret", str(stored))
+
+    def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
+        check_seams(self, self.start(*seam_routes(stream("in"), source())))
 
     def test_a_repeated_id_is_dropped_once_for_each_subject_and_that_is_told(self):
         sends = [
