@@ -243,6 +243,9 @@ void Session::receive(const DeliveryPtr& delivery) {
       delivery->crashes = earlier->crashes;
       delivery->deliveries = std::max(delivery->deliveries, earlier->deliveries);
       delivery->key = earlier->key;
+      auto entry = numbers_.extract(at);
+      entry.key() = delivery->id;
+      numbers_.insert(std::move(entry));
       earlier = delivery;
       return;
     }

@@ -90,8 +90,9 @@ class Session : public std::enable_shared_from_this<Session> {
   std::unique_ptr<Alarm> work_ = clock_.make_alarm();     // wakes write()
   std::unique_ptr<Alarm> written_ = clock_.make_alarm();  // wakes close()
 
-  std::unordered_map<uint64_t, Item> items_;           // from the fetch to the acknowledgement
-  std::unordered_map<std::string, uint64_t> numbers_;  // by id, with Features::repeats_held
+  std::unordered_map<uint64_t, Item> items_;  // from the fetch to the acknowledgement
+  // With Features::repeats_held. The keys are the ids of the deliveries in items_.
+  std::unordered_map<std::string_view, uint64_t> numbers_;
   size_t bytes_ = 0;
   Backlog backlog_;
   std::vector<uint64_t> done_;

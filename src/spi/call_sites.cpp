@@ -7,23 +7,45 @@
 #include "spi/forwarding.hpp"
 
 namespace drom {
+namespace {
 
 // FNV-1a, between two rounds of the finalizer of SplitMix64.
-uint64_t call_hash(uint64_t seed, std::string_view text) {
-  const auto mix = [](uint64_t x) {
+class Hash {
+ public:
+  explicit Hash(uint64_t seed) : state_(mix(seed + 0x9e3779b97f4a7c15)) {}
+  void add(char c) { state_ = (state_ ^ static_cast<unsigned char>(c)) * 0x100000001b3; }
+  uint64_t end(size_t size) const { return mix(state_ + size); }
+
+ private:
+  static uint64_t mix(uint64_t x) {
     x = (x ^ (x >> 30)) * 0xbf58476d1ce4e5b9;
     x = (x ^ (x >> 27)) * 0x94d049bb133111eb;
     return x ^ (x >> 31);
-  };
-  uint64_t out = mix(seed + 0x9e3779b97f4a7c15);
-  for (const char c : text) out = (out ^ static_cast<unsigned char>(c)) * 0x100000001b3;
-  return mix(out + text.size());
+  }
+  uint64_t state_;
+};
+
+}  // namespace
+
+uint64_t call_hash(uint64_t seed, std::string_view text) {
+  Hash hash(seed);
+  for (const char c : text) hash.add(c);
+  return hash.end(text.size());
 }
 
+// Each step of a hash waits for the one before, so two in one loop take hardly longer than one.
 std::string call_digest(std::string_view head, std::string_view tail) {
-  std::string out;
-  for (const uint64_t seed : {1U, 2U}) out += hex_number(call_hash(call_hash(seed, head), tail));
-  return out;
+  uint64_t high = 1, low = 2;
+  for (const std::string_view text : {head, tail}) {
+    Hash first(high), second(low);
+    for (const char c : text) {
+      first.add(c);
+      second.add(c);
+    }
+    high = first.end(text.size());
+    low = second.end(text.size());
+  }
+  return hex_number(high) + hex_number(low);
 }
 
 uint64_t header_key(std::string_view name) {

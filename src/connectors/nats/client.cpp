@@ -14,6 +14,7 @@ namespace {
 constexpr milliseconds kRefusalPeriod{500};
 constexpr milliseconds kPingTimeout{5000};
 constexpr milliseconds kDrainTimeout{1000};
+constexpr size_t kUrgentMax = 16;  // larger batches want throughput, not a short delay
 
 Error refused(const std::string& words) {
   return Error(ErrorKind::denied, "NATS says: " + words,
@@ -179,13 +180,23 @@ async<Result<std::string>> Client::ask_for_refusal(bool pings) {
   co_return out;
 }
 
-void Client::write(Calls calls, uint64_t first) {
-  lane_->get().push([wire = wire_, calls = std::move(calls), first] { wire->write(calls, first); });
+void Client::write(Calls calls, uint64_t first, bool ping_follows) {
+  const bool urgent = !ping_follows && calls.size() <= kUrgentMax;
+  const uint64_t turn = urgent ? wire_->next_turn() : 0;
+  lane_->get().push([wire = wire_, calls = std::move(calls), first, turn] {
+    wire->write(calls, first);
+    if (turn != 0) wire->hurry(turn);
+  });
 }
 
 void Client::send(Calls calls) {
   std::erase_if(calls, [&](const CallPtr& call) { return !fits(*call); });
-  if (!failure_ && !calls.empty()) write(std::move(calls), 0);
+  if (!failure_ && !calls.empty()) write(std::move(calls), 0, false);
+}
+
+void Client::send(Answers answers) {
+  if (failure_ || answers.subjects.empty()) return;
+  lane_->get().push([wire = wire_, answers = std::move(answers)] { wire->write(answers); });
 }
 
 // The server would end the connection over a message that is too large.
@@ -207,11 +218,12 @@ async<> Client::run(Calls calls) {
   for (CallPtr& call : flight.waiting)
     if (!fits(*call)) flight.finish(call);
   if (flight.left == 0) co_return;
-  write(flight.waiting, flight.first);
   const auto is_plain = [](const CallPtr& call) {
     return call && call->wants == Call::Wants::nothing;
   };
-  if (std::ranges::any_of(flight.waiting, is_plain)) {
+  const bool pings = std::ranges::any_of(flight.waiting, is_plain);
+  write(flight.waiting, flight.first, pings);
+  if (pings) {
     co_await examine(flight, true);
     for (CallPtr& call : flight.waiting)
       if (is_plain(call)) flight.finish(call);

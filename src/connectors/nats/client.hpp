@@ -30,6 +30,14 @@ struct Call : broker::Outgoing {
 using CallPtr = std::shared_ptr<Call>;
 using Calls = std::vector<CallPtr>;
 
+// One word for many subjects, which costs far less than a Call for each.
+struct Answers {
+  void add(std::string_view subject) { subjects.append(subject).push_back('\0'); }
+
+  const char* word = "";
+  std::string subjects{};  // each ends with a null
+};
+
 // Error::type of a request that nobody has subscribed to.
 inline constexpr std::string_view kNoResponders = "no_responders";
 
@@ -74,6 +82,7 @@ class Client : public std::enable_shared_from_this<Client> {
 
   // Writes in the order of the calls, and waits for nothing.
   void send(Calls calls);
+  void send(Answers answers);
   // Returns when each call has its `reply` or its `failure`. One that wants nothing has
   // reached the server then.
   async<> run(Calls calls);
@@ -87,7 +96,7 @@ class Client : public std::enable_shared_from_this<Client> {
 
   async<Result<void>> connect_to(Address address);
   bool fits(Call& call) const;
-  void write(Calls calls, uint64_t first);
+  void write(Calls calls, uint64_t first, bool ping_follows);
   async<Result<std::string>> ask_for_refusal(bool pings);
   async<> examine(Flight& flight, bool pings);
   void take();

@@ -30,7 +30,8 @@ struct Outbound {
   std::vector<std::pair<std::string, std::string>> fields{};
 };
 
-// Owns a message of the library. Views are valid as long as it lives.
+// Owns a message of the library. Views are valid as long as it lives. Destroy many together: each
+// wakes the thread that frees them, unless it is still at work.
 class Inbound {
  public:
   using Fields = std::vector<std::pair<std::string_view, std::string>>;

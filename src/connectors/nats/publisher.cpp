@@ -72,12 +72,11 @@ class NatsPublisher final : public broker::Publisher {
       return written.error();
     if (o_.jetstream) {
       Result<std::string> key = text_or(o_.key, identity.key, exchange, scope);
-      const Result<std::string> id = text_or(o_.id, identity.id, exchange, scope);
+      const Result<std::string> id = text_or(o_.id, "", exchange, scope);
       if (!key) return key.error();
       if (!id) return id.error();
       if (!key->empty()) out->message.add(kKeyField, std::move(*key));
-      // An id counts for the whole stream, and one event can go to several of its subjects.
-      if (o_.deduplicates) out->message.add(kIdField, o_.subject + ":" + *id);
+      if (o_.deduplicates) out->message.add(kIdField, scoped(id->empty() ? identity.id : *id));
     }
     out->bytes = out->message.size();
     return broker::OutgoingPtr(std::move(out));
@@ -105,9 +104,12 @@ class NatsPublisher final : public broker::Publisher {
     const std::shared_ptr<Client> client = link_->client;
     co_await client->run(std::move(calls));
     if (!o_.jetstream) co_return;
+    std::vector<Inbound> read;
+    read.reserve(batch.size());
     for (const broker::OutgoingPtr& one : batch) {
       auto& send = static_cast<Send&>(*one);
       send.duplicate = read_confirmation(send);
+      read.push_back(std::move(send.reply));
       if (send.duplicate) note_duplicate();
       // The stream can have been deleted.
       if (send.failure && send.failure->retryable() && !o_.stream.empty()) ready_ = false;
@@ -120,6 +122,14 @@ class NatsPublisher final : public broker::Publisher {
   }
 
  private:
+  // An id counts for the whole stream, and one event can go to several of its subjects.
+  std::string scoped(std::string_view id) const {
+    std::string out;
+    out.reserve(o_.subject.size() + 1 + id.size());
+    out.append(o_.subject).append(":").append(id);
+    return out;
+  }
+
   async<Result<std::shared_ptr<Client>>> shared_client() {
     const Gate::Permit turn = co_await link_->connecting->acquire();
     if (link_->client && link_->client->usable()) co_return link_->client;

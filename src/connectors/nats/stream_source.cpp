@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <deque>
+#include <span>
 
 #include "broker/message.hpp"
 #include "connectors/nats/jetstream.hpp"
@@ -37,14 +38,18 @@ struct StreamSource {
   std::shared_ptr<LazyLane> lane;
   // Messages that a lost connection has not settled. The next one returns them to the server, unless
   // they can be with another process by then.
-  Calls unsettled{};
+  Answers unsettled{};
   SteadyTime unsettled_until{};
 };
 
-CallPtr answer(const broker::Delivery& to, const char* word,
-               Call::Wants wants = Call::Wants::nothing) {
-  const std::string_view subject = static_cast<const Pulled&>(to).message.reply();
-  return std::make_shared<Call>(Outbound{std::string(subject), word}, wants);
+std::string_view reply_of(const broker::DeliveryPtr& delivery) {
+  return static_cast<const Pulled&>(*delivery).message.reply();
+}
+
+Answers answer(std::span<const broker::DeliveryPtr> messages, const char* word) {
+  Answers out{word};
+  for (const broker::DeliveryPtr& one : messages) out.add(reply_of(one));
+  return out;
 }
 
 class PullSubscription final : public broker::Subscription {
@@ -63,15 +68,15 @@ class PullSubscription final : public broker::Subscription {
     if (!done) co_return done;
     done = co_await refresh();
     if (!done && done.error().type == kNotFound) {
-      source_->unsettled.clear();
+      source_->unsettled = Answers();
       done = co_await create_consumer(*client_, o_, stream_);
       if (done) done = co_await refresh();
     }
     if (!done) co_return done;
     source_->state->renew_period =
         std::clamp(info_.ack_wait / 4, milliseconds(25), kRenewPeriodMax);
-    Calls unsettled = std::exchange(source_->unsettled, Calls());
-    if (clock_.steady() < source_->unsettled_until) client_->send(std::move(unsettled));
+    Answers left = std::exchange(source_->unsettled, Answers());
+    if (clock_.steady() < source_->unsettled_until) client_->send(std::move(left));
     co_return done;
   }
 
@@ -122,9 +127,7 @@ class PullSubscription final : public broker::Subscription {
 
   // The request also reveals a dead connection and a deleted consumer.
   async<Result<void>> renew(const Deliveries& held) override {
-    Calls calls;
-    for (const broker::DeliveryPtr& one : with_own(held)) calls.push_back(answer(*one, "+WPI"));
-    client_->send(std::move(calls));
+    client_->send(answer(with_own(held), "+WPI"));
     return refresh();
   }
 
@@ -134,7 +137,7 @@ class PullSubscription final : public broker::Subscription {
     const Deliveries all = with_own(held);
     const Result<void> released = co_await settle(all, "-NAK");
     if (released) co_return released;
-    for (const broker::DeliveryPtr& one : all) source_->unsettled.push_back(answer(*one, "-NAK"));
+    source_->unsettled = answer(all, "-NAK");
     source_->unsettled_until = refreshed_ + info_.ack_wait;
     co_return released;
   }
@@ -314,15 +317,11 @@ class PullSubscription final : public broker::Subscription {
   // The server works through the answers in their order, so the last one confirms all.
   async<Result<void>> settle(const Deliveries& messages, const char* word) {
     if (messages.empty()) co_return Result<void>();
-    Calls calls;
-    calls.reserve(messages.size());
-    for (size_t i = 0; i + 1 < messages.size(); ++i) calls.push_back(answer(*messages[i], word));
-    client_->send(std::move(calls));
-    const CallPtr last = answer(*messages.back(), word, Call::Wants::reply);
-    Calls confirmed(1, last);
-    co_await client_->run(std::move(confirmed));
-    if (!last->failure) co_return Result<void>();
-    if (last->failure->type != kNoResponders) co_return *last->failure;
+    client_->send(answer(std::span(messages).first(messages.size() - 1), word));
+    const Result<Inbound> last =
+        co_await client_->request(std::string(reply_of(messages.back())), word);
+    if (last) co_return Result<void>();
+    if (last.error().type != kNoResponders) co_return last.error();
     co_return Error(ErrorKind::not_connected, "the consumer " + o_.group + " is gone");
   }
 

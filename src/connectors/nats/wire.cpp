@@ -1,5 +1,7 @@
 #include "connectors/nats/wire.hpp"
 
+#include <sched.h>
+
 namespace drom::nats {
 namespace {
 
@@ -63,6 +65,13 @@ natsStatus set_login(natsOptions* options, const ServerSettings& server,
   return status;
 }
 
+// The library's threads, which this one starts, wake each other for every message. With SCHED_BATCH
+// they do not push aside the thread that wakes them, and so find several messages.
+void wake_without_preempting() {
+  const sched_param none{};
+  if (sched_getscheduler(0) == SCHED_OTHER) sched_setscheduler(0, SCHED_BATCH, &none);
+}
+
 // Without a handler, the library prints to stderr. refusal() reads the same errors.
 void ignore_error(natsConnection*, natsSubscription*, natsStatus, void*) {}
 
@@ -110,6 +119,7 @@ void Wire::mute() {
 
 Result<size_t> Wire::connect(const ServerSettings& server, const Address& address,
                              const credentials::Credential& login) {
+  wake_without_preempting();
   natsOptions* made = nullptr;
   natsStatus status = natsOptions_Create(&made);
   if (status != NATS_OK) return connect_error(status, address);
@@ -161,7 +171,7 @@ void Wire::drain(milliseconds timeout) {
     natsSubscription_WaitForDrainCompletion(messages_, timeout.count());
 }
 
-natsStatus Wire::publish(const Outbound& message, const char* reply) {
+natsStatus Wire::publish(const Outbound& message, const char* reply, std::vector<Inbound>& made) {
   const char* const subject = message.subject.c_str();
   const std::string_view body = message.body.raw();
   const char* const data = std::to_address(body.begin());
@@ -169,17 +179,18 @@ natsStatus Wire::publish(const Outbound& message, const char* reply) {
   if (message.fields.empty())
     return reply ? natsConnection_PublishRequest(connection_, subject, reply, data, size)
                  : natsConnection_Publish(connection_, subject, data, size);
-  natsMsg* made = nullptr;
-  natsStatus status = natsMsg_Create(&made, subject, reply, data, size);
-  const Inbound owner(made);
+  natsMsg* whole = nullptr;
+  natsStatus status = natsMsg_Create(&whole, subject, reply, data, size);
+  made.emplace_back(whole);
   for (const auto& [name, value] : message.fields)
-    if (status == NATS_OK) status = natsMsgHeader_Add(made, name.c_str(), value.c_str());
-  return status == NATS_OK ? natsConnection_PublishMsg(connection_, made) : status;
+    if (status == NATS_OK) status = natsMsgHeader_Add(whole, name.c_str(), value.c_str());
+  return status == NATS_OK ? natsConnection_PublishMsg(connection_, whole) : status;
 }
 
 void Wire::write(const Calls& calls, uint64_t first) {
   natsStatus status = NATS_OK;
   std::string reply;
+  std::vector<Inbound> made;
   for (size_t i = 0; i < calls.size() && status == NATS_OK; ++i) {
     if (!calls[i]) continue;
     const Call& call = *calls[i];
@@ -190,13 +201,31 @@ void Wire::write(const Calls& calls, uint64_t first) {
       if (!replies_) status = subscribe(replies_, inbox_ + "r.*", "", &News::replies);
       reply.assign(inbox_).append("r.").append(std::to_string(first + i));
     }
-    if (status == NATS_OK) status = publish(call.message, reply.empty() ? nullptr : reply.c_str());
+    if (status == NATS_OK)
+      status = publish(call.message, reply.empty() ? nullptr : reply.c_str(), made);
   }
+  end_write(status);
+}
+
+void Wire::write(const Answers& answers) {
+  natsStatus status = NATS_OK;
+  const std::string& all = answers.subjects;
+  for (size_t at = 0; at < all.size() && status == NATS_OK; at = all.find('\0', at) + 1)
+    status = natsConnection_PublishString(connection_, &all[at], answers.word);
+  end_write(status);
+}
+
+void Wire::end_write(natsStatus status) {
   if (status == NATS_OK) return;
   Error error = lost(text_of(status));
   // No later message may overtake the one that has failed.
   natsConnection_Close(connection_);
   tell([&](News& news) { news.end = std::move(error); });
+}
+
+// Only a ping empties the library's buffer. Its answer is of no interest.
+void Wire::hurry(uint64_t turn) {
+  if (turn == last_turn_) natsConnection_FlushTimeout(connection_, 1);
 }
 
 Result<void> Wire::ping(milliseconds timeout) {

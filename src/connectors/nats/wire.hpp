@@ -3,6 +3,7 @@
 
 #include <nats/nats.h>
 
+#include <atomic>
 #include <mutex>
 
 #include "connectors/nats/client.hpp"
@@ -22,6 +23,7 @@ class Wire : public std::enable_shared_from_this<Wire> {
       : inbox_(std::move(inbox)), wake_(std::move(wake)) {}
   News take();
   void mute();
+  uint64_t next_turn() { return ++last_turn_; }
 
   // The rest blocks, and belongs to one Lane.
 
@@ -32,6 +34,9 @@ class Wire : public std::enable_shared_from_this<Wire> {
   void drain(milliseconds timeout);
   // Calls are numbered from `first`. A reply comes to the inbox, followed by that number.
   void write(const Calls& calls, uint64_t first);
+  void write(const Answers& answers);
+  // Sends what the library would keep for a millisecond, unless a later turn will do that.
+  void hurry(uint64_t turn);
   Result<void> ping(milliseconds timeout);
   // The server's words when it last refused a subject; empty if it never has.
   std::string refusal();
@@ -42,7 +47,8 @@ class Wire : public std::enable_shared_from_this<Wire> {
 
   natsStatus subscribe(natsSubscription*& out, const std::string& subject, const std::string& group,
                        std::vector<Inbound> News::* queue);
-  natsStatus publish(const Outbound& message, const char* reply);
+  natsStatus publish(const Outbound& message, const char* reply, std::vector<Inbound>& made);
+  void end_write(natsStatus status);
   template <class Change>
   void tell(Change change);
 
@@ -50,6 +56,7 @@ class Wire : public std::enable_shared_from_this<Wire> {
   natsConnection* connection_ = nullptr;
   natsSubscription* replies_ = nullptr;
   natsSubscription* messages_ = nullptr;
+  std::atomic<uint64_t> last_turn_ = 0;
 
   std::mutex mutex_;  // for the rest
   std::function<void()> wake_;

@@ -32,20 +32,24 @@ void CallOrigins::begin(Exchange& exchange, const EvalEnv& env) const {
 
 // The body counts too, because senders reuse ids, and so does a topic that was created again.
 std::string CallOrigins::source_id(const Message& message) const {
+  constexpr size_t kIdsBytes = 100;
   for (const std::vector<std::string>& names : names_) {
     std::string text;
+    text.reserve(reader_.size() + kIdsBytes);
+    text = reader_;
     const auto add = [&](const std::string& name) {
       const auto header = std::ranges::find_if(message.headers, [&](const Headers::Entry& entry) {
         return entry.origin == HeaderOrigin::route && iequals(entry.first, name);
       });
-      if (header == message.headers.end() || header->second.to_text().empty()) return false;
-      text += '\n' + header->second.to_text();
-      return true;
+      if (header == message.headers.end()) return false;
+      const std::string id = header->second.to_text();
+      text.append("\n").append(id);
+      return !id.empty();
     };
     if (!std::ranges::all_of(names, add)) continue;
     const Value& body = message.body;
-    if (body.is_text() || body.is_bytes()) return call_digest(reader_ + text, body.raw());
-    return call_digest(reader_ + text, body.to_text());
+    if (body.is_text() || body.is_bytes()) return call_digest(text, body.raw());
+    return call_digest(text, body.to_text());
   }
   return {};
 }
