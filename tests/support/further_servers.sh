@@ -26,12 +26,13 @@ install() {
 run_on() {
   local name server package tests log=$build/servers.$1.log
   IFS=$'\t' read -r name server package tests < <(awk -F'\t' -v name="$1" '$1 == name' tests/servers.tsv)
-  local version=
+  local version='' prefix=
   if [[ $package != - ]]; then
     install "$cache/$name" "$package" || { echo "$name: cannot install $package"; return 1; }
+    prefix=$cache/$name
     version=" $(basename "$cache/$name/conda-meta/${package%=*}"-[0-9]*.json | grep -oP -- '-\K[0-9][^-]*(?=-)')"
   fi
-  env -u DROM_CI "DROM_PREFIX_${server^^}=$cache/$name" DROM_SERVERS="$server" \
+  env -u DROM_CI "DROM_PREFIX_${server^^}=$prefix" DROM_SERVERS="$server" \
     tests/support/with_servers.sh tools/run_tests.py "$build" --jobs "$jobs" --tests "^($tests)$" >"$log" 2>&1
   local status=$?
   grep '^failed: ' "$log"
