@@ -171,13 +171,13 @@ TEST_F(HttpClientTest, LeavesAConnectionBeforeTheServerDoes) {
   EXPECT_EQ(server->connections.size(), 3u);
 }
 
-// A listener on `port` that takes no more connections: who connects hears nothing.
+// A listener that takes no more connections: who connects hears nothing.
 struct DeadListener {
   using tcp = boost::asio::ip::tcp;
-  DeadListener(Harness& harness, uint16_t port) : acceptor(harness.io()) {
-    const tcp::endpoint place(boost::asio::ip::address_v4::loopback(), port);
+  explicit DeadListener(Harness& harness) : acceptor(harness.io()) {
     acceptor.open(tcp::v4());
-    acceptor.bind(place);
+    acceptor.bind({boost::asio::ip::address_v4::loopback(), 0});
+    const tcp::endpoint place = acceptor.local_endpoint();
     acceptor.listen(0);
     for (int i = 0; i < 4; ++i) {
       waiting.emplace_back(harness.io());
@@ -191,15 +191,16 @@ struct DeadListener {
 
 TEST_F(HttpClientTest, TriesTheNextAddressWhenOneIsDead) {
   using tcp = boost::asio::ip::tcp;
+  // IPv4 chooses the port, since that is where other tests hold theirs.
+  const DeadListener dead(harness);
+  const uint16_t port = dead.acceptor.local_endpoint().port();
   tcp::acceptor v6(harness.io());
   boost::system::error_code ec;
   v6.open(tcp::v6(), ec);
   if (!ec) v6.set_option(boost::asio::ip::v6_only(true), ec);
-  if (!ec) v6.bind({boost::asio::ip::address_v6::loopback(), 0}, ec);
+  if (!ec) v6.bind({boost::asio::ip::address_v6::loopback(), port}, ec);
   if (ec) GTEST_SKIP() << "no IPv6 here";
   v6.listen();
-  const uint16_t port = v6.local_endpoint().port();
-  const DeadListener dead(harness, port);
   tcp::socket peer(harness.io());
   v6.async_accept(peer, [&](const boost::system::error_code&) {
     peer.send(boost::asio::buffer(kOk, sizeof kOk - 1));
