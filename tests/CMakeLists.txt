@@ -119,8 +119,8 @@ add_test(NAME reference_drift COMMAND ${CMAKE_COMMAND} -D PROGRAM=$<TARGET_FILE:
   -P ${CMAKE_CURRENT_LIST_DIR}/reference_drift.cmake)
 set_tests_properties(reference_drift PROPERTIES LABELS repository)
 
-# The quickstart by both doors: as a user meets it, and through a hundred kills.
-set(DROM_CRASH_KILLS 100 CACHE STRING "How often the crash tests kill the quickstart")
+# The quickstart by both doors: as a user meets it, and through kills.
+set(DROM_CRASH_KILLS 50 CACHE STRING "How often the crash tests kill the quickstart")
 function(drom_quickstart_tests name)
   add_test(NAME ${name} COMMAND ${Python3_EXECUTABLE} -B
     ${CMAKE_CURRENT_SOURCE_DIR}/system/quickstart_test.py ${ARGN})

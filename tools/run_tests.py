@@ -22,6 +22,7 @@ sys.dont_write_bytecode = True
 import schedule  # noqa: E402
 
 Result = tuple[str, str]  # name and outcome
+SYSTEM_BUNDLE = Path("/etc/ssl/certs/ca-certificates.crt")
 
 
 def cases_of_program(report: Path) -> Iterator[Result]:
@@ -120,7 +121,7 @@ def main() -> int:
              for part in schedule.parts_of(test, {} if args.cases else rules["parts"].get(test.name, {}))]
     selected = [test for test in tests
                 if any(re.search(args.tests, name) for name in (test.name, test.whole))
-                and (args.tests or test.name not in rules.get("on_request", []))
+                and (args.tests or not schedule.matches(test, rules.get("on_request", [])))
                 and (not args.quick or schedule.is_quick(test, rules))
                 and (not args.sanitized or schedule.is_sanitized(test, rules))]
 
@@ -137,6 +138,9 @@ def main() -> int:
     # No test may find this machine's cloud account, or ask for instance metadata.
     environment = {name: value for name, value in os.environ.items() if not name.startswith(("AWS_", "AZURE_"))}
     environment |= {"AWS_EC2_METADATA_DISABLED": "true", "AWS_CONFIG_FILE": os.devnull, "AWS_SHARED_CREDENTIALS_FILE": os.devnull}
+    # OpenSSL parses the whole bundle for each TLS client. With one authority in its place, it finds the others in the folder on demand.
+    if Path(environment.get("SSL_CERT_FILE", SYSTEM_BUNDLE)) == SYSTEM_BUNDLE:
+        environment["SSL_CERT_FILE"] = str(next(SYSTEM_BUNDLE.parent.glob("*.0"), SYSTEM_BUNDLE))
     if args.cases:
         environment["GTEST_FILTER"] = args.cases
     if args.quick:

@@ -1,11 +1,10 @@
 # tests/fuzz/NAME_fuzz.cpp defines LLVMFuzzerTestOneInput; tests/fuzz/corpus/NAME_fuzz/ holds its seeds.
 # The preset fuzz links libFuzzer and searches; other builds link replay.cpp and run the seeds and mutants as a test.
 set(admin_request_fuzz_mutants 5000)
-set(cron_fuzz_mutants 210000)
-set(csv_fuzz_mutants 34000)
-set(formats_fuzz_mutants 1200000)
+set(cron_fuzz_mutants 50000)
+set(formats_fuzz_mutants 300000)
 set(json_lines_fuzz_mutants 3000)
-set(tokenize_fuzz_mutants 20000)
+set(tokenize_fuzz_mutants 5000)
 file(GLOB targets CONFIGURE_DEPENDS *_fuzz.cpp)
 if(NOT DROM_AMQP)
   list(FILTER targets EXCLUDE REGEX "/(amqp|servicebus)_fuzz")

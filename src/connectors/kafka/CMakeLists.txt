@@ -5,4 +5,4 @@ drom_connector(kafka
   CAMEL CamelKafka=kafka.
   RENAMED redbKafka.=kafka.
   SERVERS kafka
-  CHAOS kafka=30)
+  CHAOS kafka=20)

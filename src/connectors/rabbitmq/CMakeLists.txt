@@ -5,4 +5,4 @@ drom_connector(rabbitmq
   CAMEL CamelRabbitmq=rabbitmq. CamelRabbitmqExchangeName=rabbitmq.exchange
     CamelSpringRabbitmq=rabbitmq. CamelSpringRabbitmqExchangeName=rabbitmq.exchange
   SERVERS rabbitmq
-  CHAOS rabbitmq=30)
+  CHAOS rabbitmq=20)

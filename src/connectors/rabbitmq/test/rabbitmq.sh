@@ -93,9 +93,8 @@ server_stop() {
   local pid
   touch "$1/stopped"
   pid=$(cat "$1/server.pid" 2>/dev/null || cat "$1/pid" 2>/dev/null)
-  if [[ -n $pid ]] && kill -TERM "$pid" 2>/dev/null; then
-    if ! wait_until 20 eval "! kill -0 $pid"; then kill -KILL "$pid"; fi
-  fi
+  # Nothing of it is needed again, and an orderly end takes six seconds.
+  if [[ -n $pid ]] && kill -KILL "$pid" 2>/dev/null; then wait_until 5 eval "! kill -0 $pid"; fi
   pid=$(cat "$1/epmd.pid" 2>/dev/null) || return 0
   kill -TERM "$pid" 2>/dev/null
   return 0
