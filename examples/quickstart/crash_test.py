@@ -95,7 +95,7 @@ class Poster(threading.Thread):
 def free_port():
     """Below the ports of outgoing connections: a service that is restarted finds it free again."""
     while True:
-        port = random.randrange(20000, 32000)
+        port = random.randrange(20000, 26000)
         with socket.socket() as tcp, socket.socket(type=socket.SOCK_DGRAM) as udp:
             try:
                 tcp.bind(("127.0.0.1", port))

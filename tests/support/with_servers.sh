@@ -50,14 +50,14 @@ keep_running() {
 # free_port: a TCP port of 127.0.0.1 that nobody listens on at this moment, below those that the
 # system gives to outgoing connections: a server that is restarted finds it free again. A folder
 # reserves it against all servers of all with_servers.sh, which bind their ports seconds later.
+# The Python tests do not see these folders, so they take their ports below 26000.
 free_port() {
   /usr/bin/python3 -IS -c 'import errno, glob, os, random, socket, sys
 while True:
-    port = random.randrange(20000, 32000)
-    with socket.socket() as s, socket.socket(type=socket.SOCK_DGRAM) as claim:
+    port = random.randrange(26000, 32000)
+    with socket.socket() as s:
         try:
             s.bind(("127.0.0.1", port))
-            claim.bind(("127.0.0.1", port))  # how the Python tests reserve theirs
             os.mkdir(f"{sys.argv[1]}/port.{port}")
         except OSError as error:
             if error.errno in (errno.EADDRINUSE, errno.EEXIST):
