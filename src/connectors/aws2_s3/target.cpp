@@ -6,6 +6,7 @@
 #include "connectors/aws2_s3/endpoint.hpp"
 #include "connectors/aws2_s3/metadata.hpp"
 #include "connectors/aws2_s3/upload.hpp"
+#include "net/aws/signer.hpp"
 #include "spi/background_work.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/route_graph.hpp"
@@ -129,7 +130,8 @@ Result<std::string> Target::key_of(const Exchange& exchange, Scope& scope) const
   if (o_.key || set_by_step(headers, dialect_.key_header))
     return argument(exchange, scope, dialect_.key_header, o_.key);
   std::string key(headers.text(dialect_.key_header));  // of the object that a source has read
-  if (key.empty() && o_.operation == Operation::put) key = message_id(headers);
+  // The ids of an event's calls are ID and ID/CALL. A server that stores keys as paths cannot keep both.
+  if (key.empty() && o_.operation == Operation::put) key = aws::encode(message_id(headers));
   if (!key.empty()) return key;
   return Error(ErrorKind::data, "the message names no object",
                std::string("set keyName or the header ") + dialect_.key_header);

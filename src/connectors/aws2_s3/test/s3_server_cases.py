@@ -155,6 +155,11 @@ class OnServer(Case):
     def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
         check_seams(self, self.start(*seam_routes(self.uri(), self.source())))
 
+    def test_no_default_key_is_the_folder_of_another(self):
+        self.start(DATABASE, served("put", {"transacted": {"steps": [self.to(), self.to()]}})).post("put", "x")
+        self.until(lambda: len(self.keys()), 2)
+        self.assertEqual([("/" in key, self.get(key)["Body"]) for key in self.keys()], [(False, b"x")] * 2)
+
     def test_a_conditional_write_keeps_the_object_of_another_message(self):
         put = self.to(keyName="k", conditionalWritesEnabled=True)
         drom = self.start(served("put", put))
