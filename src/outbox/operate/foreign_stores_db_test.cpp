@@ -152,7 +152,9 @@ TEST_P(ForeignStores, AnEventOfDebeziumIsMendedButNotReplayed) {
   EXPECT_EQ(changed.warning.find("jsonb") != std::string::npos, postgres());
   start(options_);
   ASSERT_TRUE(wait_for(1));
-  EXPECT_NE(bodies[0].find("1.10"), std::string::npos);
+  // MySQL's json type drops the zero; MariaDB's is text.
+  const bool warned = mysql() && changed.warning.find("json") != std::string::npos;
+  EXPECT_NE(bodies[0].find(warned ? "1.1}" : "1.10"), std::string::npos) << bodies[0];
 }
 
 INSTANTIATE_TEST_SUITE_P(Dialects, ForeignStores, ::testing::ValuesIn(testing::all_dialects()),

@@ -171,8 +171,7 @@ void add_mark_sent(const TableShape& shape, SentPolicy sent, Statements& out) {
   if (sent == SentPolicy::remove) return;
   // Lock the rows until they are deleted, so that both statements affect the same ones.
   const auto [insert, values] = archive_insert(kMysql, shape, "t");
-  out.copy_sent =
-      insert + " SELECT " + values + " FROM " + rows + due + std::string(kMysqlLockLeasedRows);
+  out.copy_sent = insert + " SELECT " + values + " FROM " + rows + due + mysql_for_update("t, l");
 }
 
 std::string next_attempt() {

@@ -19,7 +19,5 @@ Statements make_mysql_statements(const TableShape& shape, SentPolicy sent);
 std::string mysql_bucket(const std::string& key, const std::string& id);
 // The rows `t` of the list $1 whose buckets $3 holds with the token $4, for FROM.
 std::string mysql_leased_rows(const TableShape& shape);
-// Ends a SELECT of these rows. MySQL refuses to lock a JSON_TABLE, and MariaDB has no OF.
-constexpr std::string_view kMysqlLockLeasedRows = " FOR UPDATE /*!80001 OF t, l */";
 
 }  // namespace drom::outbox

@@ -125,9 +125,14 @@ std::string update_listed(const Syntax& syntax, const std::string& table, const 
 }
 
 std::string lock_listed(const Syntax& syntax, const std::string& table, const Listed& listed) {
-  if (syntax.mysql()) return "SELECT 1 FROM " + mysql_listed(table, listed) + " FOR UPDATE";
+  if (syntax.mysql())
+    return "SELECT 1 FROM " + mysql_listed(table + " t", listed) + mysql_for_update("t");
   return "SELECT 1 FROM " + table + " WHERE " + is_listed(syntax, listed) + " ORDER BY " +
          listed.column + " FOR UPDATE";
+}
+
+std::string mysql_for_update(const std::string& tables) {
+  return " FOR UPDATE /*!80001 OF " + tables + " */";
 }
 
 // InnoDB indexes at most 3072 bytes of a column.

@@ -47,6 +47,9 @@ std::string update_listed(const Syntax& syntax, const std::string& table, const 
                           const std::string& changes, const std::string& condition);
 // Locks the listed rows until the end of the transaction. Not for SQLite.
 std::string lock_listed(const Syntax& syntax, const std::string& table, const Listed& listed);
+// Ends a SELECT and locks the rows of these aliases. MySQL refuses to lock a JSON_TABLE, and
+// MariaDB has no OF.
+std::string mysql_for_update(const std::string& tables);
 // The type of an entry in a JSON_TABLE of MySQL.
 std::string mysql_entry_type(bool by_name);
 

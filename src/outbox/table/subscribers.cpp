@@ -5,6 +5,7 @@
 
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/mysql.hpp"
+#include "outbox/table/row_ids.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "sql/leases.hpp"
 
@@ -144,7 +145,7 @@ std::string copy_statement(const Syntax& syntax, const TableShape& from, const s
   // Lock the rows until they are marked, so that both statements affect the same ones.
   if (syntax.mysql())
     return insert(syntax, to) + mysql_leased_rows(from) + " WHERE t.status = 'due' ORDER BY t.id" +
-           std::string(kMysqlLockLeasedRows);
+           mysql_for_update("t, l");
   return insert(syntax, to) + from.sql_table + " AS t WHERE " + syntax.in_ids("t.id", "$1") +
          " AND t.status = 'due' AND " + is_leased(syntax, "t.bucket") + " ORDER BY t.id";
 }
