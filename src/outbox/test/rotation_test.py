@@ -95,7 +95,7 @@ class Database(Case):
     steps:
       - transacted: {{}}
       - idempotentConsumer: {{ header: outbox.eventId, idempotentRepository: inbox }}
-      - to: "sql:INSERT INTO seen (n) VALUES (CAST(:#${{body}} AS INTEGER))"
+      - to: "sql:INSERT INTO seen (n) VALUES (CAST(:#${{body}} AS DECIMAL))"
 - from: {{ uri: "platform-http:/", steps: [to: "outbox:x"] }}
 """, *arguments)
         self.drom.request("POST", "/", "0")
