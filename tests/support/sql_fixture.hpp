@@ -27,9 +27,6 @@
 
 namespace drom::testing {
 
-// MariaDB's client reads the system's authorities for each session, also if it verifies nothing.
-inline const int kWithoutAuthorities = ::setenv("SSL_CERT_FILE", "/dev/null", 1);
-
 // The place of one test; tests whose parameter is the dialect alone use SqlTest.
 class SqlFixture : public ::testing::Test {
  protected:
