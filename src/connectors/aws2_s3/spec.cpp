@@ -84,7 +84,8 @@ std::vector<OptionSpec> target_options() {
                   "copyObject", "listObjects", "createDownloadLink"}},
       {.name = "keyName",
        .doc = "To: the key, with ${...} filled in, unless a step has set the key header. The "
-              "default is the key that a source has read, and for a put then the message id.",
+              "default is the key that a source has read, and for a put then the percent-encoded "
+              "message id.",
        .example = "orders/${header.eventId}.json"},
       {.name = "destinationObjectName",
        .doc = "copyObject: the key of the copy, with ${...} filled in."},
