@@ -10,6 +10,7 @@
 
 #include "drom/rt/log.hpp"
 #include "rt/real_clock.hpp"
+#include "sql/failover/server_finder.hpp"
 #include "sql/pool.hpp"
 #include "sql/wait_hub.hpp"
 
@@ -17,6 +18,7 @@ namespace drom::sql {
 
 // The base of a driver's core, which every waiting call keeps alive. A session has connect(core),
 // reusable(), which is asked when it comes back, and still_there(), asked before it is lent again.
+// The core has plan(), for its ServerFinder.
 template <class Options, class DriverSession>
 struct SessionPool {
   using Session = DriverSession;
@@ -27,12 +29,14 @@ struct SessionPool {
         clock(c),
         log(l),
         real_clock(make_real_clock(context)),
+        servers(options.name, options.connect_timeout, context, *real_clock, l),
         places(options.pool_size, Pool::Spares::allowed) {}
 
   // Borrowed sessions close when they come back.
   void close() {
     opened = false;
     idle.clear();
+    servers.close();
   }
 
   Options options;
@@ -40,6 +44,7 @@ struct SessionPool {
   Clock& clock;  // the routes' clock; only times waits for hints
   Log& log;
   std::unique_ptr<Clock> real_clock;  // of sockets and of the pool
+  ServerFinder servers;
   Pool places;
   std::vector<std::unique_ptr<Session>> idle;  // the last used one at the back
   bool opened = false;
@@ -124,9 +129,11 @@ class PooledDriver : public Driver {
   async<Result<void>> open() final {
     const std::shared_ptr<Core> core = core_;
     if (std::exchange(core->opened, true)) co_return Result<void>();
+    core->servers.open(core->plan(), core);
     Result<void> ready = co_await first_session();
     if (!ready) {
       core->close();
+      co_await core->servers.closed();
       co_return ready;
     }
     core->log.debug("sql",
@@ -134,9 +141,10 @@ class PooledDriver : public Driver {
     co_return ready;
   }
   async<> close() override {
-    core_->hints.cancel();
-    core_->close();
-    co_return;
+    const std::shared_ptr<Core> core = core_;
+    core->hints.cancel();
+    core->close();
+    co_await core->servers.closed();
   }
 
   void take_share(const Seat& seat, ShardShare share) final {

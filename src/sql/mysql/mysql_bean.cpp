@@ -16,10 +16,12 @@ ConfigSpec mysql_spec() {
   spec.doc =
       "A MariaDB (10.6 or later) or MySQL (8.0 or later) server as a data source: a pool of "
       "connections with statements prepared once. Sessions are strict and READ COMMITTED.";
-  ServerBean bean{.url_doc = "The server and the database; the options below override it.",
-                  .url_example = "mysql://app@localhost:3306/shop",
-                  .host_doc = "The server's name or address, or the path of its socket.",
-                  .password_example = "{{env:MYSQL_PWD}}"};
+  ServerBean bean{
+      .url_doc =
+          "The server, or several with commas, and the database; the options below override it.",
+      .url_example = "mysql://app@localhost:3306/shop",
+      .host_doc = "The server's name or address, or the path of its socket.",
+      .password_example = "{{env:MYSQL_PWD}}"};
   bean.own = {
       {.name = "sslmode",
        .type = OptionType::enumeration,
@@ -54,12 +56,12 @@ Result<void> read_mysql_login(const Config& config, credentials::LoginOptions na
   if (!login) return login.error();
   // Without verification the client library logs in before we can see that there is no TLS, and a
   // server can ask for the token in clear text.
-  const bool verified = options.tls == Tls::verify_full ||
-                        (options.tls == Tls::automatic && !options.on_this_machine());
-  if (!verified && login->needs_tls(target.host))
-    return Error(ErrorKind::config, "the token could go to " + target.host + " without TLS",
-                 "write sslmode=verify-full, or set allowWithoutTls of the credentials' bean in a "
-                 "trusted network");
+  for (const ServerAddress& one : options.hosts())
+    if (options.tls_for(one.host) != Tls::verify_full && login->needs_tls(one.host))
+      return Error(
+          ErrorKind::config, "the token could go to " + one.host + " without TLS",
+          "write sslmode=verify-full, or set allowWithoutTls of the credentials' bean in a "
+          "trusted network");
   options.login = std::move(*login);
   return {};
 }
@@ -98,8 +100,12 @@ Result<void> make_mysql_bean(const std::string& name, const Config& config, Buil
     const std::string& host = config.text("host");
     (host.starts_with('/') ? options.socket : options.host) = host;
     if (!host.starts_with('/')) options.socket.clear();
+    options.further_hosts.clear();
   }
-  if (config.has("port")) options.port = static_cast<unsigned>(config.integer("port"));
+  if (config.has("port")) {
+    options.port = static_cast<unsigned>(config.integer("port"));
+    for (ServerAddress& one : options.further_hosts) one.port = static_cast<uint16_t>(options.port);
+  }
   if (config.has("dbname")) options.database = config.text("dbname");
   if (config.has("user")) options.user = config.text("user");
   if (config.has("password")) options.password = config.text("password");

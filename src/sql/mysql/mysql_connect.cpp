@@ -2,11 +2,13 @@
 #include <dlfcn.h>
 #include <signal.h>
 
+#include <algorithm>
 #include <charconv>
 #include <chrono>
 #include <filesystem>
 
 #include "sql/mysql/mysql_connection.hpp"
+#include "sql/mysql/mysql_dial.hpp"
 #include "sql/mysql/mysql_error.hpp"
 
 namespace drom::sql {
@@ -43,17 +45,28 @@ Error no_tls(const MysqlOptions& options) {
 
 }  // namespace
 
-bool MysqlOptions::on_this_machine() const {
-  return !socket.empty() || host == "localhost" || host == "::1" || host.starts_with("127.");
+std::vector<ServerAddress> MysqlOptions::hosts() const {
+  if (!socket.empty()) return {ServerAddress()};
+  std::vector<ServerAddress> out = {{host, static_cast<uint16_t>(port)}};
+  out.insert(out.end(), further_hosts.begin(), further_hosts.end());
+  return out;
+}
+
+MysqlOptions::Tls MysqlOptions::tls_for(const std::string& name) const {
+  if (tls != Tls::automatic) return tls;
+  const bool local =
+      !socket.empty() || name == "localhost" || name == "::1" || name.starts_with("127.");
+  return local ? Tls::prefer : Tls::verify_full;
 }
 
 MysqlConnection::MysqlConnection(const MysqlOptions& options)
     : options_(options), statements_(options.statements_max) {}
 
 Result<std::unique_ptr<MysqlConnection>> MysqlConnection::connect(
-    const MysqlOptions& options, const credentials::Credential& login) {
+    const MysqlOptions& options, ServerPtr server, const credentials::Credential& login) {
   block_sigpipe();
   std::unique_ptr<MysqlConnection> self(new MysqlConnection(options));
+  self->identity_.place = std::move(server);
   if (Result<void> ready = self->dial(login); !ready) return ready.error();
   if (Result<void> ready = self->set_up(); !ready) return ready.error();
   return self;
@@ -78,8 +91,8 @@ Result<void> MysqlConnection::dial(const credentials::Credential& login) {
   mysql_options4(mysql, MYSQL_OPT_CONNECT_ATTR_ADD, "program_name", "drom");
   use_bundled_plugins(mysql);
 
-  Tls tls = options_.tls;
-  if (tls == Tls::automatic) tls = options_.on_this_machine() ? Tls::prefer : Tls::verify_full;
+  const ServerAddress& address = identity_.place->address;
+  const Tls tls = options_.tls_for(address.host);
   const my_bool yes = 1;
   const my_bool verify = tls == Tls::verify_full ? 1 : 0;
   if (tls != Tls::disable) mysql_options(mysql, MYSQL_OPT_SSL_ENFORCE, &yes);
@@ -91,13 +104,17 @@ Result<void> MysqlConnection::dial(const credentials::Credential& login) {
   const auto or_null = [](const std::string& text) {
     return text.empty() ? nullptr : text.c_str();
   };
-  const char* host = options_.socket.empty() ? options_.host.c_str() : nullptr;
-  // CLIENT_FOUND_ROWS: an UPDATE counts the rows that it found, as in the other dialects.
-  if (!mysql_real_connect(mysql, host, or_null(login.user), or_null(login.secret),
-                          or_null(options_.database), options_.port, or_null(options_.socket),
-                          CLIENT_FOUND_ROWS)) {
+  const auto connect = [&](const char* host) {
+    // CLIENT_FOUND_ROWS: an UPDATE counts the rows that it found, as in the other dialects.
+    return mysql_real_connect(mysql, options_.socket.empty() ? host : nullptr, or_null(login.user),
+                              or_null(login.secret), or_null(options_.database), address.port,
+                              or_null(options_.socket), CLIENT_FOUND_ROWS) != nullptr;
+  };
+  if (!dial_server(mysql, identity_.place, connect)) {
     Error error = failure();
-    error.what = "cannot connect: " + error.what;
+    error.what = "cannot connect" +
+                 (options_.further_hosts.empty() ? "" : " to " + address.text()) + ": " +
+                 error.what;
     constexpr unsigned kTlsFailed = 2026;  // in an open session it only means that it has ended
     if (mysql_errno(mysql) == kTlsFailed)
       error.hint =
@@ -107,7 +124,17 @@ Result<void> MysqlConnection::dial(const credentials::Credential& login) {
   }
   if (tls == Tls::require && !mysql_get_ssl_cipher(mysql)) return no_tls(options_);
   mariadb_ = mariadb_connection(mysql) != 0;
+  tie_.emplace(identity_.place, mysql_get_socket(mysql));
   return {};
+}
+
+// A reader of Aurora has only innodb_read_only.
+Result<bool> MysqlConnection::server_is_read_only() {
+  const Result<Rows> told = run_unprepared(Command{"SELECT @@read_only, @@innodb_read_only", {}});
+  if (!told && broken_) return told.error();
+  return told && std::ranges::any_of(told->rows.at(0), [](const Value& value) {
+           return value != Value("0") && value != Value("OFF");
+         });
 }
 
 // Finds the time zone for statements of routes. A server in UTC needs no switch between them and
@@ -163,7 +190,8 @@ Result<void> MysqlConnection::set_up() {
   const Result<Rows> packet =
       execute(Command{"SELECT @@max_allowed_packet, concat(@@hostname, ':', @@port)", {}});
   if (!packet) return packet.error();
-  identity_ = {packet->rows.at(0).at(1).to_text(), mysql_thread_id(handle_.get())};
+  identity_.server = packet->rows.at(0).at(1).to_text();
+  identity_.session = mysql_thread_id(handle_.get());
   packet_bytes_max_ = static_cast<size_t>(packet->rows.at(0).at(0).to_int().value_or(0));
   if (options_.time_zone.empty()) return {};
   Result<void> known = enter_zone(true);

@@ -57,6 +57,8 @@ struct Finish {
 Error MysqlConnection::failure(unsigned code, const char* state, const char* message) {
   // After a failover, a new session can reach the new primary.
   if (ends_session(code) || is_read_only(code, message)) broken_ = true;
+  if (ends_session(code)) identity_.place->doubted = true;
+  if (is_read_only(code, message)) identity_.place->refused_write = true;
   if (is_stale_statement(code)) stale_ = true;
   return mysql_error(code, state, message, mariadb_ ? "MariaDB" : "MySQL");
 }
@@ -82,6 +84,7 @@ bool MysqlConnection::usable() const {
 }
 
 bool MysqlConnection::still_there() const {
+  if (identity_.place->is_left()) return false;
   my_socket socket = -1;
   if (mariadb_get_infov(handle_.get(), MARIADB_CONNECTION_SOCKET, &socket) != 0) return false;
   // The server sends nothing on an idle session unless it is closing it.
@@ -230,6 +233,7 @@ Result<Rows> MysqlConnection::execute(const Command& command) {
   if (!statement) return statement.error();
   stale_ = false;
   Result<Rows> rows = *statement ? run(**statement, command.params) : run_unprepared(command);
+  if (rows) identity_.place->answered = true;
   if (sets_zone(command.sql)) zone_ = Zone::unknown;
   if (stale_) statements_.erase(command.sql);
   statements_.trim();

@@ -11,6 +11,7 @@
 
 #include "drom/base/time.hpp"
 #include "drom/sql/database.hpp"
+#include "sql/failover/server.hpp"
 #include "sql/mysql/mysql_text.hpp"
 #include "sql/server_options.hpp"
 #include "sql/session_zone.hpp"
@@ -24,6 +25,7 @@ struct MysqlOptions : ServerOptions {
 
   std::string host = "localhost";
   unsigned port = 3306;
+  std::vector<ServerAddress> further_hosts;
   std::string socket;  // a path; wins over host and port
   std::string database;
   std::string user;
@@ -32,12 +34,14 @@ struct MysqlOptions : ServerOptions {
   std::string ca_file;    // empty: the system's
   std::string time_zone;  // for Command::server_zone; empty: as the server sets it
 
-  bool on_this_machine() const;
+  std::vector<ServerAddress> hosts() const;    // of a socket: one, without a name
+  Tls tls_for(const std::string& name) const;  // never `automatic`
 };
 
 class MysqlConnection {
  public:
   static Result<std::unique_ptr<MysqlConnection>> connect(const MysqlOptions& options,
+                                                          ServerPtr server,
                                                           const credentials::Credential& login);
   ~MysqlConnection() = default;
   MysqlConnection(const MysqlConnection&) = delete;
@@ -52,8 +56,10 @@ class MysqlConnection {
   struct Identity {
     std::string server;  // as the server names itself
     unsigned long session = 0;
+    ServerPtr place;
   };
   const Identity& identity() const { return identity_; }
+  Result<bool> server_is_read_only();
 
   // As last reported by the server.
   bool in_transaction() const;
@@ -99,6 +105,7 @@ class MysqlConnection {
   // Freed after the session has gone: closing it then costs one message, not one per statement.
   StatementCache<Statement> statements_;
   std::unique_ptr<MYSQL, Closer> handle_;
+  std::optional<Server::Tie> tie_;
   Identity identity_;
   bool mariadb_ = true;
   // The current time zone. Unknown after a user's statement that can have changed it.

@@ -3,26 +3,55 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/detached.hpp>
 
+#include "sql/route_call.hpp"
+
 namespace drom::sql {
 namespace {
 
 constexpr std::string_view kNoSession = "the new session has ended at once";
 
-credentials::Credential fixed_login(const MysqlOptions& options) {
-  return {.user = options.user, .secret = options.password};
+credentials::Login login_at(const MysqlOptions& options, const ServerAddress& address) {
+  if (!options.login.changes())
+    return credentials::Login(
+        credentials::Credential{.user = options.user, .secret = options.password});
+  return options.further_hosts.empty() ? options.login
+                                       : options.login.at(address.host, address.port);
 }
 
-Result<void> open_session(MysqlWorker& worker, const MysqlOptions& options,
-                          const credentials::Credential& login) {
-  Result<std::unique_ptr<MysqlConnection>> fresh = MysqlConnection::connect(options, login);
-  if (!fresh) return fresh.error();
-  worker.connection = std::move(*fresh);
-  return {};
+async<Result<void>> open_session(MysqlWorker& worker, const MysqlOptions& options) {
+  const ServerPtr server = worker.server;
+  const credentials::Login source = login_at(options, server->address);
+  for (bool first = true;; first = false) {
+    const Result<credentials::Credential> login = co_await source.get();
+    if (!login) co_return login.error();
+    const auto work = [&]() -> Result<void> {
+      auto fresh = MysqlConnection::connect(options, server, *login);
+      if (!fresh) return fresh.error();
+      worker.connection = std::move(*fresh);
+      return {};
+    };
+    Result<void> opened = co_await worker.lane.call(work);
+    if (opened || opened.error().kind != ErrorKind::denied || !first) co_return opened;
+    const bool replaced = co_await source.replace(*login);
+    if (!replaced) co_return opened;
+  }
 }
 
-async<> send_kill(std::shared_ptr<MysqlCore> core, std::shared_ptr<MysqlKill> kill) {
-  Result<credentials::Credential> login = fixed_login(core->options);
-  if (core->options.login.changes()) login = co_await core->options.login.get();
+async<ServerProbe> probe_mysql(MysqlCore& core, ServerPtr server) {
+  MysqlWorker worker(core.io, "my-probe");
+  worker.server = server;
+  const Result<void> opened = co_await open_session(worker, core.options);
+  if (!opened) co_return ServerProbe{opened.error(), !server->doubted.exchange(false)};
+  const auto ask = [&worker] { return worker.connection->server_is_read_only(); };
+  const Result<bool> read_only = co_await worker.lane.call(ask);
+  if (!read_only) co_return ServerProbe{read_only.error(), false};
+  co_return ServerProbe{*read_only ? ServerRole::read_only : ServerRole::writable};
+}
+
+async<> send_kill(std::shared_ptr<MysqlCore> core, ServerPtr server,
+                  std::shared_ptr<MysqlKill> kill) {
+  const credentials::Login source = login_at(core->options, server->address);
+  Result<credentials::Credential> login = co_await source.get();
   if (!login) co_return;  // statementTimeout ends the statement
   if (!core->kill_lane) core->kill_lane.emplace(core->io, "my-kill");
   core->kill_lane->push(
@@ -84,38 +113,47 @@ async<Result<std::unique_ptr<MysqlWorker>>> MysqlWorker::connect(MysqlCore& core
   co_return std::make_unique<MysqlWorker>(core.io, "my-" + core.options.name);
 }
 
+ServerFinder::Plan MysqlCore::plan() {
+  ServerFinder::Plan out;
+  out.hosts = options.hosts();
+  if (out.hosts.size() > 1) out.preferred = ServerRole::writable;
+  out.probe = [this](ServerPtr server) { return probe_mysql(*this, std::move(server)); };
+  return out;
+}
+
 void make_idle(MysqlWorker& worker) {
   if (!worker.connection) return;
   worker.connection->roll_back();
   if (!worker.connection->usable()) worker.connection.reset();
 }
 
-Result<void> make_ready(MysqlWorker& worker, const MysqlOptions& options) {
+Result<void> make_ready(MysqlWorker& worker) {
   // Detect a session that was closed while idle (server restart) before sending anything.
-  if (worker.connection && !worker.connection->still_there()) worker.connection.reset();
+  if (worker.connection && !worker.connection->still_there()) {
+    worker.connection->identity().place->doubted = true;
+    worker.connection.reset();
+  }
   if (worker.connection) return {};
-  if (options.login.changes()) return Error(ErrorKind::not_connected, std::string(kNoSession));
-  return open_session(worker, options, fixed_login(options));
+  return Error(ErrorKind::not_connected, std::string(kNoSession));
 }
 
 bool lacks_login(const Error& error) { return error.what == kNoSession; }
 
-async<Result<void>> log_in(MysqlWorker& worker, const MysqlOptions& options) {
+async<Result<void>> log_in(MysqlCore& core, MysqlWorker& worker) {
   for (bool first = true;; first = false) {
-    const Result<credentials::Credential> login = co_await options.login.get();
-    if (!login) co_return login.error();
-    const auto work = [&] { return open_session(worker, options, *login); };
-    Result<void> opened = co_await worker.lane.call(work);
-    if (opened || opened.error().kind != ErrorKind::denied || !first) co_return opened;
-    const bool replaced = co_await options.login.replace(*login);
+    const Result<ServerPtr> chosen = co_await core.servers.choose();
+    if (!chosen) co_return chosen.error();
+    worker.server = *chosen;
+    Result<void> opened = co_await open_session(worker, core.options);
+    if (opened || !first) co_return opened;
+    const bool replaced = co_await core.servers.replaces(worker.server);
     if (!replaced) co_return opened;
   }
 }
 
-Result<std::vector<Rows>> run_trip(MysqlWorker& worker, const MysqlOptions& options,
-                                   const MysqlTrip& trip) {
+Result<std::vector<Rows>> run_trip(MysqlWorker& worker, const MysqlTrip& trip) {
   if (trip.begin || trip.alone) {
-    if (Result<void> ready = make_ready(worker, options); !ready) return ready.error();
+    if (Result<void> ready = make_ready(worker); !ready) return ready.error();
   }
   if (!worker.connection)
     return Error(ErrorKind::not_connected, "the session of the transaction has ended");
@@ -129,18 +167,23 @@ Result<std::vector<Rows>> run_trip(MysqlWorker& worker, const MysqlOptions& opti
 async<Result<std::vector<Rows>>> perform(MysqlCore& core, MysqlWorker& worker, MysqlTrip trip,
                                          Cancellation* cancellation) {
   if (cancellation) trip.kill = std::make_shared<MysqlKill>();
-  const Cancellation::Hook hook(cancellation, [&core, &trip] {
+  const Cancellation::Hook hook(cancellation, [&core, &worker, &trip] {
     if (trip.kill->request())
-      boost::asio::co_spawn(core.io, send_kill(core.shared_from_this(), trip.kill),
+      boost::asio::co_spawn(core.io, send_kill(core.shared_from_this(), worker.server, trip.kill),
                             boost::asio::detached);
   });
-  const auto work = [&worker, &core, &trip] { return run_trip(worker, core.options, trip); };
-  Result<std::vector<Rows>> rows = co_await in_session(worker, core.options, work);
+  const auto work = [&worker, &trip] { return run_trip(worker, trip); };
+  Result<std::vector<Rows>> rows = co_await in_session(core, worker, work);
+  if (rows || rows.error().blame != Blame::nobody || !worker.server) co_return rows;
+  // The server takes no writes, so the trip has had no effect. A procedure can have committed a part.
+  if (!trip.begin && (!trip.alone || leading_word(trip.commands[0].sql) == "call")) co_return rows;
+  const bool replaced = co_await core.servers.replaces(worker.server);
+  if (replaced) rows = co_await in_session(core, worker, work);
   co_return rows;
 }
 
-Result<void> run_script(MysqlWorker& worker, const MysqlOptions& options, const std::string& text) {
-  if (Result<void> ready = make_ready(worker, options); !ready) return ready;
+Result<void> run_script(MysqlWorker& worker, const std::string& text) {
+  if (Result<void> ready = make_ready(worker); !ready) return ready;
   Result<void> done = worker.connection->script(text);
   make_idle(worker);
   return done;

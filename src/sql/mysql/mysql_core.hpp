@@ -21,6 +21,7 @@ struct MysqlCore;
 // A session and the lane that it lives on.
 struct MysqlWorker {
   std::unique_ptr<MysqlConnection> connection;  // touched on the lane only; null: to be opened
+  ServerPtr server;                             // of the last session; event loop thread
   Lane lane;                                    // joined before the connection is destroyed
 
   MysqlWorker(boost::asio::io_context& io, std::string name) : lane(io, std::move(name)) {}
@@ -38,6 +39,7 @@ struct MysqlCore : SessionPool<MysqlOptions, MysqlWorker>, std::enable_shared_fr
   static constexpr const char* kServer = "MariaDB or MySQL";
 
   using SessionPool::SessionPool;
+  ServerFinder::Plan plan();
 
   std::optional<Lane> kill_lane;  // made on first use
 };
@@ -58,26 +60,25 @@ struct MysqlTrip {
   MysqlTrip(std::vector<Command> c, bool b, bool e) : commands(std::move(c)), begin(b), commit(e) {}
   explicit MysqlTrip(Command command) : alone(true) { commands.push_back(std::move(command)); }
 };
-Result<std::vector<Rows>> run_trip(MysqlWorker& worker, const MysqlOptions& options,
-                                   const MysqlTrip& trip);
+Result<std::vector<Rows>> run_trip(MysqlWorker& worker, const MysqlTrip& trip);
 // run_trip() on the worker's lane. A cancelled trip rolls back.
 async<Result<std::vector<Rows>>> perform(MysqlCore& core, MysqlWorker& worker, MysqlTrip trip,
                                          Cancellation* cancellation);
-Result<void> run_script(MysqlWorker& worker, const MysqlOptions& options, const std::string& text);
-// Opens a session unless the worker has one. A login that changes can only be asked for on the
-// event loop, so then it fails in a way that lacks_login() recognizes.
-Result<void> make_ready(MysqlWorker& worker, const MysqlOptions& options);
+Result<void> run_script(MysqlWorker& worker, const std::string& text);
+// Server and login can only be asked for on the event loop. So without a session this fails in a
+// way that lacks_login() recognizes.
+Result<void> make_ready(MysqlWorker& worker);
 bool lacks_login(const Error& error);
-async<Result<void>> log_in(MysqlWorker& worker, const MysqlOptions& options);
+async<Result<void>> log_in(MysqlCore& core, MysqlWorker& worker);
 
 // Runs `work`, which begins with make_ready(), on the worker's lane. An open session never waits
 // for a provider of credentials.
 template <class F>
-async<std::invoke_result_t<F&>> in_session(MysqlWorker& worker, const MysqlOptions& options,
-                                           F work) {
+async<std::invoke_result_t<F&>> in_session(MysqlCore& core, MysqlWorker& worker, F work) {
+  const ServerFinder::Waiting watched(core.servers);
   std::invoke_result_t<F&> out = co_await worker.lane.call(work);
   if (out || !lacks_login(out.error())) co_return out;
-  const Result<void> opened = co_await log_in(worker, options);
+  const Result<void> opened = co_await log_in(core, worker);
   if (!opened) co_return opened.error();
   out = co_await worker.lane.call(work);
   co_return out;

@@ -35,9 +35,8 @@ class MysqlDatabase final : public PooledDriver<MysqlCore> {
     Result<MysqlLease> lease = co_await acquire(core);
     if (!lease) co_return lease.error();
     MysqlWorker& worker = **lease;
-    const MysqlOptions& options = core->options;
-    const auto work = [&worker, &options, &text] { return run_script(worker, options, text); };
-    Result<void> done = co_await in_session(worker, options, work);
+    const auto work = [&worker, &text] { return run_script(worker, text); };
+    Result<void> done = co_await in_session(*core, worker, work);
     co_return done;
   }
 
@@ -54,13 +53,13 @@ class MysqlDatabase final : public PooledDriver<MysqlCore> {
     MysqlWorker& worker = **lease;
     const MysqlOptions& options = core->options;
     const auto work = [&worker, &options]() -> Result<void> {
-      if (options.init.empty()) return make_ready(worker, options);
-      if (Result<void> ready = make_ready(worker, options); !ready) return ready;
-      Result<void> done = run_script(worker, options, options.init);
+      if (options.init.empty()) return make_ready(worker);
+      if (Result<void> ready = make_ready(worker); !ready) return ready;
+      Result<void> done = run_script(worker, options.init);
       if (!done) done.error().what += " (in `init` of data source '" + options.name + "')";
       return done;
     };
-    Result<void> ready = co_await in_session(worker, options, work);
+    Result<void> ready = co_await in_session(*core, worker, work);
     co_return ready;
   }
 

@@ -21,7 +21,7 @@ namespace drom::sql {
 std::shared_ptr<Database> make_mysql(MysqlOptions options, boost::asio::io_context& io,
                                      Clock& clock, Log& log);
 
-// Parses mysql://user:password@host:port/database?socket=...&sslmode=...&sslrootcert=..., with the
+// Parses mysql://user:password@host:port,host:port/database?socket=...&sslmode=...&sslrootcert=..., with the
 // schemes mysql, mariadb, jdbc:mysql and jdbc:mariadb. Options absent from the URL are unchanged.
 // Supported JDBC driver parameters keep their meaning; the others are ignored. Errors never quote
 // the URL.

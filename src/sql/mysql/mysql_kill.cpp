@@ -47,7 +47,7 @@ void MysqlKill::send(const MysqlOptions& options, const credentials::Credential&
   for (int i = 0; i < kTries && running_; ++i) {
     lock.unlock();
     const Result<std::unique_ptr<MysqlConnection>> session =
-        MysqlConnection::connect(options, login);
+        MysqlConnection::connect(options, target.place, login);
     if (!session) return;
     // Behind a load balancer the number can be that of a stranger's session on another server.
     const bool same_server = (*session)->identity().server == target.server;

@@ -42,8 +42,8 @@ class MysqlTransaction final : public DriverTransaction {
     if (!lease_) co_return Result<void>();
     const MysqlTrip trip({}, false, true);
     MysqlWorker& worker = *lease_;
-    const MysqlOptions& options = core->options;
-    const auto work = [&worker, &options, &trip] { return run_trip(worker, options, trip); };
+    const auto work = [&worker, &trip] { return run_trip(worker, trip); };
+    const ServerFinder::Waiting watched(core->servers);
     const Result<std::vector<Rows>> done = co_await worker.lane.call(work);
     lease_.give_back();
     if (!done) co_return done.error();
@@ -55,6 +55,7 @@ class MysqlTransaction final : public DriverTransaction {
     if (!lease_) co_return;
     MysqlWorker& worker = *lease_;
     const auto work = [&worker] { make_idle(worker); };
+    const ServerFinder::Waiting watched(core->servers);
     co_await worker.lane.call(work);
     lease_.give_back();
   }

@@ -28,7 +28,7 @@ Result<std::string> decoded(std::string_view text) {
 }
 
 constexpr std::string_view kSchemes[] = {"mysql://", "mariadb://", "jdbc:mysql://",
-                                         "jdbc:mariadb://"};
+                                         "jdbc:mariadb://", "jdbc:mariadb:sequential://"};
 
 // The text after the scheme; nullopt for an unsupported scheme.
 std::optional<std::string_view> after_scheme(std::string_view url) {
@@ -117,7 +117,6 @@ Result<void> read_user(std::string_view text, MysqlOptions& options) {
 }
 
 Result<void> read_host(std::string_view text, MysqlOptions& options) {
-  if (text.find(',') != std::string_view::npos) return wrong_url("it names several hosts");
   std::string_view port;
   if (text.starts_with('[')) {
     const size_t end = text.find(']');
@@ -137,6 +136,19 @@ Result<void> read_host(std::string_view text, MysqlOptions& options) {
   if (!to_number(port, options.port) || options.port == 0 || options.port > 65'535)
     return wrong_url("the port is wrong");
   return {};
+}
+
+Result<void> read_hosts(std::string_view text, MysqlOptions& options) {
+  if (text.starts_with(',') || text.ends_with(',') || text.find(",,") != std::string_view::npos)
+    return wrong_url("its list of hosts has an empty entry");
+  Result<void> read = read_host(text.substr(0, text.find(',')), options);
+  while (read && text.find(',') != std::string_view::npos) {
+    text.remove_prefix(text.find(',') + 1);
+    MysqlOptions next;
+    read = read_host(text.substr(0, text.find(',')), next);
+    options.further_hosts.push_back(next.hosts().front());
+  }
+  return read;
 }
 
 }  // namespace
@@ -171,7 +183,7 @@ Result<void> read_mysql_url(std::string_view url, MysqlOptions& options) {
     if (Result<void> read = read_user(rest.substr(0, at), options); !read) return read;
     rest = rest.substr(at + 1);
   }
-  if (Result<void> read = read_host(rest, options); !read) return read;
+  if (Result<void> read = read_hosts(rest, options); !read) return read;
   return read_parameters(query, jdbc, options);
 }
 

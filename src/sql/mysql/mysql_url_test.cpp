@@ -16,13 +16,17 @@ TEST(MysqlUrl, ReadsAllItsParts) {
   EXPECT_EQ(o.database, "shop");
   EXPECT_EQ(o.tls, MysqlOptions::Tls::require);
   EXPECT_EQ(o.ca_file, "/ca.pem");
-  EXPECT_TRUE(o.on_this_machine());
 
   MysqlOptions plain;
   ASSERT_TRUE(read_mysql_url("mysql://db.example.com", plain));
   EXPECT_EQ(plain.host, "db.example.com");
   EXPECT_EQ(plain.port, 3306U);
-  EXPECT_FALSE(plain.on_this_machine());
+  EXPECT_EQ(plain.tls_for(plain.host), MysqlOptions::Tls::verify_full);
+  EXPECT_EQ(plain.tls_for("::1"), MysqlOptions::Tls::prefer);
+
+  MysqlOptions list;
+  ASSERT_TRUE(read_mysql_url("jdbc:mariadb:sequential://u:p,w@a:1,b,[::1]:3/shop", list));
+  EXPECT_EQ(list.hosts(), (std::vector<ServerAddress>{{"a", 1}, {"b", 3306}, {"::1", 3}}));
 
   MysqlOptions java;
   ASSERT_TRUE(read_mysql_url(
@@ -36,8 +40,9 @@ TEST(MysqlUrl, ReadsAllItsParts) {
 TEST(MysqlUrl, RefusesAWrongOneWithoutRepeatingIt) {
   for (const char* url :
        {"http://u:hunter2@h/", "mysql://u:hunter2@h:x/", "mysql://u:hunter2@h/?hunter2=1",
-        "mysql://u:hunter2%@h/", "mysql://u:hunter2@a,b/", "mysql://u:hunter2@h/?sslmode=hunter2",
-        "jdbc:mysql://u:hunter2@h/?sslMode=hunter2", "mysql://u:hunter2@[::1/"}) {
+        "mysql://u:hunter2%@h/", "mysql://u:hunter2@a,/", "mysql://u:hunter2@a,b:x/",
+        "mysql://u:hunter2@h/?sslmode=hunter2", "jdbc:mysql://u:hunter2@h/?sslMode=hunter2",
+        "mysql://u:hunter2@[::1/"}) {
     MysqlOptions options;
     const Result<void> read = read_mysql_url(url, options);
     ASSERT_FALSE(read) << url;

@@ -9,8 +9,11 @@ namespace {
 struct Parameters {
   std::vector<const char*> keywords;
   std::vector<const char*> values;
+  std::string port;
 
-  Parameters(const PostgresOptions& options, const credentials::Credential& login) {
+  Parameters(const PostgresOptions& options, const credentials::Credential& login,
+             const ServerAddress& address)
+      : port(std::to_string(address.port)) {
     // Later values win: first our defaults, then the URL, then the individual options.
     add("application_name", "drom");
     add("keepalives_idle", "30");
@@ -19,6 +22,11 @@ struct Parameters {
     add("gssencmode", "disable");  // trying Kerberos costs file and name lookups
     if (!options.url.empty()) add("dbname", options.url.c_str());
     for (const auto& [keyword, value] : options.keywords) add(keyword.c_str(), value.c_str());
+    if (!address.host.empty()) {
+      add("host", address.host.c_str());
+      add("hostaddr", address.ip.c_str());
+      add("port", port.c_str());
+    }
     if (!login.user.empty()) add("user", login.user.c_str());
     if (!login.secret.empty()) add("password", login.secret.c_str());
     add("client_encoding", "UTF8");
@@ -31,18 +39,19 @@ struct Parameters {
 };
 
 // `refused`: it failed after the server had asked for the password.
-async<Result<PgHandle>> dial_as(const PostgresOptions& options,
-                                const credentials::Credential& login, bool& refused,
-                                FdWatcher& watcher, Lane& lane, Clock& real_clock) {
+async<Result<PgHandle>> dial_as(PgCore& core, const PostgresOptions& options, FdWatcher& watcher,
+                                const ServerPtr& server, const credentials::Credential& login,
+                                bool& refused) {
+  const Clock& real_clock = *core.real_clock;
   const std::string what = "cannot connect to PostgreSQL";
   const std::string& password = login.secret.empty() ? options.password : login.secret;
   const SteadyTime deadline = real_clock.steady() + options.connect_timeout;
-  const Parameters parameters(options, login);
-  // Resolves the first host, which can block.
+  const Parameters parameters(options, login, server->address);
+  // Reads files and can resolve a name, which blocks.
   const auto start = [&parameters] {
     return PQconnectStartParams(parameters.keywords.data(), parameters.values.data(), 1);
   };
-  PGconn* const started = co_await lane.call(start);
+  PGconn* const started = co_await core.dial_lane.call(start);
   PgHandle handle(started);
   if (!handle) co_return Error(ErrorKind::transient, what + ": out of memory");
 
@@ -63,12 +72,15 @@ async<Result<PgHandle>> dial_as(const PostgresOptions& options,
       const auto interest =
           wanted == PGRES_POLLING_READING ? FdWatcher::Interest::read : FdWatcher::Interest::write;
       const Counted waiting(watcher.outside().answers);
+      const ServerFinder::Waiting watched(core.servers);
+      const Server::Tie tie(server, PQsocket(handle.get()));
       event = co_await watcher.wait(interest, left);
       watcher.forget();
     }
     if (event == FdWatcher::Event::timeout)
       co_return Error(ErrorKind::not_connected,
-                      what + ": no session within " + drom::to_string(options.connect_timeout),
+                      what + (core.servers.has_list() ? " at " + server->address.text() : "") +
+                          ": no session within " + drom::to_string(options.connect_timeout),
                       "check host and port; connectTimeout sets the time");
     wanted = PQconnectPoll(handle.get());
   }
@@ -76,6 +88,23 @@ async<Result<PgHandle>> dial_as(const PostgresOptions& options,
     co_return pg_not_connected(what, PQerrorMessage(handle.get()), password);
   watcher.assign(PQsocket(handle.get()));
   co_return std::move(handle);
+}
+
+async<Result<PgHandle>> dial_at(PgCore& core, const PostgresOptions& options, FdWatcher& watcher,
+                                const ServerPtr& server) {
+  const credentials::Login source =
+      core.servers.has_list() ? options.login.at(server->address.host, server->address.port)
+                              : options.login;
+  for (bool first = true;; first = false) {
+    Result<credentials::Credential> login = credentials::Credential();
+    if (source.changes()) login = co_await source.get();
+    if (!login) co_return std::move(login.error());
+    bool refused = false;
+    Result<PgHandle> handle = co_await dial_as(core, options, watcher, server, *login, refused);
+    if (!refused || !first) co_return handle;
+    const bool replaced = co_await source.replace(*login);
+    if (!replaced) co_return handle;
+  }
 }
 
 }  // namespace
@@ -98,25 +127,49 @@ async<Result<std::unique_ptr<PgConnection>>> PgConnection::connect(PgCore& core)
   co_return std::move(self);
 }
 
-async<Result<PgHandle>> pg_dial(const PostgresOptions& options, FdWatcher& watcher, Lane& lane,
-                                Clock& real_clock) {
+async<ServerProbe> PgConnection::probe(PgCore& core, ServerPtr server) {
+  PgConnection self(core);
+  self.server_ = std::move(server);
+  Result<void> done = co_await self.dial();
+  if (done && !(self.send_text("SHOW transaction_read_only") && PQpipelineSync(self.handle_.get())))
+    done = self.lost();
+  Answers answers;
+  if (done) done = co_await self.collect(answers, core.options.connect_timeout);
+  // libpq gives no SQLSTATE for a refused session.
+  if (!done)
+    co_return ServerProbe{done.error(), done.error().what.find("FATAL") != std::string::npos};
+  const PGresult* const answer = answers.list.empty() ? nullptr : answers.list[0].get();
+  const bool read_only =
+      PQntuples(answer) == 1 && std::string_view(PQgetvalue(answer, 0, 0)) == "on";
+  co_return ServerProbe{read_only ? ServerRole::read_only : ServerRole::writable};
+}
+
+ServerFinder::Plan PgCore::plan() {
+  ServerFinder::Plan out = pg_hosts(options);
+  out.probe = [this](ServerPtr server) { return PgConnection::probe(*this, std::move(server)); };
+  return out;
+}
+
+async<Result<PgHandle>> pg_dial(PgCore& core, const PostgresOptions& options, FdWatcher& watcher,
+                                ServerPtr& server) {
+  if (server) co_return co_await dial_at(core, options, watcher, server);
   for (bool first = true;; first = false) {
-    Result<credentials::Credential> login = credentials::Credential();
-    if (options.login.changes()) login = co_await options.login.get();
-    if (!login) co_return std::move(login.error());
-    bool refused = false;
-    Result<PgHandle> handle = co_await dial_as(options, *login, refused, watcher, lane, real_clock);
-    if (!refused || !first) co_return handle;
-    const bool replaced = co_await options.login.replace(*login);
+    const Result<ServerPtr> chosen = co_await core.servers.choose();
+    if (!chosen) co_return chosen.error();
+    server = *chosen;
+    Result<PgHandle> handle = co_await dial_at(core, options, watcher, server);
+    if (!handle) server->doubted = true;
+    if (handle || !first) co_return handle;
+    const bool replaced = co_await core.servers.replaces(server);
     if (!replaced) co_return handle;
   }
 }
 
 async<Result<void>> PgConnection::dial() {
-  Result<PgHandle> dialled =
-      co_await pg_dial(options_, watcher_, core_.dial_lane, *core_.real_clock);
+  Result<PgHandle> dialled = co_await pg_dial(core_, options_, watcher_, server_);
   if (!dialled) co_return std::move(dialled.error());
   handle_ = std::move(*dialled);
+  tie_.emplace(server_, PQsocket(handle_.get()));
   PQsetNoticeReceiver(handle_.get(), &PgConnection::on_notice, this);
   if (!PQenterPipelineMode(handle_.get())) co_return lost();
   co_return Result<void>();

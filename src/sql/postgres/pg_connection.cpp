@@ -77,7 +77,10 @@ PgConnection::~PgConnection() { watcher_.forget(); }
 Error PgConnection::lost() {
   // libpq has closed the socket. A later forget() would stop the events of whichever socket has got
   // the same number meanwhile.
-  if (PQsocket(handle_.get()) < 0) watcher_.forget();
+  if (PQsocket(handle_.get()) < 0) {
+    tie_.reset();
+    watcher_.forget();
+  }
   return pg_not_connected("lost the connection to PostgreSQL", PQerrorMessage(handle_.get()),
                           options_.password);
 }
@@ -96,7 +99,7 @@ Error PgConnection::failure(const PGresult* answer) {
     statements_.clear();
     unwanted_.clear();
   }
-  if (state == "25006") read_only_ = true;
+  if (state == "25006") server_->refused_write = read_only_ = true;
   Error error = pg_error(state, message, field(PG_DIAG_MESSAGE_HINT));
   // PgBouncer uses the same SQLSTATE for all errors that end a session.
   std::string_view severity = field(PG_DIAG_SEVERITY_NONLOCALIZED);
@@ -140,6 +143,7 @@ async<Result<void>> PgConnection::fill(milliseconds patience) {
   if (unsent < 0) co_return lost();
   const auto interest = unsent ? FdWatcher::Interest::read_or_write : FdWatcher::Interest::read;
   const Counted waiting(watcher_.outside().answers);
+  const ServerFinder::Waiting watched(core_.servers);
   // Behind a pooler the session has no statement_timeout.
   const bool times_out = core_.pooled && has_statements_;
   FdWatcher::Event event = FdWatcher::Event::timeout;
@@ -148,7 +152,8 @@ async<Result<void>> PgConnection::fill(milliseconds patience) {
   if (event == FdWatcher::Event::timeout && (cancelling_ || times_out))
     event = co_await cancel(interest);
   if (event == FdWatcher::Event::timeout) {
-    core_.idle.clear();  // they use the same path, and each would cost the same wait
+    // They use the same path, and each would cost the same wait.
+    std::erase_if(core_.idle, [this](const auto& other) { return other->server_ == server_; });
     co_return Error(ErrorKind::timeout,
                     "PostgreSQL has not answered within " + drom::to_string(patience),
                     "check the server and the network; statementTimeout sets the time");
@@ -215,6 +220,7 @@ async<Result<std::vector<Rows>>> PgConnection::run(const PgTrip& trip, Cancellat
     co_return error;
   }
   busy_ = false;
+  server_->answered = true;
   for (Prepared& old : statements_.trim())
     if (!old.name.empty()) unwanted_.push_back(std::move(old.name));
   co_return read(trip, answers);
@@ -289,7 +295,8 @@ async<Result<void>> PgConnection::roll_back() {
 }
 
 bool PgConnection::reusable() const {
-  return !busy_ && !cancelling_ && !read_only_ && PQstatus(handle_.get()) == CONNECTION_OK &&
+  return !busy_ && !cancelling_ && !read_only_ && !server_->is_left() &&
+         PQstatus(handle_.get()) == CONNECTION_OK &&
          PQtransactionStatus(handle_.get()) == PQTRANS_IDLE;
 }
 
@@ -299,6 +306,7 @@ bool PgConnection::in_transaction() const {
 }
 
 bool PgConnection::still_there() {
+  if (server_->is_left()) return false;
   // A peek is one system call in the common case, when nothing has arrived. A session that the
   // server has closed delivers a final error message and then EOF.
   char byte = 0;

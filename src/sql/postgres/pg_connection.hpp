@@ -15,14 +15,11 @@
 #include "drom/sql/database.hpp"
 #include "rt/fd_watcher.hpp"
 #include "sql/cancellation.hpp"
+#include "sql/failover/server_finder.hpp"
 #include "sql/postgres/pg_values.hpp"
 #include "sql/server_options.hpp"
 #include "sql/session_zone.hpp"
 #include "sql/statement_cache.hpp"
-
-namespace drom {
-class Lane;
-}
 
 namespace drom::sql {
 
@@ -33,6 +30,7 @@ struct PostgresOptions : ServerOptions {
   std::vector<std::pair<std::string, std::string>> keywords;  // libpq's, win over the url
   std::string password;  // as given in either, to mask it in texts
   std::string instance;  // identifies this instance's notifications
+  bool prefers_primary = false;
 };
 
 struct PgCloser {
@@ -45,10 +43,10 @@ struct PgClearer {
 using PgAnswer = std::unique_ptr<PGresult, PgClearer>;
 bool has_failed(const PGresult* answer);
 
-// A new session, non-blocking, its socket assigned to `watcher`, which must forget it first. Name
-// resolution blocks, so it happens on `lane`. `real_clock` measures the connect deadline.
-async<Result<PgHandle>> pg_dial(const PostgresOptions& options, FdWatcher& watcher, Lane& lane,
-                                Clock& real_clock);
+// A new session, non-blocking, its socket assigned to `watcher`, which must forget it first. A null
+// `server` is set to the one that the data source uses.
+async<Result<PgHandle>> pg_dial(PgCore& core, const PostgresOptions& options, FdWatcher& watcher,
+                                ServerPtr& server);
 
 // One round trip. All its statements are prepared before the first one runs, so none can use a
 // table that an earlier one creates.
@@ -70,6 +68,7 @@ class PgConnection {
  public:
   // `core` outlives it.
   static async<Result<std::unique_ptr<PgConnection>>> connect(PgCore& core);
+  static async<ServerProbe> probe(PgCore& core, ServerPtr server);
   ~PgConnection();
   PgConnection(const PgConnection&) = delete;
   PgConnection& operator=(const PgConnection&) = delete;
@@ -83,6 +82,11 @@ class PgConnection {
   // Waits for notifications until `timeout` or interrupt().
   async<Result<std::vector<PgNotification>>> notifications(milliseconds timeout);
   void interrupt();
+  // For a session outside the pool: it ends when the data source leaves its server.
+  void end_with_server() {
+    tie_.emplace(server_, PQsocket(handle_.get()), Server::Tie::Use::stream);
+  }
+  const ServerPtr& server() const { return server_; }
 
   // No answer is outstanding, no transaction open, the session alive as far as we know.
   bool reusable() const;
@@ -152,6 +156,8 @@ class PgConnection {
   Log& log_;
   FdWatcher watcher_;  // forgets the socket before handle_ closes it
   PgHandle handle_;
+  ServerPtr server_;
+  std::optional<Server::Tie> tie_;
   StatementCache<Prepared> statements_;
   // True: statements are prepared once, under a name. False behind a pooler.
   bool named_ = false;

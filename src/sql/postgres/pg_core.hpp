@@ -24,6 +24,7 @@ struct PgCore : SessionPool<PostgresOptions, PgConnection> {
 
   using SessionPool::SessionPool;
   ~PgCore() { ending = true; }
+  ServerFinder::Plan plan();
 
   Lane dial_lane{io, "pg-dial"};
   std::atomic<bool> ending = false;  // cancel requests that are still queued are dropped
@@ -44,6 +45,14 @@ struct PgCore : SessionPool<PostgresOptions, PgConnection> {
 };
 
 using PgLease = SessionLease<PgCore>;
+
+// Borrows a session into `lease`, and runs its first trip. If the server is read-only, the trip is
+// repeated on the one that takes its place. Without a session `lease` stays empty.
+async<Result<std::vector<Rows>>> run_first(std::shared_ptr<PgCore> core, PgLease& lease,
+                                           const Caller& caller, Pool::Use use, const PgTrip& trip,
+                                           Cancellation* cancellation);
+// The hosts and the role that the options and libpq's variables name, without a probe.
+ServerFinder::Plan pg_hosts(const PostgresOptions& options);
 
 std::unique_ptr<Transaction> make_pg_transaction(std::shared_ptr<PgCore> core, Caller caller,
                                                  Isolation level);

@@ -15,7 +15,7 @@ using std::chrono::seconds;
 
 constexpr std::string_view kPrefix = "drom_";
 constexpr milliseconds kNotifyPause{10};
-constexpr Backoff kListenRetry{seconds(1), 2, seconds(30)};
+constexpr Backoff kListenRetry{seconds(1), 2, seconds(5)};
 
 std::string in_quotes(const std::string& channel) {
   std::string out = "\"" + std::string(kPrefix);
@@ -66,6 +66,7 @@ async<> listen(std::shared_ptr<PgCore> core) {
     if (connected) {
       pause = kListenRetry.initial;
       core->listener = connected->get();
+      core->listener->end_with_server();
       served = co_await serve(*core, **connected);
       core->listener = nullptr;
     } else {

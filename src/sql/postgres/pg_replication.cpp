@@ -48,10 +48,11 @@ class PgReplication final : public ReplicationStream {
   ~PgReplication() override { watcher_.forget(); }
 
   async<Result<void>> dial() {
-    Result<PgHandle> dialled =
-        co_await pg_dial(options_, watcher_, core_->dial_lane, *core_->real_clock);
+    ServerPtr server;
+    Result<PgHandle> dialled = co_await pg_dial(*core_, options_, watcher_, server);
     if (!dialled) co_return std::move(dialled.error());
     handle_ = std::move(*dialled);
+    tie_.emplace(server, PQsocket(handle_.get()), Server::Tie::Use::stream);
     PQsetNoticeReceiver(handle_.get(), [](void*, const PGresult*) {}, nullptr);
     // The text formats that pg_values reads.
     Result<void> done = co_await command(
@@ -117,7 +118,10 @@ class PgReplication final : public ReplicationStream {
 
  private:
   Error lost() {
-    if (PQsocket(handle_.get()) < 0) watcher_.forget();  // see PgConnection::lost()
+    if (PQsocket(handle_.get()) < 0) {  // see PgConnection::lost()
+      tie_.reset();
+      watcher_.forget();
+    }
     return pg_not_connected("lost the replication stream of PostgreSQL",
                             PQerrorMessage(handle_.get()), options_.password);
   }
@@ -185,6 +189,7 @@ class PgReplication final : public ReplicationStream {
   PostgresOptions options_;
   FdWatcher watcher_;  // forgets the socket before handle_ closes it
   PgHandle handle_;
+  std::optional<Server::Tie> tie_;
   PgOutput output_;
   Lsn received_ = 0;
   Lsn confirmed_ = 0;

@@ -14,24 +14,17 @@ class PgTransaction final : public DriverTransaction {
         isolation_(level) {}
 
  private:
-  async<Result<void>> connect(Cancellation* cancellation) {
-    Result<PgLease> lease = co_await acquire(core_, caller_, Pool::Use::transaction, cancellation);
-    if (!lease) co_return lease.error();
-    connection_ = std::move(*lease);
-    co_return Result<void>();
+  async<Result<std::vector<Rows>>> run(const PgTrip& trip, Cancellation* cancellation) {
+    if (connection_) return connection_->run(trip, cancellation);
+    return run_first(core_, connection_, caller_, Pool::Use::transaction, trip, cancellation);
   }
 
   async<Result<std::vector<Rows>>> send(std::vector<Command> commands,
                                         Cancellation* cancellation) override {
     const std::shared_ptr<PgCore> core = core_;
-    const bool begin = !connection_;
-    if (begin) {
-      const Result<void> connected = co_await connect(cancellation);
-      if (!connected) co_return connected.error();
-    }
-    PgTrip trip(std::move(commands), begin, false);
+    PgTrip trip(std::move(commands), !connection_, false);
     trip.isolation = isolation_;
-    Result<std::vector<Rows>> rows = co_await connection_->run(trip, cancellation);
+    Result<std::vector<Rows>> rows = co_await run(trip, cancellation);
     // The cancel request is on its way and could hit the next statement.
     if (rows && is_requested(cancellation)) rows = statement_cancelled();
     if (rows && !connection_->in_transaction()) {
@@ -59,15 +52,9 @@ class PgTransaction final : public DriverTransaction {
     PgTrip trip({}, !connection_, true);
     trip.commands.push_back(std::move(last.command));
     trip.isolation = isolation_;
-    Result<void> connected;
-    if (trip.begin) connected = co_await connect(nullptr);
-    Result<std::vector<Rows>> all = std::vector<Rows>();
-    if (connected)
-      all = co_await connection_->run(trip);
-    else
-      all = connected.error();
+    Result<std::vector<Rows>> all = co_await run(trip, nullptr);
     Result<Rows> rows = all ? Result<Rows>(std::move(all->front())) : all.error();
-    if (rows || !connected || connection_->failed_before_commit()) {
+    if (rows || !connection_ || connection_->failed_before_commit()) {
       last.done(rows);
       if (!rows) co_await send_rollback();
     }
@@ -93,6 +80,21 @@ class PgTransaction final : public DriverTransaction {
 };
 
 }  // namespace
+
+async<Result<std::vector<Rows>>> run_first(std::shared_ptr<PgCore> core, PgLease& lease,
+                                           const Caller& caller, Pool::Use use, const PgTrip& trip,
+                                           Cancellation* cancellation) {
+  for (bool first = true;; first = false) {
+    Result<PgLease> taken = co_await acquire(core, caller, use, cancellation);
+    if (!taken) co_return taken.error();
+    lease = std::move(*taken);
+    Result<std::vector<Rows>> rows = co_await lease->run(trip, cancellation);
+    if (rows || !first || rows.error().type != "25006") co_return rows;
+    const bool replaced = co_await core->servers.replaces(lease->server());
+    if (!replaced) co_return rows;
+    lease.give_back();
+  }
+}
 
 std::unique_ptr<Transaction> make_pg_transaction(std::shared_ptr<PgCore> core, Caller caller,
                                                  Isolation level) {

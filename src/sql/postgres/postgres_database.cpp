@@ -32,12 +32,11 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
     std::vector<Command> commands;
     commands.push_back(std::move(command));
     const PgTrip trip(std::move(commands), false, false);
-    Result<PgLease> lease =
-        co_await acquire(core, std::move(caller), Pool::Use::statement, cancellation);
-    if (!lease) co_return lease.error();
-    Result<std::vector<Rows>> rows = co_await (*lease)->run(trip, cancellation);
+    PgLease lease;
+    Result<std::vector<Rows>> rows =
+        co_await run_first(core, lease, caller, Pool::Use::statement, trip, cancellation);
     if (!rows) co_return rows.error();
-    if ((*lease)->in_transaction()) {
+    if (lease->in_transaction()) {
       Error opened(ErrorKind::rejected, "a statement has opened a transaction",
                    "leave BEGIN, COMMIT and ROLLBACK to the transacted block");
       opened.type = "25001";
@@ -51,12 +50,11 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
     const std::shared_ptr<PgCore> core = core_;
     if (commands.empty()) co_return std::vector<Rows>();
     const PgTrip trip(std::move(commands), true, true);
-    Result<PgLease> lease =
-        co_await acquire(core, std::move(caller), Pool::Use::statement, cancellation);
-    if (!lease) co_return lease.error();
-    Result<std::vector<Rows>> rows = co_await (*lease)->run(trip, cancellation);
-    if (!rows && (*lease)->in_transaction()) {
-      const Result<void> undone = co_await (*lease)->roll_back();
+    PgLease lease;
+    Result<std::vector<Rows>> rows =
+        co_await run_first(core, lease, caller, Pool::Use::statement, trip, cancellation);
+    if (!rows && lease && lease->in_transaction()) {
+      const Result<void> undone = co_await lease->roll_back();
       if (!undone) core->log.debug("sql", "rollback: " + undone.error().what);
     }
     co_return rows;
@@ -103,6 +101,10 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
     if (!lease) co_return lease.error();
     if (core->options.init.empty()) co_return Result<void>();
     Result<void> done = co_await (*lease)->script(core->options.init);
+    if (!done && done.error().type == "25006") {
+      lease->give_back();
+      done = co_await script(core->options.init);
+    }
     if (!done) done.error().what += " (in `init` of data source '" + core->options.name + "')";
     co_return done;
   }

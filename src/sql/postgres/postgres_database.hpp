@@ -16,7 +16,7 @@ namespace drom::sql {
 std::shared_ptr<Database> make_postgres(PostgresOptions options, boost::asio::io_context& io,
                                         Clock& clock, Log& log);
 
-// Sets `login`, after `url` and `keywords`. With a provider and a server on another machine, it
+// Sets `login`, after `url` and `keywords`, and translates JDBC's targetServerType. With a provider and a server on another machine, it
 // turns TLS on, or fails if the settings do without it.
 Result<void> read_postgres_login(const Config& config, credentials::LoginOptions names,
                                  BuildContext& context, PostgresOptions& options);
