@@ -65,12 +65,16 @@ std::vector<sql::Database*> databases_of(Engine& engine) {
 
 async<WorkPages::Stores> WorkPages::find() const {
   work::WorkBoard::Found found = co_await work::WorkBoard::of(engine_.context()).find();
+  // The source of a store in another schema is `@schema`.
+  const auto id_of = [](const work::Info& info) {
+    return short_id(info) + (info.source.starts_with('@') ? info.source : "");
+  };
   std::map<std::string, int> uses;
-  for (const auto& store : found.stores) ++uses[short_id(store->info())];
+  for (const auto& store : found.stores) ++uses[id_of(store->info())];
   Stores out;
   out.problems = std::move(found.problems);
   for (const auto& store : found.stores) {
-    const std::string id = short_id(store->info());
+    const std::string id = id_of(store->info());
     out.all.push_back({valid_utf8(uses[id] > 1 ? id + "@" + store->info().source : id), store});
   }
   co_return out;

@@ -119,11 +119,6 @@ TEST_P(DatabaseConformance, SeesASchemaThatHasChanged) {
   run("INSERT INTO items (id, name) VALUES (1, 'one')");
   EXPECT_EQ(run("SELECT * FROM items").columns.size(), 2U);
   run("ALTER TABLE items ADD COLUMN extra TEXT");
-  // A plan made for the old shape may cost one retry, no more.
-  const Result<Rows> first = harness.run(database->execute("SELECT * FROM items", {}));
-  if (!first) {
-    EXPECT_EQ(first.error().kind, ErrorKind::transient);
-  }
   const Rows rows = run("SELECT * FROM items");
   EXPECT_EQ(rows.columns, (std::vector<std::string>{"id", "name", "extra"}));
 }

@@ -41,9 +41,10 @@ class StatementCache {
     order_.clear();
   }
   // Removes and returns the statements over capacity.
-  std::vector<Statement> trim() {
+  std::vector<Statement> trim() { return trim(capacity_); }
+  std::vector<Statement> trim(size_t kept) {
     std::vector<Statement> out;
-    while (order_.size() > capacity_) {
+    while (order_.size() > kept) {
       index_.erase(order_.back().first);
       out.push_back(std::move(order_.back().second));
       order_.pop_back();

@@ -1,5 +1,6 @@
 #include "app/cli/offline_engine.hpp"
 
+#include <algorithm>
 #include <cstdio>
 
 #include "admin/work_pages.hpp"
@@ -7,7 +8,9 @@
 #include "durable/stores.hpp"
 #include "observe/spd_log.hpp"
 #include "outbox/operate/stores.hpp"
+#include "outbox/table/subscribers.hpp"
 #include "saga/stores.hpp"
+#include "sql/schemas.hpp"
 
 namespace drom::cli {
 namespace {
@@ -23,6 +26,51 @@ async<> open_databases(Engine& engine, Result<void>& out) {
 
 async<> close_databases(Engine& engine) {
   for (sql::Database* const database : admin::databases_of(engine)) co_await database->close();
+}
+
+// An outbox is read together with the leases that its relay uses: those of its schema if it has
+// some, unless ours name it.
+async<> add_schemas(Engine& engine, Result<void>& out) {
+  sql::Database& database = *admin::databases_of(engine).front();
+  if (database.dialect() == sql::Dialect::sqlite) co_return;
+  Result<sql::SchemaTables> schemas = co_await sql::own_tables(database);
+  Result<std::vector<std::string>> leased = std::vector<std::string>();
+  if (!schemas) leased = schemas.error();
+  if (schemas && (*schemas)[""].contains("drom_lease"))
+    leased = co_await outbox::lease_resources(database, std::string());
+  if (!leased) {
+    out = leased.error();
+    co_return;
+  }
+  std::set<std::string> ours;
+  for (const auto& [schema, tables] : *schemas) {
+    const bool postgres = database.dialect() == sql::Dialect::postgres;
+    const bool plain = sql::is_table_name(schema, {}) &&
+                       std::ranges::none_of(schema, [](char c) { return c >= 'A' && c <= 'Z'; });
+    const bool apart = postgres && !schema.empty() && (tables.contains("drom_lease") || !plain);
+    std::set<std::string> theirs;
+    for (const std::string& table : tables) {
+      const std::string name = schema.empty() ? table : schema + "." + table;
+      const auto lease =
+          std::ranges::find_if(*leased, [&](const std::string& one) { return iequals(one, name); });
+      if (lease != leased->end())
+        ours.insert(*lease);
+      else if (apart)
+        theirs.insert(table);
+      else
+        ours.insert(name);
+    }
+    if (!postgres || schema.empty()) continue;
+    using Views = std::vector<std::shared_ptr<sql::Database>>;
+    sql::Database& view = *engine.context()
+                               .shared<Views>([] { return std::make_shared<Views>(); })
+                               .emplace_back(sql::in_schema(database, schema));
+    outbox::add_stores_among(engine.context(), view, engine.clock(), std::move(theirs));
+    if (tables.contains("drom_saga")) saga::add_stores_of(engine.context(), view, engine.clock());
+    if (tables.contains("drom_timer"))
+      durable::add_stores_of(engine.context(), view, engine.clock());
+  }
+  outbox::add_stores_among(engine.context(), database, engine.clock(), std::move(ours));
 }
 
 std::unique_ptr<App> app_of_database(const std::string& url, const FileOptions& files,
@@ -64,6 +112,8 @@ std::unique_ptr<OfflineEngine> OfflineEngine::open(const std::string& url, const
   exit_code = complain(opened.error());
   return nullptr;
 }
+
+async<> OfflineEngine::add_other_schemas(Result<void>& out) { return add_schemas(engine(), out); }
 
 OfflineEngine::~OfflineEngine() { engine().run_now(close_databases(engine())); }
 

@@ -18,6 +18,8 @@ class OfflineEngine {
   ~OfflineEngine();
 
   Engine& engine() { return app_->engine(); }
+  // With a `url`: adds the stores in the schemas that its sessions do not see.
+  async<> add_other_schemas(Result<void>& out);
 
  private:
   std::unique_ptr<App> app_;

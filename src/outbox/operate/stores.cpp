@@ -163,15 +163,14 @@ async<Result<std::set<std::string>>> candidate_tables(sql::Database& database) {
 
 bool is_own_outbox(const sql::CatalogTable& table) {
   return table.find("payload_bytes") && table.find("bucket") && table.find("next_attempt_at") &&
-         table.find("sent_at") && table.find("event_id");
+         table.find("sent_at") && table.find("event_id") && !table.find("drom_archived_at");
 }
 
-async<Result<Stores>> stores_in(sql::Database& database, Clock& clock, Outboxes known) {
-  const Result<std::set<std::string>> tables = co_await candidate_tables(database);
-  if (!tables) co_return tables.error();
+async<Result<Stores>> stores_among(sql::Database& database, Clock& clock, Outboxes known,
+                                   std::set<std::string> tables) {
   Stores out;
   std::vector<std::string> queues;  // they sort after their outbox
-  for (const std::string& table : *tables) {
+  for (const std::string& table : tables) {
     const auto is_it = [&](const std::string& queue) { return iequals(queue, table); };
     if (std::ranges::any_of(queues, is_it)) continue;
     const Result<sql::CatalogTable> catalog = co_await sql::read_catalog(database, table);
@@ -187,6 +186,12 @@ async<Result<Stores>> stores_in(sql::Database& database, Clock& clock, Outboxes 
     out.insert(out.end(), found->begin(), found->end());
   }
   co_return out;
+}
+
+async<Result<Stores>> stores_in(sql::Database& database, Clock& clock, Outboxes known) {
+  const Result<std::set<std::string>> tables = co_await candidate_tables(database);
+  if (!tables) co_return tables.error();
+  co_return co_await stores_among(database, clock, std::move(known), *tables);
 }
 
 async<Result<Stores>> report_foreign(sql::Database& database, Outboxes known) {
@@ -239,6 +244,19 @@ void add_stores_of(Lifetime& engine, sql::Database& database, Clock& clock) {
              [&database, &clock, &known] { return stores_in(database, clock, known); });
   add_finder(engine, clock, "outboxes in other formats of " + database.name(),
              [&database, &known] { return report_foreign(database, known); });
+}
+
+void add_stores_among(Lifetime& engine, sql::Database& database, Clock& clock,
+                      std::set<std::string> tables) {
+  std::erase_if(tables, [](const std::string& name) { return !checked_table(name); });
+  if (tables.contains("drom_trouble"))
+    add_finder(engine, clock, "outboxes in other formats of " + database.name(),
+               [&database] { return report_foreign(database, {}); });
+  std::erase_if(tables, [](const std::string& name) {
+    return sql::without_schema(name).starts_with("drom_");
+  });
+  add_finder(engine, clock, "tables of outboxes in " + database.name(),
+             [&database, &clock, tables] { return stores_among(database, clock, {}, tables); });
 }
 
 }  // namespace drom::outbox

@@ -13,6 +13,7 @@
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 
 #include "drom/rt/clock.hpp"
@@ -46,5 +47,8 @@ void mark_deferred_sends(Lifetime& engine, sql::Database& database, const std::s
 // All outboxes and subscribers in our format that the database holds. A table in another format
 // is reported as a problem if it has failed rows, since only its route knows its columns.
 void add_stores_of(Lifetime& engine, sql::Database& database, Clock& clock);
+// The outboxes and subscribers in our format among `tables`.
+void add_stores_among(Lifetime& engine, sql::Database& database, Clock& clock,
+                      std::set<std::string> tables);
 
 }  // namespace drom::outbox

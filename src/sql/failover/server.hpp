@@ -53,6 +53,7 @@ class Server {
   std::atomic<bool> answered = false;       // a statement has ended
   std::atomic<bool> doubted = false;        // a session was lost, or could not be opened
   std::atomic<bool> refused_write = false;  // as a read-only server does
+  std::atomic<int> cancels = 0;             // requests on their way
 
  private:
   enum class State : uint8_t { used, left, cut };

@@ -75,7 +75,7 @@ async<Result<ServerPtr>> ServerFinder::choose() {
   if (watching_ && (!current_ || current_->doubted || demoted)) {
     const Counted waiting(Outside::of(io_).answers);
     start_search();
-    co_await searched_.wait(clock_, milliseconds::max());
+    if (searching_) co_await searched_.wait(clock_, milliseconds::max());
     if (failure_) co_return *failure_;
   }
   if (current_) co_return current_;
@@ -246,7 +246,7 @@ void ServerFinder::conclude(const Candidates& all) {
   if (role_ == ServerRole::writable && !plan_.preferred) plan_.preferred = role_;
   if (best != old && current_) {
     const char* const reason = silent                          ? "does not answer"
-                               : refuses                       ? "refuses new sessions"
+                               : refuses                       ? "gives no suitable session"
                                : has_lost_name()               ? "no longer has that name"
                                : role_ == ServerRole::writable ? "is read-only"
                                                                : "is no standby";

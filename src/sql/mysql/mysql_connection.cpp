@@ -11,6 +11,8 @@
 #include "sql/isolation.hpp"
 #include "sql/mysql/mysql_error.hpp"
 #include "sql/mysql/mysql_values.hpp"
+#include "sql/route_call.hpp"
+#include "sql/tokens.hpp"
 
 namespace drom::sql {
 namespace {
@@ -26,6 +28,17 @@ bool changes_rows(std::string_view sql) {
     }
   }
   return word == "insert" || word == "replace" || word == "delete" || word == "update";
+}
+
+// libmariadb cannot read a result with another number of columns than it has prepared, and notices
+// that after the statement has run.
+constexpr unsigned kOtherColumns = 2057;
+
+bool returns_all_columns(std::string_view sql) {
+  const std::vector<std::string_view> tokens = sql_tokens(sql);
+  const auto clause =
+      std::ranges::find_if(tokens, [](auto one) { return is_one_of(one, "returning"); });
+  return std::find(clause, tokens.end(), "*") != tokens.end();
 }
 
 bool sets_zone(std::string_view sql) {
@@ -59,7 +72,7 @@ Error MysqlConnection::failure(unsigned code, const char* state, const char* mes
   if (ends_session(code) || is_read_only(code, message)) broken_ = true;
   if (ends_session(code)) identity_.place->doubted = true;
   if (is_read_only(code, message)) identity_.place->refused_write = true;
-  if (is_stale_statement(code)) stale_ = true;
+  if (is_stale_statement(code)) stale_ = code;
   return mysql_error(code, state, message, mariadb_ ? "MariaDB" : "MySQL");
 }
 Error MysqlConnection::failure() {
@@ -161,6 +174,7 @@ Result<MysqlConnection::Statement*> MysqlConnection::prepare(const std::string& 
   if (!statement.handle) return failure();
   statement.text = std::move(*text);
   statement.changes = changes_rows(sql);
+  statement.kept = !statement.changes || !returns_all_columns(sql);
   const std::string& translated = statement.text.sql;
   if (mysql_stmt_prepare(statement.handle.get(), translated.data(), translated.size()) != 0) {
     if (is_unpreparable(mysql_stmt_errno(statement.handle.get())) &&
@@ -182,13 +196,20 @@ Result<Rows> MysqlConnection::read(Statement& statement) {
     return out;
   }
   MysqlColumns columns(metadata.get(), zone());
+  out.columns = columns.names();
+  // After a migration the statement has the new types, and only the session has the new names.
+  for (size_t c = 0;
+       handle_->fields && c < std::min<size_t>(handle_->field_count, out.columns.size()); ++c) {
+    if (out.columns[c] == handle_->fields[c].name) continue;
+    out.columns[c] = handle_->fields[c].name;
+    statement.kept = false;
+  }
   if (mysql_stmt_bind_result(handle, columns.binds()) != 0) return failure(handle);
   if (mysql_stmt_store_result(handle) != 0) {
     // The error has ended the rows, but libmariadb would wait for more when it frees them.
     handle->state = MYSQL_STMT_FETCH_DONE;
     return failure(handle);
   }
-  out.columns = columns.names();
   out.rows.reserve(mysql_stmt_num_rows(handle));
   while (true) {
     const int code = mysql_stmt_fetch(handle);
@@ -228,14 +249,25 @@ Result<Rows> MysqlConnection::run(Statement& statement, const List& params) {
 }
 
 Result<Rows> MysqlConnection::execute(const Command& command) {
+  Result<Rows> rows = execute_once(command);
+  if (rows || stale_ == 0 || leading_word(command.sql) == "call") return rows;
+  if (stale_ == kOtherColumns && !only_reads(command.sql)) {
+    if (in_transaction()) return rows;
+    return refused("the statement has taken effect, but a migration has made its result unreadable",
+                   "name the columns after RETURNING", "HY000");
+  }
+  return execute_once(command);
+}
+
+Result<Rows> MysqlConnection::execute_once(const Command& command) {
+  stale_ = 0;
   if (Result<void> entered = enter_zone(command.server_zone); !entered) return entered.error();
   Result<Statement*> statement = prepare(command.sql);
   if (!statement) return statement.error();
-  stale_ = false;
   Result<Rows> rows = *statement ? run(**statement, command.params) : run_unprepared(command);
   if (rows) identity_.place->answered = true;
   if (sets_zone(command.sql)) zone_ = Zone::unknown;
-  if (stale_) statements_.erase(command.sql);
+  if (stale_ != 0 || (*statement && !(*statement)->kept)) statements_.erase(command.sql);
   statements_.trim();
   return rows;
 }

@@ -81,6 +81,7 @@ class MysqlConnection {
     std::unique_ptr<MYSQL_STMT, StatementCloser> handle;
     MysqlText text;
     bool changes = false;  // any rows that it returns are the changed ones
+    bool kept = true;      // for the next call
   };
 
   explicit MysqlConnection(const MysqlOptions& options);
@@ -89,6 +90,7 @@ class MysqlConnection {
   Result<void> run_text(const std::string& sql);
   Result<void> choose_zone();
   Result<void> enter_zone(bool of_server);
+  Result<Rows> execute_once(const Command& command);
   Result<Rows> run_unprepared(const Command& command);
   // Null: the server can only run it as text.
   Result<Statement*> prepare(const std::string& sql);
@@ -115,7 +117,7 @@ class MysqlConnection {
   std::optional<SessionZone> rules_;  // of server_zone_, loaded when first needed
   size_t packet_bytes_max_ = 0;
   bool broken_ = false;
-  bool stale_ = false;  // the current statement must be prepared again
+  unsigned stale_ = 0;  // the error by which the current statement must be prepared again
 };
 
 }  // namespace drom::sql

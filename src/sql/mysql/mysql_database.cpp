@@ -1,9 +1,33 @@
 #include "sql/mysql/mysql_database.hpp"
 
+#include <algorithm>
+
+#include "rt/outside.hpp"
 #include "sql/mysql/mysql_core.hpp"
+#include "sql/tokens.hpp"
 
 namespace drom::sql {
 namespace {
+
+constexpr milliseconds kLockedPause{1000};
+
+bool can_be_repeated(const std::string& script) {
+  return std::ranges::all_of(sql_statements(script), [](const auto& one) {
+    return begins_with(one, "create table if not exists") ||
+           begins_with(one, "drop table if exists") || begins_with(one, "delete from drom_lease");
+  });
+}
+
+// A server that refuses `before`, as Galera does with named locks, runs the script all the same.
+Result<void> run_between(MysqlWorker& worker, const std::string& before, const std::string& script,
+                         const std::string& after) {
+  if (Result<void> ready = make_ready(worker); !ready) return ready;
+  const bool entered = worker.connection->execute({before, {}}).ok();
+  Result<void> done = run_script(worker, script);
+  if (entered && worker.connection && !worker.connection->execute({after, {}}))
+    worker.connection.reset();
+  return done;
+}
 
 class MysqlDatabase final : public PooledDriver<MysqlCore> {
  public:
@@ -35,9 +59,23 @@ class MysqlDatabase final : public PooledDriver<MysqlCore> {
     Result<MysqlLease> lease = co_await acquire(core);
     if (!lease) co_return lease.error();
     MysqlWorker& worker = **lease;
-    const auto work = [&worker, &text] { return run_script(worker, text); };
-    Result<void> done = co_await in_session(*core, worker, work);
-    co_return done;
+    // DDL that waits for a table holds up every writer that comes after it. MySQL waits at least 1 s.
+    const bool yields = can_be_repeated(text);
+    const auto work = [&worker, &text, yields] {
+      if (!yields) return run_script(worker, text);
+      return run_between(worker, "SET lock_wait_timeout = 1 /*M! - 1 */", text,
+                         "SET lock_wait_timeout = DEFAULT");
+    };
+    const SteadyTime deadline = core->real_clock->steady() + core->options.statement_timeout;
+    for (milliseconds pause(20);; pause = std::min(pause * 2, kLockedPause)) {
+      Result<void> done = co_await in_session(*core, worker, work);
+      const bool locked =
+          !done && done.error().kind == ErrorKind::transient && done.error().blame != Blame::nobody;
+      if (!yields || !locked || !core->opened || core->real_clock->steady() >= deadline)
+        co_return done;
+      const Counted waiting(Outside::of(core->io).answers);
+      co_await core->real_clock->sleep(pause);
+    }
   }
 
   Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation level) override {
@@ -55,11 +93,20 @@ class MysqlDatabase final : public PooledDriver<MysqlCore> {
     const auto work = [&worker, &options]() -> Result<void> {
       if (options.init.empty()) return make_ready(worker);
       if (Result<void> ready = make_ready(worker); !ready) return ready;
-      Result<void> done = run_script(worker, options.init);
+      // Processes that start together take turns.
+      const std::string wait_s = std::to_string(options.statement_timeout.count() / 1000);
+      Result<void> done = run_between(
+          worker,
+          "SELECT GET_LOCK(@drom_init := concat_ws(':', 'drom_init', crc32(database())), " +
+              wait_s + ")",
+          options.init, "SELECT RELEASE_LOCK(@drom_init)");
       if (!done) done.error().what += " (in `init` of data source '" + options.name + "')";
       return done;
     };
     Result<void> ready = co_await in_session(*core, worker, work);
+    if (ready || ready.error().blame != Blame::nobody) co_return ready;
+    const bool replaced = co_await core->servers.replaces(worker.server);
+    if (replaced) ready = co_await in_session(*core, worker, work);
     co_return ready;
   }
 

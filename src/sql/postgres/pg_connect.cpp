@@ -107,6 +107,12 @@ async<Result<PgHandle>> dial_at(PgCore& core, const PostgresOptions& options, Fd
   }
 }
 
+// By the server, or by target_session_attrs. libpq gives no SQLSTATE for either.
+bool is_refusal(const std::string& text) {
+  const auto has = [&text](const char* word) { return text.find(word) != std::string::npos; };
+  return has("FATAL") || has("read-only") || has("hot standby");
+}
+
 }  // namespace
 
 void PgConnection::on_notice(void* self, const PGresult* notice) {
@@ -135,9 +141,7 @@ async<ServerProbe> PgConnection::probe(PgCore& core, ServerPtr server) {
     done = self.lost();
   Answers answers;
   if (done) done = co_await self.collect(answers, core.options.connect_timeout);
-  // libpq gives no SQLSTATE for a refused session.
-  if (!done)
-    co_return ServerProbe{done.error(), done.error().what.find("FATAL") != std::string::npos};
+  if (!done) co_return ServerProbe{done.error(), is_refusal(done.error().what)};
   const PGresult* const answer = answers.list.empty() ? nullptr : answers.list[0].get();
   const bool read_only =
       PQntuples(answer) == 1 && std::string_view(PQgetvalue(answer, 0, 0)) == "on";
@@ -198,7 +202,8 @@ async<Result<void>> PgConnection::set_up() {
                   "' reaches PostgreSQL through a connection pooler: statements are not kept "
                   "prepared, and nothing listens for notifications");
   if (!named_) co_return Result<void>();
-  const std::vector<Command> control = {{"BEGIN", {}}, {"COMMIT", {}}};
+  const std::vector<Command> control = {
+      {"BEGIN", {}}, {"COMMIT", {}}, {"SAVEPOINT drom_guard", {}}, {"RELEASE drom_guard", {}}};
   co_return co_await prepare(control);
 }
 

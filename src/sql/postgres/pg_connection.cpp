@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstdlib>
 #include <optional>
+#include <thread>
 
 #include "rt/failpoint.hpp"
 #include "sql/driver_error.hpp"
@@ -19,11 +20,22 @@ namespace {
 constexpr milliseconds kGrace{5000};  // for an answer after statementTimeout
 // A cancel request that overtakes its statement has no effect, so it is repeated.
 constexpr int kCancelTries = 5;
+constexpr int kCancelsMax = 100;  // at a time, for one server
 constexpr milliseconds kCancelInterval = kGrace / kCancelTries;
+
+constexpr int kStaleTries = 5;  // each one meets another migration
 
 Error unknown(const char* point) {
   return Error(ErrorKind::not_connected,
                failpoint_error(point).what + "; whether the work was committed is unknown");
+}
+
+// The message can be in any language.
+bool is_stale_plan(const PGresult* answer) {
+  const char* const function = PQresultErrorField(answer, PG_DIAG_SOURCE_FUNCTION);
+  return (function && std::string_view(function) == "RevalidateCachedQuery") ||
+         std::string_view(PQresultErrorMessage(answer)).find("cached plan must not change") !=
+             std::string_view::npos;
 }
 
 Rows to_rows(const PGresult* answer) {
@@ -96,11 +108,15 @@ Error PgConnection::failure(const PGresult* answer) {
   const std::string_view message = field(PG_DIAG_MESSAGE_PRIMARY);
   if (named_ && has_lost_names(state, message)) {
     named_ = false;
-    statements_.clear();
+    forget_all();
     unwanted_.clear();
   }
   if (state == "25006") server_->refused_write = read_only_ = true;
   Error error = pg_error(state, message, field(PG_DIAG_MESSAGE_HINT));
+  if (is_stale_plan(answer)) {
+    error.kind = ErrorKind::transient;
+    error.hint = "the schema has changed; the statement is prepared again at the next try";
+  }
   // PgBouncer uses the same SQLSTATE for all errors that end a session.
   std::string_view severity = field(PG_DIAG_SEVERITY_NONLOCALIZED);
   if (severity.empty()) severity = field(PG_DIAG_SEVERITY);
@@ -119,12 +135,14 @@ milliseconds PgConnection::patience(size_t statements) const {
 void PgConnection::send_cancel() {
   cancel_sent_ = true;
   const std::shared_ptr<PGcancel> request(PQgetCancel(handle_.get()), PQfreeCancel);
-  if (!request) return;
-  if (!core_.cancel_lane) core_.cancel_lane.emplace(core_.io, "pg-cancel");
-  core_.cancel_lane->push([request, &ending = core_.ending] {
+  if (!request || server_->cancels >= kCancelsMax) return;
+  ++server_->cancels;
+  const auto work = [request, server = server_] {
     std::array<char, 256> error{};
-    if (!ending) PQcancel(request.get(), error.data(), static_cast<int>(error.size()));
-  });
+    PQcancel(request.get(), error.data(), static_cast<int>(error.size()));
+    --server->cancels;
+  };
+  std::thread(work).detach();  // lint: allow(thread) a frozen server would block a lane for good
 }
 
 async<FdWatcher::Event> PgConnection::cancel(FdWatcher::Interest interest) {
@@ -190,6 +208,20 @@ async<Result<void>> PgConnection::collect(Answers& answers, milliseconds patienc
 }
 
 async<Result<std::vector<Rows>>> PgConnection::run(const PgTrip& trip, Cancellation* cancellation) {
+  for (int tries = 1;; ++tries) {
+    Result<std::vector<Rows>> rows = co_await run_once(trip, cancellation);
+    if (rows || !stale_ || cancelling_ || tries == kStaleTries) co_return rows;
+    if (PQtransactionStatus(handle_.get()) != PQTRANS_INERROR) continue;
+    async<Result<void>> undo = continues_ ? undo_guards() : roll_back();
+    const Result<void> undone = co_await std::move(undo);
+    if (!undone) co_return undone.error();
+  }
+}
+
+async<Result<std::vector<Rows>>> PgConnection::run_once(const PgTrip& trip,
+                                                        Cancellation* cancellation) {
+  continues_ = in_transaction();
+  stale_ = false;
   busy_ = true;
   before_commit_ = true;
   has_statements_ = !trip.commands.empty();
@@ -227,7 +259,7 @@ async<Result<std::vector<Rows>>> PgConnection::run(const PgTrip& trip, Cancellat
 }
 
 Result<std::vector<Rows>> PgConnection::read(const PgTrip& trip, const Answers& answers) {
-  const size_t first = trip.begin ? 1 : 0;
+  const size_t first = guard_answers_ + (trip.begin ? 1 : 0);
   std::vector<Rows> out;
   out.reserve(trip.commands.size());
   for (size_t i = 0; i < answers.list.size(); ++i) {
@@ -235,8 +267,14 @@ Result<std::vector<Rows>> PgConnection::read(const PgTrip& trip, const Answers& 
     const bool statement = i >= first && i - first < trip.commands.size();
     if (has_failed(answer)) {
       Error error = failure(answer);
-      before_commit_ = statement;
-      if (statement && is_stale_plan(error.type, error.what)) forget(trip.commands[i - first]);
+      before_commit_ = statement || i < first;
+      // Class 42: a name or a type does not fit.
+      const bool misfit = error.type.starts_with("42") || error.type == "3F000";
+      const bool changed = is_stale_plan(answer) || (i < first && misfit);
+      stale_ = changed && (i < first || !continues_);
+      if (changed) forget_all();
+      // No guard covers the parameters of a function.
+      if (statement && (misfit || error.type.starts_with("22"))) forget(trip.commands[i - first]);
       if (statement && trip.commands.size() > 1)
         error.what += " (statement " + std::to_string(i - first + 1) + " of " +
                       std::to_string(trip.commands.size()) + ")";
@@ -333,6 +371,9 @@ async<Result<std::vector<PgNotification>>> PgConnection::notifications(milliseco
   co_return out;
 }
 
-void PgConnection::interrupt() { watcher_.interrupt(); }
+// A statement would take it for its timeout.
+void PgConnection::interrupt() {
+  if (!busy_) watcher_.interrupt();
+}
 
 }  // namespace drom::sql

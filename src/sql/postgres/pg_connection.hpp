@@ -5,6 +5,7 @@
 
 #include <libpq-fe.h>
 
+#include <map>
 #include <memory>
 #include <string>
 #include <utility>
@@ -99,7 +100,13 @@ class PgConnection {
 
  private:
   using Answer = PgAnswer;
+  // See pg_guards.cpp.
+  struct Guard {
+    std::string name;  // empty: the text is sent each time
+    std::string sql;
+  };
   struct Prepared {
+    std::vector<std::shared_ptr<const Guard>> guards;
     std::string name;           // empty: the text is sent each time
     std::vector<Oid> declared;  // 0: the server infers the type; empty: it infers all
     std::vector<Oid> types;     // of the parameters, from the server
@@ -125,6 +132,14 @@ class PgConnection {
   async<Result<void>> dial();
   async<Result<void>> set_up();
   async<Result<void>> prepare(const std::vector<Command>& commands);
+  async<Result<std::vector<Rows>>> run_once(const PgTrip& trip, Cancellation* cancellation);
+  async<Result<void>> add_guards(std::vector<Fresh>& fresh, const std::vector<Command>& commands);
+  async<Result<void>> add_guard(const std::string& table);
+  async<Result<Answer>> try_request(std::function<int()> request);
+  bool send_guards(const PgTrip& trip);
+  async<Result<void>> undo_guards();
+  void forget_all();
+  std::string new_name();
   std::vector<Fresh> missing(const std::vector<Command>& commands);
   async<Result<void>> describe(std::vector<Fresh> fresh, const std::vector<Command>& commands);
   bool send_fresh(const std::vector<Fresh>& fresh, size_t first,
@@ -159,6 +174,12 @@ class PgConnection {
   ServerPtr server_;
   std::optional<Server::Tie> tie_;
   StatementCache<Prepared> statements_;
+  std::map<std::string, std::shared_ptr<const Guard>>
+      guards_;  // by table; emptied only together with statements_
+  // Of the current trip.
+  bool continues_ = false;  // earlier trips belong to its transaction
+  size_t guard_answers_ = 0;
+  bool stale_ = false;  // it has failed by old types, and can be undone and repeated
   // True: statements are prepared once, under a name. False behind a pooler.
   bool named_ = false;
   const uint64_t number_;              // counts the sessions of the data source

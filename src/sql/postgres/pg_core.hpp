@@ -2,7 +2,6 @@
 // the wake-up hints. Every waiting call keeps it alive. Event loop thread only.
 #pragma once
 
-#include <atomic>
 #include <map>
 #include <memory>
 #include <set>
@@ -23,14 +22,11 @@ struct PgCore : SessionPool<PostgresOptions, PgConnection> {
   static constexpr const char* kServer = "PostgreSQL";
 
   using SessionPool::SessionPool;
-  ~PgCore() { ending = true; }
   ServerFinder::Plan plan();
 
   Lane dial_lane{io, "pg-dial"};
-  std::atomic<bool> ending = false;  // cancel requests that are still queued are dropped
-  std::optional<Lane> cancel_lane;   // made on first use
-  uint64_t sessions = 0;             // connected so far
-  bool pooled = false;               // the server is behind a connection pooler
+  uint64_t sessions = 0;  // connected so far
+  bool pooled = false;    // the server is behind a connection pooler
   std::map<std::string, SessionZone, std::less<>> zones;  // by name
 
   // LISTEN: the channels that this process waits on.
@@ -51,6 +47,9 @@ using PgLease = SessionLease<PgCore>;
 async<Result<std::vector<Rows>>> run_first(std::shared_ptr<PgCore> core, PgLease& lease,
                                            const Caller& caller, Pool::Use use, const PgTrip& trip,
                                            Cancellation* cancellation);
+// `init` is the user's DDL, which waits for its locks as it would in psql.
+enum class PgScript : uint8_t { own, init };
+async<Result<void>> run_pg_script(std::shared_ptr<PgCore> core, std::string text, PgScript kind);
 // The hosts and the role that the options and libpq's variables name, without a probe.
 ServerFinder::Plan pg_hosts(const PostgresOptions& options);
 

@@ -40,10 +40,6 @@ bool has_lost_names(std::string_view state, std::string_view message) {
          message.find("\"drom_") != std::string_view::npos;
 }
 
-bool is_stale_plan(std::string_view state, std::string_view message) {
-  return state == "0A000" && message.find("cached plan") != std::string_view::npos;
-}
-
 Error pg_error(std::string_view state, std::string_view message, std::string_view hint) {
   const Meaning meaning = pg_meaning(state);
   Error error(meaning.kind, "PostgreSQL: " + std::string(message),
@@ -52,10 +48,6 @@ Error pg_error(std::string_view state, std::string_view message, std::string_vie
   // Read-only, out of resources, disk full, I/O error: the server fails every write.
   if (state == "25006" || state == "53000" || state == "53100" || state == "58030")
     error.blame = Blame::nobody;
-  if (is_stale_plan(state, message)) {
-    error.kind = ErrorKind::transient;
-    error.hint = "the schema has changed; the statement is prepared again at the next try";
-  }
   if (has_lost_names(state, message)) {
     error.kind = ErrorKind::transient;
     error.hint =

@@ -15,8 +15,6 @@ Error pg_error(std::string_view sqlstate, std::string_view message, std::string_
 Error pg_not_connected(std::string what, std::string_view reason, const std::string& password);
 // True if the server ends the session after this error.
 bool ends_session(std::string_view sqlstate);
-// A cached plan that the server does not accept any more: prepare the statement again.
-bool is_stale_plan(std::string_view sqlstate, std::string_view message);
 // True if the name of one of our prepared statements is unknown to the session, or in use.
 bool has_lost_names(std::string_view sqlstate, std::string_view message);
 

@@ -1,11 +1,13 @@
 // Wake-up hints between processes, by LISTEN and NOTIFY. Channel `x` is drom_x on the server. The
-// payload names the sending instance, so that it can ignore its own hints. Failures can be silent,
+// payload names the sending instance, so that it can ignore its own hints, and the schema of
+// the table, so that a namesake in another schema sleeps on. Failures can be silent,
 // because pollers also poll periodically. Behind a connection pooler there is no LISTEN: it would
 // remain in a session that serves other clients.
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
 #include "machines/backoff.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/postgres/pg_core.hpp"
 
 namespace drom::sql {
@@ -14,11 +16,15 @@ namespace {
 using std::chrono::seconds;
 
 constexpr std::string_view kPrefix = "drom_";
+constexpr std::string_view kSchemaMark = " schema=";
+constexpr size_t kChannelBytesMax = 63;
+constexpr const char* kSchemaOfTable =
+    "(SELECT relnamespace::text FROM pg_class WHERE oid = to_regclass($1::text))";
 constexpr milliseconds kNotifyPause{10};
 constexpr Backoff kListenRetry{seconds(1), 2, seconds(5)};
 
 std::string in_quotes(const std::string& channel) {
-  std::string out = "\"" + std::string(kPrefix);
+  std::string out = "\"";
   for (const char c : channel) {
     if (c == '"') out += '"';
     out += c;
@@ -26,17 +32,45 @@ std::string in_quotes(const std::string& channel) {
   return out + "\"";
 }
 
+// A channel is `kind:table`, or belongs to the leases.
+std::string table_of_channel(const std::string& channel) {
+  const size_t colon = channel.find(':');
+  const std::string table = colon == std::string::npos ? "" : channel.substr(colon + 1);
+  return is_table_name(table, {}) ? table : "drom_lease";
+}
+
+// As it is written, and without the schema: other processes can reach the table by either name.
+std::set<std::string> server_channels(const std::string& channel) {
+  const std::string table = table_of_channel(channel);
+  const std::string whole = std::string(kPrefix) + channel;
+  const std::string bare =
+      whole.ends_with(table) ? whole.substr(0, whole.size() - table.size()) + without_schema(table)
+                             : whole;
+  return {whole.substr(0, kChannelBytesMax), bare.substr(0, kChannelBytesMax)};
+}
+
+struct Listened {
+  std::string channel;
+  std::string schema;  // empty: unknown
+};
+using Listening = std::multimap<std::string, Listened>;  // by the channel on the server
+
 // Runs LISTEN for new entries of core.channels.
-async<Result<void>> listen_new(PgCore& core, PgConnection& connection,
-                               std::set<std::string>& known) {
-  std::vector<Command> commands;
-  for (const std::string& channel : core.channels)
-    if (known.insert(channel).second)
-      commands.push_back(Command{"LISTEN " + in_quotes(channel), {}});
-  if (commands.empty()) co_return Result<void>();
-  const PgTrip trip(std::move(commands), false, false);
-  const Result<std::vector<Rows>> done = co_await connection.run(trip);
-  if (!done) co_return done.error();
+async<Result<void>> listen_new(PgCore& core, PgConnection& connection, std::set<std::string>& known,
+                               Listening& listening) {
+  if (known.size() == core.channels.size()) co_return Result<void>();
+  for (const auto channels = core.channels; const std::string& channel : channels) {
+    if (!known.insert(channel).second) continue;
+    PgTrip trip(
+        {Command{std::string("SELECT ") + kSchemaOfTable, List(1, table_of_channel(channel))}},
+        false, false);
+    for (const std::string& name : server_channels(channel))
+      trip.commands.push_back(Command{"LISTEN " + in_quotes(name), {}});
+    const Result<std::vector<Rows>> done = co_await connection.run(trip);
+    if (!done) co_return done.error();
+    for (const std::string& name : server_channels(channel))
+      listening.emplace(name, Listened{channel, done->front().rows.at(0).at(0).to_text()});
+  }
   // Notifications sent before LISTEN are lost, so wake every poller once.
   core.hints.signal_all();
   co_return Result<void>();
@@ -44,14 +78,21 @@ async<Result<void>> listen_new(PgCore& core, PgConnection& connection,
 
 async<Result<void>> serve(PgCore& core, PgConnection& connection) {
   std::set<std::string> known;
+  Listening listening;
   while (core.opened) {
-    const Result<void> listened = co_await listen_new(core, connection, known);
+    const Result<void> listened = co_await listen_new(core, connection, known, listening);
     if (!listened) co_return listened;
+    if (!core.opened || known.size() < core.channels.size()) continue;
     const Result<std::vector<PgNotification>> news = co_await connection.notifications(seconds(30));
     if (!news) co_return news.error();
     for (const PgNotification& note : *news) {
-      if (note.payload == core.options.instance || !note.channel.starts_with(kPrefix)) continue;
-      core.hints.signal(std::string_view(note.channel).substr(kPrefix.size()));
+      const size_t mark = note.payload.find(kSchemaMark);
+      if (note.payload.substr(0, mark) == core.options.instance) continue;
+      const std::string schema =
+          mark == std::string::npos ? "" : note.payload.substr(mark + kSchemaMark.size());
+      for (auto [at, end] = listening.equal_range(note.channel); at != end; ++at)
+        if (schema.empty() || at->second.schema.empty() || schema == at->second.schema)
+          core.hints.signal(at->second.channel);
     }
   }
   co_return Result<void>();
@@ -84,11 +125,10 @@ async<> notify(std::shared_ptr<PgCore> core) {
     Result<PgLease> lease = co_await acquire(core);
     std::vector<Command> commands;
     for (const std::string& channel : std::exchange(core->to_notify, {})) {
-      Command command;
-      command.sql = "SELECT pg_notify($1, $2)";
-      command.params.emplace_back(std::string(kPrefix) + channel);
-      command.params.emplace_back(core->options.instance);
-      commands.push_back(std::move(command));
+      for (const std::string& name : server_channels(channel))
+        commands.push_back(
+            {std::string("SELECT pg_notify($2, concat($3::text, ") + kSchemaOfTable + "))",
+             {table_of_channel(channel), name, core->options.instance + std::string(kSchemaMark)}});
     }
     if (lease) {
       const PgTrip trip(std::move(commands), false, false);

@@ -53,12 +53,21 @@ PgConnection::Prepared* PgConnection::find(const Command& command, Fresh* wanted
 }
 
 void PgConnection::forget(const Command& command) {
-  Fresh place;
-  place.key = command.sql;
-  const Prepared* const stale = find(command, &place);
-  if (!stale) return;
-  if (!stale->name.empty()) unwanted_.push_back(stale->name);
-  statements_.erase(place.key);
+  Fresh typed;
+  find(command, &typed);
+  for (const std::string& key : {typed.key, command.sql}) {
+    const Prepared* const stale = statements_.find(key);
+    if (stale && !stale->name.empty()) unwanted_.push_back(stale->name);
+    statements_.erase(key);
+  }
+}
+
+// Unique among all sessions. Behind a pooler that was not detected, a session then gets an error
+// instead of the result of another client's statement.
+std::string PgConnection::new_name() {
+  if (!named_) return "";
+  return "drom_" + options_.instance + "_" + std::to_string(number_) + "_" +
+         std::to_string(next_name_++);
 }
 
 // The first round finds the inferred types. A second one declares the types of values that do not
@@ -66,7 +75,8 @@ void PgConnection::forget(const Command& command) {
 async<Result<void>> PgConnection::prepare(const std::vector<Command>& commands) {
   std::vector<Fresh> fresh = missing(commands);
   while (!fresh.empty()) {
-    const Result<void> described = co_await describe(std::move(fresh), commands);
+    Result<void> described = co_await add_guards(fresh, commands);
+    if (described) described = co_await describe(std::move(fresh), commands);
     if (!described) co_return described;
     fresh = missing(commands);
   }
@@ -81,11 +91,7 @@ std::vector<PgConnection::Fresh> PgConnection::missing(const std::vector<Command
     if (find(commands[i], &fresh)) continue;
     const auto same = [&](const Fresh& f) { return f.key == fresh.key; };
     if (std::any_of(out.begin(), out.end(), same)) continue;
-    // Unique among all sessions. Behind a pooler that was not detected, a session then gets an
-    // error instead of the result of another client's statement.
-    if (named_)
-      fresh.statement.name = "drom_" + options_.instance + "_" + std::to_string(number_) + "_" +
-                             std::to_string(next_name_++);
+    fresh.statement.name = new_name();
     out.push_back(std::move(fresh));
   }
   return out;
@@ -151,6 +157,9 @@ async<Result<void>> PgConnection::describe(std::vector<Fresh> fresh,
 void PgConnection::add(Fresh& fresh, const PGresult* described) {
   for (int p = 0; p < PQnparams(described); ++p)
     fresh.statement.types.push_back(PQparamtype(described, p));
+  // libpq reads a type for each parameter.
+  if (!fresh.statement.declared.empty())
+    fresh.statement.declared.resize(fresh.statement.types.size());
   statements_.insert(std::move(fresh.key), std::move(fresh.statement));
 }
 
@@ -210,8 +219,12 @@ Result<void> PgConnection::check(const std::vector<Command>& commands) {
     if (command.params.size() != prepared->types.size())
       return wrong_count(prepared->types.size(), command.params.size());
     for (size_t p = 0; p < command.params.size(); ++p)
-      if (Result<void> fits = encode(command.params[p], prepared->types[p], zone_, scratch); !fits)
+      if (Result<void> fits = encode(command.params[p], prepared->types[p], zone_, scratch);
+          !fits) {
+        forget(command);
+        stale_ = true;
         return fits;
+      }
   }
   return {};
 }
@@ -225,6 +238,7 @@ bool PgConnection::send_control(const std::string& sql) {
 
 bool PgConnection::send(const PgTrip& trip) {
   if (trip.begin && !send_control("BEGIN" + isolation_clause(trip.isolation))) return false;
+  if (!send_guards(trip)) return false;
   for (const Command& command : trip.commands) {
     const Prepared& prepared = *find(command);
     const size_t count = command.params.size();

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "drom/model/headers.hpp"
+#include "sql/tokens.hpp"
 
 namespace drom::sql {
 namespace {
@@ -84,6 +85,39 @@ size_t unknown_parameter(std::string_view state, std::string_view message) {
   size_t number = 0;
   std::from_chars(message.data() + sign + 1, message.data() + message.size(), number);
   return number;
+}
+
+std::set<std::string> tables_named_in(const Command& command) {
+  const std::vector<std::string_view> tokens = sql_tokens(command.sql);
+  std::set<std::string> out;
+  if (tokens.empty() ||
+      !is_one_of(tokens[0], "select insert update delete merge with table values ("))
+    return out;
+  std::vector<bool> in_from(1);  // for each open parenthesis
+  bool expected = false;
+  for (size_t i = 0; i < tokens.size(); ++i) {
+    const std::string_view token = tokens[i];
+    if (token == "(") {
+      in_from.push_back(false);
+    } else if (is_one_of(token, "from join using into update table")) {
+      in_from.back() = is_one_of(token, "from join using");
+      expected = true;
+    } else if (is_one_of(token, "select values with set where group order returning for of skip")) {
+      in_from.back() = expected = false;
+    } else if (!is_one_of(token, "only lateral")) {
+      if (token == ")" && in_from.size() > 1) in_from.pop_back();
+      const bool name = is_word(token[0]) || token[0] == '"' || (token[0] & 0x80) != 0;
+      const bool call = in_from.back() && i + 1 < tokens.size() && tokens[i + 1] == "(";
+      if (expected && name && !call) out.emplace(token);
+      expected = token == "," && in_from.back();
+    }
+  }
+  if (!command.server_zone)
+    std::erase_if(out, [](const std::string& table) {
+      const std::string_view name = std::string_view(table).substr(table.find('.') + 1);
+      return name.starts_with("drom_") || name.starts_with("outbox_") || name.starts_with("pg_");
+    });
+  return out;
 }
 
 }  // namespace drom::sql

@@ -5,15 +5,6 @@
 namespace drom::sql {
 namespace {
 
-constexpr int kScriptTriesMax = 3;
-
-// CREATE ... IF NOT EXISTS fails when another session creates the same object at the same time:
-// duplicate_table, duplicate_object, or unique_violation in an index of the catalog.
-bool lost_race_to_create(const Error& error) {
-  return error.type == "42P07" || error.type == "42710" ||
-         (error.type == "23505" && error.what.find("_nsp_index") != std::string::npos);
-}
-
 class PostgresDatabase final : public PooledDriver<PgCore> {
  public:
   using PooledDriver::PooledDriver;
@@ -61,15 +52,7 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
   }
 
   async<Result<void>> script(std::string text) override {
-    const std::shared_ptr<PgCore> core = core_;
-    Result<PgLease> lease = co_await acquire(core);
-    if (!lease) co_return lease.error();
-    Result<void> done = co_await (*lease)->script(text);
-    for (int tries = 1; tries < kScriptTriesMax; ++tries) {
-      if (done || !lost_race_to_create(done.error()) || !(*lease)->reusable()) break;
-      done = co_await (*lease)->script(text);
-    }
-    co_return done;
+    return run_pg_script(core_, std::move(text), PgScript::own);
   }
 
   Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation level) override {
@@ -100,11 +83,8 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
     Result<PgLease> lease = co_await acquire(core);
     if (!lease) co_return lease.error();
     if (core->options.init.empty()) co_return Result<void>();
-    Result<void> done = co_await (*lease)->script(core->options.init);
-    if (!done && done.error().type == "25006") {
-      lease->give_back();
-      done = co_await script(core->options.init);
-    }
+    lease->give_back();
+    Result<void> done = co_await run_pg_script(core, core->options.init, PgScript::init);
     if (!done) done.error().what += " (in `init` of data source '" + core->options.name + "')";
     co_return done;
   }

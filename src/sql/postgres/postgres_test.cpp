@@ -7,8 +7,10 @@
 #include <cstdlib>
 
 #include "drom/base/json.hpp"
+#include "rt/names.hpp"
 #include "sql/database_fixture.hpp"
 #include "sql/postgres/pg_error.hpp"
+#include "sql/postgres/pg_types.hpp"
 #include "sql/postgres/pg_values.hpp"
 #include "sql/postgres/postgres_database.hpp"
 
@@ -331,6 +333,39 @@ TEST_F(PostgresTest, WakesAWaiterInAnotherProcess) {
   harness.run(other->close());
 }
 
+TEST_F(PostgresTest, WakesTheWaitersOfATableByEitherNameButNotOfItsNamesake) {
+  const PostgresSchema second(schema->options().url);
+  const std::string table = schema->options().instance;  // also the name of the schema
+  const auto other = open(second.options());
+  for (const auto& source : {database, other})
+    ASSERT_TRUE(harness.run(source->script("CREATE TABLE " + table + " ()")));
+  bool woken = false;
+  harness.spawn(wait_for(*database, "outbox:" + table, woken));
+  while (!woken) one("SELECT 1");
+  woken = false;
+  harness.spawn(wait_for(*database, "outbox:" + table, woken));
+  other->signal("outbox:" + table);
+  for (int i = 0; i < 200; ++i) one("SELECT 1");
+  EXPECT_FALSE(woken);
+  other->signal("outbox:" + table + "." + table);
+  while (!woken) one("SELECT 1");
+  harness.run(other->close());
+}
+
+TEST_F(PostgresTest, PassesASilentAddressOfAName) {
+  const auto port = static_cast<uint16_t>(*one("SELECT inet_server_port()").to_int());
+  const asio::ip::tcp::endpoint first(asio::ip::make_address("127.0.0.2"), port);
+  const asio::ip::tcp::acceptor silent(harness.io(), first);
+  asio::use_service<Names>(harness.io()).ask = [first](const std::string&) {
+    return Endpoints{first, {asio::ip::make_address("127.0.0.1"), 0}};
+  };
+  PostgresOptions options = schema->options();
+  options.keywords.emplace_back("host", "db.test");
+  const auto named = open(options);
+  EXPECT_TRUE(harness.run(named->execute("SELECT 1", {})));
+  harness.run(named->close());
+}
+
 TEST_F(PostgresTest, ListensAgainAfterItsSessionWasKilled) {
   const std::string channel = schema->options().instance;
   bool woken = false;
@@ -363,6 +398,21 @@ TEST_F(PostgresTest, DoesNotWakeItselfTwice) {
   EXPECT_TRUE(third);
 }
 
+TEST(PgTypes, FindsTheTablesOfAStatement) {
+  using Tables = std::set<std::string>;
+  const auto tables = [](const char* text) { return tables_named_in({text, {}, true}); };
+  EXPECT_EQ(
+      tables(
+          "/* from x */ INSERT INTO s.\"A b\"(c, d) VALUES ('from y', $1) ON CONFLICT (c) DO UPDATE SET c = 1, d = 2"),
+      Tables{"s.\"A b\""});
+  EXPECT_EQ(
+      tables(
+          "SELECT x, $$from y$$ FROM ONLY a, f(x, y), (SELECT x, y FROM b) q JOIN c ON true, d ORDER BY x, y FOR UPDATE OF x"),
+      (Tables{"a", "b", "c", "d"}));
+  EXPECT_EQ(tables("UPDATE a SET x = E'\\' from y', y = 2 FROM b"), (Tables{"a", "b"}));
+  EXPECT_EQ(tables("LOCK TABLE a"), Tables());
+}
+
 TEST(PgError, MapsTheClassesOfSqlstate) {
   EXPECT_EQ(pg_error("23505", "duplicate key", "").kind, ErrorKind::rejected);
   EXPECT_EQ(pg_error("42601", "syntax error", "").kind, ErrorKind::rejected);
@@ -379,8 +429,6 @@ TEST(PgError, MapsTheClassesOfSqlstate) {
   EXPECT_EQ(pg_error("53100", "disk full", "").blame, Blame::nobody);
   EXPECT_EQ(pg_error("25006", "read-only", "").blame, Blame::nobody);
   EXPECT_EQ(pg_error("57014", "cancelled", "").blame, Blame::unclear);
-  EXPECT_EQ(pg_error("0A000", "cached plan must not change result type", "").kind,
-            ErrorKind::transient);
   EXPECT_EQ(pg_error("0A000", "not supported", "").kind, ErrorKind::rejected);
 }
 

@@ -1,7 +1,9 @@
 """A data source follows its primary through a list of hosts and behind a name: PostgreSQL and MariaDB, each with a standby.
+It also serves requests through migrations.
 
 statementTimeout is an hour, so a call that stays on a frozen server fails the test."""
 import contextlib
+import itertools
 import os
 import shutil
 import socket
@@ -12,7 +14,7 @@ from unittest import mock
 
 from database_pairs import MariadbPair, PostgresPair
 from service import free_port
-from topology import PATIENCE_S, Engine, Link, require, until
+from topology import PATIENCE_S, Engine, Link, repeating, require, until
 
 ROUTES = """
 - beans:
@@ -26,6 +28,17 @@ ROUTES = """
 READER = """
 - beans: [ { name: db, type: drom.jdbc, properties: { url: "jdbc:%s" } } ]
 - from: { uri: "timer:ask?period=200ms", steps: [ to: "sql:SELECT %s?outputType=SelectOne", log: "reads from ${body}." ] }
+"""
+PRICES = """
+- beans: [ { name: db, type: %s, properties: { url: "%s" } } ]
+- from:
+    uri: platform-http:/prices/{id}/{price}
+    steps:
+      - transacted:
+          steps:
+            - to: "sql:INSERT INTO ticks VALUES (2)"
+            - to: "sql:INSERT INTO prices (id, price) VALUES (:#id, :#price)"
+      - to: "sql:SELECT * FROM prices WHERE id = :#id"
 """
 # db.test has the address in the file $ADDRESS_FILE, and no other name exists.
 RESOLVER = """
@@ -152,10 +165,40 @@ class Campaign:
                 until(lambda: "reads from" in engine.log(), "a query works")
                 assert f"reads from {server.port}." in engine.log(), url
 
+    def migrations(self):
+        pair, ids, sent, price = self.pair, itertools.count(), [], ["20.00"]
+        pair.sql("CREATE TABLE IF NOT EXISTS ticks (n int); CREATE TABLE prices (id int PRIMARY KEY, price float4)")
 
+        def post():
+            row = (str(next(ids)), price[0])
+            urllib.request.urlopen(f"http://127.0.0.1:{engine.http}/prices/{'/'.join(row)}", timeout=PATIENCE_S).close()
+            sent.append(row)
+
+        def migrate(text):
+            goal = len(sent) + 5
+            until(lambda: len(sent) >= goal, "requests are served")
+            pair.sql(text)
+
+        retype = "ALTER TABLE prices ALTER %s TYPE %s" if self.postgres else "ALTER TABLE prices MODIFY %s %s"
+        with running(pair, PRICES % (pair.bean, pair.url)) as engine, repeating(post, 0.005), repeating(post, 0.005):
+            migrate(retype % ("price", "numeric(12,2)"))
+            price[0] = "1234567.89"
+            for i in range(8):
+                migrate(f"ALTER TABLE prices ADD c{i} text")
+                migrate(retype % ("id", "int" if i % 2 else "bigint"))
+                migrate(f"CREATE INDEX {'CONCURRENTLY' * self.postgres} i{i} ON prices (price)")
+                migrate(f"ALTER TABLE prices DROP c{i}")
+        assert sorted(pair.sql("SELECT * FROM prices")) == sorted(sent)
+        assert len(pair.sql("SELECT 1 FROM ticks WHERE n = 2")) == len(sent)
+        print(f"{pair.bean}: {len(sent)} requests through 33 migrations", flush=True)
+
+
+with PostgresPair(pooled=True) as servers:
+    Campaign(servers).migrations()
 for make in PostgresPair, MariadbPair:
     with make() as servers:
         campaign = Campaign(servers)
+        campaign.migrations()
         campaign.by_list()
         campaign.by_list_without_a_role()
         campaign.by_name()

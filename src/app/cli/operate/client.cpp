@@ -37,7 +37,7 @@ std::unique_ptr<Client> by_address(const Where& where, int& exit_code) {
 std::unique_ptr<Client> named_source(const Where& where, int& exit_code) {
   const bool is_port = where.url.starts_with("http://") || where.url.starts_with("https://");
   std::unique_ptr<Client> out =
-      is_port ? by_address(where, exit_code) : offline_client(where.url, where.routes, exit_code);
+      is_port ? by_address(where, exit_code) : offline_client(where, exit_code);
   if (!out) return nullptr;
   std::string title = mask_secrets(where.url);
   if (!title.empty()) out->flags = " --url " + (title == where.url ? shell_word(title) : "URL");

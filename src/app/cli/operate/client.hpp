@@ -37,9 +37,6 @@ std::unique_ptr<Client> local_client(const admin::LocalEngine& process);
 // A management port. An empty `ca_file` means the system's authorities.
 std::unique_ptr<Client> remote_client(const std::string& url, const std::string& token,
                                       const std::string& ca_file);
-// Null: the error has been printed.
-std::unique_ptr<Client> offline_client(const std::string& url, const FileOptions& files,
-                                       int& exit_code);
 
 // Whom a command asks. Without any of these, it is a process on this machine.
 struct Where {
@@ -47,11 +44,13 @@ struct Where {
   std::string process;  // a name or a pid
   FileOptions routes;
   std::string ca_file;
+  bool all_schemas = false;  // of the database at `url`
 };
 inline constexpr const char* kHowToOpenThePort =
     "a process is found if this user has started it with --management-port PORT";
 
 // Empty or null: the error has been printed.
+std::unique_ptr<Client> offline_client(const Where& where, int& exit_code);
 std::vector<std::unique_ptr<Client>> connect_all(const Where& where, int& exit_code);
 // Of several processes, the one that runs in the working directory.
 std::unique_ptr<Client> connect_one(const Where& where, int& exit_code);

@@ -44,7 +44,8 @@ int list_groups(Client& client, const Options& options, DeadItems& dead) {
       print_json(std::move(out));
     }
   } else {
-    print_groups(*groups, dead.stores()["now"].number(), client.flags);
+    const std::string store = options.store.empty() ? "" : " --store " + shell_word(options.store);
+    print_groups(*groups, dead.stores()["now"].number(), store + client.flags);
   }
   return dead.complete() ? kOk : kFailed;
 }

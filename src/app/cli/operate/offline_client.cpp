@@ -16,6 +16,12 @@ class OfflineClient final : public Client {
       : offline_(std::move(offline)), api_(admin::Api::make(offline_->engine(), false)) {}
   ~OfflineClient() override { offline_->engine().run_now(api_->stop()); }
   Engine& engine() override { return offline_->engine(); }
+  Result<void> add_other_schemas() {
+    Result<void> out;
+    title = "the database";
+    engine().run_now(within_patience(offline_->add_other_schemas(out)));
+    return out;
+  }
 
  private:
   async<> handle(admin::ApiRequest request, admin::ApiReply& out) {
@@ -45,11 +51,15 @@ class OfflineClient final : public Client {
 
 }  // namespace
 
-std::unique_ptr<Client> offline_client(const std::string& url, const FileOptions& files,
-                                       int& exit_code) {
-  std::unique_ptr<OfflineEngine> offline = OfflineEngine::open(url, files, exit_code);
+std::unique_ptr<Client> offline_client(const Where& where, int& exit_code) {
+  std::unique_ptr<OfflineEngine> offline = OfflineEngine::open(where.url, where.routes, exit_code);
   if (!offline) return nullptr;
-  return std::make_unique<OfflineClient>(std::move(offline));
+  auto client = std::make_unique<OfflineClient>(std::move(offline));
+  if (!where.all_schemas || where.url.empty()) return client;
+  const Result<void> added = client->add_other_schemas();
+  if (added) return client;
+  exit_code = fail(added.error());
+  return nullptr;
 }
 
 }  // namespace drom::cli::operate

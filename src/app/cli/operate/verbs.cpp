@@ -18,7 +18,10 @@ constexpr const char* kChangeCodes =
 
 int ask_one(const Options& options, Command command) {
   int code = kFailed;
-  const std::unique_ptr<Client> client = connect_one(options.where, code);
+  // A selection such as --all must not reach the work of other applications.
+  Where where = options.where;
+  if (options.store.find_first_of(":@") != std::string::npos) where.all_schemas = true;
+  const std::unique_ptr<Client> client = connect_one(where, code);
   return client ? command(*client, options) : code;
 }
 
@@ -150,6 +153,7 @@ void add_overviews(CLI::App& app, int& exit_code) {
   status
       .value("--max-age", status.options->max_age, "DURATION", "A backlog older than this is late")
       ->capture_default_str();
+  status.options->where.all_schemas = true;
   status.asks(show_status, exit_code, ask_all_of_files);
 
   Verb top(app, "top", "Shows the rates of routes and the backlog, again and again",
@@ -158,6 +162,7 @@ void add_overviews(CLI::App& app, int& exit_code) {
       ->check(CLI::Range(0.1, 86400.0))
       ->capture_default_str();
   top.app->add_flag("--once", top.options->once, "Ends after one interval");
+  top.options->where.all_schemas = true;
   top.asks(show_top, exit_code);
 
   Verb trace(app, "trace", "Shows where a message is, and what happened to it",
@@ -170,6 +175,7 @@ void add_overviews(CLI::App& app, int& exit_code) {
   trace.times();
   trace.app->add_flag("--failures", trace.options->failures, "Of the history, only what failed");
   trace.app->add_flag("--bodies", trace.options->body, "Also the messages that the history has");
+  trace.options->where.all_schemas = true;
   trace.asks(show_trace, exit_code, ask_all);
 }
 

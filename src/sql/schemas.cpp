@@ -1,0 +1,94 @@
+#include "sql/schemas.hpp"
+
+#include "sql/dialect/syntax.hpp"
+
+namespace drom::sql {
+namespace {
+
+constexpr const char* kPostgresOwnTables =
+    "SELECT CASE WHEN pg_table_is_visible(c.oid) THEN '' ELSE n.nspname::text END, c.relname::text "
+    "FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', "
+    "'p') AND NOT c.relispartition AND c.relpersistence <> 't' AND has_schema_privilege(n.oid, 'USAGE') AND "
+    "has_table_privilege(c.oid, 'SELECT') AND (left(c.relname, 5) = 'drom_' OR EXISTS (SELECT 1 FROM "
+    "pg_attribute WHERE attrelid = c.oid AND attname = 'payload_bytes'))";
+constexpr const char* kMysqlOwnTables =
+    "SELECT DISTINCT if(table_schema = database(), '', table_schema), table_name FROM "
+    "information_schema.columns WHERE (column_name = 'payload_bytes' AND privileges LIKE '%select%') OR table_name = 'drom_lease'";
+
+// The path is set for each transaction, which also works behind a pooler.
+class SchemaView final : public Database {
+ public:
+  SchemaView(Database& database, const std::string& schema)
+      : database_(database), name_("@" + schema) {}
+
+  Dialect dialect() const override { return database_.dialect(); }
+  const std::string& name() const override { return name_; }
+  async<Result<void>> open() override { return database_.open(); }
+  async<> close() override { co_return; }
+
+  async<Result<std::unique_ptr<Transaction>>> begin() override {
+    return begin_isolated(Isolation::server_default);
+  }
+  async<Result<std::unique_ptr<Transaction>>> begin_isolated(Isolation level) override {
+    Result<std::unique_ptr<Transaction>> begun = co_await database_.begin_isolated(level);
+    if (!begun) co_return begun;
+    const List schema(1, Value(name_.substr(1)));
+    const Result<Rows> set = co_await (*begun)->execute(
+        "SELECT set_config('search_path', concat_ws(',', quote_ident($1::text), nullif(current_setting('search_path'), '')), true)",
+        schema);
+    if (!set) co_return set.error();
+    co_return begun;
+  }
+
+  async<Result<std::vector<Rows>>> execute_all(std::vector<Command> commands) override {
+    const Result<std::unique_ptr<Transaction>> begun = co_await begin();
+    if (!begun) co_return begun.error();
+    Result<std::vector<Rows>> rows = co_await (*begun)->execute_all(std::move(commands));
+    const Result<void> committed = co_await (*begun)->commit();
+    if (!committed) co_return committed.error();
+    co_return rows;
+  }
+  async<Result<Rows>> execute(std::string sql, List params) override {
+    std::vector<Command> one(1, Command{std::move(sql), std::move(params)});
+    Result<std::vector<Rows>> rows = co_await execute_all(std::move(one));
+    if (!rows) co_return rows.error();
+    co_return std::move(rows->front());
+  }
+  async<Result<void>> script(std::string text) override {
+    return database_.script(
+        "SET LOCAL search_path = " + Syntax::of(dialect()).quoted(name_.substr(1)) + ";" + text);
+  }
+
+  // The processes of that schema find a change at their next poll.
+  void signal(std::string_view) override {}
+  async<> wait(std::string channel, milliseconds timeout) override {
+    return database_.wait(std::move(channel), timeout);
+  }
+  void cancel_waits() override { database_.cancel_waits(); }
+
+ private:
+  Database& database_;
+  std::string name_;
+};
+
+}  // namespace
+
+async<Result<SchemaTables>> own_tables(Database& database) {
+  const Syntax& syntax = Syntax::of(database.dialect());
+  const char* const query = syntax.postgres() ? kPostgresOwnTables : kMysqlOwnTables;
+  const Result<Rows> rows = co_await database.execute(query, List());
+  if (!rows) co_return rows.error();
+  SchemaTables out;
+  for (const List& row : rows->rows) out[row[0].to_text()].insert(row[1].to_text());
+  if (syntax.mysql())
+    std::erase_if(out, [](const auto& one) {
+      return !one.first.empty() && one.second.contains("drom_lease");
+    });
+  co_return out;
+}
+
+std::shared_ptr<Database> in_schema(Database& database, const std::string& schema) {
+  return std::make_shared<SchemaView>(database, schema);
+}
+
+}  // namespace drom::sql

@@ -1,0 +1,17 @@
+// Splits SQL text into words and signs, by the rules of PostgreSQL. Pure.
+#pragma once
+
+#include <string_view>
+#include <vector>
+
+namespace drom::sql {
+
+// Parts of `text`, without blanks and comments. A literal is one token, and so is a dotted name.
+std::vector<std::string_view> sql_tokens(std::string_view text);
+// The tokens of each statement of a script.
+std::vector<std::vector<std::string_view>> sql_statements(std::string_view script);
+// `words` are separated by blanks. Both ignore case.
+bool is_one_of(std::string_view token, std::string_view words);
+bool begins_with(const std::vector<std::string_view>& tokens, std::string_view words);
+
+}  // namespace drom::sql
