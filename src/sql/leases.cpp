@@ -4,6 +4,7 @@
 #include "sql/column.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "sql/driver.hpp"
+#include "sql/lease_names.hpp"
 
 namespace drom::sql {
 namespace {
@@ -100,13 +101,14 @@ Leases::Statements::Statements(const Syntax& syntax) {
   renew = text("UPDATE drom_lease SET expires_at = {expires}{owned}");
   release_all = text("UPDATE drom_lease SET owner = '', expires_at = {now}{owned}");
   release = release_all + " AND " + syntax.in_ids("bucket", "$3");
-  forget_owners = text("DELETE FROM drom_lease WHERE bucket = -1 AND {expired}");
+  forget_owners = text("DELETE FROM drom_lease WHERE bucket < 0 AND {expired}");
   // After an outage, each owner locks its own expired heartbeat and would wait for the other's.
   if (syntax.postgres())
     forget_owners += text(
-        " AND resource IN (SELECT resource FROM drom_lease WHERE bucket = -1 AND {expired} "
+        " AND resource IN (SELECT resource FROM drom_lease WHERE bucket < 0 AND {expired} "
         "FOR UPDATE SKIP LOCKED)");
-  leave = text("DELETE FROM drom_lease WHERE bucket = -1 AND resource = {member}");
+  leave = text("DELETE FROM drom_lease WHERE bucket < 0 AND resource IN ({member}, $3{text})");
+  set_token = text("UPDATE drom_lease SET token = $3{bigint}{owned}");
   heartbeat = "INSERT INTO drom_lease (resource, bucket, owner, token, expires_at)";
   count_owners = "SELECT count(*) FROM drom_lease WHERE bucket = -1 AND ";
   if (syntax.mysql()) {
@@ -131,15 +133,24 @@ Leases::Leases(Database& database, std::string resource, std::string owner)
     : database_(database),
       syntax_(Syntax::of(database.dialect())),
       sql_(syntax_),
-      resource_(std::move(resource)),
-      owner_(std::move(owner)) {}
+      bare_(std::move(resource)),
+      resource_(bare_),
+      owner_(std::move(owner)),
+      witness_(database, "#" + owner_) {}
 
 async<Result<LeaseAnswer>> Leases::update(LeaseRequest request, milliseconds duration,
                                           Takeover takeover) {
   const int64_t ms = duration.count();
   const bool alone = takeover == Takeover::any;
+  Result<bool> stands_back = false;
+  if (resource_ != bare_) stands_back = co_await earlier_release_holds(database_, bare_);
+  if (!stands_back) co_return std::move(stands_back.error());
   std::vector<Command> commands;
-  if (!request.release.empty()) {
+  commands.push_back(witness_.advance());
+  if (*stands_back) {
+    request.claim = 0;
+    commands.push_back({sql_.release_all, {resource_, owner_}});
+  } else if (!request.release.empty()) {
     const std::vector<int64_t> buckets(request.release.begin(), request.release.end());
     commands.push_back({sql_.release, {resource_, owner_, id_list(syntax_.dialect, buckets)}});
   }
@@ -160,19 +171,42 @@ async<Result<LeaseAnswer>> Leases::update(LeaseRequest request, milliseconds dur
   if (!results) co_return std::move(results.error());
   LeaseAnswer answer;
   answer.ok = true;
+  answer.stands_back = *stands_back;
   for (size_t i = first_held; i + 1 < results->size(); ++i)
     for (const List& row : (*results)[i].rows)
       answer.held.push_back({static_cast<int>(integer(row[0])), integer(row[1])});
   // The heartbeats of dead owners must not make the only live one share.
   if (!alone && !results->back().rows.empty())
     answer.relays = static_cast<int>(integer(results->back().rows[0][0]));
+  for (const Holding& holding : answer.held) token_max_ = std::max(token_max_, holding.token);
+  if (witness_.confirm(results->front()) && !kept_) co_return answer;
+  Result<void> started = co_await start_anew(answer);
+  if (!started) co_return std::move(started.error());
   co_return answer;
+}
+
+// A token that this owner has never had fences all that it has read before the step back.
+async<Result<void>> Leases::start_anew(LeaseAnswer& answer) {
+  const Result<int64_t> kept = co_await witness_.restart();
+  if (!kept) co_return kept.error();
+  kept_ = std::min(*kept, kept_.value_or(*kept));
+  std::vector<Command> commands;
+  commands.push_back(witness_.advance());
+  commands.push_back({sql_.set_token, {resource_, owner_, ++token_max_}});
+  const Result<std::vector<Rows>> results = co_await run(std::move(commands));
+  if (!results) co_return results.error();
+  witness_.confirm(results->front());
+  for (Holding& holding : answer.held) holding.token = token_max_;
+  answer.went_back = true;
+  answer.kept = std::exchange(kept_, std::nullopt).value_or(0);
+  co_return Result<void>();
 }
 
 async<Result<void>> Leases::leave() {
   std::vector<Command> commands;
   commands.push_back({sql_.release_all, {resource_, owner_}});
-  commands.push_back({sql_.leave, {resource_, owner_}});
+  commands.push_back({sql_.leave, {resource_, owner_, "#" + owner_}});
+  witness_.forget();
   Result<std::vector<Rows>> results = co_await run(std::move(commands));
   if (!results) co_return std::move(results.error());
   co_return Result<void>();

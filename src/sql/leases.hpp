@@ -10,6 +10,7 @@
 
 #include "machines/bucket_lease.hpp"
 #include "sql/dialect/syntax.hpp"
+#include "sql/witness.hpp"
 
 namespace drom::sql {
 
@@ -22,6 +23,12 @@ class Leases {
 
   // `database` outlives this object. `owner` is unique among all processes and their restarts.
   Leases(Database& database, std::string resource, std::string owner);
+
+  // Puts a lease_prefix() before the resource. Call before the first update().
+  void set_prefix(const std::string& prefix) { resource_ = prefix + bare_; }
+  const std::string& resource() const { return resource_; }
+  // Each update() advances it. The owner's other writes can, too, to notice a shorter step back.
+  Witness& witness() { return witness_; }
 
   // Releases, renews and claims. The caller sets LeaseAnswer::asked. After an error any part of the
   // request can have taken effect.
@@ -42,20 +49,25 @@ class Leases {
     std::string seed;   // MySQL: creates the rows that claim updates
     std::string held;   // MySQL, whose updates return nothing: bucket, token
     std::string release_all;
-    std::string release;  // $3 buckets
+    std::string release;    // $3 buckets
+    std::string set_token;  // $3
   };
 
   async<Result<std::vector<Rows>>> run(std::vector<Command> commands);
+  async<Result<void>> start_anew(LeaseAnswer& answer);
 
   Database& database_;
   const Syntax& syntax_;
   Statements sql_;
-  std::string resource_, owner_;
+  std::string bare_, resource_, owner_;
+  Witness witness_;
+  int64_t token_max_ = 0;
+  std::optional<int64_t> kept_;  // by a step back that the caller has not been told of
 };
 
 struct LeaseHolder {
   std::string resource;
-  std::string process;  // PID@HOST; the owner's id for a release up to 0.2.0
+  std::string process;  // PID@HOST; the owner's id for a release before 0.2.0
 };
 // The live owners. One that keeps no heartbeat is listed if it calls itself "ID PID@HOST".
 async<Result<std::vector<LeaseHolder>>> lease_holders(Database& database);

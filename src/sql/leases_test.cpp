@@ -83,6 +83,30 @@ TEST_P(SqlLeases, AClaimDoesNotWaitForAnOwnerThatRenewsItsExpiredBuckets) {
   if (postgres) ASSERT_TRUE(harness.run((*other)->commit()));
 }
 
+TEST_P(SqlLeases, AStepBackIsReportedOnceAndFencesAllEarlierWork) {
+  Leases leases(*database, "sagas", "a");
+  const auto renew = [&] {
+    return harness.run(leases.update({{}, 1}, std::chrono::hours(1), Leases::Takeover::expired))
+        .value();
+  };
+  const Holding before = renew().held.at(0);
+  run("CREATE TABLE backup AS SELECT * FROM drom_lease");
+  const LeaseAnswer lost = renew();
+  EXPECT_FALSE(lost.went_back);
+  run("DELETE FROM drom_lease");
+  run("INSERT INTO drom_lease SELECT * FROM backup");
+  const LeaseAnswer after = renew();
+  EXPECT_TRUE(after.went_back);
+  EXPECT_EQ(after.kept, 1);
+  EXPECT_FALSE(passes_fence("a", before));
+  EXPECT_FALSE(passes_fence("a", lost.held.at(1)));
+  EXPECT_TRUE(passes_fence("a", after.held.at(0)));
+  EXPECT_FALSE(renew().went_back);
+  ASSERT_TRUE(harness.run(leases.leave()).ok());
+  EXPECT_EQ(number("SELECT count(*) FROM drom_lease WHERE bucket < 0"), 0);
+  EXPECT_FALSE(renew().went_back);
+}
+
 TEST_P(SqlLeases, LiveHoldersAreNamedByTheirProcess) {
   update("gone", {});
   run("UPDATE drom_lease SET expires_at = '2000-01-01'");

@@ -129,7 +129,7 @@ class PostgresPair(Pair):
         self._run(f"{self.bin}/pg_basebackup", "-D", self.standby.folder, "-RNcfast", "-h127.0.0.1", "-p", self.primary.port, "-Upostgres")
         self._postgres(self.standby)
         if self.synchronous:
-            self.sql("ALTER SYSTEM SET synchronous_standby_names = '*'; SELECT pg_reload_conf()")
+            self.sql("ALTER SYSTEM SET synchronous_standby_names = 'walreceiver'; SELECT pg_reload_conf()")
         state = "sync" if self.synchronous else "async"
         until(lambda: ("streaming", state) in self.sql("SELECT state, sync_state FROM pg_stat_replication WHERE application_name = 'walreceiver'"),
               "the standby streams")

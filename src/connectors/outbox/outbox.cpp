@@ -8,12 +8,14 @@
 #include "outbox/relay/distributor.hpp"
 #include "outbox/relay/fail_once.hpp"
 #include "outbox/relay/relay.hpp"
+#include "outbox/relay/standby_wait.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "spi/attempt_header.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/conduct.hpp"
 #include "spi/placement.hpp"
+#include "spi/rehearsal.hpp"
 #include "spi/span_names.hpp"
 #include "spi/step_support.hpp"
 #include "spi/with_call_ids.hpp"
@@ -85,6 +87,7 @@ class OutboxEndpoint final : public Endpoint,
                         options_.policy.ordering, options_.sent, options_.retention});
     auto relay = named ? outbox::make_subscriber(services_, options_, reader->second)
                        : outbox::make_consumer(services_, options_);
+    relay = outbox::waiting_for_standbys(std::move(relay), services_, options_);
     return outbox::failing_once(std::move(relay), uri(), context_);
   }
   DoctorCheck check(EndpointUse use) override {
@@ -240,6 +243,7 @@ Result<OutboxOptions> read_options(const Config& config) {
     return Error(ErrorKind::config, mode + " keeps no row that was sent, so none can be archived",
                  "remove sentPolicy=archive, or use mode=claim");
   options.retry_dead = config.duration("retryDead");
+  options.standbys_min = config.integer("minStandbys");
   options.retention = config.duration("sentRetention");
   if (options.foreign && !config.given("sentRetention")) options.retention = milliseconds(0);
   if (options.sent == SentPolicy::mark && options.retention.count() > 0)
@@ -265,6 +269,11 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
                      (*database)->name() + "' is " +
                      std::string(sql::to_string((*database)->dialect())),
                  "use mode=claim, which works on every database");
+  if (Rehearsal::of(context)) options->standbys_min = 0;  // a scratch database has none
+  if (options->standbys_min > 0 && (*database)->dialect() != sql::Dialect::postgres)
+    return Error(
+        ErrorKind::config, "minStandbys needs PostgreSQL",
+        "remove it; on MariaDB and MySQL, semi-synchronous replication with the wait point AFTER_SYNC has that effect");
   outbox::add_store(context, **database, context.clock(), known_outbox(*options));
   RelayModes& modes = context.shared<RelayModes>([] { return std::make_shared<RelayModes>(); });
   Distributors& distributors =

@@ -1,5 +1,6 @@
 #include "connectors/outbox/outbox_checkup.hpp"
 
+#include "outbox/relay/standby_wait.hpp"
 #include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/check.hpp"
 #include "outbox/table/log_sql.hpp"
@@ -53,7 +54,9 @@ async<> check_columns(sql::Database& database, const OutboxOptions& options, Fin
   const Result<TableShape> shape =
       co_await prepare_shape(database, shape_of(options), options.sent, false);
   if (shape) {
-    const std::vector<Error> warnings = co_await table_warnings(database, *shape);
+    std::vector<Error> warnings = co_await table_warnings(database, *shape);
+    if (shape->counts_events() && options.standbys_min == 0)
+      warnings.push_back(counter_warning(database.dialect(), *shape));
     for (const Error& warning : warnings)
       out.warning(ailment::kSetting, warning.what, warning.hint);
   } else if (!shape.error().what.ends_with(" does not exist")) {  // the check of the tables knows
@@ -131,6 +134,17 @@ async<> check_cdc(sql::Database& database, const OutboxOptions& options, Finding
               "connect to the server itself and not to a pooler; check max_wal_senders");
 }
 
+async<> check_standbys(sql::Database& database, int64_t wanted, Findings& out) {
+  const Result<int64_t> found = co_await count_standbys(database);
+  if (!found)
+    out.error(ailment::kSetting, found.error().what, found.error().hint);
+  else if (*found < wanted)
+    out.error(ailment::kSetting,
+              "no event is sent: minStandbys is " + std::to_string(wanted) + ", and " +
+                  std::to_string(*found) + " standbys stream",
+              "see pg_stat_replication");
+}
+
 async<> examine_outbox(BuildContext& context, OutboxServices services, OutboxOptions options,
                        bool reads, Findings& out) {
   sql::Database& database = services.database;
@@ -139,6 +153,8 @@ async<> examine_outbox(BuildContext& context, OutboxServices services, OutboxOpt
   const auto tables = sql::table_check(context, database, tables_of(options, reads));
   co_await tables(out);
   if (out.problems.empty()) co_await check_columns(database, options, out);
+  if (reads && options.standbys_min > 0)
+    co_await check_standbys(database, options.standbys_min, out);
   if (options.mode == Mode::cdc && (reads || options.tableless))
     co_await check_cdc(database, options, out);
 }

@@ -163,6 +163,12 @@ std::vector<OptionSpec> relay_part() {
               "key waiting.",
        .fallback = "skip",
        .values = {"skip", "deadLetter", "park", "block"}},
+      {.name = "minStandbys",
+       .type = OptionType::integer,
+       .doc = "PostgreSQL: an event is sent only when so many standbys have flushed it, so that a "
+              "failover to one of them takes back no sent event. Needs the role pg_read_all_stats.",
+       .fallback = "0",
+       .minimum = 0},
       {.name = "retryDead",
        .type = OptionType::duration,
        .doc = "How often dead events get one more attempt, until they expire; 0 means never.",

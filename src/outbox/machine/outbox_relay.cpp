@@ -86,6 +86,7 @@ void OutboxRelay::give_up_expired(RelayRow row, SteadyTime now) {
   mark.error = "expired before it was sent";
   mark.key = std::move(row.key);
   mark.name = std::move(row.name);
+  mark.fingerprint = row.fingerprint;
   ++load_[static_cast<size_t>(row.bucket)];
   if (sent_.empty() && failed_.empty()) marks_since_ = now;
   failed_.push_back(std::move(mark));
@@ -119,7 +120,7 @@ void OutboxRelay::on(relay::Take take, SteadyTime now, RelayEffects& out) {
         continue;
       }
     }
-    if (in_flight_.contains(row.id)) {  // ids of a foreign table can repeat; a later read has it
+    if (in_flight_.contains(row.id)) {  // ids can come again; a later read has it
       undone_.insert(row.key);
       drop_undone();
       read_around_ = true;
@@ -136,7 +137,7 @@ void OutboxRelay::on(relay::Take take, SteadyTime now, RelayEffects& out) {
     const size_t bytes = bytes_in(row.columns);
     window_.went(bytes);
     in_flight_.emplace(row.id, InFlight{row.bucket, *token, row.attempts, row.age, row.key,
-                                        std::move(row.name), bytes});
+                                        std::move(row.name), row.fingerprint, bytes});
     ++load_[static_cast<size_t>(row.bucket)];
     out.rows.push_back(std::move(row));
   }
@@ -183,7 +184,7 @@ void OutboxRelay::settle(relay::Settled settled, SteadyTime now) {
   switch (settled.fate) {
     case relay::Fate::done:
       if (sent_.empty() && failed_.empty()) marks_since_ = now;
-      sent_.push_back({settled.id, row.bucket, row.token, std::move(row.name)});
+      sent_.push_back({settled.id, row.bucket, row.token, std::move(row.name), row.fingerprint});
       target_.sent(now);
       window_.sent(now);
       return;
@@ -224,6 +225,7 @@ void OutboxRelay::fail(relay::Settled settled, InFlight row, SteadyTime now) {
   mark.event = std::move(settled.event);
   mark.key = std::move(row.key);
   mark.name = std::move(row.name);
+  mark.fingerprint = row.fingerprint;
   if (sent_.empty() && failed_.empty()) marks_since_ = now;
   failed_.push_back(std::move(mark));
 }
@@ -294,7 +296,7 @@ void OutboxRelay::on(relay::DataAnswer answer, SteadyTime now, RelayEffects&) {
     leave_bucket(mark.bucket, now);
     if (mark.to == FailedMark::To::retry) retry_at_ = std::min(retry_at_, now + mark.delay);
   }
-  if (answer.refused > 0) lease_.check(now);
+  if (answer.refused > 0 || answer.went_back) lease_.check(now);
   if (trip.purge > 0) purge_at_ = now + (answer.purge_on ? policy_.purge_again : kPurgeEvery);
   if (!trip.read) return;
 
@@ -383,8 +385,8 @@ ReadRequest OutboxRelay::read_ahead(SteadyTime now) {
   read.max = std::min(policy_.ahead_max, window_.pace(now));
   read.bytes = policy_.ahead_bytes;
   read.busy_ids.reserve(in_flight_.size() + buffer_.size());
-  for (const auto& [id, row] : in_flight_) read.busy_ids.push_back(id);
-  for (const RelayRow& row : buffer_) read.busy_ids.push_back(row.id);
+  for (const auto& [id, row] : in_flight_) read.busy_ids.push_back(row.fingerprint);
+  for (const RelayRow& row : buffer_) read.busy_ids.push_back(row.fingerprint);
   // The rows behind a send that hangs would fill the buffer.
   for (const auto& [key, busy] : keys_in_flight_)
     if (now >= busy.since + kStall) read.busy_keys.push_back(key);

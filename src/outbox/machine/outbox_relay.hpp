@@ -13,6 +13,7 @@
 // - An expired row is given up, not delivered, and blocks no other row.
 // - A row is not given up because the target is down, failing or denies all rows (verdict.hpp).
 // - Rows of a bucket with a new owner are dropped; their late receipts are ignored.
+// - Ids come again when the database goes back in time, so a mark names the row's fingerprint too.
 // Pattern: Polling Publisher (microservices.io), Competing Consumers by key.
 #pragma once
 
@@ -74,6 +75,7 @@ struct RelayRow {
   milliseconds age{0};                     // when it was read
   List columns;                            // opaque to the machine
   std::string name = {};                   // the same; handed to the row's mark
+  int64_t fingerprint = 0;                 // the same; differs between rows that have had one id
 
   SteadyTime expires_at = SteadyTime::max();  // set by the machine
 };
@@ -97,7 +99,8 @@ struct DataAnswer {
   size_t refused = 0;  // marks that changed nothing
   std::vector<RelayRow> rows;
   size_t purged = 0;
-  bool purge_on = false;  // call again soon: the scan for old rows is not finished
+  bool purge_on = false;   // call again soon: the scan for old rows is not finished
+  bool went_back = false;  // the database has lost commits
 };
 struct Stop {};
 // The rows still in flight will never be settled.
@@ -113,6 +116,7 @@ struct SentMark {
   int bucket = 0;
   int64_t token = 0;
   std::string name = {};
+  int64_t fingerprint = 0;
 };
 
 struct FailedMark {
@@ -128,6 +132,7 @@ struct FailedMark {
   std::string key;
   std::string event;
   std::string name = {};
+  int64_t fingerprint = 0;
 };
 
 struct ReadRequest {
@@ -139,7 +144,8 @@ struct ReadRequest {
   bool all_buckets = true;
   std::vector<int> buckets;            // unless all
   std::vector<std::string> busy_keys;  // excluded: an earlier row of the key is in flight
-  std::vector<int64_t> busy_ids;       // excluded: other rows in flight, and buffered ones
+  // Excluded: other rows in flight. A read ahead has fingerprints here, also of buffered rows.
+  std::vector<int64_t> busy_ids;
 };
 
 // Executed in this order, in one transaction where the store allows it.
@@ -187,6 +193,7 @@ class OutboxRelay {
     milliseconds age;
     std::string key;
     std::string name;
+    int64_t fingerprint;
     size_t bytes;
   };
   struct BusyKey {

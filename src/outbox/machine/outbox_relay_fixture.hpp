@@ -16,7 +16,7 @@ using std::chrono::seconds;
 
 inline RelayRow row(int64_t id, std::string key, int attempts = 0) {
   RelayRow out;
-  out.id = id;
+  out.id = out.fingerprint = id;
   out.key = std::move(key);
   out.bucket = static_cast<int>(std::hash<std::string>()(out.key) % kLeaseBuckets);
   out.attempts = attempts;

@@ -9,6 +9,7 @@
 #include <memory>
 #include <set>
 
+#include "outbox/machine/outbox_relay_sim_faults.hpp"
 #include "outbox/machine/outbox_relay_sim_process.hpp"
 #include "outbox/machine/outbox_relay_sim_store.hpp"
 #include "support/dice.hpp"
@@ -16,37 +17,6 @@
 namespace drom::sim {
 
 using std::chrono::seconds;
-
-// What was committed and what became of it, whatever the table says by now.
-struct Written {
-  std::string order;  // its key, or what orders it otherwise
-  int seq = 0;        // in the order of its commits; 0: of no order (no key, or available later)
-  bool poison = false;
-  bool denied = false;  // its target, until the world is healed
-  bool failed = false;  // other than denied
-  bool died = false;
-  std::optional<SteadyTime> expires;
-  int delivered = 0;
-};
-
-// What a seed does to its world, in percent per turn or call.
-struct Faults {
-  int hurt = 0;
-  int lost = 0;      // connections, before or after the transaction
-  int fail = 0;      // of a delivery
-  int down = 0;      // the target
-  int poison = 0;    // rows that fail for good until the world is healed
-  int rollback = 0;  // commits of writers whose answer is lost, half of which did not happen
-  int jump = 0;      // of the database's clock
-  int expire = 0;    // rows that do
-  int drift = 0;     // of a relay's clock against the true one, either way
-  int cut = 0;       // of processes from their database
-  int deny = 0;      // of the target, everything
-  int denied = 0;    // keys whose own target does
-};
-
-// The clocks of real machines differ far less.
-inline constexpr int kDriftMax = 10;
 
 class Simulation {
  public:
@@ -83,7 +53,7 @@ class Simulation {
   // What the world of this seed came to, to prove that the faults are not idle.
   struct Tally {
     size_t rows = 0, twice = 0, died = 0, parked = 0, purged = 0, stale = 0, expired = 0,
-           denied = 0, ahead = 0;
+           denied = 0, ahead = 0, undone = 0;
     std::set<Ordering> orderings;
     int drift = 0;
   };
@@ -126,6 +96,7 @@ class Simulation {
     const bool jumps = dice_.chance(20);
     faults_ = {some(8),       some(15), some(20),        some(5), some(5), some(10),
                jumps ? 2 : 0, some(20), some(kDriftMax), some(6), some(3), some(4)};
+    faults_.back = dice_.chance(25) ? 4 : 0;
   }
   void problem(std::string text) {
     if (problems_.size() < 10) problems_.push_back(std::move(text));
@@ -156,6 +127,7 @@ class Simulation {
       const int64_t key = dice_.between(0, 9);
       if (key > 0) row.key = "key" + std::to_string(key);
       const int64_t id = ++last_id_;
+      row.fingerprint = ++last_event_;
       row.bytes = static_cast<size_t>(id % 3 + 1);
       row.bucket = static_cast<int>(key > 0 ? (key * 17) % kLeaseBuckets : id % kLeaseBuckets);
       if (dice_.chance(5)) row.available = database_now() + milliseconds(dice_.between(1, 1500));
@@ -180,7 +152,8 @@ class Simulation {
         return true;
       }
       row.visible = true;
-      Written& written = written_[id];
+      Written& written = written_[row.fingerprint];
+      if (standby_) standby_->lacks.push_back(row.fingerprint);
       written.order = order;
       written.poison = dice_.chance(faults_.poison);
       written.denied = row.key.empty() ? dice_.chance(10 * faults_.denied)
@@ -188,7 +161,7 @@ class Simulation {
       written.expires = row.expires;
       if (!order.empty() && !row.available) {
         written.seq = static_cast<int>(orders_[order].size()) + 1;
-        orders_[order].push_back(id);
+        orders_[order].push_back(row.fingerprint);
       }
       return true;
     });
@@ -212,7 +185,22 @@ class Simulation {
   Process& any() {
     return *processes_[static_cast<size_t>(dice_.between(0, std::ssize(processes_) - 1))];
   }
+  // In turn, the standby falls behind and is promoted.
+  void go_back() {
+    if (!standby_) {
+      standby_ = {store_, last_id_, {}};
+      return;
+    }
+    for (const int64_t event : standby_->lacks) written_.at(event).undone = true;
+    tally_.undone += standby_->lacks.size();
+    store_ = std::move(standby_->store);
+    std::erase_if(store_.rows, [](const auto& row) { return !row.second.visible; });
+    uncommitted_.clear();
+    last_id_ = standby_->last_id;
+    standby_.reset();
+  }
   void hurt() {
+    if (dice_.chance(faults_.back)) go_back();
     if (dice_.chance(faults_.jump)) jumped_ += milliseconds(dice_.between(-3000, 3000));
     if (dice_.chance(faults_.cut))
       any().cut_off_until = now_ + milliseconds(dice_.between(1, 2 * policy_.lease.count()));
@@ -270,7 +258,8 @@ class Simulation {
       const auto stored = store_.rows.find(row.id);
       if (store_.bug == Bug::mark_before_publish && stored != store_.rows.end())
         stored->second.status = Status::sent;
-      if (faults_.jump == 0) may_be_sent(process, row);
+      process.events[row.id] = row.fingerprint;
+      if (faults_.jump == 0 && faults_.back == 0) may_be_sent(process, row);
       const std::string lane = row.key.empty() ? "#" + std::to_string(row.id) : row.key;
       if (process.queues[lane].empty()) process.busy_until[lane] = now_ + some_work();
       process.queues[lane].push_back(row.id);
@@ -282,7 +271,7 @@ class Simulation {
     const StoredLease& lease = store_.leases[static_cast<size_t>(row.bucket)];
     if (lease.owner != process.owner || lease.expires <= database_now())
       problem("row " + std::to_string(row.id) + " handed out after the lease had run out");
-    const std::optional<SteadyTime>& expires = written_.at(row.id).expires;
+    const std::optional<SteadyTime>& expires = written_.at(row.fingerprint).expires;
     if (expires && database_now() > *expires + process.old_news.at(row.id) + drifted())
       problem("row " + std::to_string(row.id) + " handed out after it had expired");
   }
@@ -359,7 +348,8 @@ class Simulation {
     for (const FailedMark& mark : trip.failed) {
       const auto row = store_.rows.find(mark.id);
       if (row == store_.rows.end() || row->second.status != Status::dead) continue;
-      Written& written = written_.at(mark.id);
+      if (row->second.fingerprint != mark.fingerprint) continue;
+      Written& written = written_.at(mark.fingerprint);
       if (!written.failed && !mark.error.starts_with("expired"))
         problem("row " + std::to_string(mark.id) + " given up, but only its target was to blame");
       written.died = true;
@@ -374,12 +364,13 @@ class Simulation {
   void delivered(int64_t id) {
     note(static_cast<uint64_t>(id) << 32);
     Written& row = written_.at(id);
-    if (row.delivered++ > 0 || row.seq == 0 || row.died) return;
+    if (row.delivered++ > 0 || row.seq == 0 || row.died || row.undone) return;
     const std::vector<int64_t>& before = orders_[row.order];
     for (size_t i = 0; i + 1 < static_cast<size_t>(row.seq); ++i) {
       // Who committed first but drew a later id comes later; who has expired holds up nobody.
       const Written& earlier = written_.at(before[i]);
-      if (before[i] < id && earlier.delivered == 0 && !earlier.died && !earlier.expires)
+      if (before[i] < id && earlier.delivered == 0 && !earlier.died && !earlier.undone &&
+          !earlier.expires)
         problem("row " + std::to_string(id) + " of " + row.order + " overtook");
     }
   }
@@ -396,16 +387,17 @@ class Simulation {
       }
       relay::Settled s;
       s.id = queue.front();
+      const int64_t event = process.events.at(s.id);
       s.dice = dice_.next();
       queue.pop_front();
       if (target_down_) {
         s.fate = relay::Fate::failed;
         s.kind = ErrorKind::not_connected;
-      } else if (target_denies_ || (!healed_ && written_.at(s.id).denied)) {
+      } else if (target_denies_ || (!healed_ && written_.at(event).denied)) {
         s.fate = relay::Fate::failed;
         s.kind = ErrorKind::denied;
         ++tally_.denied;
-      } else if (!healed_ && written_.at(s.id).poison) {
+      } else if (!healed_ && written_.at(event).poison) {
         s.fate = relay::Fate::failed;
         s.kind = ErrorKind::data;
       } else if (!healed_ && dice_.chance(faults_.fail)) {
@@ -413,10 +405,10 @@ class Simulation {
         s.kind = ErrorKind::transient;
       } else {
         s.fate = relay::Fate::done;
-        delivered(s.id);
+        delivered(event);
       }
       if (s.kind == ErrorKind::data || s.kind == ErrorKind::transient)
-        written_.at(s.id).failed = true;
+        written_.at(event).failed = true;
       if (store_.bug == Bug::drop_on_nack) s.fate = relay::Fate::done;
       const bool failed = s.fate == relay::Fate::failed;
       settled.rows.push_back(std::move(s));
@@ -452,7 +444,8 @@ class Simulation {
       ++tally_.rows;
       tally_.twice += row.delivered > 1 ? 1 : 0;
       tally_.died += row.died ? 1 : 0;
-      if (row.delivered == 0 && !row.died) problem("row " + std::to_string(id) + " lost");
+      if (row.delivered == 0 && !row.died && !row.undone)
+        problem("row " + std::to_string(id) + " lost");
       if (row.died && !row.expires && policy_.on_exhausted != OnExhausted::skip)
         problem("row " + std::to_string(id) + " may not die");
       if (calm_ && row.delivered > 1) problem("row " + std::to_string(id) + " sent twice");
@@ -469,12 +462,19 @@ class Simulation {
   SteadyTime now_{seconds(1000)};
   milliseconds jumped_{0};  // the database's clock
   std::vector<std::unique_ptr<Process>> processes_;
-  std::map<int64_t, Written> written_;
+  std::map<int64_t, Written> written_;                  // by fingerprint
   std::map<std::string, std::vector<int64_t>> orders_;  // rows by seq
   std::vector<int64_t> uncommitted_;
   std::vector<std::string> problems_;
   uint64_t trace_ = 0xcbf29ce484222325u;
+  struct Standby {
+    sim::Store store;
+    int64_t last_id;
+    std::vector<int64_t> lacks;
+  };
+  std::optional<Standby> standby_;
   int64_t last_id_ = 0;
+  int64_t last_event_ = 0;
   int names_ = 0;
   bool calm_ = false;
   bool any_order_ = false;

@@ -35,6 +35,7 @@ struct Process {
   std::map<std::string, std::deque<int64_t>> queues;  // per key, or per row without one
   std::map<std::string, SteadyTime> busy_until;
   std::map<int64_t, milliseconds> old_news;  // how old the answer was that told of the row
+  std::map<int64_t, int64_t> events;         // the fingerprints of the queued rows
   SteadyTime frozen_until{};
   SteadyTime cut_off_until{};  // works, but does not reach the database
   bool stopping = false;

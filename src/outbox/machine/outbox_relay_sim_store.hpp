@@ -27,11 +27,13 @@ enum class Bug : uint8_t {
   expiry_unread,  // an expired row is sent
   wild_clocks,    // of relays: so slow that a lease overlaps with the next one
   ahead_by_id,    // a read ahead begins above the rows that the relay has
+  mark_by_id,     // so it hits the row that has got the id of a lost one
 };
 
 enum class Status : uint8_t { due, sent, dead, parked };
 
 struct StoredRow {
+  int64_t fingerprint = 0;
   std::string key;
   size_t bytes = 1;
   int bucket = 0;
@@ -104,7 +106,7 @@ struct Store {
     relay::DataAnswer out;
     out.ok = true;
     for (const SentMark& mark : trip.sent) {
-      StoredRow* row = markable(owner, mark.id, mark.token);
+      StoredRow* row = markable(owner, mark);
       if (!row) {
         ++out.refused;
         continue;
@@ -114,7 +116,7 @@ struct Store {
       row->next_attempt.reset();
     }
     for (const FailedMark& mark : trip.failed) {
-      StoredRow* row = markable(owner, mark.id, mark.token);
+      StoredRow* row = markable(owner, mark);
       if (!row) {
         ++out.refused;
         continue;
@@ -136,10 +138,11 @@ struct Store {
   }
 
  private:
-  StoredRow* markable(const std::string& owner, int64_t id, int64_t token) {
-    const auto at = rows.find(id);
+  StoredRow* markable(const std::string& owner, const auto& mark) {
+    const auto at = rows.find(mark.id);
     if (at == rows.end() || at->second.status != Status::due) return nullptr;
-    const bool fenced = bug != Bug::no_fencing && stale(owner, at->second.bucket, token);
+    if (bug != Bug::mark_by_id && at->second.fingerprint != mark.fingerprint) return nullptr;
+    const bool fenced = bug != Bug::no_fencing && stale(owner, at->second.bucket, mark.token);
     return fenced ? nullptr : &at->second;
   }
 
@@ -167,6 +170,12 @@ struct Store {
     return false;
   }
 
+  bool busy(const ReadRequest& read, int64_t id, const StoredRow& row) const {
+    if (read.bytes > 0) return std::ranges::count(read.busy_ids, row.fingerprint) > 0;
+    return (ordering != Ordering::key || row.key.empty()) &&
+           std::ranges::count(read.busy_ids, id) > 0;
+  }
+
   void read(const std::string& owner, const ReadRequest& read, SteadyTime now,
             relay::DataAnswer& out) {
     std::set<std::string> waiting;  // keys of the rows held back so far
@@ -177,8 +186,7 @@ struct Store {
       if (held_back && bug != Bug::unordered_retry) waiting.insert(r.key);
       const bool skip = r.status != Status::due || held_back ||
                         (r.available && *r.available > now) || waits(r, waiting) ||
-                        std::ranges::count(read.busy_keys, r.key) ||
-                        std::ranges::count(read.busy_ids, id) ||
+                        std::ranges::count(read.busy_keys, r.key) || busy(read, id, r) ||
                         (!read.all_buckets && !std::ranges::count(read.buckets, r.bucket));
       if (skip) continue;
       if (bug == Bug::cursor_by_id) {
@@ -186,13 +194,14 @@ struct Store {
         cursors[owner] = id;
       }
       if (bug == Bug::ahead_by_id && read.bytes > 0 && !read.busy_ids.empty() &&
-          id < std::ranges::max(read.busy_ids))
+          r.fingerprint < std::ranges::max(read.busy_ids))
         continue;
       bytes += r.bytes;
       if (read.bytes > 0 && bytes > read.bytes) break;
       RelayRow row;
       row.columns.emplace_back(std::string(r.bytes, 'x'));
       row.id = id;
+      row.fingerprint = r.fingerprint;
       row.bucket = r.bucket;
       row.key = r.key;
       row.attempts = r.attempts;

@@ -59,6 +59,7 @@ TEST(OutboxRelaySimulation, MeetsEveryKindOfTrouble) {
     all.stale += one.stale;
     all.expired += one.expired;
     all.denied += one.denied;
+    all.undone += one.undone;
     all.ahead += one.ahead;
     all.orderings.insert(one.orderings.begin(), one.orderings.end());
     all.drift = std::max(all.drift, one.drift);
@@ -71,6 +72,7 @@ TEST(OutboxRelaySimulation, MeetsEveryKindOfTrouble) {
   EXPECT_GT(all.stale, 0u);
   EXPECT_GT(all.expired, 0u);
   EXPECT_GT(all.denied, 0u);
+  EXPECT_GT(all.undone, 100u);
   EXPECT_GT(all.ahead, 400u);
   EXPECT_EQ(all.orderings.size(), 3u);
   EXPECT_EQ(all.drift, sim::kDriftMax);
@@ -90,7 +92,7 @@ INSTANTIATE_TEST_SUITE_P(Bugs, OutboxRelayPlantedBug,
                                            Bug::mark_before_publish, Bug::drop_on_nack,
                                            Bug::lost_last_batch, Bug::purge_unsent,
                                            Bug::total_by_key, Bug::expiry_unread, Bug::wild_clocks,
-                                           Bug::ahead_by_id));
+                                           Bug::ahead_by_id, Bug::mark_by_id));
 
 }  // namespace
 }  // namespace drom

@@ -166,8 +166,8 @@ async<Result<GivenUp>> given_up(sql::Database& database, TableShape shape) {
   if (shape.foreign())
     count = "(SELECT count(*) FROM " + shape.sql_table + " AS t WHERE " +
             unsent_sql(syntax, shape, "t") + " AND " + id_sql(syntax, shape, "t") +
-            " IN (SELECT x.row_id FROM drom_trouble AS x WHERE x.resource = '" + shape.table +
-            "' AND ";
+            " IN (SELECT x.row_id FROM drom_trouble AS x WHERE x.resource = '" +
+            shape.trouble_name() + "' AND ";
   const std::string end = shape.foreign() ? "))" : ")";
   // The condition on next_attempt_at matches an index.
   std::string text = "SELECT " + count + "x.status = 'dead'" + end + ", " + count +

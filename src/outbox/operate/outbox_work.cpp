@@ -57,8 +57,8 @@ std::string first_blocker_sql(const Syntax& syntax, const TableShape& shape) {
   if (shape.ordering == Ordering::key)
     return blocker_sql(syntax, shape, "w.next_attempt_at IS NOT NULL");
   if (shape.foreign())
-    return "(SELECT min(w.row_id + 0) FROM drom_trouble AS w WHERE w.resource = '" + shape.table +
-           "' AND w.next_attempt_at IS NOT NULL)";
+    return "(SELECT min(w.row_id + 0) FROM drom_trouble AS w WHERE w.resource = '" +
+           shape.trouble_name() + "' AND w.next_attempt_at IS NOT NULL)";
   return "(SELECT min(w.id + 0) FROM " + shape.sql_table +
          " AS w WHERE w.next_attempt_at IS NOT NULL" +
          (syntax.mysql() ? " AND w.status IN ('due', 'parked'))" : ")");

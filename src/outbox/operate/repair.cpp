@@ -26,7 +26,7 @@ std::string park_statement(const Syntax& syntax, const TableShape& shape) {
       R"(INSERT INTO drom_trouble (resource, row_id, {key_name}, status, next_attempt_at)
 SELECT '{resource}', {id}, {key}, 'parked', {never} FROM {table} AS t WHERE {ids} AND {unsent} {on_conflict})",
       {{"key_name", syntax.quoted("key")},
-       {"resource", shape.table},
+       {"resource", shape.trouble_name()},
        {"key", text_sql(syntax, shape.key, "t")},
        {"never", syntax.never()},
        {"table", shape.sql_table},
@@ -43,7 +43,8 @@ Rule rule_of(const Syntax& syntax, const TableShape& shape, Action action) {
   const Listed id = listed_rows(syntax, shape, "");
   const Listed row_id = listed_ids(shape, "row_id");
   const auto trouble = [&](const std::string& also) {
-    return delete_listed(syntax, "drom_trouble", row_id, "resource = '" + shape.table + "'" + also);
+    return delete_listed(syntax, "drom_trouble", row_id,
+                         "resource = '" + shape.trouble_name() + "'" + also);
   };
   const auto change = [&](const std::string& changes, const std::string& states) {
     return update_listed(syntax, shape.sql_table, id, changes, "status IN " + states);
@@ -62,7 +63,7 @@ Rule rule_of(const Syntax& syntax, const TableShape& shape, Action action) {
         return {{"dead"},
                 {update_listed(syntax, "drom_trouble", row_id,
                                "status = 'due', next_attempt_at = " + now,
-                               "status = 'dead' AND resource = '" + shape.table + "'")}};
+                               "status = 'dead' AND resource = '" + shape.trouble_name() + "'")}};
       return {{"dead"},
               {change("status = 'due', next_attempt_at = NULL",
                       "('dead') AND (expires_at IS NULL OR NOT " + syntax.is_past("expires_at") +
@@ -99,20 +100,22 @@ std::string listed(const std::vector<std::string>& words) {
   return out;
 }
 
-// The id, state, age, entry (row_ids.hpp) and event id of the next rows after the entry `last`, or
-// null.
+// The id, state, age, entry (row_ids.hpp), event id and fingerprint of the next rows after the
+// entry `last`, or null. `condition` is that of view_sql().
 async<Result<sql::Rows>> next_rows(sql::Database& database, const TableShape& shape,
-                                   std::string view, Where where, Value last) {
+                                   std::string condition, Where where, Value last) {
   const Syntax& syntax = Syntax::of(database.dialect());
   const ViewColumns columns = view_columns(shape);
+  const std::string view = view_sql(syntax, shape, condition,
+                                    ", " + fingerprint_sql(syntax, shape, "t") + " AS fingerprint");
   if (!last.is_null())
     where.add(columns.lookup + " > " +
               lookup_of(shape, syntax.cast(where.bind(std::move(last)),
                                            shape.by_name() ? "text" : "bigint")));
   std::string text = "SELECT v.id, v.state, " + syntax.age_ms("v.created_at") + ", " +
-                     columns.entry + ", v.event_id FROM " + view + " AS v" + where.text + " AND " +
-                     columns.lookup + " IS NOT NULL ORDER BY " + columns.lookup + " LIMIT " +
-                     std::to_string(kChunk);
+                     columns.entry + ", v.event_id, v.fingerprint FROM " + view + " AS v" +
+                     where.text + " AND " + columns.lookup + " IS NOT NULL ORDER BY " +
+                     columns.lookup + " LIMIT " + std::to_string(kChunk);
   return database.execute(std::move(text), std::move(where.params));
 }
 
@@ -120,11 +123,24 @@ async<Result<sql::Rows>> next_rows(sql::Database& database, const TableShape& sh
 async<Result<int64_t>> apply(sql::Database& database, TableShape shape,
                              std::vector<std::string> statements, std::vector<List> chunk,
                              work::Order order) {
-  const int64_t rows_max = std::ssize(chunk);
   Result<bool> records = false;
   if (!order.actor.empty()) records = co_await sql::prepare_action_log(database);
   if (!records) co_return std::move(records.error());
+  const Result<std::unique_ptr<sql::Transaction>> begun = co_await database.begin();
+  if (!begun) co_return begun.error();
+  sql::Transaction& transaction = **begun;
+  // The database can have gone back since the chunk was read, but not within a transaction.
   List entries;
+  for (const List& row : chunk) entries.push_back(row[3]);
+  sql::Command ask = read_fingerprints(database.dialect(), shape, std::exchange(entries, {}));
+  const Result<sql::Rows> found = co_await transaction.execute(ask.sql, std::move(ask.params));
+  if (!found) co_return found.error();
+  const std::set<int64_t> there = fingerprints_in(*found);
+  std::erase_if(chunk, [&](const List& row) { return !there.contains(sql::integer(row[5])); });
+  if (chunk.empty()) {
+    co_await transaction.rollback();
+    co_return 0;
+  }
   std::vector<std::string> events;
   for (const List& row : chunk) {
     entries.push_back(row[3]);
@@ -138,10 +154,12 @@ async<Result<int64_t>> apply(sql::Database& database, TableShape shape,
   std::ranges::move(sql::record_order(database.dialect(), recorded_store(shape), order, order.ids,
                                       std::nullopt, events),
                     std::back_inserter(commands));
-  Result<std::vector<sql::Rows>> done = co_await database.execute_all(std::move(commands));
+  Result<std::vector<sql::Rows>> done = co_await transaction.execute_all(std::move(commands));
   if (!done) co_return std::move(done.error());
+  const Result<void> committed = co_await transaction.commit();
+  if (!committed) co_return committed.error();
   // MySQL counts an overwritten row twice.
-  co_return std::min<int64_t>(done->front().affected, rows_max);
+  co_return std::min<int64_t>(done->front().affected, std::ssize(chunk));
 }
 
 // Reports the given ids that do not exist or whose state does not allow the action.
@@ -202,14 +220,14 @@ async<Result<Changed>> change(sql::Database& database, Clock& clock, TableShape 
     where.add("v.state IN (" + in + ")");
   }
   // A sent row matters only to say why its id is refused.
-  const std::string view = shape.foreign() && selection.ids.empty() ? unsent_view_sql(syntax, shape)
-                                                                    : view_sql(syntax, shape);
+  const std::string condition =
+      shape.foreign() && selection.ids.empty() ? unsent_sql(syntax, shape, "t") : "";
   const work::Order order{std::string(name_of(action)), {}, by.actor, by.reason};
   Changed out;
   std::map<int64_t, std::string> found;
   Value last;
   while (true) {
-    Result<sql::Rows> chunk = co_await next_rows(database, shape, view, where, last);
+    Result<sql::Rows> chunk = co_await next_rows(database, shape, condition, where, last);
     if (!chunk) co_return std::move(chunk.error());
     std::vector<List> taken;
     for (const List& row : chunk->rows) {
@@ -248,19 +266,18 @@ async<Result<int64_t>> purge(sql::Database& database, Clock& clock, TableShape s
     still = sent ? "NOT " + unsent_sql(syntax, shape, "")
                  : id_sql(syntax, shape, "") +
                        " IN (SELECT x.row_id FROM drom_trouble AS x WHERE x.resource = '" +
-                       shape.table + "' AND x.status = 'dead')";
+                       shape.trouble_name() + "' AND x.status = 'dead')";
   statements.push_back(
       delete_listed(syntax, shape.sql_table, listed_rows(syntax, shape, ""), still));
   if (shape.foreign()) statements.push_back(end_trouble_statement(syntax, shape));
   Where where;
   where.add("v.state = " + syntax.cast(where.bind(state), "text"));
   if (older_than) add_older(syntax, where, sent ? "v.sent_at" : "v.created_at", *older_than);
-  const std::string view = view_sql(syntax, shape);
   const work::Order order{"discard", {}, sent ? "" : by.actor, by.reason};
   int64_t total = 0;
   Value last;
   while (true) {
-    Result<sql::Rows> chunk = co_await next_rows(database, shape, view, where, last);
+    Result<sql::Rows> chunk = co_await next_rows(database, shape, "", where, last);
     if (!chunk) co_return std::move(chunk.error());
     if (chunk->rows.empty()) co_return total;
     last = chunk->rows.back()[3];

@@ -34,10 +34,11 @@ void add_selection(const Syntax& syntax, Where& where, const Selection& selectio
 
 std::string blocker_sql(const Syntax& syntax, const TableShape& shape, const std::string& waits) {
   if (shape.foreign())
-    return "(SELECT min(w.row_id) FROM drom_trouble AS w WHERE w.resource = '" + shape.table +
-           "' AND w." + syntax.quoted("key") + " = v." + syntax.quoted("key") + " AND w." +
-           syntax.quoted("key") + " <> '' AND w.status <> 'dead' AND w.row_id " +
-           (shape.by_name() ? "<>" : "<") + " v.id AND " + waits + ")";
+    return "(SELECT min(w.row_id) FROM drom_trouble AS w WHERE w.resource = '" +
+           shape.trouble_name() + "' AND w." + syntax.quoted("key") + " = v." +
+           syntax.quoted("key") + " AND w." + syntax.quoted("key") +
+           " <> '' AND w.status <> 'dead' AND w.row_id " + (shape.by_name() ? "<>" : "<") +
+           " v.id AND " + waits + ")";
   const bool mysql = syntax.mysql();  // by its index
   return "(SELECT min(w.id) FROM " + shape.sql_table + " AS w WHERE w." +
          (mysql ? "waiting_key" : "key") + " = v." + syntax.quoted("key") + " AND w." +

@@ -158,7 +158,7 @@ class Verifier {
                                  unsent_sql(syntax_, shape_, "t") + " AND " + id + " IN " +
                                  troubled + ")";
       List params;
-      params.push_back(shape_.table);
+      params.push_back(shape_.trouble_name());
       Result<sql::Rows> orphans =
           co_await ask("SELECT count(*) FROM drom_trouble AS x WHERE x.resource = " +
                            syntax_.cast("$1", "text") + " AND x.row_id NOT IN " + unsent,
@@ -167,7 +167,7 @@ class Verifier {
       if (const int64_t n = sql::integer(orphans->rows.at(0)[0]); n > 0)
         add(Level::warning, "states",
             "drom_trouble holds " + count_of(n, "row") + " of events that are gone or sent",
-            "DELETE FROM drom_trouble WHERE resource = '" + shape_.table +
+            "DELETE FROM drom_trouble WHERE resource = '" + shape_.trouble_name() +
                 "' AND row_id NOT IN (SELECT " + id + " FROM " + shape_.sql_table + " AS t);");
     } else {
       List none;

@@ -170,7 +170,7 @@ async<Result<Value>> OutboxWork::edge_of(WorkLane lane, Value after, bool backwa
   if (lane.trouble) {
     table = "drom_trouble";
     column = entry = "t.row_id";
-    where.add("t.resource = '" + shape_.table + "'");
+    where.add("t.resource = '" + shape_.trouble_name() + "'");
   }
   if (!lane.walk.empty()) where.add(lane.walk);
   where.add(beyond(column, backwards ? " < " : " > ", after, where));
@@ -216,8 +216,8 @@ sql::Command OutboxWork::page_command(const WorkLane& lane, const work::Query& q
     if (edge) range += " AND " + beyond(column, stretch.backwards ? " >= " : " <= ", *edge, where);
     if (lane.trouble)
       condition = id_sql(syntax_, shape_, "t") + (syntax_.postgres() ? " = ANY(ARRAY" : " IN ") +
-                  "(SELECT y.row_id FROM drom_trouble AS y WHERE y.resource = '" + shape_.table +
-                  "' AND " + range + (syntax_.postgres() ? "))" : ")");
+                  "(SELECT y.row_id FROM drom_trouble AS y WHERE y.resource = '" +
+                  shape_.trouble_name() + "' AND " + range + (syntax_.postgres() ? "))" : ")");
     else
       where.add(range);
   }

@@ -29,6 +29,11 @@ class BlockedRows {
 
   // Reports a read that found few rows and took long. Nothing is surveyed without one.
   void read_was_slow() { wanted_ = true; }
+  // Call when ids can come again.
+  void forget() {
+    jump_.reset();
+    horizon_ = next_horizon_ = 0;
+  }
   bool active() const { return wanted_ || jump_; }
   // The jump for the read of `trip`; nullopt if a blocked key is free again, or after an error.
   async<std::optional<Jump>> jump_for(const DataTrip& trip);

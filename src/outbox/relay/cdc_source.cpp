@@ -76,10 +76,8 @@ class CdcSource final : public LogSource {
     co_return answer;
   }
 
-  async<Result<void>> release() override {
-    Result<void> released = co_await tables_.release();
-    co_return released;
-  }
+  async<Result<void>> release() override { return tables_.release(); }
+  sql::Command history_guard(int64_t token) const override { return tables_.history_guard(token); }
 
   async<SteadyTime> maintain() override {
     const SteadyTime next = co_await tables_.maintain();
@@ -235,6 +233,8 @@ class CdcSource final : public LogSource {
   // True if the slot can be read; false: call again. Rows that the slot misses must be read from
   // the tables first.
   async<Result<bool>> prepare_slot() {
+    Result<void> ours = co_await guarded("SELECT $1::text", Value("ours"));
+    if (!ours) co_return std::move(ours.error());
     Result<std::optional<SlotState>> found = co_await slot_state(database_, cdc_.slot);
     if (!found) co_return std::move(found.error());
     if (!*found) {
@@ -317,8 +317,6 @@ class CdcSource final : public LogSource {
       poll("replication slot " + cdc_.slot + " has to be made");
       co_return false;
     }
-    Result<void> ours = co_await guarded("SELECT $1::text", Value("ours"));
-    if (!ours) co_return std::move(ours.error());
     Result<void> made = co_await prepare_cdc(database_, options_.table, cdc_.publication,
                                              &cdc_.slot, options_.create_table);
     if (made) made = co_await create_slot(database_, cdc_.slot);

@@ -741,7 +741,7 @@ TEST_P(OutboxServerDb, MarksGoThroughTheirIdsOnce) {
   std::vector<sql::Command> commands;
   commands.push_back({"SELECT set_config('plan_cache_mode', 'force_generic_plan', true)", {}});
   commands.push_back({"PREPARE marks AS " + statements.mark_sent, {}});
-  commands.push_back({"EXPLAIN EXECUTE marks('{1,2,3}', 'outbox_x', 'me', 1)", {}});
+  commands.push_back({"EXPLAIN EXECUTE marks('{1,2,3}', 'outbox_x', 'me', 1, '{4,5,6}')", {}});
   commands.push_back({"DEALLOCATE marks", {}});
   const Result<std::vector<sql::Rows>> done = harness.run(database->execute_all(commands));
   ASSERT_TRUE(done.ok()) << done.error().message();

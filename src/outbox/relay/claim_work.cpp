@@ -2,9 +2,12 @@
 #include "outbox/operate/admin.hpp"
 #include "outbox/operate/replay.hpp"
 #include "outbox/relay/driver.hpp"
+#include "outbox/relay/recent_sends.hpp"
 #include "outbox/relay/sql_store.hpp"
 #include "outbox/relay/stranded.hpp"
 #include "outbox/table/check.hpp"
+#include "outbox/table/trouble_name.hpp"
+#include "sql/lease_names.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -26,6 +29,7 @@ class ClaimWork {
   explicit ClaimWork(RelayState<Machine>& state)
       : r_(state),
         feed_(r_, r_.options),
+        recent_(r_, r_.options),
         revival_(r_.clock, r_.log, {.round = [this] { return revive(); }}),
         lease_over_(r_.clock.make_alarm()) {}
 
@@ -34,9 +38,18 @@ class ClaimWork {
                                                       r_.options.sent, r_.options.create_table);
     if (!shape) co_return std::move(shape.error());
     shape_ = std::move(*shape);
+    Result<std::string> prefix = co_await trouble_prefix(r_.database, shape_, true);
+    if (!prefix) co_return std::move(prefix.error());
+    shape_.trouble_prefix = *prefix;
+    prefix = co_await sql::lease_prefix(r_.database, shape_.table);
+    if (!prefix) co_return std::move(prefix.error());
+    resource_ = *prefix + shape_.table;
+    r_.crashes.set_prefix(*prefix);
     const bool first = !std::exchange(opened_before_, true);
     if (first && r_.options.foreign) {
-      const std::vector<Error> warnings = co_await table_warnings(r_.database, shape_);
+      std::vector<Error> warnings = co_await table_warnings(r_.database, shape_);
+      if (shape_.counts_events() && r_.options.standbys_min == 0)
+        warnings.push_back(counter_warning(r_.database.dialect(), shape_));
       for (const Error& warning : warnings) r_.log.warn(r_.options.uri, warning.message());
     } else if (first && !r_.options.is_queue) {
       unread_ = co_await unread_tables(r_, r_.options.table);
@@ -44,6 +57,7 @@ class ClaimWork {
     StoreOptions store;
     store.shape = shape_;
     store.owner = owner_ = r_.rng.uuid();
+    store.lease_prefix = *prefix;
     store.sent = r_.options.sent;
     store.lease = r_.options.policy.lease;
     store.retention = r_.options.retention;
@@ -96,7 +110,8 @@ class ClaimWork {
 
   static TakenRow unpack(RelayRow&& row) { return {row.id, std::move(row)}; }
 
-  Result<Exchange> restore(RelayRow row) const {
+  Result<Exchange> restore(RelayRow row) {
+    recent_.note(row, store_->serial());
     if (!r_.options.foreign) return outbox::restore(std::move(row));
     return restore_foreign(shape_, r_.options.foreign->event, std::move(row));
   }
@@ -131,7 +146,7 @@ class ClaimWork {
     Error failure;
     Result<std::set<int>> unreleased = std::set<int>();
     if (request.claim > 0 && !r_.options.distributes)
-      unreleased = co_await unreleased_buckets(r_.database, shape_.table, owner_);
+      unreleased = co_await unreleased_buckets(r_.database, resource_, owner_);
     LeaseAnswer answer;
     if (unreleased)
       answer = co_await store_->lease(std::move(request), &failure);
@@ -140,8 +155,11 @@ class ClaimWork {
     const auto inherited = [&](const Holding& one) { return unreleased->contains(one.bucket); };
     if (std::ranges::any_of(answer.held, inherited)) co_await r_.crashes.arm();
     r_.monitor.report(Access::lease, answer.ok, failure);
+    if (answer.ok && !std::exchange(stands_back_, answer.stands_back) && stands_back_)
+      r_.log.warn(r_.options.uri, sql::kStandsBack);
     const int held = r_.machine().held_buckets();
-    r_.step(std::move(answer));
+    r_.step(answer);
+    if (answer.went_back) co_await recent_.report_table(shape_, answer.kept);
     if (r_.machine().held_buckets() < held) failpoint("lease.lost");
   }
 
@@ -242,11 +260,14 @@ class ClaimWork {
   RelayState<Machine>& r_;
   TableShape shape_;  // resolved
   SubscriberFeed feed_;
+  RecentSends recent_;
+  std::string resource_;
   std::string owner_;
   std::unique_ptr<RelayStore> store_;
   PeriodicTask revival_;
   std::unique_ptr<Alarm> lease_over_;
   std::vector<std::string> unread_;
+  bool stands_back_ = false;
   bool opened_before_ = false;
   bool warned_of_replay_ = false;
   SteadyTime sampled_at_{};

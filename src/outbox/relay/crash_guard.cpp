@@ -64,7 +64,8 @@ CrashGuard::CrashGuard(const OutboxServices& services, const std::string& table)
     : database_(services.database),
       clock_(services.clock),
       turns_(services.turns),
-      resource_(table + ":started") {}
+      bare_(table + ":started"),
+      resource_(bare_) {}
 
 async<> CrashGuard::arm() {
   const Syntax& syntax = Syntax::of(database_.dialect());

@@ -26,6 +26,7 @@ class CrashGuard {
   // `table` is the one that the relay reads.
   CrashGuard(const OutboxServices& services, const std::string& table);
 
+  void set_prefix(const std::string& lease_prefix) { resource_ = lease_prefix + bare_; }
   // Loads the notes. Call before the first row of an unreleased bucket is read.
   async<> arm();
   // How many of `max` rows can start while `in_flight` run. Call before each take.
@@ -56,7 +57,7 @@ class CrashGuard {
   sql::Database& database_;
   Clock& clock_;
   SuspectTurn* turns_;  // null: this relay is the only source
-  std::string resource_;
+  std::string bare_, resource_;
   std::map<int64_t, int64_t> crashes_;   // by row, as loaded
   std::set<int64_t> suspects_;           // rows that must run alone and have not been seen
   std::map<uint64_t, int64_t> running_;  // delivery -> row

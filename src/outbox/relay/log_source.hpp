@@ -18,6 +18,7 @@ struct LogOptions {
   std::string uri;
   std::string table;
   std::string owner;  // unique per opened consumer
+  std::string lease_prefix;
   bool create_table = true;
   milliseconds lease{10'000};
   bool keyed = true;  // else no order is kept
@@ -59,6 +60,8 @@ class LogSource {
   virtual async<logs::LeaseAnswer> lease(LogLease request, Error* failure) = 0;
   virtual async<logs::TripAnswer> trip(LogTrip trip, Error* failure) = 0;
   virtual async<Result<void>> release() = 0;
+  // Fails unless the database is still the one from which rows were read under `token`.
+  virtual sql::Command history_guard(int64_t token) const = 0;
   // Housekeeping by the lease holder, between requests. Returns when to call again.
   virtual async<SteadyTime> maintain() = 0;
 

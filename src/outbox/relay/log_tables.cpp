@@ -8,6 +8,7 @@
 #include "rt/failpoint.hpp"
 #include "sql/column.hpp"
 #include "sql/driver.hpp"
+#include "sql/lease_names.hpp"
 #include "sql/replication.hpp"
 
 namespace drom::outbox {
@@ -71,7 +72,7 @@ LogTables::LogTables(sql::Database& database, Clock& clock, Log& log, LogOptions
       clock_(clock),
       log_(log),
       options_(std::move(options)),
-      resource_(log_resource(options_.table)),
+      resource_(log_resource(options_.lease_prefix + options_.table)),
       statements_(make_log_statements(options_.table)) {}
 
 async<Result<void>> LogTables::open() {
@@ -108,6 +109,8 @@ async<logs::TripAnswer> LogTables::trip(LogTrip trip, Error* failure) {
     co_return answer;
   }
   if (trip.serial != 0) add_checkpoint(trip, commands);
+  // On another server, the snapshot of the last read would hide new rows.
+  if (trip.serial == 0) commands.push_back(history_guard(trip.token));
   const size_t ask = commands.size();
   if (!trip.ask.empty()) {
     List keys;
@@ -197,6 +200,11 @@ async<> LogTables::turn_to(int slot) {
 // A load always takes a new token. That waits for a checkpoint in flight and fences later ones, so
 // the checkpoint read next is final. Returns false if another owner has the lease.
 async<Result<bool>> LogTables::take_lease(bool load) {
+  if (!options_.lease_prefix.empty()) {
+    const Result<bool> earlier = co_await sql::earlier_release_holds(database_, options_.table);
+    if (!earlier) co_return earlier;
+    if (*earlier) co_return held_ = false;
+  }
   if (!held_) {
     // Check first, so that a standby relay does not write.
     Result<sql::Rows> other = co_await database_.execute(statements_.lease_peek, owner_params());

@@ -35,6 +35,9 @@ class LogTables final : public LogSource {
   async<logs::TripAnswer> trip(LogTrip trip, Error* failure) override;
   async<Result<void>> release() override;
   async<SteadyTime> maintain() override;
+  sql::Command history_guard(int64_t token) const override {
+    return {statements_.same_history, {token == generation_ ? identity_ : ""}};
+  }
 
   // When the generation changes, the stream must restart from mark().
   int64_t generation() const { return generation_; }

@@ -2,9 +2,11 @@
 #include "outbox/operate/admin.hpp"
 #include "outbox/relay/driver.hpp"
 #include "outbox/relay/log_source.hpp"
+#include "outbox/relay/recent_sends.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/log_status.hpp"
 #include "rt/process_stats.hpp"
+#include "sql/lease_names.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -36,14 +38,18 @@ class LogWork {
   using Machine = LogRelay;
   static constexpr bool kReadsLog = true;
 
-  explicit LogWork(RelayState<Machine>& state) : r_(state), feed_(r_, r_.options) {}
+  explicit LogWork(RelayState<Machine>& state)
+      : r_(state), feed_(r_, r_.options), recent_(r_, r_.options) {}
 
   async<Result<void>> open() {
+    const Result<std::string> prefix = co_await sql::lease_prefix(r_.database, r_.options.table);
+    if (!prefix) co_return prefix.error();
+    r_.crashes.set_prefix(prefix_ = *prefix);
     owner_ = r_.rng.uuid() + " " + process_name();
     source_ = r_.options.mode == Mode::cdc
                   ? make_cdc_source(r_.database, r_.clock, r_.log, log_options(), r_.options.cdc)
                   : make_log_tables(r_.database, r_.clock, r_.log, log_options());
-    return source_->open();
+    co_return co_await source_->open();
   }
 
   Machine make_machine() const {
@@ -101,9 +107,10 @@ class LogWork {
     return out;
   }
 
-  static Result<Exchange> restore(RelayRow row) {
+  Result<Exchange> restore(RelayRow row) {
     if (row.columns[kColLater].is_text())
       return Error(ErrorKind::data, std::string(row.columns[kColLater].raw()));
+    recent_.note(row);
     return outbox::restore(std::move(row));
   }
 
@@ -126,8 +133,10 @@ class LogWork {
       ids.push_back(r_.machine().row_id(delivery & ~kFromLog));
     }
     if (ids.empty()) co_return;
+    const sql::Command guard = source_->history_guard(r_.machine().token());
     Result<void> copied = co_await feed_.refresh();
-    if (copied && !feed_.tables().empty()) copied = co_await feed_.copy_logged(std::move(ids));
+    if (copied && !feed_.tables().empty())
+      copied = co_await feed_.copy_logged(guard, std::move(ids));
     if (copied) co_return;
     for (Receipt* const receipt : done) {
       receipt->exchange.fail(copied.error());
@@ -161,6 +170,7 @@ class LogWork {
     out.uri = r_.options.uri;
     out.table = r_.options.table;
     out.owner = owner_;
+    out.lease_prefix = prefix_;
     out.create_table = r_.options.create_table;
     out.lease = r_.options.policy.lease;
     out.keyed = r_.options.policy.ordering == Ordering::key;
@@ -191,7 +201,8 @@ class LogWork {
     Error failure;
     Result<std::set<int>> unreleased = std::set<int>();
     if (r_.machine().token() == 0 && !r_.options.distributes)
-      unreleased = co_await unreleased_buckets(r_.database, log_resource(r_.options.table), owner_);
+      unreleased = co_await unreleased_buckets(r_.database,
+                                               log_resource(prefix_ + r_.options.table), owner_);
     logs::LeaseAnswer answer;
     if (unreleased)
       answer = co_await source_->lease(request, &failure);
@@ -207,7 +218,9 @@ class LogWork {
                   "the lease was lost, or the database restarted: events since the last "
                   "checkpoint may be sent again");
     if (r_.machine().token() != 0) r_.log.info(r_.options.uri, "reads the log from now on");
-    if (led != 0) failpoint("lease.lost");
+    if (led == 0) co_return;
+    failpoint("lease.lost");
+    co_await recent_.report_log();
   }
 
   async<> release() {
@@ -254,6 +267,8 @@ class LogWork {
 
   RelayState<Machine>& r_;
   SubscriberFeed feed_;
+  RecentSends recent_;
+  std::string prefix_;
   std::string owner_;
   std::unique_ptr<LogSource> source_;
   SteadyTime maintain_at_{};

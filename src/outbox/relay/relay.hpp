@@ -49,6 +49,7 @@ struct OutboxOptions {
   SentPolicy sent = SentPolicy::mark;
   milliseconds retention{0};
   milliseconds retry_dead{0};  // 0: never
+  int64_t standbys_min = 0;
   size_t in_flight_max = 64;
   size_t window = 512;         // in its place, where a route only sends to a broker at its end
   size_t together_max = 2000;  // in its place, where these sends share a transaction

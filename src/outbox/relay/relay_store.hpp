@@ -18,6 +18,8 @@ class RelayStore {
   virtual bool guarded() const = 0;
   virtual void set_lease(milliseconds lease) = 0;
   virtual void close() = 0;
+  // Of its last write, to compare with LeaseAnswer::kept.
+  virtual int64_t serial() { return 0; }
 
   // If the answer is not ok, the outcome is unknown and `failure` holds the error.
   virtual async<LeaseAnswer> lease(LeaseRequest request, Error* failure) = 0;

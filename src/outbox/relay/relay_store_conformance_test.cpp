@@ -148,7 +148,22 @@ TEST_P(RelayStoreTest, KeysAndRowsUnderWayAreLeftOut) {
   EXPECT_EQ(read("r", around), (Ids{b1, c1, none1, none2}));
   around.busy_keys.clear();
   around.busy_ids = {a1, none1};
-  EXPECT_EQ(read("r", around), (Ids{b1, a2, c1, none2})) << "ids name rows, not their keys";
+  EXPECT_EQ(read("r", around), (Ids{a1, b1, a2, c1, none2})) << "no id lets a2 pass a1";
+}
+
+TEST_P(RelayStoreTest, NoMarkHitsTheRowThatHasGotTheIdOfALostOne) {
+  lease("a", kLeaseBuckets);
+  const int64_t id = insert("k");
+  read("a");
+  replace(id, "k");
+  EXPECT_EQ(mark_sent("a", id), 1U);
+  EXPECT_EQ(mark_failed("a", id, To::dead), 1U);
+  EXPECT_EQ(state(id), (State{"due", 0, "", false}));
+  ReadRequest ahead = everything();
+  ahead.bytes = simulated() || GetParam() == StoreKind::postgres ? 100 : 0;
+  ahead.busy_ids = {fingerprint(id)};
+  EXPECT_EQ(read("a", ahead), Ids{id});
+  EXPECT_EQ(mark_sent("a", id), 0U);
 }
 
 TEST_P(RelayStoreTest, AReadAheadObeysAllThatAnotherOneDoesAndEndsAtItsBytes) {
@@ -162,7 +177,7 @@ TEST_P(RelayStoreTest, AReadAheadObeysAllThatAnotherOneDoesAndEndsAtItsBytes) {
   read("a");
   ReadRequest ahead = everything();
   ahead.bytes = 100;
-  ahead.busy_ids = {held};
+  ahead.busy_ids = {fingerprint(held)};
   ahead.busy_keys = {"hangs"};
   DataTrip trip;
   trip.failed.push_back(failed_mark("a", failed, To::retry, milliseconds(60'000)));

@@ -113,7 +113,7 @@ class RelayStoreTest : public testing::SqlFixture, public ::testing::WithParamIn
     Error failure;
     relay::DataAnswer answer = harness.run(store(owner).data(std::move(trip), &failure));
     EXPECT_TRUE(answer.ok) << failure.message();
-    for (const RelayRow& row : answer.rows) buckets_[row.id] = row.bucket;
+    for (const RelayRow& row : answer.rows) seen_[row.id] = row;
     return answer;
   }
   static ReadRequest everything(size_t max = 100) {
@@ -132,17 +132,19 @@ class RelayStoreTest : public testing::SqlFixture, public ::testing::WithParamIn
     return out;
   }
 
+  int64_t fingerprint(int64_t id) const { return seen_.at(id).fingerprint; }
   // Marks of rows that have been read, under the token that the relay was told last.
   SentMark sent_mark(const std::string& owner, int64_t id) {
-    const int bucket = buckets_.at(id);
-    return {id, bucket, tokens_[owner][bucket]};
+    const int bucket = seen_.at(id).bucket;
+    return {id, bucket, tokens_[owner][bucket], "", fingerprint(id)};
   }
   FailedMark failed_mark(const std::string& owner, int64_t id, FailedMark::To to,
                          milliseconds delay = milliseconds(0)) {
     FailedMark mark;
     mark.id = id;
-    mark.bucket = buckets_.at(id);
+    mark.bucket = seen_.at(id).bucket;
     mark.token = tokens_[owner][mark.bucket];
+    mark.fingerprint = fingerprint(id);
     mark.to = to;
     mark.attempts = 1;
     mark.delay = delay;
@@ -239,6 +241,16 @@ class RelayStoreTest : public testing::SqlFixture, public ::testing::WithParamIn
           "' OR resource LIKE '%@" + owner + "'");
     }
   }
+  // As if the database had lost the row, and given its id to the next one.
+  void replace(int64_t id, const std::string& key) {
+    const int64_t next = insert(key);
+    if (simulated()) {
+      model_.rows.at(id) = model_.rows.extract(next).mapped();
+      return;
+    }
+    run("DELETE FROM outbox_x WHERE id = " + std::to_string(id));
+    run("UPDATE outbox_x SET id = " + std::to_string(id) + " WHERE id = " + std::to_string(next));
+  }
   // As if the row had been sent two hours ago.
   void make_old(int64_t id) {
     if (simulated()) {
@@ -287,6 +299,7 @@ class RelayStoreTest : public testing::SqlFixture, public ::testing::WithParamIn
     const int64_t id = ++last_id_;
     sim::StoredRow row;
     row.key = key;
+    row.fingerprint = -id;
     const size_t spread = key.empty() ? static_cast<size_t>(id) : std::hash<std::string>()(key);
     row.bucket = static_cast<int>(spread % kLeaseBuckets);
     row.visible = visible;
@@ -300,7 +313,7 @@ class RelayStoreTest : public testing::SqlFixture, public ::testing::WithParamIn
   milliseconds retention_{0};
   std::map<std::string, std::unique_ptr<RelayStore>> stores_;
   std::map<std::string, std::map<int, int64_t>> tokens_;  // by owner and bucket
-  std::map<int64_t, int> buckets_;                        // of rows that were read
+  std::map<int64_t, RelayRow> seen_;
   std::vector<Pending> pending_;
   sim::Store model_;
   SteadyTime now_{std::chrono::hours(1000)};

@@ -68,6 +68,7 @@ class OutboxStore final : public RelayStore {
         leases_(database, options_.shape.table, options_.owner),
         purge_(database, options_.shape, options_.retention),
         blocked_(database, clock, options_.shape) {
+    leases_.set_prefix(options_.lease_prefix);
     if (!statements_.copy_sent.empty()) copies_.push_back(statements_.copy_sent);
   }
 
@@ -75,6 +76,7 @@ class OutboxStore final : public RelayStore {
   bool guarded() const override { return lock_ != nullptr; }
   void set_lease(milliseconds lease) override { options_.lease = lease; }
   void close() override { lock_.reset(); }
+  int64_t serial() override { return leases_.witness().serial(); }
   async<LeaseAnswer> lease(LeaseRequest request, Error* failure) override;
   async<relay::DataAnswer> data(DataTrip trip, Error* failure) override;
   async<LeaseAnswer> leave(Error* failure) override;
@@ -83,6 +85,8 @@ class OutboxStore final : public RelayStore {
   Value entry_of(const auto& mark) const {
     return options_.shape.by_name() ? Value(mark.name) : Value(mark.id);
   }
+  // The parameters of mark_sent, for each token; there is rarely more than one.
+  std::vector<List> params_of(const std::vector<SentMark>& marks) const;
   void add_sent_marks(const std::vector<SentMark>& marks, std::vector<sql::Command>& commands,
                       std::vector<size_t>& counted) const;
   void add_dead_copies(const std::vector<FailedMark>& marks,
@@ -97,6 +101,7 @@ class OutboxStore final : public RelayStore {
   async<> run_into(std::vector<sql::Command> commands, Result<std::vector<sql::Rows>>& results);
   async<Result<std::vector<sql::Rows>>> run_apart(std::vector<sql::Command> commands, size_t cut);
   async<relay::DataAnswer> purge(size_t max, Error* failure);
+  async<relay::DataAnswer> mark_and_read(DataTrip trip, Error* failure);
 
   sql::Database& database_;
   const Syntax& syntax_ = Syntax::of(database_.dialect());
@@ -108,6 +113,8 @@ class OutboxStore final : public RelayStore {
   SentPurge purge_;
   BlockedRows blocked_;
   std::unique_ptr<sql::RelayLock> lock_;  // SQLite in a file: its holder is the relay
+  bool unwitnessed_ = false;              // rows were read since the witness was last advanced
+  bool failed_ = false;                   // the last request for data
 };
 
 async<Result<void>> OutboxStore::open() {
@@ -149,6 +156,7 @@ async<LeaseAnswer> OutboxStore::lease(LeaseRequest request, Error* failure) {
     *failure = std::move(granted.error());
     co_return answer;
   }
+  if (granted->went_back) blocked_.forget();
   granted->asked = answer.asked;
   co_return std::move(*granted);
 }
@@ -162,33 +170,42 @@ async<LeaseAnswer> OutboxStore::leave(Error* failure) {
   co_return answer;
 }
 
-// One statement per token; there is rarely more than one. `counted` receives the indexes of the
-// commands whose row counts are accepted marks.
+std::vector<List> OutboxStore::params_of(const std::vector<SentMark>& marks) const {
+  std::map<int64_t, std::pair<List, std::vector<int64_t>>> by_token;
+  for (const SentMark& mark : marks) {
+    auto& [entries, fingerprints] = by_token[mark.token];
+    entries.push_back(entry_of(mark));
+    fingerprints.push_back(mark.fingerprint);
+  }
+  std::vector<List> out;
+  out.reserve(by_token.size());
+  for (auto& [token, rows] : by_token)
+    out.push_back({row_list(syntax_.dialect, std::move(rows.first)), leases_.resource(),
+                   options_.owner, token, id_list(syntax_.dialect, rows.second)});
+  return out;
+}
+
+// `counted` receives the indexes of the commands whose row counts are accepted marks.
 void OutboxStore::add_sent_marks(const std::vector<SentMark>& marks,
                                  std::vector<sql::Command>& commands,
                                  std::vector<size_t>& counted) const {
-  std::map<int64_t, List> by_token;
-  for (const SentMark& mark : marks) by_token[mark.token].push_back(entry_of(mark));
-  for (auto& [token, entries] : by_token) {
-    const std::string list = row_list(database_.dialect(), std::move(entries));
-    const List params{list, options_.shape.table, options_.owner, token};
+  for (const List& params : params_of(marks)) {
     for (const std::string& copy : copies_) commands.push_back({copy, params});
     counted.push_back(commands.size());
     commands.push_back({statements_.mark_sent, params});
-    if (!statements_.end_trouble.empty()) commands.push_back({statements_.end_trouble, {list}});
+    if (!statements_.end_trouble.empty())
+      commands.push_back({statements_.end_trouble, {params[0]}});
   }
 }
 
 // A row that a route without a subscriber name gives up can still be good for the subscribers.
 void OutboxStore::add_dead_copies(const std::vector<FailedMark>& marks,
                                   std::vector<sql::Command>& commands) const {
-  std::map<int64_t, std::vector<int64_t>> by_token;
+  std::vector<SentMark> dead;
   for (const FailedMark& mark : marks)
     if (mark.to == FailedMark::To::dead && mark.attempts > 0)
-      by_token[mark.token].push_back(mark.id);
-  for (const auto& [token, ids] : by_token) {
-    const List params{id_list(database_.dialect(), ids), options_.shape.table, options_.owner,
-                      token};
+      dead.push_back({mark.id, mark.bucket, mark.token, mark.name, mark.fingerprint});
+  for (const List& params : params_of(dead)) {
     for (const std::string& copy : copies_)
       if (copy != statements_.copy_sent) commands.push_back({copy, params});
   }
@@ -200,6 +217,7 @@ sql::Command OutboxStore::failed_marks(const std::vector<FailedMark>& marks) con
   for (const FailedMark& mark : marks) {
     Object entry;
     entry.append("id", entry_of(mark));
+    entry.append("fingerprint", mark.fingerprint);
     entry.append("token", mark.token);
     entry.append("status", status_of(mark.to));
     entry.append("attempts", mark.attempts);
@@ -208,7 +226,7 @@ sql::Command OutboxStore::failed_marks(const std::vector<FailedMark>& marks) con
     list.push_back(std::move(entry));
   }
   return {statements_.mark_failed,
-          {to_json(Value(std::move(list))), options_.shape.table, options_.owner}};
+          {to_json(Value(std::move(list))), leases_.resource(), options_.owner}};
 }
 
 sql::Command OutboxStore::read(const ReadRequest& request,
@@ -318,7 +336,25 @@ async<Result<std::vector<std::string>>> OutboxStore::find_subscribers() {
   co_return queues;
 }
 
+// After a failure another server can answer. If that has gone back, no mark must delete a row before
+// the relay has looked which of its sends are still known.
 async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
+  relay::DataAnswer answer;
+  if (failed_) {
+    const Result<sql::Rows> advanced = co_await database_.run(leases_.witness().advance());
+    answer.ok = advanced.ok();
+    if (!advanced) *failure = advanced.error();
+    answer.went_back = advanced && !leases_.witness().confirm(*advanced);
+    answer.refused = trip.sent.size() + trip.failed.size();
+    if (!answer.ok || answer.went_back) co_return answer;
+    blocked_.forget();
+  }
+  answer = co_await mark_and_read(std::move(trip), failure);
+  failed_ = !answer.ok;
+  co_return answer;
+}
+
+async<relay::DataAnswer> OutboxStore::mark_and_read(DataTrip trip, Error* failure) {
   relay::DataAnswer answer;
   if (trip.purge > 0) {  // uses separate transactions; the request can also have marks
     answer = co_await purge(trip.purge, failure);
@@ -341,6 +377,8 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
     }
     queues = std::move(*found);
   }
+  const bool witnessed = unwitnessed_ || !trip.sent.empty() || !trip.failed.empty();
+  if (witnessed) commands.push_back(leases_.witness().advance());
   // Lock the lease, so that a failure mark cannot overwrite the next owner's work and two relays
   // cannot copy the same row.
   if (!trip.failed.empty() || !queues.empty())
@@ -356,7 +394,7 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
   // A read ahead that leaves out the sent rows need not wait for their marks. It must see a failure.
   const bool apart = trip.read && trip.read->bytes > 0 && marks_end > 0 && trip.failed.empty();
   if (apart)
-    for (const SentMark& mark : trip.sent) trip.read->busy_ids.push_back(mark.id);
+    for (const SentMark& mark : trip.sent) trip.read->busy_ids.push_back(mark.fingerprint);
   if (trip.read && !statements_.before_read.empty())
     commands.push_back({statements_.before_read, {}});
   std::optional<BlockedRows::Jump> jump;
@@ -389,7 +427,9 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
   }
   const size_t wanted = trip.sent.size() + trip.failed.size();
   answer.refused = wanted > taken ? wanted - taken : 0;
-  if (!trip.read) co_return answer;
+  answer.went_back = witnessed && !leases_.witness().confirm(results->front());
+  unwitnessed_ = trip.read && !results->back().rows.empty();
+  if (!trip.read || answer.went_back) co_return answer;
   std::vector<List>& rows = results->back().rows;
   if (!jump && trip.read->bytes == 0 && rows.size() < trip.read->max &&
       clock_.steady() - began >= options_.slow_read && !options_.shape.foreign() &&
@@ -418,6 +458,8 @@ async<relay::DataAnswer> OutboxStore::data(DataTrip trip, Error* failure) {
       out.expires_in = milliseconds(*ms);
     if (const Result<WallTime> at = to_moment(row[kColCreatedAt]))
       out.age = std::chrono::duration_cast<milliseconds>(clock_.wall() - *at);
+    out.fingerprint = sql::integer(row.back());
+    row.pop_back();
     if (options_.shape.by_name()) {
       out.name = row.back().to_text();
       row.pop_back();

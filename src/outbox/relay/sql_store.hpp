@@ -17,6 +17,7 @@ class SubscriberFeed;
 struct StoreOptions {
   TableShape shape;   // resolved
   std::string owner;  // unique per opened consumer
+  std::string lease_prefix = {};
   SentPolicy sent = SentPolicy::mark;
   milliseconds lease{10'000};
   milliseconds retention{0};  // of sent rows; 0 = kept

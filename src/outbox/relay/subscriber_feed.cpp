@@ -27,10 +27,11 @@ async<Result<void>> SubscriberFeed::refresh() {
   co_return Result<void>();
 }
 
-async<Result<void>> SubscriberFeed::copy_logged(std::vector<int64_t> ids) {
+async<Result<void>> SubscriberFeed::copy_logged(sql::Command guard, std::vector<int64_t> ids) {
   const std::vector<std::string> queues = tables_;
   std::vector<sql::Command> commands;
-  commands.reserve(queues.size());
+  commands.reserve(queues.size() + 1);
+  commands.push_back(std::move(guard));
   for (const std::string& queue : queues)
     commands.push_back(
         {copy_rows_statement(sql::kPostgres, log_table(options_.table), log_table(queue)),

@@ -20,8 +20,9 @@ class SubscriberFeed {
   // are. After an error the events must not be marked.
   async<Result<void>> refresh();
   const std::vector<std::string>& tables() const { return tables_; }
-  // Copies rows of log mode, which get no mark. After a crash they are copied again.
-  async<Result<void>> copy_logged(std::vector<int64_t> ids);
+  // Copies rows of log mode, which get no mark. After a crash they are copied again. `guard`
+  // fails if the ids can be those of other rows by now.
+  async<Result<void>> copy_logged(sql::Command guard, std::vector<int64_t> ids);
 
  private:
   const OutboxServices& s_;

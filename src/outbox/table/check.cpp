@@ -7,6 +7,7 @@
 #include "outbox/table/row_ids.hpp"
 #include "outbox/table/row_order.hpp"
 #include "outbox/table/sql.hpp"
+#include "outbox/table/trouble_name.hpp"
 #include "sql/dialect/catalog.hpp"
 
 namespace drom::outbox {
@@ -314,6 +315,9 @@ async<Result<TableShape>> prepare_shape(sql::Database& database, TableShape shap
     if (!zoned) co_return std::move(zoned.error());
     Result<void> companions = co_await prepare_companions(database, create);
     if (!companions) co_return std::move(companions.error());
+    Result<std::string> prefix = co_await trouble_prefix(database, *resolved, false);
+    if (!prefix) co_return std::move(prefix.error());
+    resolved->trouble_prefix = std::move(*prefix);
     Result<void> probed = co_await probe(database, *resolved, sent);
     if (!probed) co_return std::move(probed.error());
   }
@@ -330,6 +334,17 @@ async<std::vector<Error>> table_warnings(sql::Database& database, TableShape sha
   std::optional<Error> zone = co_await zone_warning(database, shape);
   if (zone) out.push_back(std::move(*zone));
   co_return out;
+}
+
+Error counter_warning(sql::Dialect dialect, const TableShape& shape) {
+  return Error(
+      ErrorKind::config,
+      "the event ids of table " + shape.table + " are the numbers in its column " +
+          (shape.event_id ? shape.event_id : shape.sequence).name +
+          ": after a failover or a restore they come again, and an inbox will drop a new "
+          "event as a duplicate",
+      std::string("name a column of UUIDs as idColumn, and the counter as sequenceColumn") +
+          (dialect == Dialect::postgres ? "; against a failover, minStandbys=1 also helps" : ""));
 }
 
 async<Error> explain(sql::Database& database, TableShape shape, SentPolicy sent, Error failure) {

@@ -40,8 +40,7 @@ CREATE INDEX IF NOT EXISTS drom_trouble_wait ON drom_trouble (resource, key, row
   WHERE next_attempt_at IS NOT NULL;
 )";
 
-// The table name is checked: letters, digits, underscores and a dot.
-std::string resource_literal(const TableShape& shape) { return "'" + shape.table + "'"; }
+std::string resource_literal(const TableShape& shape) { return "'" + shape.trouble_name() + "'"; }
 
 std::string payload_sql(const Syntax& syntax, const Column& column) {
   const std::string name = column_sql(syntax, column, "t");
@@ -89,7 +88,7 @@ WHERE {unsent}{buckets}
                                      " IS NULL OR " + past_sql(syntax, shape.available, "t") + ")"
                                : std::string()},
              {"blocker_past", retry_past(reading, syntax, "w.next_attempt_at")},
-             {"busy_ids", among_ids(syntax, id, "$1")},
+             {"busy_ids", is_busy(syntax, shape.ordering, id, "{key}")},
              {"busy_keys", syntax.in_texts("$2")},
              {"fence", syntax.postgres() ? " OFFSET 0" : ""},  // one index probe per row
              {"key", text_sql(syntax, shape.key, "t")},
@@ -100,7 +99,7 @@ WHERE {unsent}{buckets}
 std::string mark_condition(const Syntax& syntax, const TableShape& shape) {
   return is_listed(syntax, listed_rows(syntax, shape, "")) + " AND " +
          still_unsent_sql(syntax, shape, "") + " AND " +
-         is_leased(syntax, bucket_sql(syntax, shape, ""));
+         is_leased(syntax, bucket_sql(syntax, shape, "")) + " AND " + was_read(syntax, shape, "");
 }
 
 std::string mark_statement(const Syntax& syntax, const TableShape& shape) {
@@ -128,7 +127,7 @@ std::string foreign_mark_failed(const Syntax& syntax, const TableShape& shape) {
 SELECT {resource}, {id}, {key}, m.status, m.attempts,
   CASE m.status WHEN 'due' THEN {retry_at} WHEN 'parked' THEN {never} END, m.error
 FROM {marks}, {table} AS t
-WHERE {lookup} = {marked} AND {unsent} AND EXISTS (SELECT 1 FROM drom_lease AS l
+WHERE {lookup} = {marked} AND {fingerprint} = m.fingerprint AND {unsent} AND EXISTS (SELECT 1 FROM drom_lease AS l
   WHERE l.resource = $2{text} AND l.bucket = {bucket} AND l.owner = $3{text} AND l.token = m.token)
 ON CONFLICT (resource, row_id) DO UPDATE SET key = excluded.key, status = excluded.status,
   attempts = excluded.attempts, next_attempt_at = excluded.next_attempt_at,
@@ -141,8 +140,8 @@ ON CONFLICT (resource, row_id) DO UPDATE SET key = excluded.key, status = exclud
        {"table", shape.sql_table},
        {"id", id_sql(syntax, shape, "t")},
        {"lookup", lookup_sql(syntax, shape, "t")},
-       {"marked", lookup_of(shape, "m.id") +
-                      (shape.by_rowid ? " AND " + entry_sql(syntax, shape, "t") + " = m.id" : "")},
+       {"marked", lookup_of(shape, "m.id")},
+       {"fingerprint", fingerprint_sql(syntax, shape, "t")},
        {"unsent", still_unsent_sql(syntax, shape, "t")},
        {"bucket", bucket_sql(syntax, shape, "t")}});
 }
@@ -152,7 +151,8 @@ ON CONFLICT (resource, row_id) DO UPDATE SET key = excluded.key, status = exclud
 std::string foreign_extras(const Syntax& syntax, const TableShape& shape) {
   std::string out;
   for (const Column& column : shape.extras) out += ", " + time_sql(syntax, column, "t");
-  return shape.by_name() ? out + ", " + entry_sql(syntax, shape, "t") : out;
+  if (shape.by_name()) out += ", " + entry_sql(syntax, shape, "t");
+  return out + ", " + fingerprint_sql(syntax, shape, "t");
 }
 
 // Hashes have no order, so a failed row holds back all other rows of its key.

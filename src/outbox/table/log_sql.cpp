@@ -57,12 +57,6 @@ constexpr std::string_view kHeldAt =
 // Rows that block later ones of their key. Delayed rows are not ordered.
 constexpr std::string_view kUnsent = "w.status IN ('due', 'parked') AND w.available_at IS NULL";
 
-// Changes when transaction ids that were given out may have been lost: another server has been
-// promoted, a backup restored in place, the server restarted.
-constexpr std::string_view kIdentity =
-    "(left(pg_walfile_name(pg_current_wal_lsn()), 8) || '/' || extract(epoch FROM "
-    "pg_postmaster_start_time())::text)";
-
 // Expired rows count as `later`, so that the claim relay marks them dead.
 std::string log_row() {
   return "id, 0 AS bucket, event_id, key, type, payload, payload_bytes, headers, 0::bigint AS "
@@ -72,7 +66,11 @@ std::string log_row() {
          "false) AS later";
 }
 
-void add_lease(LogStatements& out) {
+void add_lease(const std::string& table, LogStatements& out) {
+  // A dump that is restored into the running server makes the table anew.
+  const std::string identity =
+      "concat(" + std::string(kServerHistory) + ", '/', to_regclass('" + table + "_log')::oid)";
+  out.same_history = "SELECT 1 / (" + identity + " = $1::text)::integer";
   out.lease_peek =
       "SELECT owner FROM drom_lease WHERE resource = $1::text AND bucket = 0 AND owner <> $2::text "
       "AND expires_at > now()";
@@ -86,7 +84,7 @@ ON CONFLICT (resource, bucket) DO UPDATE SET owner = excluded.owner,
   expires_at = excluded.expires_at
   WHERE l.owner = excluded.owner OR l.expires_at <= now()
 RETURNING token, {identity})",
-      {{"identity", std::string(kIdentity)}});
+      {{"identity", identity}});
   out.release =
       "UPDATE drom_lease SET owner = '', expires_at = now() WHERE resource = $1::text AND bucket = "
       "0 AND owner = $2::text";
@@ -94,7 +92,7 @@ RETURNING token, {identity})",
       "SELECT 1 / (SELECT count(*) FROM (SELECT 1 FROM drom_lease WHERE resource = $1::text AND "
       "bucket = 0 AND owner = $2::text AND token = $3::bigint AND {identity} = $4::text FOR SHARE) "
       "AS x)",
-      {{"identity", std::string(kIdentity)}});
+      {{"identity", identity}});
   out.read_committed = "SET TRANSACTION ISOLATION LEVEL READ COMMITTED";
   out.system = "SELECT system_identifier::text FROM pg_control_system()";
 }
@@ -232,7 +230,7 @@ std::string log_ddl(std::string_view table) {
 
 LogStatements make_log_statements(const std::string& table) {
   LogStatements out;
-  add_lease(out);
+  add_lease(table, out);
   add_keys(table, out);
   add_log(table, out);
   add_rotation(table, out);

@@ -32,6 +32,12 @@ enum LogColumn : size_t {
 // Before every transaction: no row is visible in it.
 inline constexpr const char* kNothing = "3:3:";
 
+// Changes when transaction ids that were given out may have been lost: another server has been
+// promoted, a backup restored in place, the server restarted.
+inline constexpr std::string_view kServerHistory =
+    "(left(pg_walfile_name(pg_current_wal_lsn()), 8) || '/' || extract(epoch FROM "
+    "pg_postmaster_start_time())::text)";
+
 // A pg_snapshot and the parts of it that statements take.
 struct Snapshot {
   explicit Snapshot(std::string snapshot);
@@ -51,6 +57,7 @@ struct LogStatements {
   // $1, $2, $3 token, $4 identity. Fails with division_by_zero unless the lease is held on the same
   // history, and keeps it held until the end of the transaction.
   std::string guard;
+  std::string same_history;    // $1 identity; the same for the history alone
   std::string read_committed;  // first in a transaction that locks and then reads
   std::string system;          // identifies the database cluster; needs a privilege
   std::string held_keys;       // $1 limit

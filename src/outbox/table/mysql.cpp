@@ -67,7 +67,7 @@ std::string mysql_read(const TableShape& shape, Reading reading) {
   const bool total = shape.ordering == Ordering::total;
   return fill(
       R"(SELECT t.id, t.bucket, t.event_id, t.key, t.type, t.payload, t.payload_bytes,
-  t.headers, t.attempts, t.created_at, {expires_in}
+  t.headers, t.attempts, t.created_at, {expires_in}, {fingerprint}
 FROM {table} AS t
 WHERE t.status = 'due'{buckets}
   AND (t.next_attempt_at IS NULL OR {next_past})
@@ -86,7 +86,8 @@ ORDER BY t.id LIMIT $3)",
        {"next_past", retry_past(reading, kMysql, "t.next_attempt_at")},
        {"available_past", kMysql.is_past("t.available_at")},
        {"blocker_past", retry_past(reading, kMysql, "w.next_attempt_at")},
-       {"busy_ids", kMysql.in_ids("t.id", "$1")},
+       {"fingerprint", fingerprint_sql(kMysql, shape, "t")},
+       {"busy_ids", is_busy(kMysql, shape.ordering, "t.id", "t.key")},
        {"busy_keys", kMysql.in_texts("$2")}});
 }
 
@@ -116,7 +117,7 @@ WHERE {unsent}{buckets}
        {"before", foreign_is_before(kMysql, shape)},
        {"order", foreign_order(kMysql, shape)},
        {"table", shape.sql_table},
-       {"resource", shape.table},
+       {"resource", shape.trouble_name()},
        {"unsent", unsent_sql(kMysql, shape, "t")},
        {"buckets", reading != Reading::all ? " AND " + filter(bucket_sql(kMysql, shape, "t"), "$4")
                                            : std::string()},
@@ -126,7 +127,7 @@ WHERE {unsent}{buckets}
                                past_sql(kMysql, shape.available, "t") + ")"
                          : std::string()},
        {"blocker_past", retry_past(reading, kMysql, "w.next_attempt_at")},
-       {"busy_ids", kMysql.in_ids(id, "$1")},
+       {"busy_ids", is_busy(kMysql, shape.ordering, id, "{key}")},
        {"busy_keys", kMysql.in_texts("$2")},
        {"key", text_sql(kMysql, shape.key, "t")},
        {"id", id}});
@@ -136,10 +137,10 @@ WHERE {unsent}{buckets}
 // ids would cause a full scan, as would a small table without the hint. That scan would wait for
 // every open transaction that has inserted a row.
 std::string marks_with_leases(const TableShape& shape, std::string_view marks,
-                              std::string_view token) {
+                              std::string_view token, std::string same_row) {
   return fill(
       "{marks} STRAIGHT_JOIN {table} AS t{hint} ON {id} = {marked} STRAIGHT_JOIN drom_lease AS l "
-      "ON l.resource = $2 AND l.bucket = {bucket} AND l.owner = $3 AND l.token = {token}",
+      "ON l.resource = $2 AND l.bucket = {bucket} AND l.owner = $3 AND l.token = {token} AND {same_row}",
       {{"marks", std::string(marks)},
        {"entry", mysql_entry_type(shape.by_name())},
        {"marked", lookup_of(shape, "m.id")},
@@ -147,17 +148,19 @@ std::string marks_with_leases(const TableShape& shape, std::string_view marks,
        {"hint", shape.foreign() ? "" : " FORCE INDEX (PRIMARY)"},
        {"id", lookup_sql(kMysql, shape, "t")},
        {"bucket", bucket_sql(kMysql, shape, "t")},
+       {"same_row", std::move(same_row)},
        {"token", std::string(token)}});
 }
 
 constexpr std::string_view kSentMarks = "JSON_TABLE($1, '$[*]' COLUMNS (id {entry} PATH '$')) AS m";
 constexpr std::string_view kFailedMarks =
     "JSON_TABLE($1, '$[*]' COLUMNS (id {entry} PATH '$.id', token bigint PATH '$.token', "
+    "fingerprint bigint PATH '$.fingerprint', "
     "status varchar(8) CHARACTER SET utf8mb4 PATH '$.status', attempts int PATH '$.attempts', "
     "delay bigint PATH '$.delay', error text CHARACTER SET utf8mb4 PATH '$.error')) AS m";
 
 void add_mark_sent(const TableShape& shape, SentPolicy sent, Statements& out) {
-  const std::string rows = marks_with_leases(shape, kSentMarks, "$4");
+  const std::string rows = mysql_leased_rows(shape);
   const std::string due = " WHERE " + still_unsent_sql(kMysql, shape, "t");
   if (sent == SentPolicy::mark) {
     out.mark_sent = "UPDATE " + rows + " SET " +
@@ -180,7 +183,8 @@ std::string next_attempt() {
 }
 
 std::string mysql_mark_failed(const TableShape& shape) {
-  const std::string rows = marks_with_leases(shape, kFailedMarks, "m.token");
+  const std::string rows = marks_with_leases(
+      shape, kFailedMarks, "m.token", fingerprint_sql(kMysql, shape, "t") + " = m.fingerprint");
   if (!shape.foreign())
     return "UPDATE " + rows +
            " SET t.status = m.status, t.attempts = m.attempts, t.last_error = m.error, "
@@ -196,7 +200,7 @@ ON DUPLICATE KEY UPDATE `key` = if(drom_trouble.status = 'due', VALUES(`key`), d
   next_attempt_at = if(drom_trouble.status = 'due', VALUES(next_attempt_at), drom_trouble.next_attempt_at),
   last_error = if(drom_trouble.status = 'due', VALUES(last_error), drom_trouble.last_error),
   status = if(drom_trouble.status = 'due', VALUES(status), drom_trouble.status))",
-      {{"resource", shape.table},
+      {{"resource", shape.trouble_name()},
        {"key", text_sql(kMysql, shape.key, "t")},
        {"next", next_attempt()},
        {"rows", rows},
@@ -220,7 +224,7 @@ std::string mysql_bucket(const std::string& key, const std::string& id) {
 }
 
 std::string mysql_leased_rows(const TableShape& shape) {
-  return marks_with_leases(shape, kSentMarks, "$4");
+  return marks_with_leases(shape, kSentMarks, "$4", was_read(kMysql, shape, "t"));
 }
 
 Statements make_mysql_statements(const TableShape& shape, SentPolicy sent) {

@@ -1,6 +1,7 @@
 #include "outbox/table/row_ids.hpp"
 
 #include "drom/base/json.hpp"
+#include "outbox/table/sql.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -39,6 +40,16 @@ std::string mysql_listed(const std::string& table, const Listed& listed) {
          (by_name ? applied(listed.of_name, entry) : entry);
 }
 
+// The application can choose event ids that come again. The payload costs more than the time.
+std::vector<Column> telling_columns(const TableShape& shape) {
+  if (!shape.foreign()) return {{"event_id"}, {"created_at", ColumnKind::instant}};
+  const bool enough = shape.created && !shape.counts_events();
+  std::vector<Column> out{shape.event_id, shape.created, shape.key};
+  if (!enough) out.insert(out.end(), {shape.type, shape.payload});
+  std::erase_if(out, [](const Column& column) { return !column; });
+  return out;
+}
+
 }  // namespace
 
 std::string lookup_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
@@ -71,6 +82,25 @@ std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::str
   const std::string column = column_sql(syntax, shape.event_id, alias);
   return "CASE typeof(" + column + ") WHEN 'blob' THEN lower(hex(" + column + ")) ELSE " + text +
          " END";
+}
+
+std::string fingerprint_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
+  std::string out = id_sql(syntax, shape, alias);
+  for (const Column& column : telling_columns(shape)) {
+    const char* pattern = syntax.mysql() ? "{1}, CAST({0} AS BINARY)" : "{1} || quote({0})";
+    if (syntax.postgres())  // the text of a time depends on the session's zone
+      pattern = column.kind == ColumnKind::instant
+                    ? "hashfloat8extended(coalesce(date_part('epoch', {0}), 1), {1})"
+                    : "hashtextextended(coalesce({0}::text, ''), {1})";
+    out = sql::fill(pattern, {{"0", column_sql(syntax, column, alias)}, {"1", out}});
+  }
+  if (syntax.postgres()) return out;
+  return applied(hash_pattern(syntax, {}), syntax.mysql() ? "concat_ws(',', " + out + ")" : out);
+}
+
+std::string was_read(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
+  const std::string among = among_ids(syntax, fingerprint_sql(syntax, shape, alias), "$5");
+  return syntax.mysql() ? "(" + among + " IS TRUE)" : among;  // no join
 }
 
 void name_rows_by(const Syntax& syntax, const sql::CatalogColumn& column, TableShape& shape) {
@@ -146,6 +176,19 @@ std::string row_list(sql::Dialect dialect, List entries) {
   ids.reserve(entries.size());
   for (const Value& entry : entries) ids.push_back(entry.to_int().value_or(0));
   return sql::id_list(dialect, ids);
+}
+
+sql::Command read_fingerprints(sql::Dialect dialect, const TableShape& shape, List entries) {
+  const Syntax& syntax = Syntax::of(dialect);
+  return {"SELECT " + fingerprint_sql(syntax, shape, "t") + " FROM " + shape.sql_table +
+              " AS t WHERE " + is_listed(syntax, listed_rows(syntax, shape, "t")),
+          {row_list(dialect, std::move(entries))}};
+}
+
+std::set<int64_t> fingerprints_in(const sql::Rows& read) {
+  std::set<int64_t> out;
+  for (const List& row : read.rows) out.insert(row[0].to_int().value_or(0));
+  return out;
 }
 
 }  // namespace drom::outbox

@@ -3,6 +3,7 @@
 // as texts, because no index leads from the hash to the row. Pure; any thread.
 #pragma once
 
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +22,11 @@ std::string entry_sql(const Syntax& syntax, const TableShape& shape, std::string
 // The value of lookup_sql() for an entry of a list.
 std::string lookup_of(const TableShape& shape, const std::string& entry);
 std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
+// A hash of a row's id and event. A database that goes back in time gives its ids out again, so only
+// this tells whether a row is the one that was read.
+std::string fingerprint_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
+// Whether the fingerprint is in the id_list() $5.
+std::string was_read(const Syntax& syntax, const TableShape& shape, std::string_view alias);
 
 // Makes `shape` one without a counter, with this id column.
 void name_rows_by(const Syntax& syntax, const sql::CatalogColumn& column, TableShape& shape);
@@ -55,5 +61,8 @@ std::string mysql_entry_type(bool by_name);
 
 // The value to bind for $1, from entries: ids or names.
 std::string row_list(sql::Dialect dialect, List entries);
+// Selects the fingerprints that the rows with these entries have now.
+sql::Command read_fingerprints(sql::Dialect dialect, const TableShape& shape, List entries);
+std::set<int64_t> fingerprints_in(const sql::Rows& read);
 
 }  // namespace drom::outbox

@@ -37,8 +37,9 @@ struct Column {
 struct TableShape {
   TableFormat format = TableFormat::drom;
   Ordering ordering = Ordering::key;
-  std::string table;      // as configured, checked; also the resource of the leases
-  std::string sql_table;  // as written in statements
+  std::string table;           // as configured, checked
+  std::string sql_table;       // as written in statements
+  std::string trouble_prefix;  // trouble_name.hpp
 
   // Foreign tables only. `sequence` orders the rows and names them; it is what ids mean.
   Column sequence;
@@ -67,6 +68,11 @@ struct TableShape {
 
   bool foreign() const { return format != TableFormat::drom; }
   bool by_name() const { return !id_of_name.empty(); }
+  std::string trouble_name() const { return trouble_prefix + table; }  // safe in a literal
+  // Whether the event ids of a foreign table are numbers.
+  bool counts_events() const {
+    return foreign() && (!event_id || event_id.kind == ColumnKind::integer);
+  }
   bool marks() const { return sent || status; }
 };
 

@@ -1,6 +1,7 @@
 #include "outbox/table/sql.hpp"
 
 #include "outbox/table/mysql.hpp"
+#include "outbox/table/row_ids.hpp"
 #include "sql/leases.hpp"
 
 namespace drom::outbox {
@@ -10,6 +11,8 @@ using sql::Dialect;
 
 constexpr size_t kIdentifierMax = 50;  // PostgreSQL cuts names at 63; our indexes add to the name
 
+std::string own_fingerprint(const Syntax& syntax) { return fingerprint_sql(syntax, {}, "t"); }
+
 // Selects due rows whose time has come and that no earlier row blocks. Orders by id, which is
 // assigned while the writer holds its locks. Never uses "id > last", because ids become visible out
 // of order. The blocker's index holds only rows in backoff and parked ones.
@@ -18,7 +21,7 @@ std::string read_statement(const Syntax& syntax, const std::string& table, Readi
   const sql::OneMoment& now = syntax.one_moment;
   const std::string text =
       R"({with}SELECT t.id, t.bucket, t.event_id, t.key, t.type, t.payload, t.payload_bytes, t.headers,
-  t.attempts, t.created_at, {expires_in}
+  t.attempts, t.created_at, {expires_in}, {fingerprint}
 FROM {table} AS t
 WHERE t.status = 'due'{buckets}
   AND (t.next_attempt_at IS NULL OR {next_past})
@@ -37,7 +40,8 @@ ORDER BY t.id LIMIT $3{bigint})";
        {"next_past", retry_past(reading, syntax, "t.next_attempt_at")},
        {"available_past", now.is_past("t.available_at")},
        {"blocker_past", retry_past(reading, syntax, "w.next_attempt_at")},
-       {"busy_ids", among_ids(syntax, "t.id", "$1")},
+       {"fingerprint", own_fingerprint(syntax)},
+       {"busy_ids", is_busy(syntax, ordering, "t.id", "t.key")},
        {"busy_keys", syntax.in_texts("$2")},
        {"fence", syntax.postgres() ? " OFFSET 0" : ""}});  // one index probe per row
 }
@@ -48,7 +52,7 @@ std::string read_ahead_statement(const Syntax& syntax, const std::string& table,
   const sql::OneMoment& now = syntax.one_moment;
   const std::string text =
       R"(SELECT id, bucket, event_id, key, type, payload, payload_bytes, headers, attempts, created_at,
-  {expires_in}
+  {expires_in}, {fingerprint}
 FROM (SELECT t.*, sum(coalesce(octet_length(t.payload::text), 0)
     + coalesce(octet_length(t.payload_bytes), 0) + coalesce(octet_length(t.headers::text), 0))
     OVER (ORDER BY t.id ROWS UNBOUNDED PRECEDING) AS drom_bytes
@@ -66,7 +70,8 @@ WHERE drom_bytes <= $5{bigint} ORDER BY id)";
                             {"waits", waits_for(ordering, "w.key = t.key AND w.key <> ''")},
                             {"expires_in", syntax.ms_until("t.expires_at")},
                             {"buckets", among_ids(syntax, "t.bucket", "$4")},
-                            {"busy_ids", among_ids(syntax, "t.id", "$1")},
+                            {"fingerprint", own_fingerprint(syntax)},
+                            {"busy_ids", among_ids(syntax, own_fingerprint(syntax), "$1")},
                             {"next_past", now.is_past("t.next_attempt_at")},
                             {"available_past", now.is_past("t.available_at")},
                             {"blocker_past", now.is_past("w.next_attempt_at")},
@@ -78,11 +83,12 @@ std::string mark_failed_statement(const Syntax& syntax, const std::string& table
 SET status = m.status, attempts = m.attempts, last_error = m.error,
   next_attempt_at = CASE m.status WHEN 'due' THEN {retry_at} WHEN 'parked' THEN {never} END
 FROM {marks}
-WHERE t.id = m.id AND t.status = 'due' AND EXISTS (SELECT 1 FROM drom_lease AS l
+WHERE t.id = m.id AND {fingerprint} = m.fingerprint AND t.status = 'due' AND EXISTS (SELECT 1 FROM drom_lease AS l
   WHERE l.resource = $2{text} AND l.bucket = t.bucket AND l.owner = $3{text} AND l.token = m.token))";
   return syntax.fill(text, {{"table", table},
                             {"retry_at", syntax.after_ms("m.delay")},
                             {"never", syntax.never()},
+                            {"fingerprint", own_fingerprint(syntax)},
                             {"marks", failed_marks_table(syntax)}});
 }
 
@@ -170,6 +176,14 @@ std::string among_ids(const Syntax& syntax, std::string_view column, std::string
          "::text::bigint[])))) IS TRUE)";
 }
 
+// With order per key, only rows without a key are busy by id. A row with a key has got such an id
+// after a step back of the database, and leaving it out would let the next one pass it.
+std::string is_busy(const Syntax& syntax, Ordering ordering, std::string_view id,
+                    const std::string& key) {
+  const std::string listed = among_ids(syntax, id, "$1");
+  return ordering == Ordering::key ? "(coalesce(" + key + ", '') = '' AND " + listed + ")" : listed;
+}
+
 std::string waits_for(Ordering ordering, std::string_view keyed) {
   switch (ordering) {
     case Ordering::none: return "1 = 0";
@@ -192,9 +206,10 @@ std::string failed_marks_table(const Syntax& syntax, bool by_name) {
   if (syntax.postgres())
     return "jsonb_to_recordset($1::text::jsonb) AS m(id " +
            std::string(by_name ? "text" : "bigint") +
-           ", token bigint, status text, "
+           ", fingerprint bigint, token bigint, status text, "
            "attempts integer, delay float8, error text)";
   return "(SELECT json_extract(value, '$.id') AS id, json_extract(value, '$.token') AS token, "
+         "json_extract(value, '$.fingerprint') AS fingerprint, "
          "json_extract(value, '$.status') AS status, "
          "json_extract(value, '$.attempts') AS attempts, "
          "json_extract(value, '$.delay') AS delay, json_extract(value, '$.error') AS error "
@@ -229,12 +244,13 @@ VALUES (coalesce($1{text}, {uuid}), $2{text}, $3{text}, $4{text}, $5{bytea}, $6{
   out.read_untried = read_statement(syntax, table, Reading::untried, ordering);
   if (syntax.postgres()) out.read_ahead = read_ahead_statement(syntax, table, ordering);
   out.mark_sent = syntax.fill(
-      R"({verb} WHERE {ids} AND status = 'due' AND {leased})",
+      R"({verb} WHERE {ids} AND status = 'due' AND {leased} AND {read})",
       {{"verb", sent == SentPolicy::remove
                     ? "DELETE FROM " + table
                     : "UPDATE " + table + " SET status = 'sent', sent_at = " + syntax.now() +
                           ", next_attempt_at = NULL"},
        {"ids", syntax.in_ids("id", "$1")},
+       {"read", was_read(syntax, {}, "")},
        {"leased", is_leased(syntax, "bucket")}});
   out.mark_failed = mark_failed_statement(syntax, table);
   return out;

@@ -42,12 +42,12 @@ struct Statements {
   std::string read_some;
   // As read_some, without rows that have failed, and rows that wait for one that has.
   std::string read_untried;
-  // As read_some, up to $5 bytes. "" where there is none.
+  // As read_some, up to $5 bytes, and with fingerprints in $1. "" where there is none.
   std::string read_ahead;
   std::string copy_sent;    // goes before mark_sent, same parameters; "" where not needed
-  std::string mark_sent;    // $1 rows (row_ids.hpp), $2 resource, $3 owner, $4 token
+  std::string mark_sent;    // $1 rows (row_ids.hpp), $2 resource, $3 owner, $4 token, $5 was_read()
   std::string end_trouble;  // goes after mark_sent, $1 rows; "" where rows keep their own state
-  std::string mark_failed;  // $1 JSON list of {id, token, status, attempts, delay, error}, $2, $3
+  std::string mark_failed;  // $1 JSON for failed_marks_table(), $2, $3
 };
 
 Statements make_statements(sql::Dialect dialect, const std::string& table, SentPolicy sent,
@@ -66,8 +66,8 @@ std::string companion_ddl(sql::Dialect dialect);
 // TABLE_archive, as written in statements.
 std::string archive_table(std::string_view sql_table);
 
-// The columns of read_all and read_some, followed by the shape's extras, and by the row's name in
-// a table without a counter.
+// The columns of read_all and read_some, followed by the shape's extras, by the row's name in a
+// table without a counter, and by its fingerprint.
 enum RowColumn : size_t {
   kColId,
   kColBucket,
@@ -90,6 +90,9 @@ std::string foreign_is_before(const Syntax& syntax, const TableShape& shape);
 std::string foreign_order(const Syntax& syntax, const TableShape& shape);
 // As Syntax::in_ids, for a condition that is checked on every row of a read.
 std::string among_ids(const Syntax& syntax, std::string_view column, std::string_view parameter);
+// Whether a read leaves out the row with this id and key because of the busy ids in $1.
+std::string is_busy(const Syntax& syntax, Ordering ordering, std::string_view id,
+                    const std::string& key);
 // Whether row `w` is one that row `t` has to wait for, given their keys; `keyed` compares these.
 std::string waits_for(Ordering ordering, std::string_view keyed);
 // The list of marks of mark_failed as a table `m`, and the status that a mark gives its row.

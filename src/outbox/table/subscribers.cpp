@@ -147,7 +147,8 @@ std::string copy_statement(const Syntax& syntax, const TableShape& from, const s
     return insert(syntax, to) + mysql_leased_rows(from) + " WHERE t.status = 'due' ORDER BY t.id" +
            mysql_for_update("t, l");
   return insert(syntax, to) + from.sql_table + " AS t WHERE " + syntax.in_ids("t.id", "$1") +
-         " AND t.status = 'due' AND " + is_leased(syntax, "t.bucket") + " ORDER BY t.id";
+         " AND t.status = 'due' AND " + is_leased(syntax, "t.bucket") + " AND " +
+         was_read(syntax, from, "t") + " ORDER BY t.id";
 }
 
 std::string copy_rows_statement(const Syntax& syntax, const std::string& from,

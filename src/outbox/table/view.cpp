@@ -86,7 +86,7 @@ FROM {table} AS t LEFT JOIN drom_trouble AS x ON x.resource = '{resource}' AND x
        {"payload", bytes ? "NULL" : text_sql(syntax, shape.payload, "t")},
        {"payload_bytes", bytes ? column_sql(syntax, shape.payload, "t") : "NULL"},
        {"table", shape.sql_table},
-       {"resource", shape.table},
+       {"resource", shape.trouble_name()},
        {"where", where},
        {"names", names + more},
        {"id", id_sql(syntax, shape, "t")}});
