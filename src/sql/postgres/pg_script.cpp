@@ -49,7 +49,7 @@ class ScriptRun {
       if (!turn) co_return turn.error();
       // The holder of the turn can be frozen.
       if (*turn || has_waited(core_.options.statement_timeout)) {
-        Result<void> done = co_await attempt();
+        Result<void> done = co_await try_once();
         co_await end_turn();
         if (done || !session_.reusable()) co_return done;
         const bool locked =
@@ -123,7 +123,7 @@ class ScriptRun {
     co_return true;
   }
 
-  async<Result<void>> attempt() {
+  async<Result<void>> try_once() {
     std::string rest = text_;
     for (const Tokens& tokens : statements_) {
       // Any other statement can change what the later names mean.
