@@ -84,7 +84,7 @@ add_test(NAME print_jobs COMMAND drom_exe test ${PROJECT_SOURCE_DIR}/examples/pr
 add_test(NAME booking_routes COMMAND drom_exe test ${PROJECT_SOURCE_DIR}/examples/booking)
 set_tests_properties(print_jobs booking_routes PROPERTIES LABELS system)
 
-# Programs, command lines, route files and stored data of release 0.1.0, where a copy lies beside the repository.
+# Programs, command lines, route files and stored data of the releases, where a copy lies beside the repository.
 add_test(NAME compatibility COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/run.sh ${PROJECT_SOURCE_DIR} ${PROJECT_BINARY_DIR})
 set_tests_properties(compatibility PROPERTIES LABELS system SKIP_RETURN_CODE 77)
 
