@@ -43,7 +43,8 @@ double drain_bare(BareDatabase& db, size_t rows) {
     std::vector<Command> trip;
     if (!ids.empty())
       trip.push_back({sql.mark_sent,
-                      {sql::id_list(db.dialect(), ids), kTable, std::string("me"), int64_t{7}}});
+                      {sql::id_list(db.dialect(), ids), kTable, std::string("me"), int64_t{7},
+                       sql::id_list(db.dialect(), db.last_column)}});
     if (!sql.before_read.empty()) trip.push_back({sql.before_read, {}});
     trip.push_back(read);
     ids = db.run(trip, together);

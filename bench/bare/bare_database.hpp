@@ -30,6 +30,8 @@ class BareDatabase {
   // last one and returns its first column.
   virtual std::vector<int64_t> run(const std::vector<Command>& commands, bool together) = 0;
   int64_t number(const std::string& query);
+
+  std::vector<int64_t> last_column;  // of the rows that run() has returned, as numbers
 };
 
 std::unique_ptr<BareDatabase> open_bare_sqlite(const std::string& file);

@@ -83,7 +83,7 @@ class BareMysql final : public BareDatabase {
     return out;
   }
 
-  static std::vector<int64_t> run(Statement& statement, const Command& command) {
+  std::vector<int64_t> run(Statement& statement, const Command& command) {
     MYSQL_STMT* const handle = statement.handle;
     const auto fine = [&](bool ok) { check(ok, command.sql, mysql_stmt_error(handle)); };
     std::vector<MYSQL_BIND> binds;
@@ -107,8 +107,11 @@ class BareMysql final : public BareDatabase {
     fine(mysql_stmt_bind_result(handle, statement.results.data()) == 0);
     fine(mysql_stmt_store_result(handle) == 0);
     int code = 0;
-    while ((code = mysql_stmt_fetch(handle)) == 0 || code == MYSQL_DATA_TRUNCATED)
+    last_column.clear();
+    while ((code = mysql_stmt_fetch(handle)) == 0 || code == MYSQL_DATA_TRUNCATED) {
       out.push_back(statement.first);
+      last_column.push_back(std::strtoll(statement.cells.back().c_str(), nullptr, 10));
+    }
     fine(code == MYSQL_NO_DATA);
     mysql_stmt_free_result(handle);
     return out;

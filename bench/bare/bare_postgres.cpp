@@ -69,8 +69,12 @@ class BarePostgres final : public BareDatabase {
   std::vector<int64_t> next(const std::string& sql) {
     std::vector<int64_t> out;
     PGresult* const result = PQgetResult(db_);
-    for (int i = 0; i < PQntuples(result); ++i)
+    if (PQnfields(result) > 0) last_column.clear();
+    for (int i = 0; i < PQntuples(result); ++i) {
       out.push_back(std::strtoll(PQgetvalue(result, i, 0), nullptr, 10));
+      last_column.push_back(
+          std::strtoll(PQgetvalue(result, i, PQnfields(result) - 1), nullptr, 10));
+    }
     take(result, sql);
     check(PQgetResult(db_) == nullptr, sql, "more than one result");
     return out;

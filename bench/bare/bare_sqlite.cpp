@@ -3,6 +3,7 @@
 #include <map>
 
 #include "bare/bare_database.hpp"
+#include "sql/sqlite/sqlite_names.hpp"
 #include "sql/sqlite/sqlite_time.hpp"
 
 namespace drom::bench {
@@ -13,7 +14,8 @@ class BareSqlite final : public BareDatabase {
   explicit BareSqlite(const std::string& file) {
     check(sqlite3_open(file.c_str(), &db_) == SQLITE_OK, "open", file);
     sqlite3_busy_timeout(db_, 10'000);
-    sql::add_time_function(db_);  // the statements of the relay call it
+    sql::add_time_function(db_);  // the statements of the relay call these
+    sql::add_name_functions(db_);
     script("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
   }
   ~BareSqlite() override {
@@ -36,9 +38,11 @@ class BareSqlite final : public BareDatabase {
       for (size_t i = 0; i < command.params.size(); ++i)
         bind(statement, static_cast<int>(i + 1), command.params[i]);
       out.clear();
+      last_column.clear();
       int code = 0;
       while ((code = sqlite3_step(statement)) == SQLITE_ROW) {
         out.push_back(sqlite3_column_int64(statement, 0));
+        last_column.push_back(sqlite3_column_int64(statement, sqlite3_column_count(statement) - 1));
         for (int c = 1; c < sqlite3_column_count(statement); ++c)
           bytes_ += static_cast<size_t>(sqlite3_column_bytes(statement, c));
       }

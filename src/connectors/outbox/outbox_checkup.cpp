@@ -115,6 +115,8 @@ async<> check_cdc(sql::Database& database, const OutboxOptions& options, Finding
   if (!facts) co_return out.skip("mode=cdc: " + facts.error().what);
   const std::vector<Error> problems = cdc_server_problems(*facts);
   for (const Error& problem : problems) out.error(ailment::kSetting, problem.what, problem.hint);
+  if (const std::optional<Error> risk = cdc_server_warning(*facts))
+    out.warning(ailment::kSetting, risk->what, risk->hint);
   const std::string slot =
       options.cdc.slot.empty() ? default_slot(*facts, options.table) : options.cdc.slot;
   co_await check_slot(database, slot, out);

@@ -170,13 +170,44 @@ class ClaimWork {
     r_.step(std::move(answer));
   }
 
+  // The statements of a foreign table depend on its columns, and the archive copies them all.
+  bool must_check_columns(const DataTrip& trip) const {
+    if (r_.options.sent == SentPolicy::archive && !trip.sent.empty()) return true;
+    const bool idle = trip.sent.empty() && !r_.monitor.data_down();
+    return shape_.foreign() &&
+           r_.clock.steady() >= checked_at_ + (idle ? kSampleEvery : kSampleSoon);
+  }
+
+  async<Result<void>> follow_migration() {
+    const Result<bool> altered = co_await was_altered(r_.database, shape_);
+    if (!altered) co_return altered.error();
+    if (*altered) {
+      // The rows in flight keep their ids, also if the table has got a counter.
+      TableShape wanted = shape_of(r_.options);
+      wanted.sequence = shape_.sequence;
+      wanted.id_of_name = shape_.id_of_name;
+      Result<TableShape> shape =
+          co_await prepare_shape(r_.database, std::move(wanted), r_.options.sent, false);
+      if (!shape) co_return std::move(shape.error());
+      store_->reshape(shape_ = std::move(*shape));
+    }
+    checked_at_ = r_.clock.steady();
+    co_return Result<void>();
+  }
+
   async<> mark_and_read(DataTrip trip) {
     const size_t sent = trip.sent.size();
     const std::vector<FailedMark> failed = trip.failed;
     const bool reads = trip.read.has_value();
     Error failure;
     r_.monitor.locks.begins();
-    relay::DataAnswer answer = co_await store_->data(std::move(trip), &failure);
+    Result<void> fits;
+    if (must_check_columns(trip)) fits = co_await follow_migration();
+    relay::DataAnswer answer;
+    if (fits)
+      answer = co_await store_->data(std::move(trip), &failure);
+    else
+      failure = fits.error();
     r_.monitor.locks.ends(answer.ok);
     // Only the first of consecutive failures is diagnosed.
     if (!answer.ok && !r_.monitor.data_down())
@@ -272,7 +303,8 @@ class ClaimWork {
   bool warned_of_replay_ = false;
   SteadyTime sampled_at_{};
   SteadyTime count_at_{};
-  bool due_ = false;  // there has been work since the last empty read
+  SteadyTime checked_at_{};  // the columns
+  bool due_ = false;         // there has been work since the last empty read
 };
 
 std::unique_ptr<Consumer> make_consumer(const OutboxServices& services,

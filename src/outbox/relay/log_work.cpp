@@ -3,6 +3,7 @@
 #include "outbox/relay/driver.hpp"
 #include "outbox/relay/log_source.hpp"
 #include "outbox/relay/recent_sends.hpp"
+#include "outbox/table/cdc_slot.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/log_status.hpp"
 #include "rt/process_stats.hpp"
@@ -45,6 +46,12 @@ class LogWork {
     const Result<std::string> prefix = co_await sql::lease_prefix(r_.database, r_.options.table);
     if (!prefix) co_return prefix.error();
     r_.crashes.set_prefix(prefix_ = *prefix);
+    if (r_.options.mode == Mode::cdc) {
+      const Result<List> facts = co_await read_cdc_server(r_.database);
+      if (!facts) co_return facts.error();
+      if (const auto risk = cdc_server_warning(*facts))
+        r_.log.warn(r_.options.uri, risk->message());
+    }
     owner_ = r_.rng.uuid() + " " + process_name();
     source_ = r_.options.mode == Mode::cdc
                   ? make_cdc_source(r_.database, r_.clock, r_.log, log_options(), r_.options.cdc)

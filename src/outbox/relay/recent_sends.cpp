@@ -53,7 +53,7 @@ async<> RecentSends::report_table(TableShape shape, int64_t kept) {
 }
 
 async<> RecentSends::report_log() {
-  std::deque<Send> sends = std::exchange(sends_, {});
+  std::deque<Send> sends = sends_;
   List ids;
   for (const Send& send : sends) ids.push_back(send.entry);
   if (ids.empty()) co_return;
@@ -75,6 +75,7 @@ async<> RecentSends::report_log() {
     return send.entry.to_int() < first || known.contains(send.event.to_text());
   });
   tell(sends, kUnknownNow);
+  if (!sends.empty()) sends_.clear();
 }
 
 void RecentSends::tell(const std::deque<Send>& sends, const std::string& what) const {

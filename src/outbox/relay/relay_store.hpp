@@ -8,6 +8,8 @@
 
 namespace drom::outbox {
 
+struct TableShape;
+
 class RelayStore {
  public:
   virtual ~RelayStore() = default;
@@ -18,6 +20,8 @@ class RelayStore {
   virtual bool guarded() const = 0;
   virtual void set_lease(milliseconds lease) = 0;
   virtual void close() = 0;
+  // After a migration of the table. Rows must keep their ids and names.
+  virtual void reshape(const TableShape&) {}
   // Of its last write, to compare with LeaseAnswer::kept.
   virtual int64_t serial() { return 0; }
 

@@ -282,6 +282,7 @@ class RelayStoreTest : public testing::SqlFixture, public ::testing::WithParamIn
       options.shape = own_shape("outbox_x");
       options.shape.ordering = ordering_;
       options.owner = owner;
+      options.slow_read = std::chrono::hours(1);  // or a busy machine would end the reading ahead
       options.retention = retention_;
       at = make_sql_store(*database, *clock, std::move(options));  // not opened: no lock of a file
     }

@@ -123,7 +123,8 @@ TEST_P(RelayStoreTimes, RowsWithInvalidTimesCanBeArchived) {
   const relay::DataAnswer found = harness.run(store->data(std::move(read), &failure));
   ASSERT_EQ(found.rows.size(), 1u) << failure.message();
   DataTrip mark;
-  mark.sent.push_back({found.rows[0].id, found.rows[0].bucket, lease.held[0].token});
+  mark.sent.push_back(
+      {found.rows[0].id, found.rows[0].bucket, lease.held[0].token, "", found.rows[0].fingerprint});
   EXPECT_TRUE(harness.run(store->data(std::move(mark), &failure)).ok) << failure.message();
   EXPECT_EQ(number("SELECT count(*) FROM outbox_x_archive"), 1);
 }

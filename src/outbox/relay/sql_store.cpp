@@ -64,12 +64,17 @@ class OutboxStore final : public RelayStore {
       : database_(database),
         clock_(clock),
         options_(std::move(options)),
-        statements_(make_statements(database.dialect(), options_.shape, options_.sent)),
         leases_(database, options_.shape.table, options_.owner),
-        purge_(database, options_.shape, options_.retention),
         blocked_(database, clock, options_.shape) {
     leases_.set_prefix(options_.lease_prefix);
-    if (!statements_.copy_sent.empty()) copies_.push_back(statements_.copy_sent);
+    reshape(options_.shape);
+  }
+
+  void reshape(const TableShape& shape) override {
+    options_.shape = shape;
+    statements_ = make_statements(syntax_.dialect, shape, options_.sent);
+    copies_.assign(statements_.copy_sent.empty() ? 0 : 1, statements_.copy_sent);
+    purge_ = std::make_unique<SentPurge>(database_, shape, options_.retention);
   }
 
   async<Result<void>> open() override;
@@ -110,7 +115,7 @@ class OutboxStore final : public RelayStore {
   Statements statements_;
   std::vector<std::string> copies_;  // go before mark_sent, same parameters
   sql::Leases leases_;
-  SentPurge purge_;
+  std::unique_ptr<SentPurge> purge_;
   BlockedRows blocked_;
   std::unique_ptr<sql::RelayLock> lock_;  // SQLite in a file: its holder is the relay
   bool unwitnessed_ = false;              // rows were read since the witness was last advanced
@@ -314,7 +319,7 @@ async<Result<std::vector<sql::Rows>>> OutboxStore::run_apart(std::vector<sql::Co
 
 async<relay::DataAnswer> OutboxStore::purge(size_t max, Error* failure) {
   relay::DataAnswer answer;
-  const Result<SentPurge::Done> done = co_await purge_.run(static_cast<int64_t>(max));
+  const Result<SentPurge::Done> done = co_await purge_->run(static_cast<int64_t>(max));
   answer.ok = done.ok();
   if (!done) {
     *failure = done.error();

@@ -26,7 +26,8 @@ constexpr const char* kServer =
     "SELECT current_setting('wal_level'), current_database(), pg_is_in_recovery(), "
     "EXISTS (SELECT 1 FROM pg_roles WHERE rolname = current_user AND (rolreplication OR rolsuper)) "
     "OR EXISTS (SELECT 1 FROM pg_roles WHERE rolname = 'rds_replication' AND pg_has_role(oid, "
-    "'member')), current_user::text, current_setting('server_version_num')::integer";
+    "'member')), current_user::text, current_setting('server_version_num')::integer, "
+    "current_setting('synchronous_standby_names')";
 
 constexpr const char* kPublication =
     "SELECT p.pubinsert, p.pubviaroot, p.puballtables OR EXISTS (SELECT 1 FROM pg_publication_rel "
@@ -55,6 +56,14 @@ std::vector<Error> cdc_server_problems(const List& row) {
         "mode=cdc needs the right to replicate, which user " + row[4].to_text() + " does not have",
         "ALTER ROLE " + row[4].to_text() + " REPLICATION");
   return out;
+}
+
+std::optional<Error> cdc_server_warning(const List& facts) {
+  if (facts[6].raw().find('*') == std::string_view::npos) return std::nullopt;
+  return Error(ErrorKind::config,
+               "the * in synchronous_standby_names also matches the stream of mode=cdc: commits "
+               "can wait for this relay instead of a standby, and hang",
+               "list the standbys there by their application_name");
 }
 
 async<Result<List>> read_cdc_server(sql::Database& database) {
@@ -122,7 +131,9 @@ async<Result<void>> prepare_publication(sql::Database& database, std::string tab
       co_return Error(
           ErrorKind::config,
           "publication " + publication + " does not tell what is inserted into " + log_table(table),
-          "DROP PUBLICATION " + publication + "; " + cdc_ddl(table, publication));
+          "if it is that of another schema's outbox, name this table with its schema; else: "
+          "DROP PUBLICATION " +
+              publication + "; " + cdc_ddl(table, publication));
     }
     if (!create || attempt > 0)
       co_return Error(ErrorKind::config, "publication " + publication + " does not exist",

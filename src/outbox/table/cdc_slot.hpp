@@ -33,9 +33,10 @@ async<Result<void>> prepare_cdc(sql::Database& database, std::string table, std:
 std::string publication_held_sql();
 
 // The parts of prepare_cdc(). `facts` are wal_level, database, whether it is a standby, whether the
-// user can replicate, the user, and the version as a number.
+// user can replicate, the user, the version as a number, and synchronous_standby_names.
 async<Result<List>> read_cdc_server(sql::Database& database);
 std::vector<Error> cdc_server_problems(const List& facts);
+std::optional<Error> cdc_server_warning(const List& facts);
 std::string default_slot(const List& facts, const std::string& table);
 async<Result<void>> prepare_publication(sql::Database& database, std::string table,
                                         std::string publication, bool create);

@@ -1,5 +1,7 @@
 #include "outbox/table/check.hpp"
 
+#include <algorithm>
+#include <functional>
 #include <optional>
 
 #include "outbox/table/local_times.hpp"
@@ -334,6 +336,16 @@ async<std::vector<Error>> table_warnings(sql::Database& database, TableShape sha
   std::optional<Error> zone = co_await zone_warning(database, shape);
   if (zone) out.push_back(std::move(*zone));
   co_return out;
+}
+
+async<Result<bool>> was_altered(sql::Database& database, TableShape shape) {
+  Result<CatalogTable> table = co_await read_catalog(database, shape.table);
+  if (!table) co_return std::move(table.error());
+  std::erase_if(table->columns, std::mem_fn(&CatalogColumn::generated));
+  const auto same = [](const CatalogColumn& now, const Column& known) {
+    return now.name == known.name && now.kind == known.kind;
+  };
+  co_return !std::ranges::equal(table->columns, shape.all_columns, same);
 }
 
 Error counter_warning(sql::Dialect dialect, const TableShape& shape) {

@@ -15,6 +15,8 @@ async<Result<TableShape>> prepare_shape(sql::Database& database, TableShape shap
 
 // What the owner of a foreign table should know, at the start and from `drom outbox verify`.
 async<std::vector<Error>> table_warnings(sql::Database& database, TableShape shape);
+// Whether the table has other columns, or kinds of them, than when `shape` was resolved.
+async<Result<bool>> was_altered(sql::Database& database, TableShape shape);
 // For a shape that counts_events().
 Error counter_warning(sql::Dialect dialect, const TableShape& shape);
 

@@ -56,6 +56,8 @@ def events(numbers):
 
 
 class Failovers(unittest.TestCase):
+    passed = False
+
     def begin(self, pair, outboxes, waiting=(), release=None):
         """The relays named in `waiting` get minStandbys."""
         self.pair, self.outboxes, self.receiver = self.enterContext(pair), outboxes, Receiver()
@@ -72,7 +74,7 @@ class Failovers(unittest.TestCase):
             for name, (_, options) in outboxes.items())
         program = release and released_program(release, pair.folder)
         self.engines = [Engine(pair.folder, f"engine{i}", routes, program=program).start() for i in range(1 if release else 2)]
-        self.addCleanup(lambda: print(self.log()[-12000:]))
+        self.addCleanup(lambda: self.passed or print(self.log()[-12000:]))
         for engine in self.engines:
             self.addCleanup(engine.kill)
             until(engine.ready, "the start")
@@ -111,7 +113,9 @@ class Failovers(unittest.TestCase):
         if not self.synchronous:
             in_flight = self.write(2 * KEYS)
             self.lost |= in_flight
-            time.sleep(2)  # above the longest pause between two polls
+            for name in self.eager:
+                until(lambda name=name: in_flight & set(self.receiver.numbers(name)), f"events of {name} are in flight")
+            time.sleep(2)  # above the longest pause between two polls of the other relays
         getattr(self.pair.primary.node, fault)()
         self.pair.promote()
         self.write(8 * KEYS)
@@ -148,11 +152,16 @@ class Failovers(unittest.TestCase):
             invented = self.lost & set(self.receiver.numbers(name))
             until(lambda name=name, invented=invented: invented <= self.told(name), f"the log names what {name} has sent in vain")
             self.assertLessEqual(self.told(name), self.lost, name)
+        self.passed = True
 
-    def test_asynchronous(self):
+
+class Asynchronous(Failovers):
+    def test_postgres(self):
         self.begin(PostgresPair(), CLAIMED | LOGGED)
         self.campaign("kill", "freeze")
 
+
+class Others(Failovers):
     def test_relays_that_wait_for_the_standby(self):
         self.begin(PostgresPair(), CLAIMED | LOGGED, waiting=CLAIMED | LOGGED)
         self.campaign("kill")
@@ -160,6 +169,11 @@ class Failovers(unittest.TestCase):
     def test_synchronous(self):
         self.begin(PostgresPair(synchronous=True), CLAIMED | LOGGED, waiting=["cdc"])
         self.campaign("kill", "freeze")
+        self.assertNotIn("synchronous_standby_names", self.log())
+        self.pair.sql("ALTER SYSTEM SET synchronous_standby_names = 'walreceiver, *'; SELECT pg_reload_conf()")
+        self.engines[0].kill()
+        self.engines[0].start()
+        until(lambda: "* in synchronous_standby_names" in self.log(), "the warning that the stream can count as a standby")
 
     def test_pgbouncer(self):
         self.begin(PostgresPair(pooled=True), CLAIMED | LOGGED)
@@ -173,6 +187,7 @@ class Failovers(unittest.TestCase):
         self.begin(PostgresPair(), {"claim": CLAIMED["claim"]}, release="0.2.0")
         self.fail_over("kill")
         self.assertIn("lost", self.violations()["claim"])
+        self.passed = True
 
 
 if __name__ == "__main__":

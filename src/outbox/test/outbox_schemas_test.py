@@ -1,0 +1,112 @@
+"""Relays on tables of one name in several schemas, and on tables that are migrated. Argument: the program `drom`."""
+import os
+import re
+import subprocess
+import sys
+import unittest
+import uuid
+
+from releases import released_program
+from service import data_folder
+from topology import Engine, require, until
+
+MAPPED = "x?format=mapped&table=events&"
+
+
+class Schemas(unittest.TestCase):
+    def setUp(self):
+        self.folder, name = self.enterContext(data_folder()), "schemas" + uuid.uuid4().hex[:8]
+        self.url = "postgresql://postgres@127.0.0.1:" + re.search(r"port=(\d+)", os.environ["DROM_TEST_POSTGRES"])[1] + "/"
+        self.sql(f"CREATE DATABASE {name}")
+        self.url += name
+        self.sql("CREATE TABLE events (id int, payload text)")
+        self.drom("public", "outbox", "init", "--uri", f"outbox:{MAPPED}sentPolicy=delete", "--apply")
+        self.sql("DROP TABLE events; CREATE SCHEMA a; CREATE SCHEMA b")
+
+    def sql(self, text):
+        return subprocess.check_output(["psql", "-qtAX", self.url, "-c", text], text=True).strip()
+
+    def url_of(self, schema):
+        return f"{self.url}?options=-csearch_path%3D{schema},public"
+
+    def drom(self, schema, *arguments):
+        return subprocess.check_output([sys.argv[1], *arguments, "--url", self.url_of(schema)], text=True)
+
+    def create(self, schema, *init):
+        self.sql(f"SET search_path = {schema}; " + subprocess.check_output([sys.argv[1], *init, "--dialect", "postgres"], text=True)
+                 + ("" if schema == "public" else "; DROP TABLE drom_lease"))
+
+    def run_routes(self, schema, routes, program=None):
+        beans = f'- beans: [{{ name: db, type: drom.postgres, properties: {{ url: "{self.url_of(schema)}" }} }}]\n'
+        engine = Engine(self.folder, uuid.uuid4().hex, beans + routes, program=program).start()
+        self.addCleanup(engine.kill)
+        until(lambda: engine.page("/health/startup")[0] == 200, "the start")
+        return engine
+
+    def relay(self, schema, uri, program=None):
+        steps = """[validate: { simple: "${body} != 'bad'" }, log: "got ${body}"]"""
+        return self.run_routes(schema, f'- from: {{ uri: "outbox:{uri}&maxPollDelay=50&lease=3s", steps: {steps} }}', program)
+
+    def gets_all(self, relay, table):
+        self.sql(f"INSERT INTO {table} (key, payload) SELECT i, '{table}:' || i FROM generate_series(1, 40) AS i")
+        until(lambda: len(set(re.findall(rf"got {table}:\d+", relay.log()))) == 40, f"all events of {table}")
+
+    def test_each_schema_has_its_own_leases(self):
+        relays = {}
+        for schema in "public", "a", "b":
+            self.create(schema, "outbox", "init", "--name", "x", "--mode", "log")
+            relays[schema] = self.relay(schema, "x?mode=log")
+        for schema, relay in relays.items():
+            self.gets_all(relay, f"{schema}.outbox_x")
+            self.gets_all(relay, f"{schema}.outbox_x_log")
+        self.assertEqual(self.sql("SELECT resource FROM drom_lease WHERE bucket = 63 AND owner <> '' ORDER BY 1").split(),
+                         ["a.outbox_x", "b.outbox_x", "outbox_x"])
+        owner = self.sql("SELECT DISTINCT owner FROM drom_lease WHERE resource = 'a.outbox_x'")
+        self.assertIn(owner, self.drom("a", "outbox", "status", "--name", "x", "--json"))
+
+    def test_each_schema_has_its_own_queues(self):
+        routes = """
+- from: { uri: "timer:t?period=1&repeatCount=40", steps: [setBody: { simple: "${exchangeId}" }, to: "seda:q?durable=true"] }
+- from: { uri: "seda:q?durable=true", steps: [log: "got ${body}"] }"""
+        for schema in "a", "b":
+            self.create(schema, "groups", "init")
+            engine = self.run_routes(schema, routes)
+            until(lambda engine=engine: len(set(re.findall(r"got \S+", engine.log()))) == 40, f"all messages of {schema}")
+
+    def test_a_process_stands_back_for_an_earlier_release(self):
+        program = released_program("0.2.0", self.folder)
+        self.create("a", "outbox", "init", "--name", "x", "--mode", "log")
+        new = self.relay("a", "x?mode=log")
+        old = self.relay("a", "x?mode=log", program)
+        until(lambda: "stands back" in new.log(), "the warning")
+        until(lambda: not self.sql("SELECT 1 FROM drom_lease WHERE resource LIKE 'a.%' AND bucket >= 0 AND expires_at > now()"), "no lease")
+        for relay in old, new:
+            self.assertNotIn("got", new.log())
+            self.gets_all(relay, "a.outbox_x")
+            self.gets_all(relay, "a.outbox_x_log")
+            self.assertEqual(relay.stop(), 0)
+            self.assertEqual(self.sql("SELECT count(*) FROM a.outbox_x WHERE status <> 'sent'"), "0")
+
+    def test_a_dead_row_of_one_schema_holds_back_no_row_of_another(self):
+        for schema, first, second in ("a", "bad", "good"), ("b", "good", "bad"):
+            self.sql(f"CREATE TABLE {schema}.events (id serial, payload text); INSERT INTO {schema}.events (payload) VALUES ('{first}'), ('{second}')")
+            relay = self.relay(schema, MAPPED + "sentPolicy=delete")
+            until(lambda relay=relay: "got good" in relay.log() and "dead" in relay.log(), f"both rows of {schema}")
+        self.assertEqual(self.sql("SELECT resource, row_id FROM drom_trouble ORDER BY 2").split(), ["events|1", "b.events|2"])
+        self.assertRegex(relay.log(), "an inbox will drop a new event.*UUID.*minStandbys")
+        relay.kill()
+        self.drom("b", "outbox", "retry", "--uri", f"outbox:{MAPPED}sentPolicy=delete", "--state", "dead")
+        self.assertEqual(self.sql("SELECT resource FROM drom_trouble"), "events")
+
+    def test_a_relay_follows_the_migrations_of_its_table(self):
+        self.sql("CREATE TABLE a.events (id serial, key text, payload text, sent boolean)")
+        relay = self.relay("a", MAPPED + "sentColumn=sent&sentPolicy=archive")
+        self.sql("".join(f"ALTER TABLE a.{table} ADD tenant text, ALTER sent TYPE timestamptz USING NULL;" for table in ("events", "events_archive")))
+        self.sql("INSERT INTO a.events (payload, tenant) VALUES ('x', 'acme')")
+        self.assertEqual(until(lambda: self.sql("SELECT tenant, sent <= now() FROM a.events_archive"), "the archived row"), "acme|t")
+        self.assertEqual(relay.log().count("got x"), 1)
+
+
+if __name__ == "__main__":
+    require("DROM_TEST_POSTGRES" in os.environ, "PostgreSQL")
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:], verbosity=2)
