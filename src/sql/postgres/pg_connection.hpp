@@ -175,7 +175,8 @@ class PgConnection {
   std::optional<Server::Tie> tie_;
   StatementCache<Prepared> statements_;
   std::map<std::string, std::shared_ptr<const Guard>>
-      guards_;  // by table; emptied only together with statements_
+      guards_;                        // by table; emptied only together with statements_
+  std::vector<const Guard*> locked_;  // sent in this transaction, which holds their locks
   // Of the current trip.
   bool continues_ = false;  // earlier trips belong to its transaction
   size_t guard_answers_ = 0;

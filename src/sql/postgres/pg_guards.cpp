@@ -3,6 +3,7 @@
 // for each of its tables: a query that is analysed and never run, and that fails if a column has
 // changed. It needs no round trip and no grant, and its lock keeps the table as it is.
 #include <algorithm>
+#include <span>
 
 #include "sql/postgres/pg_core.hpp"
 #include "sql/postgres/pg_types.hpp"
@@ -91,10 +92,16 @@ async<Result<void>> PgConnection::add_guards(std::vector<Fresh>& fresh,
 // A savepoint keeps a failed guard from ending the work of earlier trips. Nothing is written under
 // it, so it takes no transaction id.
 bool PgConnection::send_guards(const PgTrip& trip) {
-  std::vector<const Guard*> guards;
-  for (const Command& command : trip.commands)
-    for (const auto& guard : find(command)->guards)
-      if (std::ranges::count(guards, guard.get()) == 0) guards.push_back(guard.get());
+  if (!continues_) locked_.clear();
+  const size_t known = locked_.size();
+  bool unguarded = false;
+  for (const Command& command : trip.commands) {
+    const auto& own = find(command)->guards;
+    unguarded = unguarded || own.empty();
+    for (const auto& guard : own)
+      if (std::ranges::count(locked_, guard.get()) == 0) locked_.push_back(guard.get());
+  }
+  const auto guards = std::span(locked_).subspan(known);
   const bool saves = continues_ && !guards.empty();
   guard_answers_ = guards.size() + (saves ? 2 : 0);
   const auto send_one = [this](const Guard* guard) {
@@ -102,11 +109,15 @@ bool PgConnection::send_guards(const PgTrip& trip) {
                ? PQsendPrepare(handle_.get(), "", guard->sql.c_str(), 0, nullptr) == 1
                : PQsendDescribePrepared(handle_.get(), guard->name.c_str()) == 1;
   };
-  return (!saves || send_control("SAVEPOINT drom_guard")) &&
-         std::ranges::all_of(guards, send_one) && (!saves || send_control("RELEASE drom_guard"));
+  const bool sent = (!saves || send_control("SAVEPOINT drom_guard")) &&
+                    std::ranges::all_of(guards, send_one) &&
+                    (!saves || send_control("RELEASE drom_guard"));
+  if (unguarded) locked_.clear();  // it can be DDL of this transaction, or set the search path
+  return sent;
 }
 
 void PgConnection::forget_all() {
+  locked_.clear();
   for (Prepared& old : statements_.trim(0))
     if (!old.name.empty()) unwanted_.push_back(std::move(old.name));
   for (auto& [table, guard] : std::exchange(guards_, {}))
