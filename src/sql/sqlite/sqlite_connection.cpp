@@ -6,6 +6,7 @@
 #include <charconv>
 #include <filesystem>
 #include <limits>
+#include <utility>
 
 #include "drom/base/json.hpp"
 #include "sql/driver_error.hpp"
@@ -44,6 +45,15 @@ Value column_value(sqlite3_stmt* statement, int column) {
     }
     default: return nullptr;
   }
+}
+
+std::vector<std::string> sqlite_column_names(sqlite3_stmt* statement) {
+  std::vector<std::string> out;
+  for (int c = 0; c < sqlite3_column_count(statement); ++c) {
+    const char* name = sqlite3_column_name(statement, c);
+    out.emplace_back(name ? name : "");
+  }
+  return out;
 }
 
 // `value` must stay as it is until the statement is reset: texts and blobs are not copied.
@@ -100,9 +110,19 @@ Result<void> make_folder(const std::string& file) {
       "create it, or let `file` point somewhere else");
 }
 
+Error file_replaced(const std::string& file, const char* consequence) {
+  Error error(ErrorKind::not_connected,
+              "the database file '" + file + "' was removed or replaced, " + consequence,
+              "put a database there; `sqlite3 FILE '.restore BACKUP'` restores one that is in use");
+  error.type = "SQLITE_READONLY_DBMOVED";
+  error.blame = Blame::nobody;
+  return error;
+}
+
 constexpr int kStepsPerCheck = 1000;  // of SQLite's virtual machine
 constexpr std::chrono::microseconds kQuickRun{250};
 constexpr int kQuickRunsMin = 4;
+constexpr int kReopenTries = 3, kReopenPauseMs = 50;
 
 }  // namespace
 
@@ -130,48 +150,98 @@ bool SqliteOptions::in_memory() const { return file == ":memory:"; }
 void SqliteConnection::Closer::operator()(sqlite3* db) const { sqlite3_close_v2(db); }
 void SqliteConnection::Finalizer::operator()(sqlite3_stmt* s) const { sqlite3_finalize(s); }
 
-SqliteConnection::SqliteConnection(size_t statements_max) : statements_(statements_max) {}
-SqliteConnection::~SqliteConnection() = default;
+SqliteConnection::SqliteConnection(const SqliteOptions& options, Role role, Log& log)
+    : busy_ms_(static_cast<int>(options.busy_timeout.count())),
+      options_(options),
+      role_(role),
+      log_(log),
+      statements_(options.statements_max) {
+  if (role == Role::writer)
+    replay_ = std::make_unique<SqliteReplay>(options.clock ? options.clock->vfs_name() : nullptr);
+}
+
+SqliteConnection::~SqliteConnection() {
+  if (db_ && sqlite_has_moved(db_.get())) log_files_.set_aside(db_.get());
+}
 
 Result<std::unique_ptr<SqliteConnection>> SqliteConnection::open(const SqliteOptions& options,
-                                                                 Role role) {
+                                                                 Role role, Log& log) {
   if (!options.in_memory() && options.creates) {
     if (Result<void> made = make_folder(options.file); !made) return made.error();
   }
-  std::unique_ptr<SqliteConnection> self(new SqliteConnection(options.statements_max));
+  std::unique_ptr<SqliteConnection> self(new SqliteConnection(options, role, log));
+  if (Result<void> connected = self->connect(false); !connected) return connected.error();
+  return self;
+}
+
+Result<void> SqliteConnection::connect(bool again) {
   sqlite3* db = nullptr;
-  const int flags = SQLITE_OPEN_READWRITE | (options.creates ? SQLITE_OPEN_CREATE : 0) |
+  const int flags = SQLITE_OPEN_READWRITE | (options_.creates && !again ? SQLITE_OPEN_CREATE : 0) |
                     SQLITE_OPEN_NOMUTEX | SQLITE_OPEN_EXRESCODE;
-  self->clock_ = options.clock;
-  const char* vfs = options.clock ? options.clock->vfs_name() : nullptr;
-  if (role == Role::writer) {
-    self->replay_ = std::make_unique<SqliteReplay>(vfs);
-    vfs = self->replay_->vfs_name();
-  }
-  const int code = sqlite3_open_v2(options.file.c_str(), &db, flags, vfs);
-  self->db_.reset(db);
+  const char* vfs = options_.clock ? options_.clock->vfs_name() : nullptr;
+  if (replay_) vfs = replay_->vfs_name();
+  const int code = sqlite3_open_v2(options_.file.c_str(), &db, flags, vfs);
+  std::unique_ptr<sqlite3, Closer> opened(db);
   if (code != SQLITE_OK) {
     Error error = db ? sqlite_error(db) : sqlite_error(code, sqlite3_errstr(code));
-    error.what += " ('" + options.file + "')";
+    error.what += " ('" + options_.file + "')";
     return error;
   }
-  self->busy_ms_ = static_cast<int>(options.busy_timeout.count());
-  sqlite3_busy_handler(db, on_busy, self.get());
-  sqlite3_progress_handler(db, kStepsPerCheck, on_progress, self.get());
-  if (options.confined) sqlite3_limit(db, SQLITE_LIMIT_ATTACHED, 0);
+  if (replay_) replay_->keep_lock(false);
+  statements_.clear();
+  log_files_ = {};
+  db_ = std::move(opened);
+  sqlite3_busy_handler(db, on_busy, this);
+  sqlite3_progress_handler(db, kStepsPerCheck, on_progress, this);
+  if (options_.confined) sqlite3_limit(db, SQLITE_LIMIT_ATTACHED, 0);
   add_time_function(db);
   add_name_functions(db);
-  if (self->replay_) self->replay_->attach(db);
+  if (replay_) replay_->attach(db);
   std::string pragmas = "PRAGMA foreign_keys = ON; PRAGMA synchronous = " +
-                        (options.confined ? "OFF" : options.synchronous) + ";";
+                        (options_.confined ? "OFF" : options_.synchronous) + ";";
   // WAL lets readers work beside the writer. A reader opens as a writer would, because WAL needs
   // its shared memory file, and is held to reading by query_only.
-  pragmas += role == Role::writer ? "PRAGMA journal_mode = WAL;" : "PRAGMA query_only = ON;";
-  if (Result<void> set = self->run_text(pragmas.c_str()); !set) {
-    set.error().what += " ('" + options.file + "')";
-    return set.error();
+  if (role_ == Role::writer || again) pragmas += "PRAGMA journal_mode = WAL;";
+  if (role_ == Role::reader) pragmas += "PRAGMA query_only = ON;";
+  if (Result<void> set = run_text(pragmas.c_str()); !set) {
+    set.error().what += " ('" + options_.file + "')";
+    return set;
   }
-  return self;
+  log_files_ = SqliteLogFiles(db);
+  if (role_ == Role::reader || options_.init.empty()) return {};
+  Result<void> done = run_script(options_.init);
+  if (!done) done.error().what += " (in `init` of data source '" + options_.name + "')";
+  return done;
+}
+
+Result<void> SqliteConnection::follow_file() {
+  if (in_transaction()) return {};
+  if (sqlite_has_moved(db_.get())) {
+    // An empty file is a copy that has just begun.
+    std::error_code missing;
+    if (std::filesystem::file_size(options_.file, missing) == 0 || missing)
+      return file_replaced(options_.file, "and no database is in its place");
+    if (!log_files_.set_aside(db_.get()))
+      return file_replaced(options_.file, "and its old write-ahead log cannot be moved away");
+    replaced_ = true;
+  }
+  if (!replaced_) return {};
+  Result<void> connected = connect(true);
+  // Two connections that turn a file to WAL at once do not wait for each other.
+  for (int tries = 0; tries < kReopenTries && !connected && connected.error().type == "SQLITE_BUSY";
+       ++tries) {
+    sqlite3_sleep(kReopenPauseMs);
+    connected = connect(true);
+  }
+  if (!connected) {
+    connected.error().kind = ErrorKind::not_connected;  // no message is at fault
+    return connected;
+  }
+  replaced_ = false;
+  if (role_ == Role::writer)
+    log_.warn("sql", "the file '" + options_.file + "' of data source '" + options_.name +
+                         "' was replaced; work goes on with what the new file holds");
+  return {};
 }
 
 Result<void> SqliteConnection::run_text(const char* sql) {
@@ -243,11 +313,7 @@ Result<SqliteConnection::Statement*> SqliteConnection::prepare(const std::string
     statement.parameters.push_back(number - 1);
     statement.parameter_count = std::max(statement.parameter_count, number);
   }
-  const int columns = sqlite3_column_count(handle);
-  for (int c = 0; c < columns; ++c) {
-    const char* name = sqlite3_column_name(handle, c);
-    statement.columns.emplace_back(name ? name : "");
-  }
+  statement.columns = sqlite_column_names(handle);
   return &statements_.insert(sql, std::move(statement));
 }
 
@@ -278,18 +344,16 @@ Result<Rows> SqliteConnection::run(Statement& statement, const List& params,
     cancellation_ = nullptr;
     if (code == SQLITE_DONE) break;
     if (code != SQLITE_ROW) return sqlite_error(db_.get());
-    // A schema change re-prepares the statement silently: `SELECT *` may have got more columns.
     const auto columns = static_cast<size_t>(sqlite3_data_count(handle));
-    if (columns != statement.columns.size()) {
-      statement.columns.clear();
-      for (size_t c = 0; c < columns; ++c)
-        statement.columns.emplace_back(sqlite3_column_name(handle, static_cast<int>(c)));
-    }
     List row;
     row.reserve(columns);
     for (size_t c = 0; c < columns; ++c) row.push_back(column_value(handle, static_cast<int>(c)));
     out.rows.push_back(std::move(row));
   }
+  // A schema change compiles the statement again, and `SELECT *` can then have other columns.
+  const int compilations = sqlite3_stmt_status(handle, SQLITE_STMTSTATUS_REPREPARE, 0);
+  if (std::exchange(statement.compilations, compilations) != compilations)
+    statement.columns = sqlite_column_names(handle);
   out.columns = statement.columns;
   // sqlite3_changes alone would report the previous statement after a SELECT or a DDL statement.
   if (sqlite3_total_changes64(db_.get()) != changes_before)
@@ -298,6 +362,9 @@ Result<Rows> SqliteConnection::run(Statement& statement, const List& params,
 }
 
 Result<Rows> SqliteConnection::execute(const Command& command, const Cancellation* cancellation) {
+  if (Result<void> current = follow_file(); !current) return current.error();
+  if (command.sql == "COMMIT" && sqlite_has_moved(db_.get()))
+    return file_replaced(options_.file, "so the transaction was rolled back");
   Result<Statement*> statement = prepare(command.sql);
   if (!statement) return statement.error();
   Result<Rows> rows = run(**statement, command.params, cancellation);
@@ -307,6 +374,7 @@ Result<Rows> SqliteConnection::execute(const Command& command, const Cancellatio
 
 Result<std::optional<Rows>> SqliteConnection::query(const Command& command,
                                                     const Cancellation* cancellation) {
+  if (Result<void> current = follow_file(); !current) return current.error();
   Result<Statement*> statement = prepare(command.sql);
   if (!statement) return statement.error();
   if (!sqlite3_stmt_readonly((*statement)->handle.get())) return std::optional<Rows>();
@@ -317,6 +385,11 @@ Result<std::optional<Rows>> SqliteConnection::query(const Command& command,
 }
 
 Result<void> SqliteConnection::script(const std::string& text) {
+  const Result<void> current = follow_file();
+  return current ? run_script(text) : current;
+}
+
+Result<void> SqliteConnection::run_script(const std::string& text) {
   if (Result<void> begun = run_text("BEGIN IMMEDIATE"); !begun) return begun;
   Result<void> done = run_text(text.c_str());
   if (done) done = run_text("COMMIT");

@@ -9,8 +9,10 @@
 
 #include "drom/base/time.hpp"
 #include "drom/rt/clock.hpp"
+#include "drom/rt/log.hpp"
 #include "drom/sql/database.hpp"
 #include "sql/cancellation.hpp"
+#include "sql/sqlite/sqlite_replaced.hpp"
 #include "sql/statement_cache.hpp"
 
 struct sqlite3;
@@ -41,8 +43,10 @@ class SqliteConnection {
  public:
   enum class Role : uint8_t { writer, reader };
 
-  // Opens or creates the file and its folder.
-  static Result<std::unique_ptr<SqliteConnection>> open(const SqliteOptions& options, Role role);
+  // Opens or creates the file and its folder; the writer runs `init`. Outside of a transaction, each
+  // call turns to a file that has replaced this one. `log` outlives the connection.
+  static Result<std::unique_ptr<SqliteConnection>> open(const SqliteOptions& options, Role role,
+                                                        Log& log);
   ~SqliteConnection();
   SqliteConnection(const SqliteConnection&) = delete;
   SqliteConnection& operator=(const SqliteConnection&) = delete;
@@ -80,10 +84,14 @@ class SqliteConnection {
     std::vector<size_t> parameters;  // of each bound position: which of params, from 0
     size_t parameter_count = 0;
     std::vector<std::string> columns;
+    int compilations = 0;  // after the first, when `columns` were read
     int quick_runs = 0;
   };
 
-  explicit SqliteConnection(size_t statements_max);
+  SqliteConnection(const SqliteOptions& options, Role role, Log& log);
+  Result<void> connect(bool again);
+  Result<void> follow_file();
+  Result<void> run_script(const std::string& text);
 
   static int on_busy(void* self, int tries);
   static int on_progress(void* self);
@@ -97,8 +105,12 @@ class SqliteConnection {
   Result<Rows> run(Statement& statement, const List& params, const Cancellation* cancellation);
   Result<void> run_text(const char* sql);
 
-  std::shared_ptr<const SqliteClock> clock_;  // outlives db_
-  std::unique_ptr<SqliteReplay> replay_;      // so does this
+  SqliteOptions options_;
+  Role role_;
+  Log& log_;
+  SqliteLogFiles log_files_;
+  bool replaced_ = false;                 // db_ is not yet the new file, ready for use
+  std::unique_ptr<SqliteReplay> replay_;  // outlives db_, as does the clock of options_
   std::unique_ptr<sqlite3, Closer> db_;
   StatementCache<Statement> statements_;  // finalized before db_ closes
 };

@@ -28,14 +28,11 @@ bool has_company(const SqliteCore& core) {
 }
 
 Result<void> open_worker(SqliteWorker& worker, const SqliteOptions& options,
-                         SqliteConnection::Role role) {
-  Result<std::unique_ptr<SqliteConnection>> opened = SqliteConnection::open(options, role);
+                         SqliteConnection::Role role, Log& log) {
+  Result<std::unique_ptr<SqliteConnection>> opened = SqliteConnection::open(options, role, log);
   if (!opened) return opened.error();
   worker.connection = std::move(*opened);
-  if (role == SqliteConnection::Role::reader || options.init.empty()) return {};
-  Result<void> done = worker.connection->script(options.init);
-  if (!done) done.error().what += " (in `init` of data source '" + options.name + "')";
-  return done;
+  return {};
 }
 
 class SqliteDatabase final : public Driver {
@@ -53,8 +50,8 @@ class SqliteDatabase final : public Driver {
     core->readers.clear();
     SqliteWorker& writer = *core->writer;
     const SqliteOptions& options = core->options;
-    const auto open_writer = [&writer, &options, &clock = *core->real_clock] {
-      Result<void> ready = open_worker(writer, options, Role::writer);
+    const auto open_writer = [&writer, &options, &clock = *core->real_clock, &log = core->log] {
+      Result<void> ready = open_worker(writer, options, Role::writer, log);
       if (ready) writer.group = std::make_unique<SqliteGroup>(*writer.connection, clock);
       return ready;
     };
@@ -64,8 +61,8 @@ class SqliteDatabase final : public Driver {
     for (size_t i = 0; i < readers; ++i) {
       core->readers.push_back(std::make_unique<SqliteWorker>(core->io, "sqlr-" + options.name));
       SqliteWorker& reader = *core->readers.back();
-      const auto open_reader = [&reader, &options] {
-        return open_worker(reader, options, Role::reader);
+      const auto open_reader = [&reader, &options, &log = core->log] {
+        return open_worker(reader, options, Role::reader, log);
       };
       opened = co_await reader.lane.call(open_reader);
       if (!opened) co_return opened;

@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <fstream>
 
+#include "drom/rt/unit_of_work.hpp"
 #include "sql/database_fixture.hpp"
 #include "sql/sqlite/sqlite_database.hpp"
 #include "sql/sqlite/sqlite_error.hpp"
@@ -74,6 +75,42 @@ TEST_F(SqliteTest, CreatesTheFolderOfTheFile) {
   const auto database = open(options_for(file));
   run(*database, "CREATE TABLE t (x)");
   EXPECT_TRUE(fs::exists(file));
+}
+
+TEST_F(SqliteTest, TurnsToAFileThatReplacesItsOwn) {
+  const std::string file = folder.file("t.db"), backup = folder.file("b.db"),
+                    old = folder.file("o.db");
+  const auto database = open(options_for(file));
+  const auto all = [this](Database& one) {
+    return run(one, "SELECT group_concat(x) FROM t").rows.at(0)[0].to_text();
+  };
+  run(*database, "CREATE TABLE t AS SELECT 'kept' AS x");
+  run(*database, "VACUUM INTO $1", {backup});
+  run(*database, "INSERT INTO t VALUES ('old')");
+  UnitOfWork unit;
+  Exchange member;
+  member.unit = &unit;
+  ASSERT_TRUE(harness.run(execute(member, *database, "INSERT INTO t VALUES ('open')", {})));
+
+  fs::rename(file, old);
+  EXPECT_FALSE(harness.run(unit.commit()));
+  EXPECT_EQ(harness.run(database->execute("DELETE FROM t", {})).error().kind,
+            ErrorKind::not_connected);
+  fs::rename(backup, file);
+
+  EXPECT_EQ(all(*database), "kept");
+  run(*database, "INSERT INTO t VALUES ('new')");
+  EXPECT_EQ(all(*open(options_for(file))), "kept,new");
+  harness.run(database->close());
+  EXPECT_EQ(all(*open(options_for(old))), "kept,old");
+}
+
+TEST_F(SqliteTest, ACachedStatementFollowsARenamedColumn) {
+  const auto database = open(options_for(folder.file("t.db")));
+  run(*database, "CREATE TABLE t AS SELECT 1 AS x");
+  run(*database, "SELECT * FROM t");
+  run(*database, "ALTER TABLE t RENAME x TO y");
+  EXPECT_EQ(run(*database, "SELECT * FROM t").columns.at(0), "y");
 }
 
 TEST_F(SqliteTest, UsesWalFullSyncAndForeignKeys) {
