@@ -79,7 +79,8 @@ struct Jobs::Job {
   bool open() const { return busy() || state == State::planned; }
   bool takes(work::Phase phase) const { return std::ranges::count(phases, phase) > 0; }
   // A discard of dead items must spare one that somebody has retried since the count.
-  void saw(work::Phase phase) {
+  void saw(const work::Item& item, work::Phase phase) {
+    order.seen_as[item.id] = work::Order::identity_of(item);
     if (destroys && std::ranges::count(order.seen_in, phase) == 0) order.seen_in.push_back(phase);
   }
   void refuse(std::string why) {
@@ -207,7 +208,7 @@ async<Result<void>> Jobs::collect(Job& job, Filter filter) const {
         if (job.more) break;
         if (!seen.insert(item.id).second) continue;
         job.order.ids.push_back(item.id);
-        job.saw(phase);
+        job.saw(item, phase);
         if (++job.total <= kExamples) job.sample.push_back(show_.item(job.store.id, item));
       }
       if (job.more || job.cancelled) co_return Result<void>();
@@ -234,7 +235,7 @@ async<Result<void>> Jobs::preview(Job& job) const {
       }
       if (job.sample.size() < kExamples)
         job.sample.push_back(show_.item(job.store.id, found->item));
-      job.saw(found->item.phase);
+      job.saw(found->item, found->item.phase);
       id = found->item.id;
     }
     job.order.ids.push_back(std::move(id));
@@ -258,11 +259,14 @@ async<> Jobs::run(Shared job) {
   std::vector<std::string> ids = std::exchange(job->order.ids, {});
   // Rows are numbered as they were written, and the events of a key must go out in that order.
   std::ranges::sort(ids, {}, [](std::string_view id) { return std::pair(id.size(), id); });
+  std::map<std::string, std::string> seen = std::exchange(job->order.seen_as, {});
   work::Order chunk = job->order;
   while (job->handled < ids.size() && !job->cancelled) {
     const std::span<const std::string> rest = std::span(ids).subspan(job->handled);
     const std::span<const std::string> next = rest.first(std::min(rest.size(), work::kPageMax));
     chunk.ids.assign(next.begin(), next.end());
+    chunk.seen_as.clear();
+    for (const std::string& id : next) chunk.seen_as.insert(seen.extract(id));
     const SteadyTime began = engine_.clock().steady();
     Result<work::Changed> changed = co_await job->store.work->act(chunk);
     if (!changed) {
@@ -286,6 +290,7 @@ async<> Jobs::run(Shared job) {
 void Jobs::end(Job& job, State state) {
   job.state = state;
   job.order.ids = std::vector<std::string>();
+  job.order.seen_as.clear();
   job.order.replacement.reset();
   changed_.ring_all();
 }

@@ -43,6 +43,8 @@ async<Result<bool>> can_record(sql::Database& database, const work::Order& order
 }
 
 std::string refusal_of(const work::Info& store, const work::Order& order, const work::Item& item) {
+  if (!order.means(item))
+    return "cannot " + order.action + " " + item.id + ", whose id another item has got meanwhile";
   const work::Action* const known = find_action(store, order.action);
   if (known && std::ranges::count(known->phases, item.phase) > 0 && order.expects(item.phase))
     return {};

@@ -133,7 +133,18 @@ struct Order {
   std::string target{};  // replay: one of Info::targets
   // The phases in which the operator has seen the items; empty: any. One that has left them stays.
   std::vector<Phase> seen_in{};
+  // identity_of() the items that the operator has seen, by id. A database that goes back in time
+  // gives their ids to other items.
+  std::map<std::string, std::string> seen_as{};
 
+  static std::string identity_of(const Item& item) {
+    return item.event_id + '@' +
+           std::to_string(item.created.value_or(WallTime()).time_since_epoch().count());
+  }
+  bool means(const Item& item) const {
+    const auto seen = seen_as.find(item.id);
+    return seen == seen_as.end() || seen->second == identity_of(item);
+  }
   bool expects(Phase phase) const {
     return seen_in.empty() || std::ranges::count(seen_in, phase) > 0;
   }
