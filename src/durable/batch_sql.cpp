@@ -84,6 +84,28 @@ void Trip::add(const ListSql& text, const List& first, List items) {
   }
 }
 
+void Trip::add_pairs(const std::string& text, const List& first, const List& pairs) {
+  const size_t most = dialect_ == sql::Dialect::sqlite ? kSqliteListMax : kListMax;
+  for (std::span<const Value> rest(pairs); !rest.empty();) {
+    List params = first;
+    const auto bind = [&] {
+      params.push_back(rest.front());
+      rest = rest.subspan(1);
+      return "$" + std::to_string(params.size());
+    };
+    std::string firsts, seconds, cases;
+    for (size_t left = std::bit_floor(std::min(most, rest.size() / 2)); left > 0; --left) {
+      const std::string one = bind(), other = bind();
+      const char* const comma = left > 1 ? ", " : "";
+      firsts.append(one).append(comma);
+      seconds.append(other).append(comma);
+      cases.append(" WHEN ").append(one).append(" THEN ").append(other);
+    }
+    add(sql::fill(text, {{"firsts", firsts}, {"seconds", seconds}, {"cases", cases}}),
+        std::move(params));
+  }
+}
+
 async<Result<std::vector<List>>> Trip::read(sql::Database& database) {
   std::vector<List> out;
   if (dialect_ == sql::Dialect::postgres) {

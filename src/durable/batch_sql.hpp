@@ -26,6 +26,9 @@ class Trip {
   }
   // `first` are the parameters of `before`. Lists have few lengths, since each is prepared.
   void add(const ListSql& text, const List& first, List items);
+  // The same for pairs of values. `text` has the lists {firsts} and {seconds}, or {cases} for
+  // "WHEN first THEN second".
+  void add_pairs(const std::string& text, const List& first, const List& pairs);
   // The rows of all statements in a row. Outside of a transaction, so SQLite's writer stays free.
   async<Result<std::vector<List>>> read(sql::Database& database);
 

@@ -140,7 +140,13 @@ async<Result<void>> BucketOwner::renew() {
   answer->asked = asked;
   const std::vector<int64_t> before = serving();
   lease_.granted(*answer, shard_.clock.steady());
-  if (serving() != before) wake();
+  if (answer->went_back) {
+    ++steps_back_;
+    shard_.log.warn(resource(),
+                    "the database has gone back in time (a failover or restore?); the stored work "
+                    "is read again, and what was done since can be repeated");
+  }
+  if (answer->went_back || serving() != before) wake();
   co_return Result<void>();
 }
 

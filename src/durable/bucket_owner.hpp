@@ -57,6 +57,8 @@ class BucketOwner {
 
   const std::string& id() const { return id_; }  // unique among processes and their restarts
   const std::string& resource() const { return options_.resource; }
+  // How often a renewal has found that the database went back in time. It can miss a short step.
+  uint64_t steps_back() const { return steps_back_; }
   // Why the latest renewal failed; "" if it worked.
   const std::string& trouble() const { return renewal_.last_error(); }
 
@@ -78,6 +80,7 @@ class BucketOwner {
   std::unique_ptr<Alarm> news_;
   PeriodicTask renewal_;
   TaskGroup tasks_;
+  uint64_t steps_back_ = 0;
   bool open_ = false;
 };
 

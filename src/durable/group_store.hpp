@@ -96,7 +96,7 @@ class DeliveryQueue {
   virtual async<Result<void>> note_crashes(std::vector<CrashCount> /*counts*/) {
     co_return Result<void>();
   }
-  // Repeated after an error. Only `confirmed` applies to what another process has taken over.
+  // Repeated after an error. Only `confirmed` applies to what another process is delivering.
   virtual async<Result<void>> settle(std::vector<Settlement> settlements) = 0;
 };
 

@@ -1,9 +1,12 @@
 // Three real aggregate steps share a simulated store in virtual time. Calls are slow, fail and lose
-// their answers, deliveries fail, and nodes lose what they have taken. A checker judges the history.
+// their answers, deliveries fail, nodes lose what they have taken, and the store goes back in time.
+// A checker judges the history.
 #include <set>
 
 #include "drom/spi/aggregation_strategy.hpp"
 #include "durable/delivery.hpp"
+#include "durable/stored_message.hpp"
+#include "machines/group_ledger.hpp"
 #include "rt/run_all.hpp"
 #include "support/dice.hpp"
 #include "support/engine_fixture.hpp"
@@ -27,6 +30,8 @@ enum class Bug : uint8_t {
   retry_overtaken,
   take_counted_as_failure,
   alarm_lost,
+  deleted_by_number,
+  id_comes_again,
 };
 
 struct World {
@@ -34,6 +39,7 @@ struct World {
     Delivery group;
     int64_t due_at = 0;
     int owner = -1;
+    int64_t seq = 0;
   };
   struct Seen {
     std::string members;
@@ -56,14 +62,37 @@ struct World {
   std::map<std::string, GroupHead> heads;
   std::map<std::string, Texts> members;
   std::vector<Row> rows;
+  int64_t last_seq = 0;
   // The history.
   std::map<std::string, int64_t> last_arrival;
   std::map<std::string, Texts> completed;  // ids by key
   std::map<std::string, Seen> seen;
   std::set<std::string> acknowledged, refused, violations;
+  std::string stored, lost_by_store, repeatable;  // letters
+  int failovers = 0;
 };
 
 Error outage() { return Error(ErrorKind::not_connected, "no answer"); }
+
+// The standby lacks the latest changes. What it has must arrive, and can have arrived before.
+async<> fail_over(World& w) {
+  co_await w.clock.sleep(milliseconds(w.dice.between(5, 60)));
+  const auto store = [&w] {
+    return std::tie(w.heads, w.members, w.rows, w.last_seq, w.last_arrival, w.completed, w.stored);
+  };
+  const auto standby = std::apply([](const auto&... part) { return std::tuple(part...); }, store());
+  co_await w.clock.sleep(milliseconds(w.dice.between(5, 60)));
+  const std::string all = w.stored;
+  for (const World::Row& row : w.rows) w.seen[row.group.id].taken_over = true;
+  store() = standby;
+  w.lost_by_store = all.substr(w.stored.size());
+  for (auto& [id, seen] : w.seen) seen.taken_over = true;
+  for (World::Row& row : w.rows) row.owner = -1;
+  for (const auto& [key, head] : w.heads)
+    for (const std::string& member : w.members[head.id])
+      w.repeatable += restore_message(member)->message.body.to_text();
+  ++w.failovers;
+}
 
 class Update final : public GroupUpdate {
  public:
@@ -82,6 +111,7 @@ class Update final : public GroupUpdate {
   }
   async<Result<bool>> commit(GroupChanges changes) override {
     co_await w_.lag();
+    if (w_.failovers != failovers_) co_return outage();
     if (w_.dice.chance(5)) {
       if (w_.bug == Bug::acknowledged_before_stored) co_return true;
       co_return w_.dice.chance(50) ? outage() : Error(ErrorKind::transient, "deadlock");
@@ -101,6 +131,7 @@ class Update final : public GroupUpdate {
       if (member.position > 0)
         w_.require(found_.now < w_.last_arrival[member.group] + kTimeout, "joined too late");
       w_.members[member.group].push_back(member.message);
+      w_.stored += restore_message(member.message)->message.body.to_text();
       w_.last_arrival[member.group] = found_.now;
     }
     for (const auto& [group, by] : changes.completed) {
@@ -108,8 +139,10 @@ class Update final : public GroupUpdate {
           by == "size" ? group.size == kSize : found_.now >= w_.last_arrival[group.id] + kTimeout,
           "completed early");
       w_.require(!w_.closes || w_.completed[group.key].empty(), "reopened");
-      w_.completed[group.key].push_back(group.id);
-      w_.rows.push_back({{group.id, group.key, by, group.size, 0, 0, {}}});
+      const std::string id = w_.bug == Bug::id_comes_again ? group.id : id_with_members(group);
+      w_.members[id] = std::exchange(w_.members[group.id], {});
+      w_.completed[group.key].push_back(id);
+      w_.rows.push_back({.group = {id, group.key, by, group.size, 0, 0, {}}, .seq = ++w_.last_seq});
     }
     for (GroupHead& head : changes.heads) {
       GroupHead& stored = w_.heads[head.key];
@@ -121,6 +154,7 @@ class Update final : public GroupUpdate {
   }
 
   World& w_;
+  int failovers_ = w_.failovers;
   Found found_;
 };
 
@@ -162,7 +196,7 @@ class Store final : public GroupStore {
         waiting.insert(group.key);
       if (waiting.contains(group.key)) continue;
       row.owner = node_;
-      held_.insert(group.id);
+      held_[group.id] = row.seq;
       if (w_.bug == Bug::take_counted_as_failure) ++group.failures;
       out.deliveries.emplace_back(group).messages = w_.members[group.id];
       if (w_.bug == Bug::members_deleted_before_confirm) w_.members.erase(group.id);
@@ -174,8 +208,11 @@ class Store final : public GroupStore {
     co_await w_.lag();
     if (w_.dice.chance(10)) co_return outage();
     for (const Settlement& one : settlements) {
-      held_.erase(one.id);
-      const auto row = std::ranges::find(w_.rows, one.id, [](const auto& r) { return r.group.id; });
+      const auto held = held_.extract(one.id);
+      const auto row = std::ranges::find_if(w_.rows, [&](const World::Row& stored) {
+        return held && stored.seq == held.mapped() &&
+               (stored.group.id == one.id || w_.bug == Bug::deleted_by_number);
+      });
       if (row == w_.rows.end() || (row->owner != node_ && one.fate != Fate::confirmed)) continue;
       row->owner = -1;
       row->due_at = w_.now() + one.delay.count();
@@ -190,7 +227,7 @@ class Store final : public GroupStore {
   World& w_;
   int node_;
   std::unique_ptr<Alarm> alarm_;
-  std::set<std::string> held_;
+  std::map<std::string, int64_t> held_;  // the seq, by id
 };
 
 async<> receive(World& w, Exchange& group, bool dead) {
@@ -202,7 +239,7 @@ async<> receive(World& w, Exchange& group, bool dead) {
   w.require(!dead || seen.failures > kRedeliveries, "dead too early");
   w.require(dead || seen.taken_over || seen.failures <= kRedeliveries, "dead too late");
   for (const std::string& earlier : w.completed[std::string(group.message.headers.text("k"))]) {
-    if (earlier == id) break;
+    if (earlier == id || (w.failovers > 0 && seen.taken_over)) break;
     w.require(w.seen[earlier].ended, "out of order");
   }
   seen.members = members;
@@ -268,6 +305,7 @@ struct Simulation : testing::EngineTest {
     std::vector<async<>> senders;
     for (const char* const letters : {"abcdef", "ghijkl", "mnopqr", "stuvwx"})
       senders.push_back(durable::send(w, engine, letters));
+    if (seed % 3 == 0) senders.push_back(fail_over(w));
     engine.run_now(run_all(std::move(senders)));
     const auto empty = [&] {
       return w.rows.empty() &&
@@ -280,9 +318,11 @@ struct Simulation : testing::EngineTest {
       w.require(seen.members.size() <= kSize, "too large");
       if (seen.ended) all += seen.members;
     }
-    w.require(std::set(all.begin(), all.end()).size() == all.size(), "twice");
+    for (const char letter : all)
+      w.require(std::ranges::count(all, letter) <= 1 + std::ranges::count(w.repeatable, letter),
+                "twice");
     for (const std::string& one : w.acknowledged)
-      w.require(all.find(one) != std::string::npos, "lost");
+      w.require((all + w.lost_by_store).find(one) != std::string::npos, "lost");
     for (const std::string& one : w.refused)
       w.require(all.find(one) == std::string::npos, "invented");
     w.require(!w.acknowledged.empty(), "nothing was stored");
@@ -307,7 +347,9 @@ TEST(GroupsSimulation, FindsEachPlantedBug) {
                                   {Bug::recovered_while_running, "repeated without cause"},
                                   {Bug::retry_overtaken, "out of order"},
                                   {Bug::take_counted_as_failure, "dead too early"},
-                                  {Bug::alarm_lost, "left half-way"}}) {
+                                  {Bug::alarm_lost, "left half-way"},
+                                  {Bug::deleted_by_number, "lost"},
+                                  {Bug::id_comes_again, "changed"}}) {
     uint64_t seed = 0;
     while (seed < 200 && !Simulation().run(seed, bug).contains(violation)) ++seed;
     EXPECT_LT(seed, 200u) << violation;

@@ -2,6 +2,7 @@
 
 #include "durable/sql_queue.hpp"
 #include "durable/stores.hpp"
+#include "machines/group_ledger.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/template_bean.hpp"
 
@@ -34,8 +35,10 @@ struct GroupSql {
     remove.before = delete_from(syntax, "drom_group") + among;
     add = {"INSERT INTO drom_group_member (group_id, seq, message) VALUES ", "(?, ?, ?)", ""};
     discard.before = delete_from(syntax, "drom_group_member") + " WHERE group_id IN (";
+    rename = "UPDATE " + by_key(syntax, "drom_group_member") +
+             " SET group_id = CASE group_id{cases} END WHERE group_id IN ({firsts})";
   }
-  std::string now, due;
+  std::string now, due, rename;
   ListSql lock, read, write, remove, add, discard;
 };
 
@@ -94,6 +97,7 @@ class SqlUpdate final : public GroupUpdate {
         *at = {at->key,         std::string(row[1].raw()), integer(row[2]),
                integer(row[3]), integer(row[4]),           integer(row[5]),
                integer(row[6]), integer(row[7]),           integer(row[8])};
+        stored_.insert(at->id);
       }
     }
     co_return out;
@@ -139,7 +143,23 @@ class SqlUpdate final : public GroupUpdate {
           {"turn:" + std::to_string(number)});
   }
 
+  // Returns the pairs of old and new id. Other releases find the members by the id of the delivery.
+  List rename_completed(GroupChanges& changes) const {
+    List out;
+    std::map<std::string, std::string> ids;
+    for (auto& [group, by] : changes.completed) {
+      const std::string id = id_with_members(group);
+      if (!stored_.contains(group.id) || id == group.id) continue;
+      out.insert(out.end(), {Value(group.id), Value(id)});
+      ids.emplace(std::exchange(group.id, id), id);
+    }
+    for (GroupChanges::Member& member : changes.members)
+      if (const auto id = ids.find(member.group); id != ids.end()) member.group = id->second;
+    return out;
+  }
+
   Trip trip_of(GroupChanges& changes) const {
+    const List renamed = rename_completed(changes);
     List added, kept, removed;
     added.reserve(3 * changes.members.size());
     for (GroupChanges::Member& member : changes.members) {
@@ -162,6 +182,7 @@ class SqlUpdate final : public GroupUpdate {
                    head.idle_at, head.interval_at, head.wake_at ? Value(head.wake_at) : Value()});
     }
     Trip trip(database_.dialect(), Trip::In::open_transaction);
+    trip.add_pairs(sql_.rename, {}, renamed);
     trip.add(sql_.add, {}, std::move(added));
     queue_.insert(std::move(rows), trip);
     trip.add(sql_.discard, {}, List(changes.discarded.begin(), changes.discarded.end()));
@@ -176,6 +197,7 @@ class SqlUpdate final : public GroupUpdate {
   const QueueWriter& queue_;
   UnitOfWork own_;
   UnitOfWork* unit_;
+  std::set<std::string> stored_;  // the groups that read() has found
   bool more_keys_ = false;
 };
 

@@ -4,7 +4,6 @@
 
 #include "durable/stranded.hpp"
 #include "sql/data_source.hpp"
-#include "sql/storable_error.hpp"
 
 namespace drom::durable {
 namespace {
@@ -24,11 +23,6 @@ constexpr milliseconds kQueueCloseLimit{2000};
 // - last_error of a taken row holds its count of crashes, after this text.
 // - size is 0 in a timer that was cancelled during an attempt.
 constexpr std::string_view kStartsText = "starts without an outcome: ";
-
-// A timer that is set again keeps its seq and gets a new id.
-std::string update_taken(const std::string& assignments) {
-  return "UPDATE drom_timer SET " + assignments + " WHERE seq = $1 AND id = $2 AND owner = $3";
-}
 
 // For work that reads many rows: it gets a twentieth of the time at most.
 SteadyTime next_turn(SteadyTime began, SteadyTime ended) {
@@ -150,6 +144,7 @@ QueueReader::QueueReader(const QueueOptions& options, BuildContext& context)
       log_(context.log()),
       owner_(database_, context.shard(),
              {.resource = queue_resource(options.name), .lease = options.lease}),
+      taken_(database_, options.name, owner_.id(), log_),
       names_(context.shared<NamesBySource>(std::make_shared<NamesBySource>)[&database_]),
       closing_(clock_.make_alarm()),
       report_(context.io(), clock_, log_) {
@@ -165,23 +160,19 @@ QueueReader::QueueReader(const QueueOptions& options, BuildContext& context)
       "ORDER BY due_at LIMIT 1) - {now}, {now}");
   due_ = text(sql::fill(kDue, {{"retry", "t.blocks IS NOT NULL OR"}}));
   untried_ = text(sql::fill(kDue, {{"retry", "t.blocks IS NULL AND"}}));
-  claim_.before = text(
-      "UPDATE {timers} SET owner = $1, takes = takes + 1 WHERE due_at + 0 <= {now} AND seq IN (");
-  rows_.before =
-      "SELECT seq, id, lane, correlation, completed_by, size, takes, failures, message, timer_key, "
-      "last_error, due_at FROM drom_timer WHERE owner = $1 AND seq IN (";
+  // The database can go back between a look and its claim, and give the seq to another row.
+  const std::string named = " AND seq IN ({firsts}) AND id IN ({seconds})";
+  claim_ =
+      text("UPDATE {timers} SET owner = $1, takes = takes + 1 WHERE due_at + 0 <= {now}") + named;
+  rows_ =
+      text(
+          "SELECT seq, id, lane, correlation, completed_by, size, takes, failures, message, timer_key, "
+          "last_error, due_at, " +
+          server_number(syntax_) + ", {now} FROM drom_timer WHERE owner = $1") +
+      named;
   members_ = {"SELECT group_id, message FROM " + by_key(syntax_, "drom_group_member") +
                   " WHERE group_id IN (",
               "?", ") ORDER BY group_id, seq"};
-  delete_.before = delete_from(syntax_, "drom_timer") + " WHERE seq IN (";
-  delete_members_.before = delete_from(syntax_, "drom_group_member") + " WHERE group_id IN (";
-  note_ = update_taken("last_error = $4");
-  release_ = update_taken("owner = NULL, takes = takes - 1");
-  const std::string failed = "owner = NULL, failures = $4, last_error = $5, ";
-  retry_ = text(update_taken(failed + "due_at = {now} + $6, blocks = $7"));
-  bury_ = update_taken(failed +
-                       "due_at = NULL, blocks = NULL, timer_key = NULL, "
-                       "size = CASE WHEN size = 0 THEN 1 ELSE size END");
 }
 
 async<Result<void>> QueueReader::open() {
@@ -208,7 +199,14 @@ int64_t QueueReader::bucket_mask() const {
 
 bool QueueReader::holds(const std::string& id) const {
   const auto at = held_.find(id);
-  return at != held_.end() && owner_.holds(at->second.bucket());
+  return at != held_.end() && !at->second.dropped && at->second.steps_back == owner_.steps_back() &&
+         owner_.holds(at->second.bucket());
+}
+
+// After a failover, earlier rows of their keys can be back.
+void QueueReader::drop_held() {
+  for (auto& [id, held] : held_) held.dropped = true;
+  stuck_.reset();
 }
 
 async<Result<Taken>> QueueReader::take(const std::string& query, size_t max) {
@@ -219,6 +217,7 @@ async<Result<Taken>> QueueReader::take(const std::string& query, size_t max) {
   for (const int64_t bucket : buckets) owner_.pin(static_cast<int>(bucket));
   Result<Taken> taken = co_await find_due(query, max);
   for (const int64_t bucket : buckets) owner_.unpin(static_cast<int>(bucket));
+  if (!taken && taken.error().kind == ErrorKind::not_connected) drop_held();
   co_return taken;
 }
 
@@ -314,6 +313,7 @@ async<Result<Taken>> QueueReader::find_due(const std::string& query, size_t max)
     if (bytes >= kTakeBytesMax) break;
     if (max <= options_.consumers && !seen.insert(integer(row[4])).second) continue;
     due.seqs.push_back(row[0]);
+    due.rows.insert(due.rows.end(), {row[0], Value(row[2].raw())});
     bytes += integer(row[1]);
     if (!row[3].is_null()) due.groups.emplace_back(row[2].raw());
     if (!row[5].is_null()) due.unsettled.insert(integer(row[0]));
@@ -328,8 +328,8 @@ async<Result<Taken>> QueueReader::find_due(const std::string& query, size_t max)
 async<Result<Taken>> QueueReader::claim(Due due) {
   const List& seqs = due.seqs;
   Trip trip(syntax_.dialect);
-  trip.add(claim_, {owner_.id()}, seqs);
-  trip.add(rows_, {owner_.id()}, seqs);
+  trip.add_pairs(claim_, {owner_.id()}, due.rows);
+  trip.add_pairs(rows_, {owner_.id()}, due.rows);
   const size_t first_members = trip.commands.size();
   trip.add(members_, {}, std::move(due.groups));
   const Result<std::vector<sql::Rows>> results =
@@ -360,9 +360,12 @@ async<Result<Taken>> QueueReader::claim(Due due) {
         .messages = std::move(members[row[1].raw()]),
         .crashes = due.unsettled.contains(integer(seq)) ? crashes_of(row[10].raw()) : 0,
         .timer = !row[9].is_null()};
-    const Held held{integer(seq),      integer(row[2]) & INT64_MAX,
-                    !row[4].is_null(), delivery.timer,
-                    integer(row[11]),  clock_.steady()};
+    const TakenRow taken{integer(seq),      integer(row[2]) & INT64_MAX,
+                         !row[4].is_null(), delivery.timer,
+                         integer(row[12]),  integer(row[13])};
+    const Held held{taken, integer(row[11]), clock_.steady(), owner_.steps_back()};
+    if (const std::pair now(held.server, held.steps_back); std::exchange(timeline_, now) != now)
+      drop_held();
     if (!held.group) {
       delivery.key = std::to_string(held.lane);
       delivery.messages.emplace_back(row[8].raw());
@@ -378,8 +381,7 @@ async<Result<void>> QueueReader::note_crashes(std::vector<CrashCount> counts) {
   Trip trip(syntax_.dialect);
   for (const CrashCount& one : counts)
     if (const auto at = held_.find(one.id); at != held_.end())
-      trip.add(note_, {at->second.seq, one.id, owner_.id(),
-                       std::string(kStartsText) + std::to_string(one.crashes)});
+      taken_.note(at->second, one.id, std::string(kStartsText) + std::to_string(one.crashes), trip);
   const Result<std::vector<sql::Rows>> done =
       co_await database_.execute_all(std::move(trip.commands));
   if (!done) co_return done.error();
@@ -387,44 +389,19 @@ async<Result<void>> QueueReader::note_crashes(std::vector<CrashCount> counts) {
 }
 
 async<Result<void>> QueueReader::settle(std::vector<Settlement> settlements) {
-  Trip trip(syntax_.dialect);
-  List seqs, groups;
-  std::vector<std::pair<size_t, const Settlement*>> if_cancelled;  // by statement
+  std::vector<TakenRows::Outcome> outcomes;
   for (const Settlement& one : settlements) {
     const auto at = held_.find(one.id);
     if (at == held_.end()) continue;
-    const Held& held = at->second;
-    if (one.fate == Fate::confirmed && held.timer) {
-      trip.add("DELETE FROM drom_timer WHERE seq = $1 AND id = $2", {held.seq, one.id});
-    } else if (one.fate == Fate::confirmed) {
-      seqs.emplace_back(held.seq);
-      if (held.group) groups.emplace_back(one.id);
-    } else if (one.fate == Fate::released) {
-      trip.add(release_, {held.seq, one.id, owner_.id()});
-    } else if (one.fate == Fate::dead) {
-      trip.add(bury_,
-               {held.seq, one.id, owner_.id(), one.failures, sql::storable_error(one.error)});
-    } else {
-      if (held.timer) {
-        if_cancelled.emplace_back(trip.commands.size(), &one);
-        trip.add(bury_ + " AND size = 0",
-                 {held.seq, one.id, owner_.id(), one.failures,
-                  sql::storable_error("cancelled during this attempt: " + one.error)});
-      }
-      trip.add(retry_, {held.seq, one.id, owner_.id(), one.failures, sql::storable_error(one.error),
-                        int64_t{one.delay.count()}, held.lane});
-    }
+    const TakenRow& row = at->second;
+    outcomes.push_back({row, one});
+    // A retry would run before the earlier rows of its key that are back.
+    if (one.fate == Fate::retry && !row.timer && at->second.steps_back != owner_.steps_back())
+      outcomes.back().end.fate = Fate::released;
   }
-  // The row first: whoever claims it holds its lock while it reads the members.
-  trip.add(delete_, {}, std::move(seqs));
-  trip.add(delete_members_, {}, std::move(groups));
-  const Result<std::vector<sql::Rows>> done =
-      co_await database_.execute_all(std::move(trip.commands));
-  if (!done) co_return done.error();
-  for (const auto& [command, one] : if_cancelled)
-    if ((*done)[command].affected > 0)
-      log_.warn(options_.name,
-                "message " + one->id + " was cancelled during its attempt, so it is dead instead");
+  const Result<bool> as_taken = co_await taken_.settle(std::move(outcomes));
+  if (as_taken ? !*as_taken : as_taken.error().kind == ErrorKind::not_connected) drop_held();
+  if (!as_taken) co_return as_taken.error();
   for (const Settlement& one : settlements) {
     if (const auto node = held_.extract(one.id)) owner_.unpin(node.mapped().bucket());
     if (stuck_ && stuck_->behind.contains(one.id)) stuck_.reset();

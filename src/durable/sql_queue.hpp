@@ -11,6 +11,7 @@
 #include "durable/bucket_owner.hpp"
 #include "durable/group_store.hpp"
 #include "durable/stuck_rows.hpp"
+#include "durable/taken_rows.hpp"
 
 namespace drom::durable {
 
@@ -74,11 +75,11 @@ class QueueReader final : public DeliveryQueue {
   int64_t bucket_mask() const;
 
  private:
-  struct Held {
-    int64_t seq, lane;
-    bool group, timer;
-    int64_t due_at;
+  struct Held : TakenRow {
+    int64_t due_at = 0;
     SteadyTime since;
+    uint64_t steps_back = 0;  // of the owner, at the take
+    bool dropped = false;     // it must not start
     int bucket() const { return static_cast<int>(lane % kLeaseBuckets); }
   };
   // The names that the readers of one engine have in one data source.
@@ -88,7 +89,7 @@ class QueueReader final : public DeliveryQueue {
   };
   using NamesBySource = std::map<const sql::Database*, Names>;
   struct Due {
-    List seqs, groups;
+    List seqs, rows, groups;      // rows: pairs of seq and id
     std::set<int64_t> unsettled;  // rows that still had an owner
   };
   async<Result<Taken>> take(const std::string& query, size_t max);
@@ -104,6 +105,7 @@ class QueueReader final : public DeliveryQueue {
   async<Result<Look>> look_past_stuck(const std::string& query, size_t max);
   async<Result<bool>> find_stuck(const Look& last);
   async<Result<Taken>> claim(Due due);
+  void drop_held();
 
   QueueOptions options_;
   sql::Database& database_;
@@ -111,15 +113,17 @@ class QueueReader final : public DeliveryQueue {
   Clock& clock_;
   Log& log_;
   BucketOwner owner_;
+  TakenRows taken_;
   Names& names_;
   std::unique_ptr<Alarm> closing_;
   TaskGroup report_;
-  std::string next_, due_, untried_, note_, release_, retry_, bury_;
-  ListSql claim_, rows_, members_, delete_, delete_members_;
+  std::string next_, due_, untried_, claim_, rows_;
+  ListSql members_;
   std::unordered_map<std::string, Held> held_;
   std::optional<StuckRows> stuck_;
   SteadyTime check_stuck_at_{}, find_stuck_at_{};
   int64_t stuck_logged_ = 0;
+  std::pair<int64_t, uint64_t> timeline_;  // server and steps back at the latest take
   // No look before these times, with and without rows in flight.
   SteadyTime busy_rest_{}, idle_rest_{};
 };

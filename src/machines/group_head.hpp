@@ -12,7 +12,7 @@ namespace drom {
 struct GroupHead {
   std::string key = {};  // any bytes, at most 1000
   std::string id = {};   // empty: nothing is stored under the key, and all numbers are 0
-  int64_t stamp = 0;     // differs after each change
+  int64_t stamp = 0;     // differs after each change of the members; see stamp_with()
   int64_t size = 0;
   int64_t bytes = 0;
   int64_t opened_at = 0;

@@ -3,9 +3,31 @@
 #include "base/hex.hpp"
 
 namespace drom {
+namespace {
+
+constexpr size_t kIdTimeDigits = 12;
+constexpr uint64_t kStampBits = (uint64_t{1} << 53) - 2;
+
+// FNV-1a from `seed`, with its high bits folded in.
+uint64_t member_digest(int64_t seed, std::string_view bytes) {
+  uint64_t hash = 0xcbf29ce484222325 ^ static_cast<uint64_t>(seed);
+  for (const char c : bytes) hash = (hash ^ static_cast<uint8_t>(c)) * 0x100000001b3;
+  return hash ^ (hash >> 32);
+}
+
+}  // namespace
+
+int64_t stamp_with(int64_t stamp, std::string_view member) {
+  return static_cast<int64_t>(member_digest(stamp, member) & kStampBits) | (stamp & 1);
+}
+
+std::string id_with_members(const GroupHead& group) {
+  if (group.stamp % 2 != 0) return group.id;
+  return group.id.substr(0, kIdTimeDigits) + hex_number(member_digest(group.stamp, group.id));
+}
 
 std::string ordered_id(int64_t now, uint64_t dice) {
-  return hex_number(static_cast<uint64_t>(now), 12) + hex_number(dice);
+  return hex_number(static_cast<uint64_t>(now), kIdTimeDigits) + hex_number(dice);
 }
 
 // The earliest time limit; 0 if there is none.
@@ -46,6 +68,7 @@ void GroupLedger::add(size_t at, std::string message, const GroupArrival& arriva
   GroupHead& head = changes_.heads[at];
   if (head.size == 0) {
     head.id = ordered_id(facts_.now, facts_.dice + opened_++);
+    head.stamp = stamp_with(0, head.id);
     head.opened_at = facts_.now;
     if (rules_.interval.count() > 0) head.interval_at = facts_.now + facts_.to_interval.count();
     ++facts_.open_groups;
@@ -54,6 +77,7 @@ void GroupLedger::add(size_t at, std::string message, const GroupArrival& arriva
   const std::optional<CompletedBy> by = count.add(rules_, arrival, SteadyTime());
   if (count.idle_at != SteadyTime::max())
     head.idle_at = facts_.now + count.idle_at.time_since_epoch() / milliseconds(1);
+  head.stamp = stamp_with(head.stamp, message);
   head.bytes += static_cast<int64_t>(message.size());
   changes_.members.push_back({head.id, head.size++, std::move(message)});
   if (by) end(at, by);
@@ -66,6 +90,7 @@ bool GroupLedger::end(size_t at, std::optional<CompletedBy> by) {
   GroupHead next{.key = head.key};
   if (rules_.closed_max > 0) {
     next.id = head.id;
+    next.stamp = stamp_with(head.stamp, head.id);
     next.wake_at = facts_.now + kClosedFor.count();
   }
   if (by) {
@@ -79,7 +104,6 @@ bool GroupLedger::end(size_t at, std::optional<CompletedBy> by) {
 
 GroupChanges GroupLedger::finish() {
   for (GroupHead& head : changes_.heads) {
-    if (!head.id.empty()) head.stamp = stamp();
     if (head.size == 0) continue;
     // An alarm that comes too early is set again, so most arrivals need not touch its index.
     const int64_t limit = limit_of(head).first;

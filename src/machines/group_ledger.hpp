@@ -31,7 +31,6 @@ class GroupLedger {
   }
 
   const GroupHead& head(size_t at) const { return changes_.heads[at]; }
-  int64_t stamp() const { return static_cast<int64_t>(facts_.dice >> 11) | 1; }
   size_t open_groups() const { return facts_.open_groups; }
   GroupRefusal refusal(size_t at, size_t bytes) const;
   void add(size_t at, std::string message, const GroupArrival& arrival);
@@ -51,5 +50,13 @@ class GroupLedger {
 
 // 28 hexadecimal digits. Ids of the same time are neighbours in an index.
 std::string ordered_id(int64_t now, uint64_t dice);
+
+// The stamp of an open group is a digest of its members. A store that has gone back in time can fill
+// one group in two ways, and neither id nor size tell them apart. An odd stamp stays odd: it marks a
+// group that a release up to 0.2.0 has written.
+int64_t stamp_with(int64_t stamp, std::string_view member);
+// An id for the complete group that comes again only with the same members, so that no receiver
+// takes new messages for a repetition. A group with an odd stamp keeps its id.
+std::string id_with_members(const GroupHead& group);
 
 }  // namespace drom

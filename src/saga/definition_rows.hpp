@@ -14,6 +14,8 @@ class DefinitionRows {
   async<Result<void>> keep();
   // Call it often. From time to time it does keep(), and a purge if this process `purges`.
   async<Result<void>> tend(bool purges);
+  // The database can have lost them, so the next tend() does keep().
+  void doubt() { keep_at_ = {}; }
 
  private:
   milliseconds term() const;

@@ -1,6 +1,6 @@
 // Three nodes drive one saga through a row with a version. Nodes crash and pause, answers to calls and
 // commits are lost, requests arrive late, and timeouts, signals and operators interfere. A call can kill
-// its node.
+// its node. The store can go back in time.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -30,6 +30,7 @@ enum class Bug : uint8_t {
   signal_forgotten,
   crash_leaves_no_doubt,
   crash_not_counted,
+  no_stamp,
   count
 };
 
@@ -46,7 +47,7 @@ class Simulation {
       } else {
         rule = {.acts = true,
                 .completes = dice_.chance(30),
-                .local = dice_.chance(30),
+                .local = dice_.chance(30) || asynchronous_,
                 .single_call = dice_.chance(50),
                 .forward_only = dice_.chance(15),
                 .attempts_max = dice_.between(1, 3)};
@@ -66,6 +67,7 @@ class Simulation {
   std::string run() {
     for (; now < 3000 && broken_.empty() && (stormy() || !ended(row_.state.status)); ++now) {
       disturb();
+      if (asynchronous_) replicate();
       Node& node = nodes_.at(dice_.next() % nodes_.size());
       node.row ? work(node) : take(node);
     }
@@ -79,7 +81,7 @@ class Simulation {
  private:
   struct Row {
     State state;
-    int64_t version = 0;
+    int64_t version = 0, stamp = 0;
     bool claimed = false;
   };
   struct Node {
@@ -94,6 +96,15 @@ class Simulation {
   struct Step {
     std::array<int, 3> effects{}, failures{};  // by Call
     bool signalled = false, stands = false, set_aside = false;
+  };
+
+  // The row, and all that is lost with it.
+  struct Standby {
+    Row row;
+    std::vector<Step> steps;
+    std::map<size_t, int64_t> began;
+    int64_t claims = 0;
+    bool back = false, completing = false;
   };
 
   Machine machine(State& state) const { return {rules_, policy_, state, milliseconds(now), true}; }
@@ -126,6 +137,22 @@ class Simulation {
     } else if (dice_.chance(10) && machine(next.state).retry()) {
       killer_.reset();  // the operator has mended it
       save(next);
+    }
+  }
+
+  // The nodes keep their copies of the row, and the versions come again.
+  void replicate() {
+    if (!standby_ || fault(5))
+      standby_ = Standby{row_, steps_, began_, claims_, back_, completing_};
+    if (!fault(8)) return;
+    row_ = standby_->row;
+    began_ = standby_->began;
+    claims_ = standby_->claims;
+    back_ = standby_->back;
+    completing_ = standby_->completing;
+    for (size_t i = 0; i < steps_.size(); ++i) {
+      steps_[i].effects = standby_->steps[i].effects;
+      steps_[i].stands = standby_->steps[i].stands;
     }
   }
 
@@ -167,7 +194,7 @@ class Simulation {
       if (!saved || fault(5)) node = {};  // the answer to the commit is lost
     } else if (due && node.row->claimed && killer_ && killer_->call == due->call &&
                killer_->step == due->step) {
-      require(++kills_ <= kCrashesToSetAside, "a call kills without end");
+      require(++kills_ <= kCrashesToSetAside || asynchronous_, "a call kills without end");
       node = {};
     } else if (due && node.row->claimed) {
       call(node, *due);
@@ -250,7 +277,9 @@ class Simulation {
     const bool forced = bug_ == Bug::no_version ||
                         (bug_ == Bug::late_success && row_.state.status == Status::compensating &&
                          next.state.status == Status::completed);
-    if (next.version != row_.version && !forced) return false;
+    const bool same =
+        next.version == row_.version && (next.stamp == row_.stamp || bug_ == Bug::no_stamp);
+    if (!same && !forced) return false;
     if (bug_ == Bug::alarm_lost && next.state.status == Status::waiting) next.state.pause.reset();
     check_change(next.state);
     for (size_t i = row_.state.entries.size(); i < next.state.entries.size(); ++i)
@@ -261,6 +290,7 @@ class Simulation {
     claims_ = next.claimed ? (same_call ? claims_ : 0) + 1 : 0;
     next.state.mark_saved();
     next.version = row_.version + 1;
+    next.stamp = ++stamps_;
     row_ = next;
     return true;
   }
@@ -296,6 +326,10 @@ class Simulation {
 
   Dice dice_;
   Bug bug_;
+  // Its steps are all transacted: a call to a service cannot go back with the store.
+  bool asynchronous_ = dice_.chance(25);
+  std::optional<Standby> standby_;
+  int64_t stamps_ = 0;
   Policy policy_;
   std::vector<Rule> rules_;
   std::vector<Step> steps_;

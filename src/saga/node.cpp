@@ -29,6 +29,7 @@ void Node::look_at(SteadyTime time) {
 
 void Node::committed(Record& record) {
   const State& state = record.state;
+  commits.add(record, shard.clock.steady());
   if (!record.news.empty()) {
     const bool back = state.status == Status::compensating || state.status == Status::compensated;
     const bool trouble = back && !record.news.starts_with(kRejected);
@@ -56,7 +57,11 @@ bool Node::time_out(Record& record) {
 }
 
 Result<void> Node::can_run(const Record& record) {
-  if (ownership.owns(record)) return can_run(*record.definition);
+  if (ownership.owns(record)) {
+    Result<void> runs = can_run(*record.definition);
+    if (!runs || !left.contains({record.address.name, record.definition->hash})) return runs;
+    return Error(ErrorKind::config, "a later version of the routes has begun it");
+  }
   return Error(ErrorKind::config, "these routes do not define '" + record.address.name + "'",
                "give each program on a database its own serviceName");
 }

@@ -8,6 +8,7 @@
 #include "durable/bucket_owner.hpp"
 #include "machines/saga_site.hpp"
 #include "saga/expressions.hpp"
+#include "saga/lost_commits.hpp"
 #include "saga/ownership.hpp"
 #include "saga/resting.hpp"
 #include "saga/store.hpp"
@@ -26,6 +27,8 @@ inline std::string resource_of(const std::string& service) { return "saga:" + se
 
 // The columns name, step (without its items) and status of the sagas whose next call is the same.
 using SiteKey = std::array<std::string, 3>;
+// The columns name and definition.
+using SagaKind = std::pair<std::string, std::string>;
 
 struct Options {
   std::string service;
@@ -61,6 +64,8 @@ struct Node : std::enable_shared_from_this<Node> {
   Expressions expressions;
   Ownership ownership;
   Resting resting;
+  LostCommits commits;
+  std::set<SagaKind> left;     // to processes with other routes
   durable::BucketOwner owner;  // has the heartbeat, which all programs and versions read
   SuspectTurn& suspects;
   std::map<SiteKey, Site> sites;

@@ -38,6 +38,7 @@ Record stand_in(const Object& head) {
   Record out;
   out.id = head.find("id")->to_text();
   out.version = durable::integer(*head.find("version"));
+  out.stamp = std::abs(durable::integer(*head.find("stamp")));
   out.definition = std::make_shared<Definition>();
   if (!head.find("ended_at")->is_null()) out.state.status = Status::abandoned;
   return out;
@@ -132,7 +133,7 @@ async<Result<Record>> lock_for_repair(Store& store, UnitOfWork& unit, std::strin
   Result<Record> record = co_await store.lock(id, unit);
   if (record || record.error().kind != ErrorKind::config || !abandons(verb)) co_return record;
   const sql::Command select =
-      store.command("SELECT id, version, ended_at FROM drom_saga WHERE id = $1{text}", {id});
+      store.command("SELECT id, version, stamp, ended_at FROM drom_saga WHERE id = $1{text}", {id});
   const Result<sql::Rows> head = co_await store.query(select, &unit);
   if (!head) co_return head.error();
   co_return stand_in(head->object(0));

@@ -35,6 +35,7 @@ class Ownership {
   std::string condition(const sql::Syntax& syntax, Rows rows, List& params) const;
   // The same in all processes that own the same sagas.
   std::string fingerprint() const;
+  const std::set<std::string>& block_keys() const { return block_keys_; }
 
  private:
   const RouteGraph& graph_;

@@ -35,6 +35,7 @@ const Machine Record::view() const {  // NOLINT(readability-const-return-type)
 
 void Record::mark_saved() {
   ++version;
+  stamp = next_stamp;
   state.mark_saved();
   step_errors.clear();
   new_inputs.clear();

@@ -54,7 +54,9 @@ struct Record {
   // By entry: the signals that have ended its wait, as objects of message_id and created_at.
   std::map<size_t, List> signals;
   int64_t version = 0;  // 0: not stored
-  std::string runner;   // the process that makes the next call; empty: none
+  // Random for each write. A version comes again when the database goes back in time.
+  int64_t stamp = 0, next_stamp = 0;
+  std::string runner;  // the process that makes the next call; empty: none
   std::optional<SteadyTime> deadline;
   std::string error;
   std::map<size_t, std::string> step_errors;  // to be saved

@@ -10,6 +10,7 @@ using durable::integer;
 
 constexpr milliseconds kTurnPoll{100};
 constexpr milliseconds kCloseLimit{2000};
+constexpr milliseconds kStandInAfter{200};
 constexpr int64_t kPurgeChunk = 500;
 constexpr size_t kUnfitMax = 10'000;
 constexpr size_t kClosedSitesMax = 200;  // in one statement
@@ -19,7 +20,7 @@ constexpr size_t kClosedSitesMax = 200;  // in one statement
 constexpr const char* kDue = R"(SELECT id, version, runner, deadline_at - {now}, name, step, status
 FROM drom_saga AS s WHERE service = $1{text} AND wake_at <= {now} AND (runner = $2{text} OR
   CASE WHEN runner IS NULL THEN {mine} OR wake_at < {now} - $4{bigint} ELSE NOT {alive} END)
-AND (deadline_at <= {now} OR NOT ({closed})) AND {owned} ORDER BY wake_at LIMIT $6{bigint})";
+AND (deadline_at <= {now} OR NOT ({closed})) AND {owned}{not_left} ORDER BY wake_at LIMIT $6{bigint})";
 constexpr const char* kNext =
     "SELECT wake_at - {now} FROM drom_saga WHERE service = $1{text} AND wake_at > {now} "
     "ORDER BY wake_at LIMIT 1";
@@ -27,12 +28,12 @@ constexpr const char* kSignalled = R"(SELECT s.id, s.version, NULL, NULL, s.name
 FROM (SELECT * FROM drom_saga_event WHERE {owned}) AS e
 JOIN drom_saga AS s ON s.name = e.name AND s.correlation = e.correlation AND s.service = e.service
 JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.step = e.event AND t.state = 'intended'
-WHERE e.service = $1{text} AND s.ended_at IS NULL AND s.signals > 0 AND s.runner IS NULL
+WHERE e.service = $1{text} AND s.ended_at IS NULL AND s.signals > 0 AND s.runner IS NULL{not_left}
 GROUP BY s.id, s.version, s.name, s.step, s.status, s.signals, e.event, t.doubt
 HAVING count(*) >= s.signals AND count(*) >= t.doubt LIMIT $2{bigint})";
 constexpr const char* kCensus =
-    "SELECT name, status, count(*), {now} - min(created_at), {now} - min(wake_at) FROM drom_saga "
-    "WHERE service = $1{text} AND ended_at IS NULL GROUP BY name, status";
+    "SELECT name, status, count(*), {now} - min(created_at), {now} - min(wake_at), definition "
+    "FROM drom_saga WHERE service = $1{text} AND ended_at IS NULL GROUP BY name, status, definition";
 constexpr const char* kDropSignals = R"(DELETE FROM drom_saga_event
 WHERE service = $1{text} AND {owned} AND created_at < {now} - $2{bigint} AND NOT EXISTS (
   SELECT 1 FROM drom_saga AS s WHERE s.name = drom_saga_event.name AND s.correlation = drom_saga_event.correlation
@@ -43,23 +44,6 @@ FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON s.definition = '' AND t.sag
 WHERE s.service = $1{text} AND s.ended_at IS NULL
 GROUP BY s.name, s.definition, t.targets, CASE WHEN s.definition = '' THEN s.options END)";
 
-// A wait that was removed with its signal would hold the older sagas for ever, or compensate them.
-Result<void> check_waits(const Node& node, const Record& saga) {
-  const auto current = node.named.find(saga.address.name);
-  for (size_t i = 0; i < saga.definition->steps.size(); ++i) {
-    const Rule& rule = saga.definition->rules[i];
-    const std::string& name = saga.definition->steps[i].name;
-    const bool event = rule.kind == Kind::event;
-    const bool goes_on = event ? saga.definition->rules[rule.parent].goes_on : rule.goes_on;
-    if (rule.signals == 0 || goes_on || node.events.contains({saga.address.name, name})) continue;
-    if (current == node.named.end() || current->second->find(name) == kNone)
-      return Error(ErrorKind::config,
-                   "its step '" + name + "' waits for a signal that these routes do not send",
-                   "keep that saga:signal, with retired=true, until these sagas have ended");
-  }
-  return {};
-}
-
 void look_when_open(Node& node, const Site& site) {
   if (site.paused_until() > node.shard.clock.steady()) {
     node.next_look = std::min(node.next_look, site.paused_until());
@@ -68,10 +52,18 @@ void look_when_open(Node& node, const Site& site) {
   }
 }
 
-// Fills in {owned}.
+// Fills in {owned}, and {not_left} for the sagas `s`.
 sql::Command of_owned(const Node& node, sql::Command command, Ownership::Rows rows) {
   const std::string owned = node.ownership.condition(node.store.syntax(), rows, command.params);
-  command.sql = sql::fill(std::move(command.sql), {{"owned", owned}});
+  std::string not_left;
+  if (command.sql.find("{not_left}") != std::string::npos) {
+    for (const auto& [name, hash] : node.left) {
+      not_left += " AND NOT (s.name = " + bind_text(node.store.syntax(), name, command.params);
+      not_left +=
+          " AND s.definition = " + bind_text(node.store.syntax(), hash, command.params) + ")";
+    }
+  }
+  command.sql = sql::fill(std::move(command.sql), {{"owned", owned}, {"not_left", not_left}});
   return command;
 }
 
@@ -84,6 +76,7 @@ Recovery::Recovery(Node& node)
           {{"mine", node.store.syntax().in_ids("bucket", "$3")},
            {"alive", durable::is_alive(node.store.syntax(), "$5", "s.runner")}})),
       definitions_(node),
+      rollout_(node),
       closing_(node.shard.clock.make_alarm()),
       loop_(node.shard.clock, node.shard.log,
             {.round = [this] { return round(); },
@@ -105,7 +98,9 @@ async<Result<void>> Recovery::open() {
                        .resource = node_.owner.resource() + "/" + node_.ownership.fingerprint(),
                        .lease = node_.options.lease});
   if (done) done = co_await share_->open();
-  co_return done;
+  if (!done) co_return done;
+  const Result<bool> published = co_await rollout_.publish();
+  co_return published ? done : published.error();
 }
 
 async<Result<void>> Recovery::check_open_sagas() {
@@ -113,8 +108,10 @@ async<Result<void>> Recovery::check_open_sagas() {
   const Result<sql::Rows> kinds = co_await node_.store.query(select);
   if (!kinds) co_return kinds.error();
   std::map<std::string, int64_t> foreign;
+  std::set<SagaKind> open;
   for (const List& row : kinds->rows) {
     const std::string name = row[1].to_text();
+    open.emplace(name, row[3].to_text());
     Result<Record> saga = Record();
     const bool may_own = node_.ownership.may_own(name, row[3].raw().empty());
     if (may_own) saga = co_await node_.store.load(row[0].to_text(), nullptr, false);
@@ -122,11 +119,21 @@ async<Result<void>> Recovery::check_open_sagas() {
       // A saga of blocks is in the row of each of its steps.
       int64_t& count = foreign[name];
       count = row[3].raw().empty() ? std::max(count, integer(row[2])) : count + integer(row[2]);
+      if (row[3].raw().empty()) rollout_.leave_block(row[0].to_text());
       continue;
     }
-    Result<void> fit = saga ? node_.can_run(*saga->definition) : saga.error();
-    if (fit) fit = check_waits(node_, *saga);
+    Result<void> fit = saga ? rollout_.can_finish(name, *saga->definition) : saga.error();
     if (fit) continue;
+    Result<bool> later = false;
+    if (saga) later = co_await rollout_.is_later(name, saga->definition);
+    if (!later) co_return later.error();
+    if (*later && saga->is_block()) {
+      rollout_.leave_block(saga->id);
+      node_.shard.log.warn(node_.options.service,
+                           "sagas like " + saga->id + " of '" + name +
+                               "' are left to other processes: " + fit.error().what);
+    }
+    if (*later) continue;
     if (fit.error().kind == ErrorKind::config && !saga)
       fit.error().hint = "use the version that began it, or end it with `drom saga abandon`";
     fit.error().what = "cannot finish the open saga " + row[0].to_text() + " of '" +
@@ -135,7 +142,7 @@ async<Result<void>> Recovery::check_open_sagas() {
     co_return fit;
   }
   for (const auto& [name, count] : foreign) report_undefined(node_, name, count);
-  co_return Result<void>();
+  co_return co_await rollout_.review(std::move(open));
 }
 
 async<Result<void>> Recovery::start() {
@@ -173,13 +180,34 @@ async<Result<milliseconds>> Recovery::round() {
   if (node_.engine.stopping()) co_return milliseconds::max();
   const Clock& clock = node_.shard.clock;
   if (node_.next_look <= clock.steady()) node_.next_look = SteadyTime::max();
-  Result<void> done = co_await look();
+  Result<void> done;
+  // The leases miss a short step back, but a failover also shows as an error or a conflict.
+  if (steps_back_ != node_.owner.steps_back() || !loop_.last_error().empty() ||
+      (conflicts_ != node_.counts.conflicts && chores_at_ <= clock.steady()))
+    done = co_await check_commits();
+  if (done) done = co_await look();
   if (done && chores_at_ <= clock.steady()) done = co_await chores();
   if (done && purging_) done = co_await purge();
   if (!done) co_return done.error();
   if (node_.next_look == SteadyTime::max()) co_return milliseconds::max();
   const auto pause = std::chrono::ceil<milliseconds>(node_.next_look - clock.steady());
   co_return std::max(pause, milliseconds(1));
+}
+
+async<Result<void>> Recovery::check_commits() {
+  conflicts_ = node_.counts.conflicts;
+  if (std::exchange(steps_back_, node_.owner.steps_back()) != node_.owner.steps_back()) {
+    unfit_.clear();
+    suspects_.clear();
+    definitions_.doubt();
+    chores_at_ = {};
+  }
+  // Half of it leaves time for the check itself.
+  const milliseconds kept = node_.options.retention / 2;
+  const bool for_ever = node_.options.retention.count() == 0;
+  return node_.commits.report(node_.store,
+                              for_ever ? SteadyTime::min() : node_.shard.clock.steady() - kept,
+                              node_.shard.log);
 }
 
 // Enough rows to find work behind those that are passed over.
@@ -195,7 +223,7 @@ sql::Command Recovery::select_due() const {
   List params{node_.options.service,
               node_.owner.id(),
               sql::id_list(syntax.dialect, share_->serving()),
-              2 * node_.options.lease.count(),
+              (rollout_.stands_in() ? kStandInAfter : 2 * node_.options.lease).count(),
               node_.owner.resource(),
               limit()};
   std::string closed = "1 = 0";
@@ -291,9 +319,26 @@ async<> Recovery::drive(Version saga, std::shared_ptr<Run> run) {
   const Error& error = driven.error();
   if (unfit_.size() >= kUnfitMax) unfit_.clear();
   if (error.kind == ErrorKind::config || error.kind == ErrorKind::data) unfit_.insert(saga);
+  if (run->record.definition && run->record.is_block() && !node_.can_run(run->record))
+    rollout_.leave_block(saga.first);
   if (std::exchange(last_warning_, error.what) != error.what)
     node_.shard.log.warn(node_.options.service,
                          "saga " + saga.first + " cannot go on here: " + error.message());
+}
+
+async<Result<void>> Recovery::take_census() {
+  const sql::Command count = node_.store.command(kCensus, {node_.options.service});
+  Result<sql::Rows> counted = co_await node_.store.query(count);
+  if (!counted) co_return counted.error();
+  census_ = std::move(counted->rows);
+  std::set<SagaKind> open;
+  for (const List& row : census_) open.emplace(row[0].to_text(), row[5].to_text());
+  Result<void> reviewed = co_await rollout_.review(std::move(open));
+  if (!reviewed) co_return reviewed;
+  const Result<bool> unknown = co_await rollout_.publish();
+  if (!unknown) co_return unknown.error();
+  if (*unknown) definitions_.doubt();
+  co_return Result<void>();
 }
 
 async<Result<void>> Recovery::chores() {
@@ -305,10 +350,8 @@ async<Result<void>> Recovery::chores() {
   const Result<sql::Rows> signalled = co_await store.query(select);
   if (!signalled) co_return signalled.error();
   for (const List& row : signalled->rows) resume(row);
-  const sql::Command count = store.command(kCensus, {node_.options.service});
-  Result<sql::Rows> counted = co_await store.query(count);
-  if (!counted) co_return counted.error();
-  census_ = std::move(counted->rows);
+  Result<void> counted = co_await take_census();
+  if (!counted) co_return counted;
   // These statements read all open sagas, so they get a twentieth of the time at most.
   chores_at_ = begin + std::max<nanoseconds>(node_.options.lease / 2,
                                              20 * (node_.shard.clock.steady() - begin));
@@ -342,8 +385,13 @@ async<Result<void>> Recovery::purge() {
   if (old->rows.empty()) co_return Result<void>();
   std::vector<sql::Command> commands;
   for (const List& row : old->rows) {
-    commands.push_back(store.command("DELETE FROM drom_saga WHERE id = $1{text}", row));
-    commands.push_back(store.command("DELETE FROM drom_saga_step WHERE saga_id = $1{text}", row));
+    // The database can have gone back to when the saga was open.
+    commands.push_back(store.command(
+        "DELETE FROM drom_saga WHERE id = $1{text} AND ended_at + 0 IS NOT NULL", row));
+    commands.push_back(
+        store.command("DELETE FROM drom_saga_step WHERE saga_id = $1{text} AND "
+                      "NOT EXISTS (SELECT 1 FROM drom_saga WHERE id = $1{text})",
+                      row));
   }
   const Result<std::vector<sql::Rows>> deleted = co_await store.run(std::move(commands), nullptr);
   if (!deleted) co_return deleted.error();
@@ -353,15 +401,19 @@ async<Result<void>> Recovery::purge() {
 
 void Recovery::read(Samples& out, const Labels& labels) const {
   int64_t open = 0, stuck = 0, oldest = 0, lag = 0;
+  std::map<std::pair<std::string, std::string>, int64_t> by_status;
   for (const List& row : census_) {
-    Labels own = labels;
-    own.emplace_back("name", row[0].to_text());
-    own.emplace_back("status", row[1].to_text());
-    out.add(own, {{"drom_saga_sagas", "Open sagas by name and status.", integer(row[2])}});
+    by_status[{row[0].to_text(), row[1].to_text()}] += integer(row[2]);
     open += integer(row[2]);
     if (row[1].raw().ends_with("_failed")) stuck += integer(row[2]);
     oldest = std::max(oldest, integer(row[3]));
     lag = std::max(lag, integer(row[4]));
+  }
+  for (const auto& [key, count] : by_status) {
+    Labels own = labels;
+    own.emplace_back("name", key.first);
+    own.emplace_back("status", key.second);
+    out.add(own, {{"drom_saga_sagas", "Open sagas by name and status.", count}});
   }
   const auto& counts = node_.counts;
   out.add(

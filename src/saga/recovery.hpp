@@ -7,6 +7,7 @@
 #include "observe/samples.hpp"
 #include "rt/periodic_task.hpp"
 #include "saga/definition_rows.hpp"
+#include "saga/rollout.hpp"
 
 namespace drom::saga {
 
@@ -16,7 +17,8 @@ class Recovery {
  public:
   explicit Recovery(Node& node);
 
-  // Prepares the tables. Fails with `config` if these routes cannot finish an open saga.
+  // Prepares the tables. Fails with `config` if these routes cannot finish an open saga, unless
+  // later routes have begun it.
   async<Result<void>> open();
   // Call it when the targets can be called.
   async<Result<void>> start();
@@ -34,6 +36,8 @@ class Recovery {
   sql::Command select_due() const;
   async<Result<void>> look();
   async<Result<void>> chores();
+  async<Result<void>> take_census();
+  async<Result<void>> check_commits();
   async<Result<void>> purge();
   int64_t limit() const;
   // False if its site has no place for it.
@@ -46,15 +50,17 @@ class Recovery {
   // belong to another program.
   std::optional<durable::BucketOwner> share_;
   DefinitionRows definitions_;
+  Rollout rollout_;
   std::unique_ptr<Alarm> closing_;
   PeriodicTask loop_;
   TaskGroup tasks_;
   std::set<Version> running_;
   std::set<Version> unfit_;  // for this process; passed over, so that they block no others
   std::map<Version, SteadyTime> suspects_;  // wait for their turn, which is not before this time
-  std::vector<List> census_;                // name, status, count, age, lag
+  std::vector<List> census_;                // name, status, count, age, lag, definition
   SteadyTime chores_at_{};
   std::string last_warning_;
+  uint64_t steps_back_ = 0, conflicts_ = 0;  // when the commits were last checked
   bool failing_ = false, purging_ = false;
 };
 

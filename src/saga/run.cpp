@@ -291,10 +291,10 @@ async<Result<bool>> Run::commit(UnitOfWork* unit) {
 }
 
 // Takes back the changes of a commit that has failed, unless it has worked despite its error.
-async<Result<bool>> Run::reload(int64_t version) {
+async<Result<bool>> Run::reload(int64_t version, int64_t stamp) {
   Result<Record> loaded = co_await node_.store.load(record.id, nullptr);
   if (!loaded) co_return loaded.error();
-  if (loaded->version != version) {
+  if (loaded->version != version || loaded->stamp != stamp) {
     ++node_.counts.conflicts;
     outdated_ = true;
     co_return false;

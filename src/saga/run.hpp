@@ -55,7 +55,7 @@ class Run : public std::enable_shared_from_this<Run> {
   async<Result<bool>> take(int64_t orphaned);
   async<Result<bool>> update();
   async<Result<bool>> commit(UnitOfWork* unit);
-  async<Result<bool>> reload(int64_t version);
+  async<Result<bool>> reload(int64_t version, int64_t stamp);
   bool needs_update();
   bool recover();
   bool time_out();

@@ -136,7 +136,7 @@ async<> Run::call(Due due) {
   if (!permit) permit.emplace(co_await gate_->acquire());
   trace_ = of_call;
   const bool wanted = is_wanted(due);
-  const int64_t version = record.version;
+  const int64_t version = record.version, stamp = record.stamp;
   Result<bool> saved = false;
   if (wanted && !exchange.failed()) saved = co_await succeed(due, exchange, *calls);
   co_await unit.rollback();
@@ -148,7 +148,7 @@ async<> Run::call(Due due) {
     spans.end();
     if (wanted && (exchange.error->kind != ErrorKind::cancelled || !node_.engine.stopping())) {
       saved = true;
-      if (unsaved_) saved = co_await reload(version);
+      if (unsaved_) saved = co_await reload(version, stamp);
       if (saved && *saved) saved = co_await fail(due, *exchange.error, *calls);
     }
   } else if (!saved || !*saved) {

@@ -18,14 +18,14 @@ constexpr const char* kInsert =
 VALUES ($1{text}, $2{bigint}, $3{text}, $4{text}, $5{bigint}, $6{bigint}, $7{text}, $8{text},
   {now} + $9{bigint}, {now} + $10{bigint}, {now} + $11{bigint}, $12{text}, $13{text}, $14{text},
   $15{bigint}, $16{text}, $17{bytea}, 1, {now}){unless_known})";
-// $11: 1 while the deadline counts.
+// $11: 1 while the deadline counts. A lock negates the stamp, or in earlier releases sets it to 0.
 constexpr const char* kUpdate = R"(UPDATE drom_saga SET stamp = $2{bigint}, status = $3{text},
   step = $4{text}, steps = $5{bigint}, signals = $6{bigint}, runner = $7{text}, last_error = $8{text},
   wake_at = CASE WHEN $11{bigint} = 1 AND ($9{bigint} IS NULL OR deadline_at < {now} + $9{bigint})
     THEN deadline_at{still_due} ELSE {now} + $9{bigint} END,
   deadline_at = CASE WHEN $11{bigint} = 1 THEN deadline_at END, ended_at = {now} + $10{bigint},
   options = CASE WHEN $10{bigint} IS NULL THEN options END, version = version + 1
-WHERE id = $1{text} AND version = $12{bigint})";
+WHERE id = $1{text} AND version = $12{bigint} AND abs(stamp) IN ($13{bigint}, 0))";
 
 // The random stamp shows that the first statement has won, without a round trip in between.
 constexpr const char* kWon = "FROM drom_saga WHERE id = $1{text} AND stamp = $2{bigint}";
@@ -105,7 +105,7 @@ constexpr const char* kLoad = R"(SELECT s.service, s.name, s.correlation, s.defi
   s.version, s.runner, s.wake_at - {now}, s.deadline_at - {now},
   CASE WHEN t.seq = 0 THEN s.options END, CASE WHEN t.seq = 0 THEN s.last_error END,
   t.state, t.attempts, t.doubt, t.targets, CASE WHEN $2{bigint} = 1 THEN t.input END, s.steps,
-  {now} - s.created_at
+  {now} - s.created_at, abs(s.stamp)
 FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0
 WHERE s.id = $1{text} ORDER BY t.seq)";
 
@@ -245,6 +245,7 @@ async<Result<Record>> Store::load(std::string id, UnitOfWork* unit, bool with_me
   out.address = {head[0].to_text(), head[1].to_text(), head[2].to_text()};
   bool whole = read_name(kStatuses, head[4], out.state.status);
   out.version = integer(head[5]);
+  out.stamp = integer(head[18]);
   out.runner = head[6].to_text();
   read_times(head[7], head[8], head[17], clock_.steady(), out);
   out.options = head[9];
@@ -277,8 +278,8 @@ async<Result<Record>> Store::load(std::string id, UnitOfWork* unit, bool with_me
 async<Result<bool>> Store::refresh(Record& record) {
   const sql::Command select = command(
       "SELECT wake_at - {now}, deadline_at - {now}, {now} - created_at FROM drom_saga "
-      "WHERE id = $1{text} AND version = $2{bigint}",
-      {record.id, record.version});
+      "WHERE id = $1{text} AND version = $2{bigint} AND abs(stamp) = $3{bigint}",
+      {record.id, record.version, record.stamp});
   const Result<sql::Rows> found = co_await query(select);
   if (!found) co_return found.error();
   for (const List& row : found->rows) read_times(row[0], row[1], row[2], clock_.steady(), record);
@@ -286,7 +287,8 @@ async<Result<bool>> Store::refresh(Record& record) {
 }
 
 async<Result<void>> Store::lock_row(std::string id, UnitOfWork& unit) {
-  const sql::Command touch = command("UPDATE drom_saga SET stamp = 0 WHERE id = $1{text}", {id});
+  const sql::Command touch =
+      command("UPDATE drom_saga SET stamp = -stamp WHERE id = $1{text}", {id});
   const Result<sql::Rows> locked = co_await query(touch, &unit);
   if (!locked) co_return locked.error();
   co_return Result<void>();
@@ -298,7 +300,8 @@ async<Result<Record>> Store::lock(std::string id, UnitOfWork& unit) {
   co_return co_await load(id, &unit);
 }
 
-sql::Command Store::write_head(const Record& record, int64_t stamp) {
+sql::Command Store::write_head(Record& record) {
+  record.next_stamp = new_stamp();
   const State& state = record.state;
   std::optional<milliseconds> left, pause = state.pause;
   if (record.version == 0 && record.deadline) {
@@ -309,7 +312,7 @@ sql::Command Store::write_head(const Record& record, int64_t stamp) {
   for (const size_t step : record.view().awaited())
     if (signals == 0 || record.rule(step).signals < signals) signals = record.rule(step).signals;
   List params{record.id,
-              stamp,
+              record.next_stamp,
               name_of(state.status),
               or_null(record.step()),
               std::ssize(state.entries),
@@ -319,7 +322,8 @@ sql::Command Store::write_head(const Record& record, int64_t stamp) {
               or_null(pause),
               ended(state.status) ? Value(0) : Value()};
   if (record.version > 0) {
-    params.insert(params.end(), {Value(record.deadline ? 1 : 0), Value(record.version)});
+    params.insert(params.end(),
+                  {Value(record.deadline ? 1 : 0), Value(record.version), Value(record.stamp)});
     return command(kUpdate, std::move(params));
   }
   const Address& at = record.address;
@@ -329,11 +333,11 @@ sql::Command Store::write_head(const Record& record, int64_t stamp) {
   return command(kInsert, std::move(params));
 }
 
-std::vector<sql::Command> Store::writes(const Record& record) {
-  const int64_t stamp = new_stamp();
+std::vector<sql::Command> Store::writes(Record& record) {
   std::vector<sql::Command> out;
   out.reserve(4);
-  out.push_back(write_head(record, stamp));
+  out.push_back(write_head(record));
+  const int64_t stamp = record.next_stamp;
   const auto write = [&](const char* text, size_t step) {
     List params{record.id, stamp, static_cast<int64_t>(step)};
     std::ranges::move(step_columns(record, step), std::back_inserter(params));
@@ -370,14 +374,14 @@ std::vector<sql::Command> Store::writes(const Record& record) {
   return out;
 }
 
-std::optional<sql::Command> Store::merged_write(const Record& record, bool must_win) {
+std::optional<sql::Command> Store::merged_write(Record& record, bool must_win) {
   if (!syntax_.postgres()) return std::nullopt;
   const std::vector<Entry>& entries = record.state.entries;
   const size_t known = record.state.saved;
   const bool ends = ended(record.state.status);
   const std::set<size_t> changed = changed_steps(record);
   if (changed.size() > 1 || entries.size() > known + (ends ? 0 : 1)) return std::nullopt;
-  sql::Command out = write_head(record, new_stamp());
+  sql::Command out = write_head(record);
   const size_t head_parameters = out.params.size();
   unsigned parts = 0;
   const auto add = [&](MergedPart part, List values) {

@@ -1,5 +1,5 @@
-// Reads and writes single sagas. Every write checks the version that was read, so a version has one
-// successor. A null `unit` means a transaction of its own. Event loop thread only.
+// Reads and writes single sagas. Every write checks the version and stamp that were read, so a state
+// has one successor. A null `unit` means a transaction of its own. Event loop thread only.
 #pragma once
 
 #include <map>
@@ -48,13 +48,13 @@ class Store {
   bool save_with_commit(Record& record, UnitOfWork& unit);
   static bool is_conflict(const Error& error);
   // The first command changes one row or none, and the others depend on it.
-  std::vector<sql::Command> writes(const Record& record);
+  std::vector<sql::Command> writes(Record& record);
   // writes() as one statement, on PostgreSQL and for the usual changes. It returns the number of
   // sagas that it has written, or with `must_win` fails if that is 0.
-  std::optional<sql::Command> merged_write(const Record& record, bool must_win);
+  std::optional<sql::Command> merged_write(Record& record, bool must_win);
 
  private:
-  sql::Command write_head(const Record& record, int64_t stamp);
+  sql::Command write_head(Record& record);
 
   sql::Database& database_;
   const sql::Syntax& syntax_;

@@ -60,6 +60,26 @@ TEST_P(SagaStores, Conform) {
        [this](auto... given) { add(given...); }});
 }
 
+TEST_P(SagaStores, AVersionThatComesAgainIsNotTheOneThatWasRead) {
+  open();
+  add(Phase::due, "1", "");
+  Store store(*database, *clock);
+  const std::string id = run("SELECT id FROM drom_saga").rows.at(0)[0].to_text();
+  Record lost = *harness.run(store.load(id, nullptr));
+  Record other = lost;
+  ASSERT_TRUE(*harness.run(store.save(lost, nullptr)));
+  run("UPDATE drom_saga SET version = 1, stamp = 0");
+  ASSERT_TRUE(*harness.run(store.save(other, nullptr)));
+  UnitOfWork unit;
+  ASSERT_TRUE(harness.run(store.lock_row(id, unit)).ok());
+  ASSERT_TRUE(harness.run(unit.commit()).ok());
+
+  EXPECT_FALSE(*harness.run(store.refresh(lost)));
+  EXPECT_FALSE(*harness.run(store.save(lost, nullptr)));
+  EXPECT_TRUE(*harness.run(store.refresh(other)));
+  EXPECT_TRUE(*harness.run(store.save(other, nullptr)));
+}
+
 TEST_P(SagaStores, FindsServicesAndSagasByWhatTheLogPrints) {
   testing::BareLifetime whole;
   add_stores_of(whole, *database, *clock);

@@ -58,7 +58,7 @@ bool Targets::adopt(const std::string& uri) {
 Result<void> Targets::check(const Definition& definition) {
   for (const StepText& step : definition.steps)
     for (const std::string& key : step.targets)
-      if (!key.empty() && !known_.contains(key) && !adopt(key))
+      if (!key.empty() && !finds(key))
         return Error(ErrorKind::config,
                      "its step '" + step.name + "' needs '" + key + "', which these routes lack",
                      "keep that target until `drom saga status` shows no such open saga, or end "

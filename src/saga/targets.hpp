@@ -41,6 +41,7 @@ class Targets {
   // The URI of a key for an operator, without options and secrets; else the key.
   std::string shown(const std::string& key) const;
   bool is_route(const std::string& uri) const;
+  bool finds(const std::string& key) { return known_.contains(key) || adopt(key); }
 
  private:
   bool adopt(const std::string& uri);

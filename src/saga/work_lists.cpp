@@ -1,6 +1,6 @@
 #include "saga/work_lists.hpp"
 
-#include "saga/node.hpp"
+#include "saga/rollout.hpp"
 
 namespace drom::saga {
 namespace {
@@ -111,6 +111,10 @@ async<Result<work::Counts>> count_phases(sql::Database& database, std::string se
   }
   if (read) read = co_await tally(database, service, Phase::done, out);
   if (!read) co_return read.error();
+  // An operator's login can lack the right to read drom_lease.
+  const Result<std::string> left = co_await left_by_all(database, service);
+  if (!left && !left.error().refused()) co_return left.error();
+  if (left && !left->empty()) out.trouble = *left;
   if (!out.oldest) co_return out;
   const Result<milliseconds> leased = co_await durable::leased_for(database, resource_of(service));
   if (!leased) co_return leased.error();

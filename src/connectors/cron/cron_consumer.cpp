@@ -129,7 +129,8 @@ class CronConsumer final : public Consumer {
   }
 
   Exchange begin(WallTime time) {
-    const bool recovering = latest_.state == State::abandoned;
+    const bool recovering = latest_.state == State::abandoned || time <= stored_max_;
+    if (record_) stored_max_ = std::max(stored_max_, time);
     if (recovering)
       s_.log.warn(t_.uri, "repeating the unfinished run of " + to_iso8601(time));
     else if (const auto first = next(latest_.time); first && *first < time)
@@ -156,6 +157,12 @@ class CronConsumer final : public Consumer {
         t_.database->dialect() == sql::Dialect::sqlite)
       latest = co_await record_->read_after_writer(s_.clock, std::min(t_.lease / 3, kRenewalGrace));
     if (!latest) co_return std::move(latest.error());
+    const bool behind = latest->time < stored_max_;
+    if (!std::exchange(told_behind_, behind) && behind)
+      s_.log.warn(t_.uri, "the database no longer knows the runs after " +
+                              to_iso8601(latest->time) + " up to " + to_iso8601(stored_max_) +
+                              " (a failover or restore?)");
+    stored_max_ = std::max(stored_max_, latest->time);
     latest_ = *latest;
     co_return Result<void>();
   }
@@ -166,7 +173,7 @@ class CronConsumer final : public Consumer {
     if (!ended) co_return std::move(ended.error());
     if (!*ended)
       s_.log.warn(t_.uri, "the lease expired, and another process took over the run of " +
-                              to_iso8601(*unrecorded_));
+                              to_iso8601(*unrecorded_) + ", or the database has gone back in time");
     unrecorded_.reset();
     co_return Result<void>();
   }
@@ -191,12 +198,13 @@ class CronConsumer final : public Consumer {
   std::optional<RunRecord> record_;
   TaskGroup tasks_;
   RunRecord::Latest latest_;
-  WallTime origin_;                     // of intervals; 1970 if processes must agree on it
-  std::optional<WallTime> running_;     // the run whose lease this process holds
-  std::optional<WallTime> unrecorded_;  // has ended, but the database does not know yet
+  WallTime origin_;                        // of intervals; 1970 if processes must agree on it
+  std::optional<WallTime> running_;        // the run whose lease this process holds
+  std::optional<WallTime> unrecorded_;     // has ended, but the database does not know yet
+  WallTime stored_max_ = WallTime::min();  // the latest run that the database has ever shown
   milliseconds pause_{0};
   int64_t runs_ = 0;
-  bool told_ahead_ = false;
+  bool told_ahead_ = false, told_behind_ = false;
   bool stopped_ = false;
 };
 

@@ -1,6 +1,7 @@
 #include "sql/inbox/sql_idempotent_repository.hpp"
 
 #include <algorithm>
+#include <map>
 #include <numeric>
 
 #include "drom/rt/unit_of_work.hpp"
@@ -23,6 +24,14 @@ std::string insert_statement(sql::Dialect dialect, const std::string& table) {
                                          : "CONFLICT DO NOTHING");
 }
 
+// A text that no setting of the session changes.
+std::string created_text(sql::Dialect dialect) {
+  if (dialect == sql::Dialect::postgres) return "extract(epoch FROM created_at)::text";
+  return dialect == sql::Dialect::mysql ? "hex(concat(created_at))" : "CAST(created_at AS text)";
+}
+
+constexpr size_t kInboxClaimsMax = 100'000;
+
 // Aliases are keys of this consumer, so they need no grant and expire with the keys before them.
 constexpr std::string_view kAliases = "drom.aliases";
 
@@ -39,6 +48,13 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
 
   async<Result<bool>> add(std::string_view consumer, std::string_view key,
                           Exchange& exchange) override {
+    if (!exchange.unit && !has_times_) {
+      const Result<sql::Rows> probe =
+          co_await database_.execute(select_created(), parameters(consumer, ""));
+      if (!probe && !probe.error().refused()) co_return probe.error();
+      has_times_ = probe.ok();
+    }
+    if (!exchange.unit && has_times_ == true) co_return co_await claim(consumer, key, exchange);
     List params = parameters(consumer, key);
     Result<sql::Rows> rows = co_await sql::execute(exchange, database_, insert_, std::move(params));
     if (!rows) co_return std::move(rows.error());
@@ -65,7 +81,9 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
     co_return out;
   }
 
-  async<Result<void>> confirm(std::string_view, std::string_view, Exchange&) override {
+  async<Result<void>> confirm(std::string_view consumer, std::string_view key,
+                              Exchange& exchange) override {
+    if (!claims_.empty()) claims_.erase(Claim(exchange.serial, consumer, key));
     co_return Result<void>();
   }
 
@@ -75,7 +93,12 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
                              Exchange& exchange) override {
     if (exchange.unit && exchange.unit->rollback_only()) co_return Result<void>();
     List params = parameters(consumer, key);
-    Result<sql::Rows> rows = co_await sql::execute(exchange, database_, remove_, std::move(params));
+    std::string text = remove_;
+    if (const auto own = claims_.extract(Claim(exchange.serial, consumer, key))) {
+      text += " AND " + created_text(database_.dialect()) + " = $3";
+      params.emplace_back(own.mapped());
+    }
+    Result<sql::Rows> rows = co_await sql::execute(exchange, database_, text, std::move(params));
     if (!rows) co_return std::move(rows.error());
     co_return Result<void>();
   }
@@ -137,6 +160,34 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
   }
 
  private:
+  using Claim = std::tuple<uint64_t, std::string, std::string>;  // exchange, consumer, key
+
+  std::string select_created() const {
+    return "SELECT " + created_text(database_.dialect()) + " FROM " + table_ +
+           " WHERE consumer = $1 AND message_id = $2";
+  }
+
+  // Outside of a transaction, a failover can lose the key and another delivery store it again. Its
+  // time keeps remove() from that row.
+  async<Result<bool>> claim(std::string_view consumer, std::string_view key, Exchange& exchange) {
+    const bool returns = database_.dialect() != sql::Dialect::mysql;
+    const std::string insert =
+        returns ? insert_ + " RETURNING " + created_text(database_.dialect()) : insert_;
+    const List params = parameters(consumer, key);
+    const Claim own(exchange.serial, consumer, key);
+    Result<sql::Rows> rows = co_await sql::execute(exchange, database_, insert, params);
+    if (!rows && rows.error().refused()) has_times_.reset();  // the table can have changed
+    if (!rows) co_return std::move(rows.error());
+    if (rows->affected != 1) co_return false;
+    if (!returns) rows = co_await database_.execute(select_created(), params);
+    claims_.erase(own);
+    if (claims_.size() == kInboxClaimsMax) claims_.erase(claims_.begin());
+    // Without the time, remove() goes by the key alone.
+    if (rows && !rows->rows.empty() && !rows->rows[0][0].is_null())
+      claims_[own] = rows->rows[0][0].raw();
+    co_return true;
+  }
+
   bool is_open(const UnitOfWork& unit) const {
     const Result<TransactionResource*> joined = unit.joined(&database_, database_.name());
     return joined && *joined;
@@ -162,6 +213,8 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
   std::string insert_;
   std::string remove_;
   std::string contains_;
+  std::optional<bool> has_times_;        // a table of the user's can lack created_at
+  std::map<Claim, std::string> claims_;  // created_text() of the keys in flight
 };
 
 ConfigSpec bean_spec() {

@@ -65,6 +65,21 @@ TEST_P(SqlInbox, KeyAndEffectCommitTogetherOrNotAtAll) {  // C14
   EXPECT_FALSE(add("ship", "m1"));
 }
 
+TEST_P(SqlInbox, RemovesNoKeyThatAnotherDeliveryHasStoredAfterAFailover) {
+  EXPECT_TRUE(add("c", "own") && add("c", "lost"));
+  run("UPDATE drom_inbox SET created_at = '2001-01-01 00:00:00' WHERE message_id = 'lost'");
+  EXPECT_TRUE(remove("c", "own").ok() && remove("c", "lost").ok());
+  EXPECT_TRUE(add("c", "own"));
+  EXPECT_FALSE(add("c", "lost"));
+}
+
+TEST_P(SqlInbox, WorksOnATableWithoutTimes) {
+  run("CREATE TABLE bare (consumer varchar(9), message_id varchar(9), deliveries int)");
+  repository = make_sql_idempotent_repository(*database, "bare");
+  EXPECT_TRUE(add("c", "k") && remove("c", "k").ok());
+  EXPECT_EQ(number("SELECT count(*) FROM bare"), 0);
+}
+
 TEST_P(SqlInbox, AFailedInsertIsNotRemembered) {  // C15
   run("ALTER TABLE drom_inbox RENAME TO away");
   Exchange exchange;

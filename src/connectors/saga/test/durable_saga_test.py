@@ -13,44 +13,10 @@ import urllib.error
 import urllib.request
 
 from saga_rig import Database, Target, until
+from saga_routes import BLOCKS, ROUTES, SIGNAL, WAIT, A, B, C
 from service import Service, data_folder, free_port
 
 DROM = sys.argv.pop(1)
-ROUTES = """
-- beans:
-    - BEAN
-    - {name: sagas, type: drom.sqlSagaService, properties: {retryDelay: 20ms, maxRetryAttempts: 2, SETTINGS}}
-- from:
-    uri: platform-http:/start
-    steps:
-      - saga: {name: order, correlation: {header: n}, steps: [STEPS]}
-      - setBody: {header: SagaStatus}
-"""
-SIGNAL = """
-- from:
-    uri: platform-http:/signal
-    steps:
-      - transacted: {}
-      - to: "saga:signal?name=order&event=go&correlation=${header.n}&messageId=${body}"
-"""
-BLOCKS = """
-- route:
-    id: book
-    from:
-      uri: platform-http:/book
-      steps:
-        - saga: {completionMode: MANUAL, timeout: 1h, compensation: URL/cancel, completion: URL/done, option: [{key: x, simple: "${body}"}]}
-        - to: URL/book
-        - setBody: {header: Long-Running-Action}
-- from:
-    uri: platform-http:/pay
-    steps:
-      - transacted: {}
-      - saga: {propagation: MANDATORY, joinId: {simple: "${body}"}, joinRoutes: [book], timeout: 30m}
-      - to: saga:complete
-"""
-A, B, C = (f"sagaStep: {{name: {name}, action: URL/{name}, compensation: URL/un{name}}}" for name in "abc")
-WAIT = "sagaWait: {name: go}"
 
 
 class Sqlite(unittest.TestCase):
@@ -308,6 +274,38 @@ class Sqlite(unittest.TestCase):
         self.reaches("completed", 2)
         self.assertEqual(self.paths(), "a b a gift")
         self.assertEqual((old.terminate(), new.terminate()), (0, 0))
+
+    def stranded(self):
+        done = subprocess.run([DROM, "status", "--url", self.db.url], capture_output=True, text=True)
+        return done.stdout.partition("no running process has the definition of some open sagas: at least ")[2].partition(" (")[0]
+
+    def test_earlier_routes_start_and_leave_later_sagas_to_others(self):
+        def version(*steps, more=""):
+            return self.node(WAIT, *steps, more=SIGNAL + more, settings="lease: 2s")
+
+        undo = "- route: {id: book, from: {uri: 'platform-http:/book', steps: [saga: {completionMode: MANUAL, compensation: URL/%s}, log: x]}}\n"
+        version(A, more=undo % "old").terminate()
+        new = version(B, A, more=undo % "new")
+        self.post(new, "/start?n=new")
+        self.post(new, "/book")
+        old = version(A, more=undo % "old")
+        self.assertIn("are left to other processes: its step 'b' needs", old.log())
+        until(lambda: self.stranded() == "")
+        new.terminate()
+        until(lambda: self.stranded() == "1 of 'book', 1 of 'order'", self.stranded)
+        for path in ("/signal?n=new", "/start?n=old", "/signal?n=old"):
+            self.post(old, path)
+        self.reaches("completed")
+        version(B, A, more=undo % "new")
+        self.reaches("completed", 2)
+        self.assertEqual(self.paths(), "a b a")
+
+    def test_later_routes_that_have_run_before_cannot_drop_a_step_of_open_sagas(self):
+        old = self.node(WAIT, A, B)
+        self.node(WAIT, A).terminate()
+        self.post(old, "/start?n=1")
+        with self.assertRaisesRegex(AssertionError, "(?s)code 78.*step 'b' needs"):
+            self.node(WAIT, A)
 
     def test_branches_go_on_after_a_kill_with_their_keys_and_are_shown(self):
         steps = ("split: {tokenize: ',', parallelProcessing: true, steps: [" + A + "]}",

@@ -1,5 +1,7 @@
 #include "eip/steps/aggregate/group_intake.hpp"
 
+#include <numeric>
+
 #include "drom/rt/unit_of_work.hpp"
 #include "durable/stored_message.hpp"
 
@@ -169,20 +171,13 @@ async<Result<bool>> Intake::attempt(const Requests& requests, std::vector<Result
     if (trial_ == Trial::group && ledger.head(at).size == 0) forget(request->key);
   }
   GroupChanges changes = ledger.finish();
-  const auto committed = std::make_shared<bool>();
-  for (auto& [at, one] : merged) {
-    one.head = changes.heads[at];
-    one.committed = committed;
-  }
+  for (auto& [at, one] : merged) one.head = changes.heads[at];
   const Committed summary = summary_of(changes, found->now);
   Result<bool> written = co_await update->commit(std::move(changes));
   if (!written || !*written) co_return written;
   open_groups = ledger.open_groups();
   for (auto& [at, one] : merged) remember(std::move(one));
-  const auto report = [this, committed, summary] {
-    *committed = true;
-    committed_(summary);
-  };
+  const auto report = [this, summary] { committed_(summary); };
   unit ? unit->on_commit(report) : report();
   co_return true;
 }
@@ -191,15 +186,18 @@ async<Result<void>> Intake::load(durable::GroupUpdate& update, const GroupHead& 
                                  Merged& merged) {
   if (head.size == 0) co_return Result<void>();
   merged = forget(head.key);
-  // Members are only appended, so a committed state is a prefix of the group. Any other can contain
-  // messages that were rolled back.
-  const bool usable = merged.head.id == head.id && merged.head.size <= head.size &&
-                      (merged.head.stamp == head.stamp || *merged.committed);
-  if (!usable) merged = Merged();
-  const int64_t known = merged.head.size;
-  if (known == head.size) co_return Result<void>();
+  if (merged.head.id == head.id && merged.head.stamp == head.stamp) co_return Result<void>();
+  int64_t known = merged.head.id == head.id && merged.head.size < head.size ? merged.head.size : 0;
   Result<std::vector<std::string>> members = co_await update.members(head.id, known);
+  // The copy can contain messages that were rolled back, or lost in a failover.
+  if (members && known > 0 &&
+      std::accumulate(members->begin(), members->end(), merged.head.stamp, stamp_with) !=
+          head.stamp) {
+    known = 0;
+    members = co_await update.members(head.id, known);
+  }
   if (!members) co_return members.error();
+  if (known == 0) merged = Merged();
   for (size_t i = 0; std::cmp_less(i, head.size - known) && !merged.damage; ++i) {
     const Result<Exchange> part =
         durable::restore_message(i < members->size() ? (*members)[i] : "");

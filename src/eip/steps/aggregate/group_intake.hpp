@@ -60,7 +60,6 @@ class Intake {
   struct Merged {
     GroupContent content;
     GroupHead head;
-    std::shared_ptr<bool> committed;
     std::optional<Error> damage;
   };
   struct Line {
