@@ -37,6 +37,7 @@ async<Result<void>> Session::open() {
   subscription_ = parts_.subscribe();
   subscription_->unsettled = [this] { return deliveries(); };
   Result<void> opened = co_await subscription_->open();
+  source_->failed |= !opened;
   if (!opened) co_return opened;
   state_.was_open = reading_ = writing_ = true;
   spawn_detached(source_->shard.io, parts_.system, read(), self);
@@ -47,9 +48,11 @@ async<Result<void>> Session::open() {
 async<Result<Batch>> Session::poll(size_t max) {
   const Counted listening(Outside::of(source_->shard.io).news);
   while (!stopped_) {
+    source_->failed |= failure_.has_value();
     if (failure_) co_return *failure_;
+    const bool recovered = has_read_ && std::exchange(source_->failed, false);
     const Backlog::Taken taken = suspect_ ? admit_suspect() : take(max);
-    if (!taken.numbers.empty()) co_return deliver(taken.numbers);
+    if (recovered || !taken.numbers.empty()) co_return deliver(taken.numbers);
     co_await changed_->wait(until(taken.next_due));
   }
   co_return Batch();
@@ -305,6 +308,7 @@ async<> Session::read() {
       fail(fetched.error());
       break;
     }
+    if (!std::exchange(has_read_, true)) changed_->ring();
     if (fetched->empty()) continue;
     size_t largest = 1;
     for (const DeliveryPtr& delivery : *fetched) {

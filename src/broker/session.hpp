@@ -23,6 +23,7 @@ struct Source {
   std::optional<int64_t> ran_alone{};  // the last suspect that this process has begun
   bool had_suspect = false;
   bool warned = false;
+  bool failed = false;  // the engine knows of a failure, and of no read since
 };
 
 class Session : public std::enable_shared_from_this<Session> {
@@ -104,6 +105,7 @@ class Session : public std::enable_shared_from_this<Session> {
   SteadyTime suspect_from_{};
   Deliveries crash_counts_;  // to store
   std::optional<Error> failure_;
+  bool has_read_ = false;
   bool stopped_ = false;
   bool closing_ = false;
   bool abandoned_ = false;

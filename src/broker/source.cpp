@@ -2,6 +2,7 @@
 
 #include "broker/session.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/reports_reads.hpp"
 #include "spi/step_support.hpp"
 
 namespace drom::broker {
@@ -25,7 +26,7 @@ SampleSource samples_of(const SourceParts& parts) {
   return {.labels = {{"source", parts.uri}}, .read = read};
 }
 
-class BrokerConsumer final : public Consumer, public HoldAware {
+class BrokerConsumer final : public Consumer, public HoldAware, public ReportsReads {
  public:
   BrokerConsumer(std::shared_ptr<Source> source, SampleBoard& board)
       : source_(std::move(source)), board_(board) {}

@@ -54,7 +54,8 @@ class Subscription {
   // The engine repeats a failure unless its kind is config.
   virtual async<Result<void>> open() = 0;
   // Returns at most `max` messages, in the order in which those of a key must run. It can wait, and
-  // return none. A wait for messages counts as Outside::news, not as an answer.
+  // return none if the broker has said so: that ends a failure of the source. A wait for messages
+  // counts as Outside::news, not as an answer.
   virtual async<Result<Deliveries>> fetch(size_t max) = 0;
   // Sets body and headers, once for each attempt. For bad content: fail_unreadable().
   virtual void fill(Exchange& exchange, const DeliveryPtr& delivery) const = 0;

@@ -12,6 +12,7 @@
 #include "connectors/aws2_s3/metadata.hpp"
 #include "machines/backoff.hpp"
 #include "rt/run_all.hpp"
+#include "spi/reports_reads.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::s3 {
@@ -50,7 +51,7 @@ struct Handled {
   std::optional<Error> failure = {};
 };
 
-class Source final : public Consumer {
+class Source final : public Consumer, public ReportsReads {
  public:
   Source(SourceOptions options, const Shard& shard)
       : o_(std::move(options)),

@@ -123,7 +123,8 @@ class QueueSubscription final : public broker::Subscription {
       const Result<Value> answer = co_await queue_.client().call_json(request);
       if (answer) co_return take(*answer, asked);
       // An error returns all held messages to the queue, which costs each a receive.
-      if (tries == kTries) co_return answer.error();
+      const bool denied = answer.error().kind == ErrorKind::denied;
+      if (tries == kTries || (denied && unsettled().empty())) co_return answer.error();
       if (!interrupted_) co_await pause_->wait(kRetryPause * tries);
     }
     co_return Error(ErrorKind::cancelled, "the source has stopped");

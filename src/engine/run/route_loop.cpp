@@ -6,6 +6,8 @@
 
 #include "machines/backoff.hpp"
 #include "rt/fair_share.hpp"
+#include "spi/forwarding.hpp"
+#include "spi/reports_reads.hpp"
 
 namespace drom {
 namespace {
@@ -18,6 +20,7 @@ constexpr size_t kTogetherMax = 256;
 constexpr size_t kOneKeyPart = 4;
 // The maximum is short, to resume soon after the source recovers.
 constexpr Backoff kSourceRetry{milliseconds(100), 2, milliseconds(2000)};
+constexpr milliseconds kQuietTime{1000};  // see ReportsReads
 
 Outcome outcome_of(const Exchange& exchange) {
   if (!exchange.failed()) return Outcome::done;
@@ -104,9 +107,15 @@ async<bool> RouteLoop::open_consumer() {
   Result<void> opened = co_await consumer_->open();
   RouteCounters& counters = runner_.counters();
   if (opened) {
-    failures_ = 0;
     if (!stopping_) counters.state = RouteState::started;
-    note_success();
+    if (failures_ == 0) counters.trouble.clear();  // of the route's previous start
+    const bool reports = interface_of<ReportsReads>(*consumer_) != nullptr;
+    if (!reports && !poll_failed_) note_success();
+    if (!reports && poll_failed_ && !quiet_) {
+      quiet_ = s_.clock.make_alarm();
+      ++workers_running_;
+      s_.tasks.spawn(runner_.id(), await_quiet());
+    }
     source_known();
     co_return true;
   }
@@ -185,8 +194,10 @@ async<> RouteLoop::poll_until_stopped() {
       continue;
     }
     Result<Batch> polled = co_await consumer_->poll(want);
+    if (quiet_) quiet_->ring();
     if (!polled) {
       if (stopping_) co_return;
+      poll_failed_ = true;
       note_failure("polling " + uri_ + " failed: ", polled.error());
       if (polled.error().kind == ErrorKind::not_connected) co_return;
       // A poll that blocked before it failed can succeed at once, so poll again without a pause.
@@ -194,7 +205,6 @@ async<> RouteLoop::poll_until_stopped() {
       if (!waited) co_await backoff();
       continue;
     }
-    failures_ = 0;
     if (polled->empty() && stopping_) co_return;
     note_success();
     if (polled->empty()) continue;
@@ -213,7 +223,17 @@ async<> RouteLoop::poll_until_stopped() {
   }
 }
 
+async<> RouteLoop::await_quiet() {
+  const bool polled = co_await quiet_->wait(kQuietTime);
+  if (!polled && !stopping_) note_success();
+  quiet_.reset();
+  --workers_running_;
+  changed_->ring();
+}
+
 void RouteLoop::note_success() {
+  failures_ = 0;
+  poll_failed_ = false;
   std::string& trouble = runner_.counters().trouble;
   if (!trouble.empty()) s_.log.info(runner_.id(), uri_ + " works again");
   trouble.clear();

@@ -58,6 +58,7 @@ class RouteLoop {
   };
 
   async<> poll_until_stopped();
+  async<> await_quiet();
   void note_success();
   void note_failure(const std::string& what, const Error& error);
   async<bool> open_consumer();
@@ -86,7 +87,9 @@ class RouteLoop {
   ConsumerTraits traits_;
   bool stopping_ = false;
   bool done_ = false;
-  int failures_ = 0;  // opens and polls in a row that failed
+  int failures_ = 0;              // opens and polls in a row that failed
+  bool poll_failed_ = false;      // and no read has worked since
+  std::unique_ptr<Alarm> quiet_;  // set while await_quiet() waits; the end of a poll rings it
   KeyedWindow<Exchange> window_;
   ShareLimit share_;
   std::unique_ptr<Alarm> changed_;  // something was settled

@@ -42,6 +42,19 @@ TEST_F(RouteLoopTest, ReopensAfterALostConnectionWhenAllInFlightIsSettled) {
   EXPECT_EQ(source_.opened, 2);
 }
 
+TEST_F(RouteLoopTest, OpeningDoesNotEndTheFailureOfAPollButAQuietPollDoes) {
+  for (int i = 0; i < 40; ++i) source_.polls.emplace_back(Error(ErrorKind::not_connected, "no"));
+  start_gated(ConsumerTraits());
+  harness_.advance(std::chrono::seconds(20));
+  EXPECT_LT(source_.opened, 30);
+  EXPECT_EQ(counters_.trouble, "no");
+  EXPECT_FALSE(harness_.captured.contains("works again"));
+  source_.polls.clear();
+  harness_.advance(std::chrono::seconds(4));
+  EXPECT_EQ(counters_.trouble, "");
+  EXPECT_TRUE(harness_.captured.contains("fake:x works again"));
+}
+
 // A consumer that waits for its broker knows first when it is back; others are given time.
 TEST_F(RouteLoopTest, OnlyAPollThatFailsAtOnceIsFollowedByAPause) {
   for (int i = 0; i < 40; ++i) source_.polls.emplace_back(Error(ErrorKind::transient, "away"));

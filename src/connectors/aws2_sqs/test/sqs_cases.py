@@ -27,7 +27,7 @@ def failing(code, by_sender, chosen):
         request["Entries"] = [one for one in request["Entries"] if one not in failed]
         if request["Entries"]:
             answer = json.loads(forward(json.dumps(request).encode())[1])
-        answer["Failed"] = [{"Id": one["Id"], "Code": code, "SenderFault": by_sender} for one in failed]
+        answer["Failed"] = answer.get("Failed", []) + [{"Id": one["Id"], "Code": code, "SenderFault": by_sender} for one in failed]
         return 200, json.dumps(answer).encode()
 
     return hook
@@ -156,8 +156,8 @@ class Sending(Case):
     def test_an_outbox_repeats_a_failed_entry_in_order_and_gives_up_a_refused_one(self):
         self.queue("q.fifo")
         passing = failing("InternalError", False, first_times(2, lambda one: one["MessageBody"] == "a1"))
-        final = failing("InvalidMessageContents", True, lambda _: True)
-        self.peer.hooks["SendMessageBatch"] = lambda request, forward: (final if b'"b1"' in request else passing)(request, forward)
+        final = failing("InvalidMessageContents", True, lambda one: one["MessageBody"] == "b1")
+        self.peer.hooks["SendMessageBatch"] = lambda request, forward: final(request, lambda rest: passing(rest, forward))
         self.start(
             {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/db"}}]},
             route("platform-http:/store", {"transacted": {"steps": [{"to": "outbox:e?key=${header.k}"}]}}),
@@ -410,6 +410,16 @@ class Receiving(Case):
         attributes = {name: one["StringValue"] for name, one in got["MessageAttributes"].items()}
         self.assertEqual((got["Body"], attributes), ("a1", {"eventId": "e", "drom.key": "a", "drom.error": "no stock"}))
         self.assertIn("a2", self.begun())
+
+    def test_a_role_that_may_not_receive_is_not_ready_until_it_may(self):
+        self.queue("q")
+        self.peer.hooks["ReceiveMessage"] = lambda *_: fault(403, "AccessDeniedException")
+        self.start(route(self.at("q"), BEGUN))
+        self.until_calls("GetQueueAttributes", 3)
+        self.assertEqual(self.metric("drom_ready"), 0)
+        self.assertNotIn("works again", self.drom.log())
+        self.peer.hooks.clear()
+        self.until(lambda: self.metric("drom_ready") == 1)
 
     def test_a_role_that_may_only_receive_and_delete_suffices(self):
         self.queue("q")
