@@ -4,12 +4,15 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
 
+#include "connectors/redis/sentinels.hpp"
+
 namespace drom::redis {
 namespace {
 
 // After a planned failover the old master accepts writes for seconds, and then discards them.
 constexpr milliseconds kMasterTrusted{500};
 constexpr milliseconds kSlotsTrusted{30'000};
+constexpr milliseconds kFirstPatience{1000};  // with a node, before the next one is asked for slots
 constexpr size_t kKnownNodesMax = 32;
 
 struct Clients : std::vector<std::weak_ptr<Client>> {};
@@ -35,6 +38,15 @@ void spawn(const Shard& shard, std::shared_ptr<void> owner, async<> work) {
                         [owner = std::move(owner)](const std::exception_ptr& failure) {
                           if (failure) std::rethrow_exception(failure);
                         });
+}
+
+Server guide_at(const Address& address, Server server, milliseconds patience) {
+  server.topology = Topology::single;
+  server.addresses.assign(1, address);
+  server.database = 0;
+  server.connect_timeout = std::min(server.connect_timeout, patience);
+  server.timeout = std::min(server.timeout, server.connect_timeout);
+  return server;
 }
 
 std::shared_ptr<Client> Client::shared(BuildContext& context, const Server& server) {
@@ -75,13 +87,13 @@ void Client::send(const CallPtr& call) {
     unplaced_.push_back(call);
   else
     connection(owners_[slot_of(call->key) % owners_.size()]).send(call);
-  const bool stale = owners_.empty() || shard_.clock.steady() >= locate_at_;
-  if (stale && !std::exchange(locating_, true)) spawn(shard_, shared_from_this(), locate());
+  if (owners_.empty() || shard_.clock.steady() >= locate_at_) begin_to_locate();
 }
 
 void Client::close() {
   if (std::exchange(closed_, true)) return;
   if (guide_) guide_->close();
+  if (sentinels_) sentinels_->close();
   for (const Node& node : nodes_)
     if (node.connection) node.connection->close(stopped());
   for (const CallPtr& call : std::exchange(unplaced_, {})) fail(*call, stopped());
@@ -100,11 +112,13 @@ size_t Client::node_at(const Address& address) {
 
 // The callbacks can refer to this object: it closes its connections before it is destroyed.
 Connection& Client::connection(size_t node) {
-  if (!nodes_[node].connection)
-    nodes_[node].connection =
-        Connection::open(shard_, server_, nodes_[node].address,
-                         {[this, node](const CallPtr& call) { ended(call, node); },
-                          [this, node](const Error& why) { closed(node, why); }, on_published});
+  if (nodes_[node].connection) return *nodes_[node].connection;
+  Connection::Events events{[this, node](const CallPtr& call) { ended(call, node); },
+                            [this, node](const Error& why) { closed(node, why); }, on_published,
+                            nullptr};
+  if (server_.topology != Topology::single) events.late = [this] { begin_to_locate(); };
+  nodes_[node].connection =
+      Connection::open(shard_, server_, nodes_[node].address, std::move(events));
   return *nodes_[node].connection;
 }
 
@@ -117,6 +131,10 @@ void Client::closed(size_t node, const Error& why) {
 
 // A redirected command has not run, so it is safe to send it again.
 void Client::ended(const CallPtr& call, size_t node) {
+  if (sentinels_ && call->writes && !call->error && shard_.clock.steady() >= confirms_until_) {
+    doubted_.emplace_back(call, node);
+    return begin_to_locate();
+  }
   if (!call->error || server_.topology != Topology::cluster || closed_) return call->finish();
   const bool moved = call->error->type == "MOVED";
   if (moved || call->error->type == "CLUSTERDOWN") locate_at_ = {};
@@ -137,21 +155,15 @@ void Client::ended(const CallPtr& call, size_t node) {
   connection(next).send(call);
 }
 
-// While the owners are known, calls do not wait for this, and its failure changes nothing.
+void Client::begin_to_locate() {
+  if (!std::exchange(locating_, true)) spawn(shard_, shared_from_this(), locate());
+}
+
+// While the owners are known, calls are sent without waiting for this, and its failure changes nothing.
 async<> Client::locate() {
   const bool cluster = server_.topology == Topology::cluster;
-  std::vector<Address> guides = server_.addresses;
-  if (cluster)
-    for (const Address& node : *server_.known_nodes)
-      if (std::ranges::count(guides, node) == 0) guides.push_back(node);
-  if (guide_) std::ranges::rotate(guides, std::ranges::find(guides, guide_->server_.addresses[0]));
-  // The last sentinel has named a master that failed. It can be cut off from the others.
-  if (guide_ && owners_.empty()) std::ranges::rotate(guides, guides.begin() + 1);
-  Result<void> found = stopped();
-  for (size_t i = 0; i < guides.size() && !found && !closed_; ++i) {
-    Result<void> asked = co_await ask_guide(guides[i]);
-    if (asked || !found.error().refused()) found = std::move(asked);  // a refusal says the most
-  }
+  async<Result<void>> finding = cluster ? find_slots() : find_master();
+  Result<void> found = co_await std::move(finding);
   if (!found && !found.error().retryable()) found.error().kind = ErrorKind::denied;
   locate_at_ = shard_.clock.steady() + (cluster && found ? kSlotsTrusted : kMasterTrusted);
   for (const CallPtr& call : std::exchange(unplaced_, {})) {
@@ -163,35 +175,48 @@ async<> Client::locate() {
   locating_ = false;
 }
 
-async<Result<void>> Client::ask_guide(Address address) {
-  const bool cluster = server_.topology == Topology::cluster;
-  Server guide = server_;
-  guide.topology = Topology::single;
-  guide.addresses.assign(1, address);
-  guide.database = 0;
-  guide.timeout = std::min(server_.timeout, server_.connect_timeout);
-  if (!cluster) guide.login = server_.sentinel_login;
-  if (!guide_ || guide_->server_ != guide) guide_ = std::make_shared<Client>(shard_, guide);
-  async<Result<Reply>> asking =
-      cluster ? guide_->command("", "CLUSTER", "SLOTS")
-              : guide_->command("", "SENTINEL", "get-master-addr-by-name", server_.master);
-  const Result<Reply> reply = co_await std::move(asking);
-  if (!reply) co_return reply.error();
-  if (cluster) co_return take_slots(*reply, address);
-  co_return take_master(*reply);
+async<Result<void>> Client::find_master() {
+  if (!sentinels_) sentinels_ = std::make_shared<Sentinels>(shard_, server_);
+  if (closed_) sentinels_->close();
+  std::optional<Address> current;
+  if (!owners_.empty()) current = nodes_[owners_.front()].address;
+  const SteadyTime asked = shard_.clock.steady();
+  const Result<Address> master = co_await sentinels_->master(current);
+  // Silent sentinels must not slow down a master that works.
+  confirms_until_ = master ? asked + 2 * kMasterTrusted : SteadyTime::max();
+  if (master) {
+    const Error moved(ErrorKind::not_connected,
+                      "the Redis master '" + server_.master + "' has moved to " + master->place());
+    for (const Node& node : nodes_)
+      if (node.connection && node.address != *master) node.connection->close(moved);
+    owners_.assign(1, static_cast<uint32_t>(node_at(*master)));
+    for (const auto& [call, node] : doubted_)
+      if (node != owners_.front()) call->error = moved;
+  }
+  for (const auto& [call, node] : doubted_) call->finish();
+  doubted_.clear();
+  if (!master) co_return master.error();
+  co_return Result<void>();
 }
 
-Result<void> Client::take_master(const Reply& reply) {
-  const std::optional<Address> address = parse_address(reply[0].text + ":" + reply[1].text, 0);
-  if (!address)
-    return Error(ErrorKind::denied, "the sentinels know no master '" + server_.master + "'",
-                 "use a name that SENTINEL MASTERS lists");
-  const Error moved(ErrorKind::not_connected,
-                    "the Redis master '" + server_.master + "' has moved to " + address->place());
-  for (const Node& node : nodes_)
-    if (node.connection && node.address != *address) node.connection->close(moved);
-  owners_ = {static_cast<uint32_t>(node_at(*address))};
-  return {};
+async<Result<void>> Client::find_slots() {
+  std::vector<Address> guides = server_.addresses;
+  for (const Address& node : *server_.known_nodes)
+    if (std::ranges::count(guides, node) == 0) guides.push_back(node);
+  if (guide_) std::ranges::rotate(guides, std::ranges::find(guides, guide_->server_.addresses[0]));
+  // The last table has led to a failure, so its node can be cut off from the others.
+  if (guide_ && locate_at_ == SteadyTime()) std::ranges::rotate(guides, guides.begin() + 1);
+  Result<void> found = stopped();
+  for (size_t i = 0; i < 2 * guides.size() && !found && !closed_; ++i) {
+    const Address& address = guides[i % guides.size()];
+    const Server guide =
+        guide_at(address, server_, i < guides.size() ? kFirstPatience : server_.connect_timeout);
+    if (!guide_ || guide_->server_ != guide) guide_ = std::make_shared<Client>(shard_, guide);
+    const Result<Reply> reply = co_await guide_->command("", "CLUSTER", "SLOTS");
+    Result<void> asked = reply ? take_slots(*reply, address) : Result<void>(reply.error());
+    if (asked || !found.error().refused()) found = std::move(asked);  // a refusal says the most
+  }
+  co_return found;
 }
 
 Result<void> Client::take_slots(const Reply& reply, const Address& asked) {
@@ -217,6 +242,12 @@ Result<void> Client::take_slots(const Reply& reply, const Address& asked) {
   }
   owners_ = std::move(owners);
   *server_.known_nodes = std::move(known);
+  for (size_t i = 0; i < nodes_.size(); ++i)
+    if (const Node& node = nodes_[i];
+        node.connection && node.connection->is_late() && std::ranges::count(owners_, i) == 0)
+      node.connection->close(
+          Error(ErrorKind::not_connected,
+                "Redis at " + node.address.place() + " is silent, and has been replaced"));
   return {};
 }
 

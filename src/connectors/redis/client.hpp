@@ -9,6 +9,11 @@ namespace drom::redis {
 // Runs `work` in the background and keeps `owner` alive until it ends.
 void spawn(const Shard& shard, std::shared_ptr<void> owner, async<> work);
 
+// The settings for asking a sentinel or a node of `server` where the keys are.
+Server guide_at(const Address& address, Server server, milliseconds patience);
+
+class Sentinels;
+
 class Client : public std::enable_shared_from_this<Client> {
  public:
   // The engine's client for these settings. Blocking commands need a client of their own.
@@ -47,9 +52,10 @@ class Client : public std::enable_shared_from_this<Client> {
   Connection& connection(size_t node);
   void ended(const CallPtr& call, size_t node);
   void closed(size_t node, const Error& why);
+  void begin_to_locate();
   async<> locate();
-  async<Result<void>> ask_guide(Address address);
-  Result<void> take_master(const Reply& reply);
+  async<Result<void>> find_master();
+  async<Result<void>> find_slots();
   Result<void> take_slots(const Reply& reply, const Address& asked);
 
   Shard shard_;
@@ -57,7 +63,11 @@ class Client : public std::enable_shared_from_this<Client> {
   std::vector<Node> nodes_;
   std::vector<uint32_t> owners_;   // the node of each slot, or one for all keys; empty: unknown
   std::vector<CallPtr> unplaced_;  // wait for `owners_`
-  std::shared_ptr<Client> guide_;  // the sentinel or node that was asked last
+  std::shared_ptr<Client> guide_;  // the node of the cluster that was asked last
+  std::shared_ptr<Sentinels> sentinels_;
+  // Writes that a node has confirmed after `confirms_until_`. They wait for the sentinels.
+  std::vector<std::pair<CallPtr, size_t>> doubted_;
+  SteadyTime confirms_until_{};
   SteadyTime locate_at_{};
   bool locating_ = false;
   bool closed_ = false;

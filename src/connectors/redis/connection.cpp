@@ -17,6 +17,8 @@ using ErrorCode = boost::system::error_code;
 // hiredis moves the rest of its buffer after each KiB that it parses, so larger reads cost more.
 constexpr size_t kReadBytes = size_t{16} * 1024;
 constexpr size_t kKeptBytes = size_t{1024} * 1024;
+constexpr milliseconds kLatePeriod{500};
+constexpr milliseconds kBlockTrusted{5000};  // a longer block looks like a frozen server
 
 class Socket final : public Connection,
                      public net::Connection::Listener,
@@ -54,6 +56,8 @@ class Socket final : public Connection,
     note_waiting();
     socket_->read();
   }
+
+  bool is_late() const override { return late_at_ > heard_; }
 
   void close(const Error& why) override {
     if (std::exchange(closed_, true)) return;
@@ -220,22 +224,35 @@ class Socket final : public Connection,
     return heard_ + server_.timeout + first.blocks;
   }
 
+  SteadyTime next_look() const {
+    const SteadyTime end = deadline();
+    if (!events_.late || end == SteadyTime::max()) return end;
+    const milliseconds blocks = ready_ ? pending_.front()->blocks : milliseconds(0);
+    return std::min<SteadyTime>(
+        end, std::max(heard_, late_at_) + kLatePeriod + std::min(blocks, kBlockTrusted));
+  }
+
   void note_waiting() {
     awaited_.reset();
     if (!ready_ || (!pending_.empty() && !pending_.front()->listens && !paused_))
       awaited_.emplace(outside_.answers);
-    if (deadline() < wakes_) alarm_->ring();
+    if (next_look() < wakes_) alarm_->ring();
   }
 
   async<> watch() {
     while (!closed_) {
-      wakes_ = deadline();
+      wakes_ = next_look();
       const milliseconds left =
           wakes_ == SteadyTime::max()
               ? milliseconds::max()
               : std::chrono::ceil<milliseconds>(wakes_ - shard_.clock.steady());
-      if (left.count() <= 0) co_return close(silence());
-      co_await alarm_->wait(left);
+      if (left.count() > 0) {
+        co_await alarm_->wait(left);
+        continue;
+      }
+      if (wakes_ >= deadline()) co_return close(silence());
+      late_at_ = shard_.clock.steady();
+      events_.late();
     }
   }
 
@@ -260,6 +277,7 @@ class Socket final : public Connection,
   std::unique_ptr<Alarm> alarm_;
   SteadyTime heard_;
   SteadyTime wakes_{};
+  SteadyTime late_at_{};
   std::optional<Counted> awaited_;
 
   Calls unsent_;        // wait for the login

@@ -57,6 +57,8 @@ class Connection {
     std::function<void(const Error&)> closed;
     // Set for a subscriber. False pauses reading until resume().
     std::function<bool(Reply)> published;
+    // Optional. Repeats while the server is late: another one can have taken its place.
+    std::function<void()> late;
   };
   // The connection lives until it fails or is closed.
   static std::shared_ptr<Connection> open(const Shard& shard, const Server& server,
@@ -65,6 +67,7 @@ class Connection {
   // Calls are written in this order, after the login. Not allowed after Events::closed.
   virtual void send(CallPtr call) = 0;
   virtual void resume() = 0;
+  virtual bool is_late() const = 0;
   // Fails the pending calls with `why`.
   virtual void close(const Error& why) = 0;
 };

@@ -164,11 +164,12 @@ class ListQueue final : public Queue {
   }
 
   // Waits for an element and leaves it in its place.
-  CallPtr arrival() const {
-    const Value seconds(std::chrono::duration<double>(o_.period()).count());
+  CallPtr arrival() {
+    const milliseconds block = next_block(o_.period());
+    const Value seconds(std::chrono::duration<double>(block).count());
     CallPtr out =
         make_call(o_.key, {"BLMOVE", o_.key, o_.key, o_.side, o_.side, seconds.to_text()});
-    out->blocks = o_.period();
+    out->blocks = block;
     out->listens = true;
     return out;
   }

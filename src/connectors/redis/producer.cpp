@@ -1,3 +1,5 @@
+#include <set>
+
 #include "connectors/redis/client.hpp"
 #include "connectors/redis/endpoint.hpp"
 #include "model/attachment.hpp"
@@ -31,6 +33,22 @@ async<> require_end(std::shared_ptr<Transaction> transaction, Exchange& exchange
     exchange.fail(misuse("the exchange has ended after MULTI, so its commands have not run",
                          "send EXEC or DISCARD in the same exchange"));
   co_return;
+}
+
+struct AdvisedServers : std::set<std::string> {};
+
+void advise_replicas(const TargetOptions& options, BuildContext& context) {
+  const Access& access = options.access;
+  const std::string_view command = options.command->name;
+  if (access.server.topology == Topology::single || access.names_replicas ||
+      !context.will_start() || (command != "XADD" && command != "RPUSH" && command != "LPUSH"))
+    return;
+  auto& advised = context.shared<AdvisedServers>([] { return std::make_shared<AdvisedServers>(); });
+  if (advised.insert(access.name).second)
+    context.log().warn(
+        "redis", access.name +
+                     ": a failover can lose messages that Redis has confirmed; "
+                     "set minReplicas=1 to wait for a replica, or minReplicas=0 to accept that");
 }
 
 class RedisProducer final : public Producer, public KeptForm {
@@ -256,6 +274,7 @@ Result<void> check_target(const CommandInfo& command, const TargetOptions& optio
 }
 
 std::unique_ptr<Producer> make_producer(TargetOptions options, BuildContext& context) {
+  advise_replicas(options, context);
   return std::make_unique<RedisProducer>(std::move(options), context);
 }
 

@@ -193,8 +193,15 @@ Error error_of(std::string_view reply, const std::string& server) {
   reply = reply.substr(0, std::min(reply.find(", with args"), kErrorMax));
   Error out(ErrorKind::rejected, "Redis at " + server + " answers: " + std::string(reply));
   out.type = reply.substr(0, reply.find(' '));
+  // EXEC, and a script before Redis 7, put their own words before the cause.
+  std::string_view cause = reply;
+  const std::string_view lead = out.type == "EXECABORT" ? "because of: " : ": -";
+  if (const size_t at = reply.find(lead);
+      at != std::string_view::npos &&
+      (out.type == "EXECABORT" || reply.starts_with("ERR Error running script")))
+    cause.remove_prefix(at + lead.size());
   for (const Meaning& meaning : kMeanings) {
-    if (!reply.starts_with(meaning.prefix)) continue;
+    if (!cause.starts_with(meaning.prefix)) continue;
     out.kind = meaning.kind;
     out.hint = meaning.hint;
   }

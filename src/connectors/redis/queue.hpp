@@ -43,6 +43,10 @@ class Queue : public broker::Subscription {
   virtual CallPtr copy_to(const std::string& key, const Entry& entry, const Error& why) const = 0;
   virtual CallPtr crash_count(const Entry& entry) const = 0;
 
+  // How long the next read may block. The first one returns at once, to show that the source works.
+  milliseconds next_block(milliseconds usual) {
+    return std::exchange(has_blocked_, true) ? usual : std::min(usual, milliseconds(10));
+  }
   void warn(const std::string& text) const;
   // Where a script moves what is above maxReplySize. In a cluster it reaches only its own slot.
   std::string oversize_key() const;
@@ -56,6 +60,9 @@ class Queue : public broker::Subscription {
   // Only for open() and fetch().
   std::shared_ptr<Client> reader_ = std::make_shared<Client>(shard_, o_.access.server);
   std::shared_ptr<Client> writer_ = std::make_shared<Client>(shard_, o_.access.server);
+
+ private:
+  bool has_blocked_ = false;
 };
 
 std::unique_ptr<broker::Subscription> make_stream(SourceOptions options, const Shard& shard,

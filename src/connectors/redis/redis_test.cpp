@@ -71,6 +71,9 @@ TEST(RedisSlots, FollowTheClusterSpecification) {
 TEST(RedisErrors, HaveAKindAndNoArguments) {
   EXPECT_EQ(error_of("LOADING the dataset", "r").kind, ErrorKind::transient);
   EXPECT_EQ(error_of("OOM command not allowed", "r").blame, Blame::nobody);
+  EXPECT_EQ(error_of("EXECABORT Transaction discarded because of: OOM", "r").blame, Blame::nobody);
+  EXPECT_EQ(error_of("ERR Error running script (f): @user_script: 1: -READONLY", "r").kind,
+            ErrorKind::not_connected);
   EXPECT_EQ(error_of("WRONGPASS invalid", "r").kind, ErrorKind::denied);
   EXPECT_EQ(error_of("BUSYGROUP exists", "r").kind, ErrorKind::rejected);
   EXPECT_EQ(error_of("ERR unknown command 'AUTH', with args beginning with: 'pw'", "r").what,

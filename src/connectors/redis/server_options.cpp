@@ -319,6 +319,7 @@ Result<Access> read_access(const Config& config, BuildContext& context) {
   if (read) read = read_server(layers, context, out.server);
   if (!read) return read.error();
   out.name = first->empty() ? out.server.addresses.front().place() : *first;
+  out.names_replicas = layers.with("minReplicas").given("minReplicas");
   if (config.given("master")) out.name += "/" + out.server.master;
   if (config.given("database")) out.name += "/" + std::to_string(out.server.database);
   if (Checkup::of(context)) add_server_check(out, config.where(), context);

@@ -44,6 +44,7 @@ struct Access {
   Server server;
   std::string name;  // of the bean, or the first address
   Serializer serializer = Serializer::unnamed;
+  bool names_replicas = false;  // minReplicas is written, be it as 0
 };
 
 // Appends the options that read_access() reads. The first one is `host`.

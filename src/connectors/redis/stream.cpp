@@ -31,29 +31,49 @@ end
 redis.call('XACK', KEYS[1], ARGV[1], ARGV[2])
 return entry and 1 or 0)";
 
-// Returns how many more entries the stream has lost than the group ARGV[1] has read, and counts them
-// as read, so that one consumer reports them once. The counters are those of Redis 7, where a group
-// has none before its first read. XINFO STREAM has whole entries in its reply.
-constexpr std::string_view kCountUnread = R"(
+// The beginning of the scripts about the group ARGV[1] and its count of the entries that it has read.
+// The count is that of Redis 7, where a group has none before its first read.
+constexpr std::string_view kWithGroup = R"(
 local function map(list)
   local out = {}
   for i = 1, #list, 2 do out[list[i]] = list[i + 1] end
   return out
 end
+local group = {}
 for _, list in ipairs(redis.call('XINFO', 'GROUPS', KEYS[1])) do
-  local group, length = map(list), redis.call('XLEN', KEYS[1])
-  local read, last = group['entries-read'], group['last-delivered-id']
-  if group.name == ARGV[1] and (read == false or read and (group.lag or length) >= length) then
-    local stream = map(redis.call('XINFO', 'STREAM', KEYS[1]))
-    local function count(number)
-      redis.call('XGROUP', 'SETID', KEYS[1], ARGV[1], last, 'ENTRIESREAD', string.format('%d', number))
-    end
-    if not read and last == stream['last-generated-id'] then count(stream['entries-added']) return 0 end
-    if not read and last == '0-0' then read = 0 end
-    local gone = stream['entries-added'] - length
-    if read and gone > read then count(gone) return gone - read end
-  end
+  if list[2] == ARGV[1] then group = map(list) end
 end
+local read, last = group['entries-read'], group['last-delivered-id']
+if read == nil then return 0 end
+local function count(number)
+  redis.call('XGROUP', 'SETID', KEYS[1], ARGV[1], last, 'ENTRIESREAD', string.format('%d', number))
+end
+)";
+
+// Redis 7.0 passes the count on to replicas and its append-only file only when it is set. After a
+// failover or a restart, all that was read and trimmed since would look lost.
+constexpr std::string_view kKeepCount = "count(read or -1) return 1";
+
+// Corrects a count that other readers have left behind in that way. -1: Redis finds it later.
+constexpr std::string_view kCorrectCount = R"(
+local stream = map(redis.call('XINFO', 'STREAM', KEYS[1]))
+if last == stream['last-generated-id'] then
+  count(stream['entries-added'])
+elseif read and read <= stream['entries-added'] - stream.length and
+    redis.call('XRANGE', KEYS[1], '-', last, 'COUNT', 1)[1] then
+  count(-1)
+end)";
+
+// Returns how many more entries the stream has lost than the group has read, and counts them as read,
+// so that one consumer reports them once. XINFO STREAM has whole entries in its reply.
+constexpr std::string_view kCountUnread = R"(
+local length = redis.call('XLEN', KEYS[1])
+if read and (group.lag or length) < length then return 0 end
+local stream = map(redis.call('XINFO', 'STREAM', KEYS[1]))
+if not read and last == stream['last-generated-id'] then count(stream['entries-added']) return 0 end
+if not read and last == '0-0' then read = 0 end
+local gone = stream['entries-added'] - length
+if read and gone > read then count(gone) return gone - read end
 return 0)";
 // A read erases the evidence, so the count precedes a read, but not each of a busy source.
 constexpr milliseconds kCountPeriod{100};
@@ -98,8 +118,9 @@ class Stream final : public Queue {
         warn("the group was gone and is created again; Redis can have lost entries");
     }
     if (!reply && reply.error().type != "BUSYGROUP") co_return reply.error();
-    // This only tidies up, so a user without the right to run scripts can still read.
+    // These only tidy up, so a user without the right to run scripts can still read.
     reader_->send(make_call(o_.key, script(kForget, o_.key).add(o_.group)));
+    reader_->send(group_script(kCorrectCount));
     co_return co_await expect_pending();
   }
 
@@ -174,18 +195,31 @@ class Stream final : public Queue {
   }
 
   async<Result<broker::Deliveries>> claim_or_read(size_t count) {
-    if (shard_.clock.steady() >= claim_at_) co_return co_await claim(count);
+    // An empty round of claims does not show that the group can be read.
+    while (shard_.clock.steady() >= claim_at_) {
+      Result<broker::Deliveries> claimed = co_await claim(count);
+      if (!claimed || !claimed->empty()) co_return claimed;
+    }
     if (gate_.waiting() >= o_.common.prefetch || gate_.waiting_bytes() >= broker::kBufferBytesMax) {
       co_await pause_->wait(block_time());
       co_return broker::Deliveries();
     }
     const CallPtr unread = count_unread();
-    Result<Reply> reply = co_await reader_->ask(read(count));
+    const CallPtr call = read(count);
+    std::vector<CallPtr> calls(1, call);
+    if (keeps_count_) calls.push_back(group_script(kKeepCount));
+    co_await reader_->run(calls);
     if (unread) note_unread(*unread);
-    if (!reply && is_oversize(reply.error())) co_return claim_singly();
-    if (!reply) co_return reply.error();
-    if ((*reply)[0][1].is_nil()) co_return broker::Deliveries();
-    co_return entries_of(reply->items[0].items[1]);
+    if (call->error && is_oversize(*call->error)) co_return claim_singly();
+    if (call->error) co_return *call->error;
+    if (const Call& kept = *calls.back(); keeps_count_)
+      keeps_count_ = kept.error ? kept.error->kind != ErrorKind::denied : kept.reply.integer == 1;
+    if (call->reply[0][1].is_nil()) co_return broker::Deliveries();
+    co_return entries_of(call->reply.items[0].items[1]);
+  }
+
+  CallPtr group_script(std::string_view code) const {
+    return make_call(o_.key, script(std::string(kWithGroup).append(code), o_.key).add(o_.group));
   }
 
   // Null if it is not the time for it.
@@ -193,7 +227,7 @@ class Stream final : public Queue {
     const SteadyTime now = shard_.clock.steady();
     if (now < count_at_) return nullptr;
     count_at_ = now + kCountPeriod;
-    CallPtr out = make_call(o_.key, script(kCountUnread, o_.key).add(o_.group));
+    CallPtr out = group_script(kCountUnread);
     reader_->send(out);
     return out;
   }
@@ -230,11 +264,12 @@ class Stream final : public Queue {
     co_return broker::Deliveries();
   }
 
-  CallPtr read(size_t count) const {
+  CallPtr read(size_t count) {
+    const milliseconds block = next_block(block_time());
     CallPtr out = make_call(
         o_.key, {"XREADGROUP", "GROUP", o_.group, o_.consumer, "COUNT", std::to_string(count),
-                 "BLOCK", std::to_string(block_time().count()), "STREAMS", o_.key, ">"});
-    out->blocks = block_time();
+                 "BLOCK", std::to_string(block.count()), "STREAMS", o_.key, ">"});
+    out->blocks = block;
     out->listens = true;
     return out;
   }
@@ -417,6 +452,7 @@ class Stream final : public Queue {
   bool first_round_ = true;
   bool singly_ = false;  // until the end of this round
   SteadyTime count_at_{};
+  bool keeps_count_ = true;
 };
 
 }  // namespace

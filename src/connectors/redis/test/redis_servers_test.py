@@ -1,5 +1,6 @@
 """TLS, ACL users, Sentinel and cluster. Argument: the program `drom`."""
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 from doctor import doctor, sending
 from redis_support import OUT, PROGRAM, Case, Redis, Refused, bean, main, pairs, route, served, to, uri
@@ -103,6 +104,26 @@ class Servers(Case):
             self.until(lambda: sentinel("SENTINEL", "FAILOVER", "m"), "OK")
             self.until(lambda: "connected_slaves:0" in self.redis("INFO", "replication"))
         self.fail_over(disturb)
+
+    def test_a_master_that_most_sentinels_have_replaced_confirms_nothing(self):
+        other, sentinels = Redis(self), [Redis(self, f"sentinel monitor m 127.0.0.1 {self.redis.port} 9", sentinel=True) for _ in range(3)]
+
+        def name(master, *by):
+            for sentinel in by:
+                sentinel("SENTINEL", "REMOVE", "m")
+                sentinel("SENTINEL", "MONITOR", "m", "127.0.0.1", master.port, 9)
+
+        drom = self.start(served("add", OUT), sentinels=",".join(one.address for one in sentinels), master="m", commandTimeout="1h")
+        self.assertEqual(drom.post("add", "a"), "1")
+        self.assertIn("set minReplicas=1", drom.log())
+        self.redis("CLIENT", "PAUSE", 3_600_000, "WRITE")
+        with ThreadPoolExecutor() as pool:
+            waiting = pool.submit(drom.post, "add", "b")
+            self.until(lambda: "cmd=rpush" in "".join(one for one in self.redis("CLIENT", "LIST").splitlines() if "flags=b" in one))
+            name(other, *sentinels[1:])
+            self.assertIn("has moved to " + other.address, waiting.result())
+        self.redis("CLIENT", "UNPAUSE")
+        self.assertEqual((drom.post("add", "b"), other.list("out")), ("1", ["b"]))
 
     def cluster(self):
         """Three masters, and a replica of the first."""

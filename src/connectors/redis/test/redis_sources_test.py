@@ -5,7 +5,7 @@ import pathlib
 import socket
 import threading
 
-from redis_support import GATE, OUT, Case, bean, fails, main, route, served, to, uri
+from redis_support import GATE, OUT, Case, Redis, bean, fails, main, pairs, route, served, to, uri
 
 QUICKSTART = pathlib.Path(__file__).resolve().parents[4] / "examples/quickstart/orders.yaml"
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -339,6 +339,31 @@ class Streams(Queue, Case):
         self.until_list("out", "efgh")
         self.assertEqual(drom.metric("drom_redis_lost_total"), [3])
         self.assertIn("3 entries were deleted before they were read", drom.log())
+
+    def test_a_replica_that_takes_over_reports_only_what_it_loses(self):
+        replica = Redis(self, f"replicaof 127.0.0.1 {self.redis.port}")
+        routes = route(self.source(trim="true", claimIdle="400ms"), OUT)
+        first = self.start(routes)
+        self.until(lambda: len(replica("XINFO", "GROUPS", "in")), 1)
+        self.add(*"abc")
+        self.until(lambda: (replica.list("out"), replica("XLEN", "in")), (list("abc"), 0))
+        first.kill()
+        self.redis = replica
+        replica("REPLICAOF", "NO", "ONE")
+        self.add(*"de")
+        replica("XTRIM", "in", "MAXLEN", 1)
+        drom = self.start(routes)
+        self.until_list("out", "abce")
+        self.assertEqual(drom.metric("drom_redis_lost_total"), [1])
+
+    def test_a_source_that_can_open_but_not_read_is_not_ready(self):
+        self.redis("ACL", "SETUSER", "default", "-xreadgroup")
+        drom = self.start(route(self.source(), OUT))
+        self.until(lambda: pairs(self.redis("ACL", "LOG")[0])["count"] >= 3)
+        self.assertFalse(drom.ready())
+        self.assertNotIn("works again", drom.log())
+        self.redis("ACL", "SETUSER", "default", "+xreadgroup")
+        self.until(drom.ready)
 
     def test_a_group_loses_only_what_is_trimmed_after_its_creation(self):
         self.redis("XGROUP", "CREATE", "in", "early", 0, "MKSTREAM")

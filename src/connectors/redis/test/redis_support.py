@@ -53,7 +53,7 @@ class Redis:
     def __init__(self, case, *settings, sentinel=False):
         self.case, self.port = case, free_port()
         self.address = f"127.0.0.1:{self.port}"
-        folder = case.new_folder()
+        self.folder = folder = case.new_folder()
         lines = ["bind 127.0.0.1", f"port {self.port}", f"dir {folder}", 'save ""', "repl-diskless-sync-delay 0"]
         (folder / "conf").write_text("\n".join([*lines, *settings]))
         self.command = ["setpriv", "--pdeathsig", "KILL", SERVER, folder / "conf", *["--sentinel"] * sentinel]
