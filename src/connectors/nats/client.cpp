@@ -14,6 +14,9 @@ namespace {
 constexpr milliseconds kRefusalPeriod{500};
 constexpr milliseconds kPingTimeout{5000};
 constexpr milliseconds kDrainTimeout{1000};
+constexpr milliseconds kRepeatPeriod{2000};
+// A cluster elects a leader within 9 s. A server that is silent for longer can be cut off from it.
+constexpr milliseconds kElectionTime{10'000};
 constexpr size_t kUrgentMax = 16;  // larger batches want throughput, not a short delay
 
 Error refused(const std::string& words) {
@@ -34,6 +37,10 @@ struct Client::Flight {
   Flight(const Flight&) = delete;
   Flight& operator=(const Flight&) = delete;
 
+  bool asks_jetstream() const {
+    return std::ranges::any_of(waiting,
+                               [](const CallPtr& call) { return call && call->asks_jetstream(); });
+  }
   void finish(CallPtr& call) {
     call.reset();
     if (--left == 0) alarm->ring();
@@ -66,10 +73,12 @@ async<Result<void>> Client::connect() {
     });
   });
   const size_t count = server_.addresses.size();
-  const size_t start = server_.shuffles ? shard_.rng.next() % count : 0;
+  size_t start = server_.shuffles ? shard_.rng.next() % count : 0;
+  if (const auto avoided = std::exchange(*server_.avoided, std::nullopt)) start = *avoided + 1;
   Result<void> out;
   for (size_t i = 0; i < count; ++i) {
-    Result<void> tried = co_await connect_to(server_.addresses[(start + i) % count]);
+    address_ = (start + i) % count;
+    Result<void> tried = co_await connect_to(server_.addresses[address_]);
     if (failure_) co_return *failure_;
     if (tried) co_return tried;
     // A refused login says more than a server that is away.
@@ -98,6 +107,10 @@ async<Result<void>> Client::connect_to(Address address) {
   }
 }
 
+void Client::avoid() {
+  if (server_.addresses.size() > 1 && !std::exchange(spent_, true)) *server_.avoided = address_;
+}
+
 void Client::close() { end(Error(ErrorKind::not_connected, "the connection to NATS is closed")); }
 
 void Client::end(Error why) {
@@ -122,6 +135,8 @@ void Client::take_reply(Inbound reply) {
   const std::string_view subject = reply.subject();
   uint64_t number = 0;
   if (!to_number(subject.substr(subject.rfind('.') + 1), number)) return;
+  answered_ = std::max(answered_, number);
+  heard_ = shard_.clock.steady();
   const auto after = flights_.upper_bound(number);
   if (after == flights_.begin()) return;
   Flight& flight = *std::prev(after)->second;
@@ -139,6 +154,8 @@ void Client::take_reply(Inbound reply) {
   if (call->wants == Call::Wants::confirmation && !data.starts_with(R"({"stream":)") &&
       !data.starts_with(R"({"error":{)"))
     return;
+  // The first copy can still be confirmed.
+  if (call->repeated && is_unstored_duplicate(data)) return;
   call->reply = std::move(reply);
   flight.finish(call);
 }
@@ -175,8 +192,11 @@ async<Result<std::string>> Client::ask_for_refusal(bool pings) {
   };
   Result<std::string> out = co_await lane_->get().call(work);
   take();
-  if (!out) end(out.error());
-  if (out && !out->empty()) refused_ = true;
+  if (!out) {
+    avoid();
+    end(out.error());
+  }
+  if (out && !out->empty()) spent_ = true;
   co_return out;
 }
 
@@ -230,19 +250,58 @@ async<> Client::run(Calls calls) {
   }
 
   const Counted awaited(Outside::of(shard_.io).answers);
-  const SteadyTime due = shard_.clock.steady() + server_.timeout;
+  const SteadyTime began = shard_.clock.steady();
+  SteadyTime revive_at = began + kRepeatPeriod;
   while (flight.left > 0) {
-    const auto rest = std::chrono::ceil<milliseconds>(due - shard_.clock.steady());
-    if (rest > milliseconds(0)) {
-      const bool rung = co_await flight.alarm->wait(std::min(rest, kRefusalPeriod));
-      if (!rung) co_await examine(flight, false);
+    const auto rest =
+        std::chrono::ceil<milliseconds>(began + server_.timeout - shard_.clock.steady());
+    if (rest <= milliseconds(0)) break;
+    if (shard_.clock.steady() >= revive_at && is_stalled(flight)) {
+      co_await revive(flight, began);
+      revive_at = shard_.clock.steady() + kRepeatPeriod;
       continue;
     }
-    co_await examine(flight, true);
-    flight.fail_all(Error(ErrorKind::timeout,
-                          "no answer within " + std::to_string(server_.timeout.count()) + " ms",
-                          "see requestTimeout"));
+    const bool rung = co_await flight.alarm->wait(std::min(rest, kRefusalPeriod));
+    if (!rung) co_await examine(flight, false);
   }
+  if (flight.left == 0) co_return;
+  co_await examine(flight, true);
+  Error late(ErrorKind::timeout,
+             "no answer within " + std::to_string(server_.timeout.count()) + " ms",
+             "see requestTimeout");
+  if (flight.asks_jetstream()) {
+    late.blame = Blame::nobody;
+    avoid();
+  }
+  flight.fail_all(late);
+}
+
+// A server that is only slow keeps answering, and does so in order.
+bool Client::is_stalled(const Flight& flight) const {
+  return flight.asks_jetstream() && (shard_.clock.steady() >= heard_ + kRepeatPeriod ||
+                                     answered_ >= flight.first + flight.waiting.size());
+}
+
+async<> Client::revive(Flight& flight, SteadyTime began) {
+  if (server_.addresses.size() > 1) {
+    if (shard_.clock.steady() >= began + std::max(kElectionTime, server_.timeout / 2)) {
+      avoid();
+      co_return flight.fail_all(
+          Error(ErrorKind::not_connected,
+                "JetStream does not answer at " + server_.addresses[address_].place(),
+                std::string(kQuorumHint) + ", or raise requestTimeout"));
+    }
+    co_await examine(flight, true);
+  }
+  if (flight.left == 0) co_return;
+  Calls again = flight.waiting;
+  for (CallPtr& call : again) {
+    if (call && call->repeatable)
+      call->repeated = true;
+    else
+      call.reset();
+  }
+  write(std::move(again), flight.first, false);
 }
 
 // Fails the calls that the server has refused. A ping tells a dead connection from a slow receiver.
@@ -256,9 +315,10 @@ async<> Client::examine(Flight& flight, bool pings) {
       flight.fail(call, refused(*refusal));
 }
 
-async<Result<Inbound>> Client::request(std::string subject, std::string body) {
+async<Result<Inbound>> Client::request(std::string subject, std::string body, Sends sends) {
   const auto call = std::make_shared<Call>(Outbound{std::move(subject), Value(std::move(body))},
-                                           Call::Wants::reply);
+                                           Call::Wants::leader);
+  call->repeatable = sends == Sends::repeatedly;
   Calls calls(1, call);
   co_await run(std::move(calls));
   if (call->failure) co_return *call->failure;

@@ -19,12 +19,18 @@ struct Call : broker::Outgoing {
   enum class Wants : uint8_t {
     nothing,
     reply,
+    leader,        // the reply of JetStream to a request or an acknowledgement
     confirmation,  // a stream's reply; that of a plain subscriber does not count
   };
   Call(Outbound out, Wants answer) : message(std::move(out)), wants(answer) {}
 
+  bool asks_jetstream() const { return wants == Wants::leader || wants == Wants::confirmation; }
+
   Outbound message;
   Wants wants;
+  // It is sent again while JetStream is silent: a cluster drops what it has passed to a dead leader.
+  bool repeatable = false;
+  bool repeated = false;
   Inbound reply;
 };
 using CallPtr = std::shared_ptr<Call>;
@@ -40,6 +46,7 @@ struct Answers {
 
 // Error::type of a request that nobody has subscribed to.
 inline constexpr std::string_view kNoResponders = "no_responders";
+inline constexpr const char* kQuorumHint = "check that most nodes of the cluster run";
 
 // A Lane that starts on first use. It outlives its clients, so that none waits for its thread.
 class LazyLane {
@@ -62,8 +69,11 @@ class Client : public std::enable_shared_from_this<Client> {
 
   // Tries each server once. Errors: not_connected and denied.
   async<Result<void>> connect();
-  // False after a loss, and after the server has refused a subject: libnats never forgets that.
-  bool usable() const { return connected_ && !failure_ && !refused_; }
+  // False after a loss, after avoid(), and after the server has refused a subject: libnats never
+  // forgets that.
+  bool usable() const { return connected_ && !failure_ && !spent_; }
+  // The server does no work. If there are others, the next connection tries them first.
+  void avoid();
   // Why the connection has ended.
   const std::optional<Error>& failure() const { return failure_; }
   size_t payload_max() const { return payload_max_; }
@@ -86,7 +96,9 @@ class Client : public std::enable_shared_from_this<Client> {
   // Returns when each call has its `reply` or its `failure`. One that wants nothing has
   // reached the server then.
   async<> run(Calls calls);
-  async<Result<Inbound>> request(std::string subject, std::string body);
+  // A request to JetStream.
+  enum class Sends : uint8_t { once, repeatedly };
+  async<Result<Inbound>> request(std::string subject, std::string body, Sends sends);
 
   std::function<void(std::vector<Inbound>&)> on_messages;
   std::function<void()> on_closed;
@@ -99,6 +111,8 @@ class Client : public std::enable_shared_from_this<Client> {
   void write(Calls calls, uint64_t first, bool ping_follows);
   async<Result<std::string>> ask_for_refusal(bool pings);
   async<> examine(Flight& flight, bool pings);
+  bool is_stalled(const Flight& flight) const;
+  async<> revive(Flight& flight, SteadyTime began);
   void take();
   void take_reply(Inbound reply);
   void end(Error why);
@@ -111,8 +125,11 @@ class Client : public std::enable_shared_from_this<Client> {
   size_t payload_max_ = 0;
   std::map<uint64_t, Flight*> flights_;  // by the number of their first call
   uint64_t next_number_ = 0;
+  uint64_t answered_ = 0;  // the highest number of a call with a reply
+  SteadyTime heard_{};     // the last reply
+  size_t address_ = 0;
   bool connected_ = false;
-  bool refused_ = false;
+  bool spent_ = false;
   std::optional<Error> failure_;
 };
 

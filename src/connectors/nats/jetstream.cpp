@@ -1,5 +1,7 @@
 #include "connectors/nats/jetstream.hpp"
 
+#include <algorithm>
+
 #include "codec/member.hpp"
 #include "drom/base/json.hpp"
 
@@ -10,11 +12,13 @@ using codec::member;
 
 // From the server's errors.json.
 constexpr int64_t kAccountFull = 10002;
+constexpr int64_t kNoLeader = 10008;
 constexpr int64_t kConsumerNotFound = 10014;
 constexpr int64_t kMessageTooLarge = 10054;
 constexpr int64_t kStreamNotFound = 10059;
 constexpr int64_t kHeadersTooLarge = 10097;
 constexpr int64_t kNsPerMs = 1'000'000;
+constexpr int64_t kReplicaSilentNs = 4000 * kNsPerMs;  // then it can begin an election
 
 int64_t integer_in(const Value& of, std::string_view name) {
   return member(of, name).to_int().value_or(0);
@@ -36,8 +40,11 @@ Result<Value> read_answer(std::string_view text) {
     out.type = kNotFound;
   } else if (code == kMessageTooLarge || code == kHeadersTooLarge) {
     out.kind = ErrorKind::rejected;
+  } else if (code == kNoLeader) {
+    out.kind = ErrorKind::not_connected;
+    out.hint = kQuorumHint;
   } else if (code == kAccountFull || integer_in(error, "code") >= 429) {
-    out.kind = ErrorKind::transient;  // full, or without a leader
+    out.kind = ErrorKind::transient;  // full, or offline
     out.blame = Blame::nobody;
   }
   return out;
@@ -45,11 +52,25 @@ Result<Value> read_answer(std::string_view text) {
 
 async<Result<Value>> ask(Client& client, std::string operation, Object request) {
   const std::string body = request.empty() ? "" : to_json(Value(std::move(request)));
-  const Result<Inbound> reply = co_await client.request("$JS.API." + operation, body);
-  if (reply) co_return read_answer(reply->data());
+  const Result<Inbound> reply =
+      co_await client.request("$JS.API." + operation, body, Client::Sends::repeatedly);
+  if (reply) {
+    Result<Value> answer = read_answer(reply->data());
+    if (!answer && answer.error().kind == ErrorKind::not_connected) client.avoid();
+    co_return answer;
+  }
   if (reply.error().type != kNoResponders) co_return reply.error();
+  client.avoid();
   co_return Error(ErrorKind::not_connected, "JetStream does not answer",
                   "start the server with -js, and enable JetStream for the account");
+}
+
+// A leader that is cut off from its replicas answers for up to 20 s as if there were no messages.
+bool has_leader(const Value& cluster) {
+  const List replicas = items(cluster, "replicas");
+  const auto silent = std::ranges::count_if(
+      replicas, [](const Value& one) { return integer_in(one, "active") > kReplicaSilentNs; });
+  return !member(cluster, "leader").is_null() && 2 * silent <= std::ssize(replicas);
 }
 
 // What keeps a source from using the consumer; empty if nothing does.
@@ -74,9 +95,17 @@ bool read_confirmation(Call& call) {
     return false;
   }
   const std::string_view answer = call.reply.data();
+  if (is_unstored_duplicate(answer)) {
+    call.failure = Error(
+        ErrorKind::transient, "the stream knows the id of the message, but has not stored it",
+        "NATS 2.10 takes a message that it has refused only after the stream's duplicate_window; "
+        "shorten that, or give the stream more room");
+    call.failure->blame = Blame::nobody;
+    return false;
+  }
   // Quotes in a text are escaped, so these are names.
   if (answer.starts_with(R"({"stream":)"))
-    return answer.find(R"("duplicate":)") != std::string_view::npos;
+    return !call.repeated && answer.find(R"("duplicate":)") != std::string_view::npos;
   const Result<Value> read = read_answer(answer);
   call.failure = read ? Error(ErrorKind::transient, "JetStream has not confirmed") : read.error();
   return false;
@@ -139,6 +168,10 @@ async<Result<ConsumerInfo>> consumer_info(Client& client, const Options& options
                     "change the consumer, or choose another durableName");
   ConsumerInfo out;
   out.delivered = integer_in(member(*answer, "delivered"), "stream_seq");
+  out.serial = integer_in(member(*answer, "delivered"), "consumer_seq");
+  out.created = member(*answer, "created").to_text();
+  out.clustered = !items(member(*answer, "cluster"), "replicas").empty();
+  out.has_leader = has_leader(member(*answer, "cluster"));
   out.floor = integer_in(member(*answer, "ack_floor"), "stream_seq");
   out.unacknowledged = integer_in(*answer, "num_ack_pending");
   out.undelivered = integer_in(*answer, "num_pending");

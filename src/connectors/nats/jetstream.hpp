@@ -21,6 +21,7 @@ async<Result<void>> ensure_stream(Client& client, std::string name,
 
 struct ConsumerInfo {
   int64_t delivered = 0;       // the highest sequence that any process has got
+  int64_t serial = 0;          // of the last delivery
   int64_t floor = 0;           // all up to this sequence are acknowledged
   int64_t unacknowledged = 0;  // delivered ones
   int64_t undelivered = 0;
@@ -28,6 +29,9 @@ struct ConsumerInfo {
   milliseconds ack_wait{};
   int64_t batch_max = 0;       // of a pull; 0: no limit
   milliseconds expires_max{};  // the same
+  std::string created;
+  bool clustered = false;
+  bool has_leader = false;
 };
 
 // Fails as denied for a consumer whose settings would lose messages.

@@ -179,9 +179,19 @@ std::optional<Metadata> parse_metadata(std::string_view reply) {
   if (count != 9 && count != 11) return std::nullopt;
   Metadata out;
   if (to_number(tokens[count - 5], out.deliveries) && to_number(tokens[count - 4], out.sequence) &&
-      to_number(tokens[count - 2], out.stored_ns))
+      to_number(tokens[count - 3], out.serial) && to_number(tokens[count - 2], out.stored_ns))
     return out;
   return std::nullopt;
+}
+
+// Up to 2.10 it looks like a confirmation, but has the sequence 0.
+bool is_unstored_duplicate(std::string_view answer) {
+  if (!answer.starts_with(R"({"stream":)"))
+    return answer.find(R"("err_code":10158)") != std::string_view::npos;
+  constexpr std::string_view kSequence = R"("seq":)";
+  size_t at = answer.find(kSequence);
+  if (at != std::string_view::npos) at = answer.find_first_not_of(' ', at + kSequence.size());
+  return at == std::string_view::npos || answer[at] == '0';
 }
 
 }  // namespace drom::nats

@@ -70,10 +70,15 @@ std::string_view subject_fault(std::string_view subject, SubjectUse use);
 // True if a subject can match both, which can have wildcards.
 bool subjects_overlap(std::string_view a, std::string_view b);
 
+// True for the answer of a replicated stream that knows an id but has not stored its message: that is
+// under way, or was refused, or has found no quorum.
+bool is_unstored_duplicate(std::string_view answer);
+
 // What the reply subject of a JetStream message says of it.
 struct Metadata {
   int64_t deliveries = 0;
   int64_t sequence = 0;  // in the stream
+  int64_t serial = 0;    // counts all deliveries of the consumer
   int64_t stored_ns = 0;
 };
 std::optional<Metadata> parse_metadata(std::string_view reply);

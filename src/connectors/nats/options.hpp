@@ -35,6 +35,8 @@ struct Server : ServerSettings {
   std::string id() const;
 
   credentials::Login login;  // a secret without a user is a token
+  // The address that the next connection tries last. The copies share it.
+  std::shared_ptr<std::optional<size_t>> avoided = std::make_shared<std::optional<size_t>>();
 };
 
 struct Options {

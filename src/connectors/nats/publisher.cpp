@@ -12,6 +12,7 @@ constexpr std::chrono::seconds kDuplicateLogPeriod{10};
 
 // The connection of all targets with the same settings, so that `toD` needs none for each subject.
 struct SharedLink {
+  Server server;
   std::shared_ptr<LazyLane> lane;
   std::shared_ptr<Gate> connecting;
   std::shared_ptr<Client> client = nullptr;
@@ -76,6 +77,7 @@ class NatsPublisher final : public broker::Publisher {
       if (!key) return key.error();
       if (!id) return id.error();
       if (!key->empty()) out->message.add(kKeyField, std::move(*key));
+      out->repeatable = o_.deduplicates;
       if (o_.deduplicates) out->message.add(kIdField, scoped(id->empty() ? identity.id : *id));
     }
     out->bytes = out->message.size();
@@ -104,6 +106,7 @@ class NatsPublisher final : public broker::Publisher {
     const std::shared_ptr<Client> client = link_->client;
     co_await client->run(std::move(calls));
     if (!o_.jetstream) co_return;
+    if (std::ranges::any_of(batch, is_unheard)) co_await tell_outage(*client, batch);
     std::vector<Inbound> read;
     read.reserve(batch.size());
     for (const broker::OutgoingPtr& one : batch) {
@@ -122,6 +125,23 @@ class NatsPublisher final : public broker::Publisher {
   }
 
  private:
+  static bool is_unheard(const broker::OutgoingPtr& one) {
+    return one->failure && one->failure->type == kNoResponders;
+  }
+
+  // To a publisher, a stream without a leader looks like a missing one.
+  async<> tell_outage(Client& client, const std::vector<broker::OutgoingPtr>& batch) {
+    const Result<std::string> stream = co_await find_stream(client, o_.subject);
+    if (!stream && stream.error().type == kNotFound) co_return;
+    client.avoid();
+    if (!stream && stream.error().kind == ErrorKind::denied) co_return;  // the user may not ask
+    const Error why = stream ? Error(ErrorKind::not_connected,
+                                     "the stream " + *stream + " has no leader", kQuorumHint)
+                             : stream.error();
+    for (const broker::OutgoingPtr& one : batch)
+      if (is_unheard(one)) one->failure = why;
+  }
+
   // An id counts for the whole stream, and one event can go to several of its subjects.
   std::string scoped(std::string_view id) const {
     std::string out;
@@ -134,7 +154,7 @@ class NatsPublisher final : public broker::Publisher {
     const Gate::Permit turn = co_await link_->connecting->acquire();
     if (link_->client && link_->client->usable()) co_return link_->client;
     if (!uses_) co_return Error(ErrorKind::cancelled, "the route has stopped");
-    const auto client = std::make_shared<Client>(shard_, o_.server, link_->lane);
+    const auto client = std::make_shared<Client>(shard_, link_->server, link_->lane);
     link_->client = client;
     const Result<void> connected = co_await client->connect();
     if (!connected) co_return connected.error();
@@ -165,7 +185,8 @@ Result<std::unique_ptr<Producer>> make_publisher(const Options& options, BuildCo
   auto& links = context.shared<SharedLinks>([] { return std::make_shared<SharedLinks>(); });
   std::shared_ptr<SharedLink>& link = links[options.server.id()];
   if (!link)
-    link = std::make_shared<SharedLink>(SharedLink{std::make_shared<LazyLane>(context.io()),
+    link = std::make_shared<SharedLink>(SharedLink{options.server,
+                                                   std::make_shared<LazyLane>(context.io()),
                                                    std::make_shared<Gate>(context.clock())});
   return broker::make_target(
       {.uri = options.uri,

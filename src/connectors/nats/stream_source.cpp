@@ -22,6 +22,7 @@ using broker::Deliveries;
 constexpr milliseconds kServerDelay{1000};  // by which its timers can be late
 constexpr milliseconds kGatherPeriod{100};
 constexpr int kProbesMax = 16;  // in one ack_wait; each can bring a newer message, which must wait
+constexpr int64_t kRecallMax = 10'000;  // sequences
 
 struct Pulled final : broker::Delivery {
   Inbound message;
@@ -29,6 +30,18 @@ struct Pulled final : broker::Delivery {
   Result<Inbound::Fields> fields = Inbound::Fields();
 };
 using PulledPtr = std::shared_ptr<Pulled>;
+
+// What a consumer has delivered, to whichever process.
+struct Progress {
+  int64_t sequence = 0;
+  int64_t serial = 0;
+};
+
+// A pull whose end was never heard. It can have taken `count` messages after `from`.
+struct LostPull {
+  Progress from;
+  size_t count = 0;
+};
 
 // What the subscriptions of one source share.
 struct StreamSource {
@@ -40,6 +53,9 @@ struct StreamSource {
   // they can be with another process by then.
   Answers unsettled{};
   SteadyTime unsettled_until{};
+  std::optional<LostPull> lost{};
+  bool shared = false;                      // another process has been seen to read the consumer
+  std::optional<std::string> replicated{};  // when the consumer was created, if it has replicas
 };
 
 std::string_view reply_of(const broker::DeliveryPtr& delivery) {
@@ -69,6 +85,7 @@ class PullSubscription final : public broker::Subscription {
     done = co_await refresh();
     if (!done && done.error().type == kNotFound) {
       source_->unsettled = Answers();
+      source_->lost.reset();
       done = co_await create_consumer(*client_, o_, stream_);
       if (done) done = co_await refresh();
     }
@@ -82,7 +99,8 @@ class PullSubscription final : public broker::Subscription {
 
   async<Result<Deliveries>> fetch(size_t max) override {
     Result<void> done;
-    if (!std::exchange(gathered_, true)) done = co_await gather();
+    if (!gathered_) done = co_await gather();
+    gathered_ = done.ok();
     if (done && arrived_.empty()) done = co_await pull(max, o_.pull_timeout);
     if (!done) co_return done.error();
     Deliveries out;
@@ -135,10 +153,10 @@ class PullSubscription final : public broker::Subscription {
     // A pull that waits would get the messages again.
     co_await client_->stop_listening();
     const Deliveries all = with_own(held);
+    // Only the leader knows of a plain NAK. One with a delay also holds for its successor.
+    if (info_.clustered && settled_) client_->send(answer(all, "-NAK 1ns"));
     const Result<void> released = co_await settle(all, "-NAK");
-    if (released) co_return released;
-    source_->unsettled = answer(all, "-NAK");
-    source_->unsettled_until = refreshed_ + info_.ack_wait;
+    handed_back_ |= released.ok();
     co_return released;
   }
 
@@ -146,10 +164,36 @@ class PullSubscription final : public broker::Subscription {
     interrupted_ = true;
     changed_->ring();
   }
-  void close() override { client_->close(); }
+  void close() override {
+    if (!std::exchange(closed_, true)) note_leftovers();
+    client_->close();
+  }
 
  private:
   static constexpr milliseconds kRenewPeriodMax{5000};
+
+  void note_leftovers() {
+    if (gathered_ && owed_ > 0) source_->lost = LostPull{seen_, owed_};
+    const Deliveries all = with_own(unsettled());
+    if (handed_back_ || all.empty()) return;
+    source_->unsettled = answer(all, "-NAK");
+    source_->unsettled_until = refreshed_ + info_.ack_wait;
+  }
+
+  // Asks for the messages that went to a dead node, which would otherwise return after ack_wait. With
+  // any sign of another process they can be running there.
+  void recall_lost() {
+    const std::optional<LostPull> lost = std::exchange(source_->lost, std::nullopt);
+    if (!lost || source_->shared || info_.pulls > 0 ||
+        info_.delivered - lost->from.sequence > kRecallMax ||
+        std::cmp_greater(info_.serial - lost->from.serial, lost->count))
+      return;
+    Answers recall{"-NAK"};
+    for (int64_t sequence = lost->from.sequence + 1; sequence <= info_.delivered; ++sequence)
+      recall.add("$JS.ACK." + stream_ + "." + o_.group + ".1." + std::to_string(sequence) + "." +
+                 std::to_string(info_.serial) + ".0.0");
+    client_->send(std::move(recall));
+  }
 
   async<Result<void>> find_streams() {
     stream_ = o_.stream;
@@ -174,6 +218,15 @@ class PullSubscription final : public broker::Subscription {
   async<Result<void>> refresh() {
     const Result<ConsumerInfo> info = co_await consumer_info(*client_, o_, stream_);
     if (!info) co_return info.error();
+    // A node that has just started answers with old numbers or none, which would end gather() early.
+    if (!info->has_leader &&
+        (info->clustered || (info->serial == 0 && info->created == source_->replicated))) {
+      client_->avoid();
+      co_return Error(ErrorKind::not_connected, "the consumer " + o_.group + " has no leader",
+                      kQuorumHint);
+    }
+    if (info->clustered) source_->replicated = info->created;
+    if (gathered_ && info->pulls > 1) source_->shared = true;
     info_ = *info;
     refreshed_ = clock_.steady();
     source_->state->lag = info_.undelivered + info_.unacknowledged;
@@ -203,6 +256,7 @@ class PullSubscription final : public broker::Subscription {
       done = co_await pause(o_.pull_timeout);
       if (done) done = co_await refresh();
     }
+    if (done) recall_lost();
     const int64_t last = info_.delivered;
     const SteadyTime all_due = clock_.steady() + info_.ack_wait + kServerDelay;
     SteadyTime probe_at{};
@@ -221,7 +275,10 @@ class PullSubscription final : public broker::Subscription {
         const bool all_here = newer || arrived_.size() == before;
         sort_arrived();
         // The rest is with processes that live.
-        if (all_here && now >= all_due) break;
+        if (all_here && now >= all_due) {
+          source_->shared = true;
+          break;
+        }
         count = all_here ? 1 : std::min(count * 2, o_.source.prefetch);
         if (newer) probe_at = now + info_.ack_wait / kProbesMax;
         if (all_here && !std::exchange(told, true))
@@ -246,6 +303,7 @@ class PullSubscription final : public broker::Subscription {
   async<Result<void>> pull(size_t count, milliseconds expires) {
     if (const Result<void> usable = check(); !usable) co_return usable;
     if (owed_ == 0) {
+      see({info_.delivered, info_.serial});
       owed_ = info_.batch_max > 0 ? std::min(count, static_cast<size_t>(info_.batch_max)) : count;
       if (info_.expires_max.count() > 0) expires = std::min(expires, info_.expires_max);
       pull_subject_ = client_->own_subject() + "." + std::to_string(++pulls_);
@@ -268,19 +326,34 @@ class PullSubscription final : public broker::Subscription {
     }
     if (!check() || owed_ == 0 || arrived_.size() > before) co_return check();
     // A pull can vanish without a word, as when the leader changes or the user may not pull.
-    owed_ = 0;
-    co_return co_await client_->ping();
+    Result<void> alive = co_await client_->ping();
+    if (alive) alive = co_await refresh();
+    if (alive && (!check() || owed_ == 0 || arrived_.size() > before)) co_return check();
+    // Messages can have vanished with it, so a new subscription must gather.
+    client_->avoid();
+    refusal_ = alive ? Error(ErrorKind::not_connected, "JetStream has not answered a pull")
+                     : alive.error();
+    co_return refusal_;
+  }
+
+  void see(Progress progress) {
+    seen_ = {std::max(seen_.sequence, progress.sequence), std::max(seen_.serial, progress.serial)};
   }
 
   void receive(std::vector<Inbound>& messages) {
     for (Inbound& message : messages) {
       if (const std::optional<Metadata> metadata = parse_metadata(message.reply())) {
+        if (gathered_ && metadata->serial > seen_.serial + 1) source_->shared = true;
+        see({metadata->sequence, metadata->serial});
         arrived_.push_back(pulled_of(std::move(message), *metadata));
         owed_ -= owed_ > 0 ? 1 : 0;
       } else if (message.subject() == pull_subject_) {
-        owed_ = 0;
         const int status = message.status();
-        if (status == 404 || status == 408) continue;  // no messages came
+        if (status == 404 || status == 408) {  // no messages came
+          owed_ = 0;
+          continue;
+        }
+        client_->avoid();
         refusal_ = Error(ErrorKind::not_connected,
                          "JetStream has ended a pull: " + std::to_string(status) + " " +
                              std::string(message.field("Description")));
@@ -314,15 +387,18 @@ class PullSubscription final : public broker::Subscription {
     return held;
   }
 
-  // The server works through the answers in their order, so the last one confirms all.
+  // The server works through the answers in their order, so the last one confirms all. They are sent
+  // once, since a new leader need not know the deliveries.
   async<Result<void>> settle(const Deliveries& messages, const char* word) {
     if (messages.empty()) co_return Result<void>();
+    if (!settled_) co_return settled_;  // another wait would delay the next subscription
     client_->send(answer(std::span(messages).first(messages.size() - 1), word));
-    const Result<Inbound> last =
-        co_await client_->request(std::string(reply_of(messages.back())), word);
+    const Result<Inbound> last = co_await client_->request(std::string(reply_of(messages.back())),
+                                                           word, Client::Sends::once);
     if (last) co_return Result<void>();
-    if (last.error().type != kNoResponders) co_return last.error();
-    co_return Error(ErrorKind::not_connected, "the consumer " + o_.group + " is gone");
+    if (last.error().type != kNoResponders) co_return settled_ = last.error();
+    co_return Error(ErrorKind::not_connected,
+                    "the consumer " + o_.group + " is gone, or has no leader");
   }
 
   CallPtr copy_of(const broker::DeadLetter& letter) const {
@@ -361,7 +437,11 @@ class PullSubscription final : public broker::Subscription {
   std::string pull_subject_;
   SteadyTime pull_end_{};
   Result<void> refusal_;
+  Result<void> settled_;
+  Progress seen_;
   bool gathered_ = false;
+  bool handed_back_ = false;
+  bool closed_ = false;
   bool interrupted_ = false;
 };
 
@@ -380,6 +460,7 @@ std::unique_ptr<Consumer> make_stream_source(const Options& options, BuildContex
   const auto source = std::make_shared<StreamSource>(StreamSource{
       options, context.shard(), parts.state, std::make_shared<LazyLane>(context.io())});
   parts.subscribe = [source] { return std::make_unique<PullSubscription>(source); };
+  parts.stopped = [source] { source->lost.reset(); };
   return broker::make_source(std::move(parts), context);
 }
 

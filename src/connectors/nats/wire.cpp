@@ -90,7 +90,9 @@ struct Wire::Listener {
     const char* why = nullptr;
     natsConnection_GetLastError(connection, &why);
     Error error = lost(why && *why ? why : "it was closed");
-    self->wire->tell([&](News& news) { news.end = std::move(error); });
+    self->wire->tell([&](News& news) {
+      if (!news.end) news.end = std::move(error);
+    });
   }
 
   std::shared_ptr<Wire> wire;
@@ -231,7 +233,13 @@ void Wire::hurry(uint64_t turn) {
 Result<void> Wire::ping(milliseconds timeout) {
   const natsStatus status = natsConnection_FlushTimeout(connection_, timeout.count());
   if (status == NATS_OK) return {};
-  return lost(status == NATS_TIMEOUT ? "the server does not answer" : text_of(status));
+  Error error = lost(status == NATS_TIMEOUT ? "the server does not answer" : text_of(status));
+  // Each ping that waits behind this one would take as long, and delay the next connection.
+  tell([&](News& news) {
+    if (!news.end) news.end = error;
+  });
+  natsConnection_Close(connection_);
+  return error;
 }
 
 std::string Wire::refusal() {

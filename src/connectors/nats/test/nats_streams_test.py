@@ -108,6 +108,25 @@ class Streams(Case):
         self.until_out("abc")
         self.assertEqual(self.nats.bodies("dead"), [])
 
+    def test_a_duplicate_that_was_never_stored_is_no_confirmation_and_costs_no_attempt(self):
+        under_way = b'{"error":{"code":409,"err_code":10158,"description":"duplicate message id is in process"}}'
+        answers = [b'{"stream":"S","seq":10,"duplicate": true}', under_way, *[b'{"stream":"S","seq":0,"duplicate": true}'] * 2]
+        sent = self.nats.listen("cluster", lambda _: answers.pop() if answers[1:] else answers[0])
+        self.nats.add("a")
+        self.start(route(source(nackWait="1ms", maxDeliver=1, deadLetterSubject="dead", jetstreamName="in"), {"to": stream("cluster")}, OUT))
+        self.until_out("a")
+        self.assertEqual((len(answers), len({one.headers["Nats-Msg-Id"] for one in sent})), (1, 1))
+
+    def test_a_message_that_vanishes_in_the_cluster_is_sent_again(self):
+        sent = self.nats.listen("cluster", lambda _: b'{"stream":"S","seq":1}' if sent[1:] else b"")
+        self.assertEqual(self.start(served("send", {"to": stream("cluster")})).post("send", "a"), "a")
+
+    def test_a_server_that_does_no_work_is_left_for_the_next(self):
+        both = {"servers": Nats(self, "# no JetStream").address + ",{{nats}}", "noRandomizeServers": "true"}
+        self.nats.add("a")
+        self.start(route(source(nackWait="1ms", **both), {"to": stream("out", **both)}))
+        self.until_out("a")
+
     def test_a_message_that_is_too_large_fails_alone(self):
         self.nats.stream("small", max_msg_size=500)
         drom = self.start(served("out", OUT), served("small", {"to": stream("small")}))
