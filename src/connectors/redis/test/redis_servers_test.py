@@ -1,4 +1,5 @@
 """TLS, ACL users, Sentinel and cluster. Argument: the program `drom`."""
+import signal
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 
@@ -138,6 +139,14 @@ class Servers(Case):
         self.until(lambda: nodes[3]("CLUSTER", "REPLICATE", nodes[0]("CLUSTER", "MYID")), "OK")
         self.until(lambda: all("cluster_state:ok" in node("CLUSTER", "INFO") for node in nodes))
         return nodes
+
+    def test_a_frozen_node_of_a_cluster_is_left_when_its_slots_have_moved(self):
+        nodes = self.cluster()
+        drom = self.start(served("set", to("SET", key="b")), clusterNodes=nodes[0].address, commandTimeout="1h", connectTimeout="1h")
+        self.assertEqual(drom.post("set", "x"), "x")
+        nodes[0].process.send_signal(signal.SIGSTOP)
+        nodes[3]("CLUSTER", "FAILOVER", "TAKEOVER")
+        self.until(lambda: drom.post("set", "y"), "y")
 
     def test_a_cluster_serves_all_parts_through_a_migration_and_a_failover(self):
         nodes = self.cluster()

@@ -15,7 +15,7 @@ NEVER_MS = 600_000  # sentinels are impatient only during a fault, so that a bus
 
 
 def events(pattern, text):
-    return {(int(key), int(number)) for key, number in re.findall(pattern, text, re.S)}
+    return {(int(key), int(number)) for key, number in re.findall(pattern, text, re.DOTALL)}
 
 
 def eventually(condition, what):
