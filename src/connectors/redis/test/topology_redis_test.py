@@ -116,8 +116,8 @@ class Campaign(Case):
 
     def restarts(self):
         for node in self.nodes + self.sentinels:
-            node.process.terminate()
-            node.process.wait()
+            # A replica refuses to stop while it writes its first append-only file.
+            until(lambda process=node.process: process.terminate() or process.poll() is not None, "the node stops")
             node.start()
             self.await_all()
         self.catch_up("all have restarted in turn")
