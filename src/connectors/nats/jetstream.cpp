@@ -66,11 +66,11 @@ async<Result<Value>> ask(Client& client, std::string operation, Object request) 
 }
 
 // A leader that is cut off from its replicas answers for up to 20 s as if there were no messages.
-bool has_leader(const Value& cluster) {
+std::string leader_of(const Value& cluster) {
   const List replicas = items(cluster, "replicas");
   const auto silent = std::ranges::count_if(
       replicas, [](const Value& one) { return integer_in(one, "active") > kReplicaSilentNs; });
-  return !member(cluster, "leader").is_null() && 2 * silent <= std::ssize(replicas);
+  return 2 * silent <= std::ssize(replicas) ? member(cluster, "leader").to_text() : "";
 }
 
 // What keeps a source from using the consumer; empty if nothing does.
@@ -171,7 +171,7 @@ async<Result<ConsumerInfo>> consumer_info(Client& client, const Options& options
   out.serial = integer_in(member(*answer, "delivered"), "consumer_seq");
   out.created = member(*answer, "created").to_text();
   out.clustered = !items(member(*answer, "cluster"), "replicas").empty();
-  out.has_leader = has_leader(member(*answer, "cluster"));
+  out.leader = leader_of(member(*answer, "cluster"));
   out.floor = integer_in(member(*answer, "ack_floor"), "stream_seq");
   out.unacknowledged = integer_in(*answer, "num_ack_pending");
   out.undelivered = integer_in(*answer, "num_pending");

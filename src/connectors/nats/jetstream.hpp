@@ -31,7 +31,7 @@ struct ConsumerInfo {
   milliseconds expires_max{};  // the same
   std::string created;
   bool clustered = false;
-  bool has_leader = false;
+  std::string leader;  // empty: none, or no cluster
 };
 
 // Fails as denied for a consumer whose settings would lose messages.

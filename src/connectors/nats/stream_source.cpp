@@ -22,6 +22,7 @@ using broker::Deliveries;
 constexpr milliseconds kServerDelay{1000};  // by which its timers can be late
 constexpr milliseconds kGatherPeriod{100};
 constexpr int kProbesMax = 16;  // in one ack_wait; each can bring a newer message, which must wait
+constexpr int kSilencesMax = 2;
 constexpr int64_t kRecallMax = 10'000;  // sequences
 
 struct Pulled final : broker::Delivery {
@@ -219,7 +220,7 @@ class PullSubscription final : public broker::Subscription {
     const Result<ConsumerInfo> info = co_await consumer_info(*client_, o_, stream_);
     if (!info) co_return info.error();
     // A node that has just started answers with old numbers or none, which would end gather() early.
-    if (!info->has_leader &&
+    if (info->leader.empty() &&
         (info->clustered || (info->serial == 0 && info->created == source_->replicated))) {
       client_->avoid();
       co_return Error(ErrorKind::not_connected, "the consumer " + o_.group + " has no leader",
@@ -304,6 +305,7 @@ class PullSubscription final : public broker::Subscription {
     if (const Result<void> usable = check(); !usable) co_return usable;
     if (owed_ == 0) {
       see({info_.delivered, info_.serial});
+      pull_leader_ = info_.leader;
       owed_ = info_.batch_max > 0 ? std::min(count, static_cast<size_t>(info_.batch_max)) : count;
       if (info_.expires_max.count() > 0) expires = std::min(expires, info_.expires_max);
       pull_subject_ = client_->own_subject() + "." + std::to_string(++pulls_);
@@ -329,7 +331,14 @@ class PullSubscription final : public broker::Subscription {
     Result<void> alive = co_await client_->ping();
     if (alive) alive = co_await refresh();
     if (alive && (!check() || owed_ == 0 || arrived_.size() > before)) co_return check();
-    // Messages can have vanished with it, so a new subscription must gather.
+    // A healthy server of 2.9 drops a pull now and then. In a cluster messages can
+    // have vanished too, and a new subscription must gather them.
+    const bool swallowed = !info_.leader.empty() && info_.serial > seen_.serial &&
+                           (info_.leader != pull_leader_ || !source_->shared);
+    if (alive && !swallowed && silences_left_-- > 0) {
+      owed_ = 0;
+      co_return alive;
+    }
     client_->avoid();
     refusal_ = alive ? Error(ErrorKind::not_connected, "JetStream has not answered a pull")
                      : alive.error();
@@ -341,6 +350,7 @@ class PullSubscription final : public broker::Subscription {
   }
 
   void receive(std::vector<Inbound>& messages) {
+    silences_left_ = kSilencesMax;
     for (Inbound& message : messages) {
       if (const std::optional<Metadata> metadata = parse_metadata(message.reply())) {
         if (gathered_ && metadata->serial > seen_.serial + 1) source_->shared = true;
@@ -435,6 +445,8 @@ class PullSubscription final : public broker::Subscription {
   size_t owed_ = 0;                // messages that the open pull can still bring
   uint64_t pulls_ = 0;
   std::string pull_subject_;
+  std::string pull_leader_;
+  int silences_left_ = 0;  // pulls that may yet vanish in a row
   SteadyTime pull_end_{};
   Result<void> refusal_;
   Result<void> settled_;
