@@ -1,5 +1,7 @@
 """TLS, ACL users, Sentinel and cluster. Argument: the program `drom`."""
+import signal
 import subprocess
+from concurrent.futures import ThreadPoolExecutor
 
 from doctor import doctor, sending
 from redis_support import OUT, PROGRAM, Case, Redis, Refused, bean, main, pairs, route, served, to, uri
@@ -104,6 +106,26 @@ class Servers(Case):
             self.until(lambda: "connected_slaves:0" in self.redis("INFO", "replication"))
         self.fail_over(disturb)
 
+    def test_a_master_that_most_sentinels_have_replaced_confirms_nothing(self):
+        other, sentinels = Redis(self), [Redis(self, f"sentinel monitor m 127.0.0.1 {self.redis.port} 9", sentinel=True) for _ in range(3)]
+
+        def name(master, *by):
+            for sentinel in by:
+                sentinel("SENTINEL", "REMOVE", "m")
+                sentinel("SENTINEL", "MONITOR", "m", "127.0.0.1", master.port, 9)
+
+        drom = self.start(served("add", OUT), sentinels=",".join(one.address for one in sentinels), master="m", commandTimeout="1h")
+        self.assertEqual(drom.post("add", "a"), "1")
+        self.assertIn("set minReplicas=1", drom.log())
+        self.redis("CLIENT", "PAUSE", 3_600_000, "WRITE")
+        with ThreadPoolExecutor() as pool:
+            waiting = pool.submit(drom.post, "add", "b")
+            self.until(lambda: "cmd=rpush" in "".join(one for one in self.redis("CLIENT", "LIST").splitlines() if "flags=b" in one))
+            name(other, *sentinels[1:])
+            self.assertIn("has moved to " + other.address, waiting.result())
+        self.redis("CLIENT", "UNPAUSE")
+        self.assertEqual((drom.post("add", "b"), other.list("out")), ("1", ["b"]))
+
     def cluster(self):
         """Three masters, and a replica of the first."""
         buses = [free_port() for _ in range(4)]
@@ -117,6 +139,14 @@ class Servers(Case):
         self.until(lambda: nodes[3]("CLUSTER", "REPLICATE", nodes[0]("CLUSTER", "MYID")), "OK")
         self.until(lambda: all("cluster_state:ok" in node("CLUSTER", "INFO") for node in nodes))
         return nodes
+
+    def test_a_frozen_node_of_a_cluster_is_left_when_its_slots_have_moved(self):
+        nodes = self.cluster()
+        drom = self.start(served("set", to("SET", key="b")), clusterNodes=nodes[0].address, commandTimeout="1h", connectTimeout="1h")
+        self.assertEqual(drom.post("set", "x"), "x")
+        nodes[0].process.send_signal(signal.SIGSTOP)
+        nodes[3]("CLUSTER", "FAILOVER", "TAKEOVER")
+        self.until(lambda: drom.post("set", "y"), "y")
 
     def test_a_cluster_serves_all_parts_through_a_migration_and_a_failover(self):
         nodes = self.cluster()
