@@ -57,18 +57,22 @@ bool PartitionWindow::receive(Partition partition, int64_t offset, Payload paylo
   if (!assigned(partition)) return false;
   Slot& slot = slots_[partition];
   if (slot.retired) return false;
-  if (offset <= slot.received) {
-    slot.log = slot.base + slot.entries.size();
-    slot.prefix = offset;
-    slot.end = slot.sent = slot.acked = -1;
-    ++slot.epoch;  // invalidates commits of the old log
-  }
+  if (offset <= slot.received) rewind(partition, offset);
   slot.received = offset;
   slot.entries.push_back(Entry{offset, std::move(payload), bytes});
   ++held_;
   held_bytes_ += bytes;
   activate(partition, slot);
   return true;
+}
+
+void PartitionWindow::rewind(Partition partition, int64_t offset) {
+  if (!assigned(partition)) return;
+  Slot& slot = slots_[partition];
+  slot.log = slot.base + slot.entries.size();
+  slot.prefix = offset;
+  slot.received = slot.end = slot.sent = slot.acked = -1;
+  ++slot.epoch;  // invalidates commits of the old log
 }
 
 int64_t PartitionWindow::received(Partition partition) const {

@@ -61,6 +61,8 @@ class PartitionWindow {
 
   // False: refused, because the partition is not ours.
   bool receive(Partition partition, int64_t offset, Payload payload, size_t bytes = 0);
+  // The log has lost its end, and goes on at `offset`.
+  void rewind(Partition partition, int64_t offset);
   // The highest offset that was received; -1: none.
   int64_t received(Partition partition) const;
   // The log has been read up to `offset` (exclusive). Offsets after the last record can belong to

@@ -1,11 +1,18 @@
 #include "observe/timed_producer.hpp"
 
+#include <algorithm>
+
+#include "spi/late_send.hpp"
+
 namespace drom {
 
 async<> TimedProducer::run(Batch& batch, Scope& scope) {
-  const SteadyTime began = scope.clock.steady();
+  const bool resumes = !batch.empty() && is_late(batch.front());
+  const SteadyTime began =
+      resumes ? attached<LateSend>(batch.front())->began : scope.clock.steady();
   co_await inner_->run(batch, scope);
-  took_.add(scope.clock.steady() - began, batch.size());
+  const auto late = static_cast<size_t>(std::ranges::count_if(batch, is_late));
+  took_.add(scope.clock.steady() - began, batch.size() - late);
 }
 
 }  // namespace drom

@@ -3,6 +3,7 @@
 #include <cstring>
 
 #include "model/attachment.hpp"
+#include "spi/late_send.hpp"
 #include "spi/postponed.hpp"
 #include "spi/recall.hpp"
 
@@ -11,7 +12,7 @@ namespace {
 
 struct RolledBack {};
 
-// The spans of the nested steps in which an exchange is postponed, the outermost last.
+// The spans of the nested steps in which an exchange is postponed or late, the outermost last.
 struct PausedSpans {
   std::vector<OpenSpan> spans;
 };
@@ -50,6 +51,12 @@ bool take_rollback(Exchange& exchange) {
   return true;
 }
 
+void pause_span(OpenSpan span, Exchange& exchange) {
+  leave_span(span, exchange);
+  if (!attached<PausedSpans>(exchange)) attach(exchange, std::make_shared<PausedSpans>());
+  attached<PausedSpans>(exchange)->spans.push_back(std::move(span));
+}
+
 bool resume_span(const Probe& probe, OpenSpan& span, Exchange& exchange) {
   const std::shared_ptr<PausedSpans> paused = attached<PausedSpans>(exchange);
   if (!paused || paused->spans.empty() || paused->spans.back().probe != &probe) return false;
@@ -84,7 +91,7 @@ void OpenSpans::begin(Probe& probe) {
   spans_.reserve(exchanges().size());
   for (Exchange& exchange : exchanges()) {
     OpenSpan& span = spans_.emplace_back();
-    if (plain_turn.resumes && resume_span(probe, span, exchange)) continue;
+    if ((plain_turn.resumes || is_late(exchange)) && resume_span(probe, span, exchange)) continue;
     if (probe.owns_unit) take_rollback(exchange);
     span.probe = &probe;
     span.began = now;
@@ -133,10 +140,7 @@ void OpenSpans::compact() {
 void OpenSpans::pause_postponed() {
   for (size_t i = 0; i < spans_.size(); ++i) {
     Exchange& exchange = exchanges()[i];
-    if (!is_postponed(exchange)) continue;
-    leave_span(spans_[i], exchange);
-    if (!attached<PausedSpans>(exchange)) attach(exchange, std::make_shared<PausedSpans>());
-    attached<PausedSpans>(exchange)->spans.push_back(take(i));
+    if (is_postponed(exchange)) pause_span(take(i), exchange);
   }
 }
 
@@ -159,6 +163,10 @@ void OpenSpans::finish(bool cancelled) {
     OpenSpan& open = spans[i];
     if (!open.probe) continue;
     Exchange& exchange = all.size() == spans.size() ? all[i] : lost.emplace();
+    if (!cancelled && is_late(exchange)) {
+      pause_span(std::move(open), exchange);
+      continue;
+    }
     if (!wall_ahead) wall_ahead = open.probe->board.wall_ahead(clock_.wall(), now);
     Span span{.context = open.own ? open.own->context : SpanContext(),
               .links = options_.links,

@@ -7,6 +7,7 @@
 #include <system_error>
 
 #include "config/secrets.hpp"
+#include "connectors/kafka/kafka_cluster_watch.hpp"
 #include "connectors/kafka/kafka_error.hpp"
 #include "connectors/kafka/kafka_login_feed.hpp"
 #include "rt/lane.hpp"
@@ -56,18 +57,17 @@ Error cannot_be_made(const std::string& uri, std::string_view text) {
                    : "look at the options of the endpoint");
 }
 
-bool is_set_to(const rd_kafka_conf_t* conf, const char* name, std::string_view wanted) {
-  char text[64] = {};
-  size_t size = sizeof text;
-  return rd_kafka_conf_get(conf, name, text, &size) == RD_KAFKA_CONF_OK && text == wanted;
+std::string conf_value(const rd_kafka_conf_t* conf, const char* name) {
+  size_t size = 0;
+  rd_kafka_conf_get(conf, name, nullptr, &size);
+  std::string out(size + 1, '\0');
+  rd_kafka_conf_get(conf, name, out.data(), &size);
+  out.resize(out.find('\0'));
+  return out;
 }
 
 std::string take_brokers(rd_kafka_conf_t* conf) {
-  size_t size = 0;
-  rd_kafka_conf_get(conf, "bootstrap.servers", nullptr, &size);
-  std::string out(size + 1, '\0');
-  rd_kafka_conf_get(conf, "bootstrap.servers", out.data(), &size);
-  out.resize(out.find('\0'));
+  std::string out = conf_value(conf, "bootstrap.servers");
   rd_kafka_conf_set(conf, "bootstrap.servers", nullptr, nullptr, 0);
   return out;
 }
@@ -82,6 +82,17 @@ bool wants_our_certificate(std::string_view text) {
 }
 
 }  // namespace
+
+Metadata fetch_metadata(rd_kafka_t* handle, const std::string& topic, int limit_ms) {
+  const rd_kafka_metadata_t* found = nullptr;
+  rd_kafka_topic_t* const about = rd_kafka_topic_new(handle, topic.c_str(), nullptr);
+  if (!about) return nullptr;
+  rd_kafka_metadata(handle, 0, about, &found, limit_ms);
+  rd_kafka_topic_destroy(about);
+  return Metadata(found);
+}
+
+std::string ClientSettings::get(const char* name) const { return conf_value(conf_.get(), name); }
 
 Result<ClientSettings> ClientSettings::make(const std::string& uri, const Settings& settings,
                                             std::shared_ptr<const Renewals> renewals) {
@@ -124,12 +135,18 @@ Result<std::unique_ptr<Client>> Client::make(rd_kafka_type_t type, const std::st
     return done.error();
   }
   rd_kafka_conf_set_log_cb(conf, &Client::on_log);
-  out->reads_log_ = is_set_to(conf, "debug", kFeatureLog);
+  out->reads_log_ = conf_value(conf, "debug") == kFeatureLog;
   rd_kafka_conf_set_events(conf, events);
   rd_kafka_conf_set_opaque(conf, out.get());
   rd_kafka_conf_set_ssl_cert_verify_cb(conf, &Client::on_certificate);
-  if (type == RD_KAFKA_CONSUMER)
-    rd_kafka_conf_interceptor_add_on_new(conf, "drom", &Client::on_new, out.get());
+  rd_kafka_conf_set_connect_cb(
+      conf, [](int fd, const sockaddr* address, int size, const char* name, void* self) {
+        return static_cast<Client*>(self)->sockets_.connect(fd, address,
+                                                            static_cast<socklen_t>(size), name);
+      });
+  rd_kafka_conf_set_closesocket_cb(
+      conf, [](int fd, void* self) { return static_cast<Client*>(self)->sockets_.close(fd); });
+  rd_kafka_conf_interceptor_add_on_new(conf, "drom", &Client::on_new, out.get());
   const Renewals none;
   const Renewals& renewals = settings.renewals() ? *settings.renewals() : none;
   // Without a token librdkafka waits by itself, but it would try a password that is out of date.
@@ -165,6 +182,7 @@ Result<std::unique_ptr<Client>> Client::make(rd_kafka_type_t type, const std::st
 }
 
 Client::~Client() {
+  if (cluster_) cluster_->leave(sockets_);
   if (feed_) feed_->stop();
   if (queue_) {
     rd_kafka_queue_io_event_enable(queue_, -1, nullptr, 0);
@@ -176,6 +194,7 @@ Client::~Client() {
 }
 
 async<> Client::destroy() {
+  if (cluster_) cluster_->leave(sockets_);
   if (feed_) feed_->stop();
   rd_kafka_queue_io_event_enable(queue_, -1, nullptr, 0);
   rd_kafka_queue_destroy(queue_);
@@ -187,6 +206,12 @@ async<> Client::destroy() {
     return true;
   };
   co_await lane.call(work);
+  if (cluster_) co_await cluster_->finish();
+}
+
+void Client::watch_cluster(const ClientSettings& settings, std::string_view topic, Log& log) {
+  if (!cluster_)
+    cluster_ = ClusterWatch::join(io_, {&sockets_, &log, uri_, std::string(topic), settings});
 }
 
 EventPtr Client::next() {
@@ -247,8 +272,9 @@ void Client::on_log(const rd_kafka_t* handle, int level, const char* facility, c
 rd_kafka_resp_err_t Client::on_new(rd_kafka_t* handle, const rd_kafka_conf_t*, void* self, char*,
                                    size_t) {
   static_cast<Client*>(self)->intercepted_ = true;
-  const auto sent = [](rd_kafka_t*, int, const char*, int32_t, int16_t request, int16_t, int32_t,
-                       size_t, void* client) {
+  const auto sent = [](rd_kafka_t*, int fd, const char*, int32_t broker, int16_t request, int16_t,
+                       int32_t, size_t, void* client) {
+    static_cast<Client*>(client)->sockets_.note_request(fd, broker);
     if (request == kJoinGroup) static_cast<Client*>(client)->joining_ = true;
     return RD_KAFKA_RESP_ERR_NO_ERROR;
   };

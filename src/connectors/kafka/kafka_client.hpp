@@ -1,6 +1,6 @@
 // One librdkafka handle and its event queue, which wakes the event loop through a descriptor,
-// without an extra thread or polling. librdkafka's threads call back only to verify certificates
-// and to report requests. Event loop thread.
+// without an extra thread or polling. librdkafka's threads call back only to verify certificates,
+// to open and close sockets and to report requests. Event loop thread.
 #pragma once
 
 #include <librdkafka/rdkafka.h>
@@ -8,15 +8,21 @@
 #include <atomic>
 #include <memory>
 #include <mutex>
+#include <span>
 #include <string>
 
 #include "connectors/kafka/kafka_options.hpp"
+#include "connectors/kafka/kafka_sockets.hpp"
 #include "drom/base/error.hpp"
+#include "drom/rt/log.hpp"
 #include "rt/fd_watcher.hpp"
 
 namespace drom::kafka {
 
+class ClusterWatch;
 class LoginFeed;
+
+inline constexpr int kBlockingMs = 5000;
 
 struct EventCloser {
   void operator()(rd_kafka_event_t* event) const { rd_kafka_event_destroy(event); }
@@ -28,6 +34,15 @@ struct ListCloser {
   }
 };
 using PartitionList = std::unique_ptr<rd_kafka_topic_partition_list_t, ListCloser>;
+inline std::span<rd_kafka_topic_partition_t> elements(const rd_kafka_topic_partition_list_t* list) {
+  return {list->elems, static_cast<size_t>(list->cnt)};
+}
+struct MetadataCloser {
+  void operator()(const rd_kafka_metadata_t* data) const { rd_kafka_metadata_destroy(data); }
+};
+using Metadata = std::unique_ptr<const rd_kafka_metadata_t, MetadataCloser>;
+// Blocks. Null if no broker answers in time.
+Metadata fetch_metadata(rd_kafka_t* handle, const std::string& topic, int limit_ms);
 
 // Checked settings, from which clients are made.
 class ClientSettings {
@@ -38,6 +53,7 @@ class ClientSettings {
   // Verifies that certificates are readable and mechanisms are available. Creates a client without
   // brokers, which takes a few milliseconds.
   Result<void> check(rd_kafka_type_t type, const std::string& uri) const;
+  std::string get(const char* name) const;
   rd_kafka_conf_t* copy() const { return rd_kafka_conf_dup(conf_.get()); }
   const std::shared_ptr<const Renewals>& renewals() const { return renewals_; }
 
@@ -72,6 +88,9 @@ class Client {
   bool is_joining() const { return joining_; }
   // Clears the certificate error once a broker responds.
   void connected();
+  // From the first call on, the client leaves brokers that have left their cluster. `topic` is any
+  // that it uses.
+  void watch_cluster(const ClientSettings& settings, std::string_view topic, Log& log);
   // Destroys the handle on a separate thread, because that joins librdkafka's threads. Release all
   // messages and close a consumer first.
   async<> destroy();
@@ -90,6 +109,8 @@ class Client {
   std::string uri_;
   boost::asio::io_context& io_;
   FdWatcher watcher_;
+  Sockets sockets_;
+  std::shared_ptr<ClusterWatch> cluster_;
   int fd_ = -1;
   rd_kafka_t* handle_ = nullptr;
   rd_kafka_queue_t* queue_ = nullptr;

@@ -85,7 +85,7 @@ constexpr std::array kRows = {
     Row{RD_KAFKA_RESP_ERR_REQUEST_TIMED_OUT, ErrorKind::timeout, ""},
 };
 
-// The broker throttles, or a queue or a partition has no room. Records for other partitions still
+// The broker throttles or is away, or a queue or a partition has no room. Records for other partitions still
 // get through, which must not count against this one.
 constexpr std::array kOutages = {
     RD_KAFKA_RESP_ERR__QUEUE_FULL,
@@ -96,6 +96,15 @@ constexpr std::array kOutages = {
     RD_KAFKA_RESP_ERR_LEADER_NOT_AVAILABLE,
     RD_KAFKA_RESP_ERR_NOT_LEADER_FOR_PARTITION,
     RD_KAFKA_RESP_ERR_KAFKA_STORAGE_ERROR,
+    RD_KAFKA_RESP_ERR_REQUEST_TIMED_OUT,
+    RD_KAFKA_RESP_ERR__TIMED_OUT,
+    RD_KAFKA_RESP_ERR__TIMED_OUT_QUEUE,
+    RD_KAFKA_RESP_ERR_NETWORK_EXCEPTION,
+    RD_KAFKA_RESP_ERR_BROKER_NOT_AVAILABLE,
+    RD_KAFKA_RESP_ERR_REPLICA_NOT_AVAILABLE,
+    RD_KAFKA_RESP_ERR_COORDINATOR_NOT_AVAILABLE,
+    RD_KAFKA_RESP_ERR_COORDINATOR_LOAD_IN_PROGRESS,
+    RD_KAFKA_RESP_ERR_NOT_COORDINATOR,
 };
 
 const Row* find(rd_kafka_resp_err_t code) {

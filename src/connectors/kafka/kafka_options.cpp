@@ -245,6 +245,7 @@ Result<void> read_consumer(const Reader& r, const Config& config, Options& out) 
                                                  : config.flag("enableAutoCommit");
   out.commits = out.commits || config.flag("allowManualCommit");
   out.keeps_start = !r.given("autoOffsetReset") && config.text("seekTo").empty();
+  out.resets_to_start = r.text("autoOffsetReset") == "earliest";
   out.commit_interval = config.duration("autoCommitIntervalMs");
   const auto records = static_cast<size_t>(config.integer("maxPollRecords"));
   if (records > 0) out.poll_max = records;

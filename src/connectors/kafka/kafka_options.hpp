@@ -58,6 +58,7 @@ struct Options {
   // Even without commits, the group's initial position is committed, so that records produced while
   // the consumer is stopped are not skipped.
   bool keeps_start = true;
+  bool resets_to_start = false;  // a partition without a valid offset is read from its beginning
   milliseconds commit_interval{100};
   size_t poll_max = 500;
   bool batching = false;  // each poll yields one exchange

@@ -1,8 +1,11 @@
 // The target: sends through the client for its settings, or through the transactional clients of
 // the engine.
+#include <algorithm>
+
 #include "connectors/kafka/kafka_endpoint.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/kept_form.hpp"
+#include "spi/late_send.hpp"
 
 namespace drom::kafka {
 namespace {
@@ -26,7 +29,7 @@ class KafkaProducer final : public Producer, public KeptForm {
   }
 
   async<> run(Batch& batch, Scope& scope) override {
-    if (!sender_->usable()) {
+    if (!sender_->usable() && std::ranges::none_of(batch, is_late)) {
       Result<void> opened = co_await sender_->ready();
       if (!opened) {
         for (Exchange& exchange : batch) exchange.fail(opened.error());

@@ -46,12 +46,11 @@ void Subscription::on_rebalance(EventPtr event) {
   rd_kafka_topic_partition_list_t* list = rd_kafka_event_topic_partition_list(event.get());
   if (rd_kafka_event_error(event.get()) == RD_KAFKA_RESP_ERR__ASSIGN_PARTITIONS) {
     seen_assignment_ = true;
-    down_.reset();
     if (list->cnt > 0) refused_.reset();
     place(list);
-    const bool added = std::any_of(list->elems, list->elems + list->cnt,
-                                   [this](const auto& one) { return is_added(one); });
-    if (added || (options_.seek.kind == SeekTo::Kind::timestamp && list->cnt > 0)) {
+    const bool asks = std::ranges::any_of(
+        elements(list), [this](const auto& one) { return needs_group_start(one); });
+    if (asks || (options_.seek.kind == SeekTo::Kind::timestamp && list->cnt > 0)) {
       tasks_.spawn(options_.uri,
                    look_up_and_take_over(PartitionList(rd_kafka_topic_partition_list_copy(list))));
     } else {
@@ -111,35 +110,48 @@ async<Result<void>> Subscription::place_by_time(rd_kafka_topic_partition_list_t*
   co_return out;
 }
 
-bool Subscription::is_added(const rd_kafka_topic_partition_t& one) const {
-  const auto count = counts_.find(std::string_view(one.topic));
-  return count != counts_.end() && one.partition >= count->second && one.offset < 0;
+bool Subscription::needs_group_start(const rd_kafka_topic_partition_t& one) const {
+  if (one.offset >= 0) return false;
+  return options_.seek.kind == SeekTo::Kind::committed ? !options_.resets_to_start : is_added(one);
 }
 
-// Reads a partition added since startup from its beginning. autoOffsetReset=latest would skip the
-// records written before the partition was discovered.
+bool Subscription::is_added(const rd_kafka_topic_partition_t& one) const {
+  const auto beyond = [&](const PartitionCounts& counts) {
+    const auto count = counts.find(std::string_view(one.topic));
+    return count != counts.end() && one.partition >= count->second;
+  };
+  return beyond(counts_) || beyond(first_counts_);
+}
+
+// Reads a partition that is younger than the group from its beginning. autoOffsetReset=latest would
+// skip the records written before the partition was discovered.
 async<Result<void>> Subscription::place_added(rd_kafka_topic_partition_list_t* list) {
-  PartitionList added(rd_kafka_topic_partition_list_new(list->cnt));
-  for (int i = 0; i < list->cnt; ++i)
-    if (is_added(list->elems[i]))
-      rd_kafka_topic_partition_list_add(added.get(), list->elems[i].topic,
-                                        list->elems[i].partition);
-  if (added->cnt == 0) co_return Result<void>();
+  const PartitionList asked(rd_kafka_topic_partition_list_new(list->cnt));
+  for (const rd_kafka_topic_partition_t& one : elements(list))
+    if (needs_group_start(one))
+      rd_kafka_topic_partition_list_add(asked.get(), one.topic, one.partition);
+  if (asked->cnt == 0) co_return Result<void>();
+  PartitionCounts counts = first_counts_;
   Lane lane(s_.io, "kafka-added");
-  rd_kafka_t* const handle = client_->get();
-  rd_kafka_topic_partition_list_t* const asked = added.get();
-  auto look = [handle, asked] { return rd_kafka_committed(handle, asked, kBlockingMs); };
+  auto look = [handle = client_->get(), &asked, &counts] {
+    return fetch_group_start(handle, asked.get(), counts);
+  };
   const rd_kafka_resp_err_t error = co_await lane.call(look);
   if (error) {
-    Error out = kafka_error(options_.uri, error, "where to begin in new partitions is not known");
+    Error out = kafka_error(options_.uri, error, "the offsets of the group cannot be read");
     if (out.kind == ErrorKind::not_connected) out.kind = ErrorKind::transient;
     co_return out;
   }
-  for (int i = 0; i < added->cnt; ++i) {
-    const rd_kafka_topic_partition_t& one = added->elems[i];
-    if (one.offset < 0)
-      rd_kafka_topic_partition_list_find(list, one.topic, one.partition)->offset =
-          RD_KAFKA_OFFSET_BEGINNING;
+  first_counts_ = std::move(counts);
+  for (const rd_kafka_topic_partition_t& one : elements(asked.get())) {
+    if (one.err) continue;  // an open transaction has an offset, and librdkafka waits for it
+    if (options_.seek.kind == SeekTo::Kind::committed)
+      known_[id_of(one.topic, one.partition)].start = one.offset;
+    if (one.offset >= 0 || !is_added(one)) continue;
+    rd_kafka_topic_partition_list_find(list, one.topic, one.partition)->offset =
+        RD_KAFKA_OFFSET_BEGINNING;
+    s_.log.info(options_.uri, std::string(one.topic) + " " + std::to_string(one.partition) +
+                                  " is new, and is read from its beginning");
   }
   co_return Result<void>();
 }
@@ -154,7 +166,7 @@ async<> Subscription::look_up_and_take_over(PartitionList list) {
       list.reset(rd_kafka_topic_partition_list_new(0));
       break;
     }
-    told_ = placed.error();
+    told_ = down_ = placed.error();
     news_();
     co_await s_.clock.sleep(kLookAgain);
   }
@@ -168,6 +180,9 @@ void Subscription::take_over(rd_kafka_topic_partition_list_t* list) {
     const Partition id = id_of(list->elems[i].topic, list->elems[i].partition);
     window_.assign(id);
     known_[id].begun = false;
+    known_[id].read_until_ms =
+        std::chrono::floor<milliseconds>(s_.clock.wall().time_since_epoch()).count();
+    client_->watch_cluster(settings_, known_[id].topic, s_.log);
     if (known_[id].paused) resting.push_back(id);
     if (options_.pattern && described_.insert(known_[id].topic).second)
       fresh.push_back(known_[id].topic);
@@ -189,6 +204,8 @@ void Subscription::take_over(rd_kafka_topic_partition_list_t* list) {
 void Subscription::leave(Partition partition) {
   Known& known = known_[partition];
   if (!known.placed) known.position = window_.done_prefix(partition).value_or(known.position);
+  known.start = -1;
+  known.rewind = 0;
   window_.revoke(partition);
 }
 
@@ -281,8 +298,11 @@ void Subscription::make_room() {
   for (const PartitionWindow::Commit& one : dropped)
     if (!known_[one.partition].paused) awake.push_back(one.partition);
   set_paused(awake, true);
-  const PartitionList list = offsets_of(dropped);
-  rd_kafka_error_t* const error = rd_kafka_seek_partitions(client_->get(), list.get(), 0);
+  seek(offsets_of(dropped).get());
+}
+
+void Subscription::seek(rd_kafka_topic_partition_list_t* list) {
+  rd_kafka_error_t* const error = rd_kafka_seek_partitions(client_->get(), list, 0);
   if (!error) return;
   told_ = take_error(options_.uri, error);
   told_->kind = ErrorKind::not_connected;  // reopening restarts at the committed offsets

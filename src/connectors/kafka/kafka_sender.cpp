@@ -1,10 +1,10 @@
 #include "connectors/kafka/kafka_sender.hpp"
 
 #include "connectors/kafka/kafka_error.hpp"
+#include "connectors/kafka/kafka_flight.hpp"
 #include "connectors/kafka/kafka_message.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "rt/lane.hpp"
-#include "rt/outside.hpp"
 
 namespace drom::kafka {
 namespace {
@@ -23,25 +23,6 @@ Settings one_by_one() {
 }
 
 }  // namespace
-
-// One in-flight exchange.
-struct Sender::Part {
-  Flight* flight = nullptr;
-  std::unique_ptr<Error> error;
-  // Of the last record.
-  int32_t partition = -1;
-  int64_t offset = -1;
-  int64_t timestamp = -1;
-  bool wants_metadata = false;
-};
-
-// One call of send(). Lives until the call has returned and every report has arrived.
-struct Sender::Flight {
-  std::vector<Part> parts;
-  size_t outstanding = 0;
-  Alarm* waiting = nullptr;
-  const Options* target = nullptr;  // null: the call has returned
-};
 
 Sender::Sender(const Shard& services, std::string uri, ClientSettings settings, Settings extra)
     : s_(services),
@@ -85,52 +66,6 @@ async<Result<void>> Sender::ready() {
 
 async<> Sender::leave(milliseconds limit) {
   if (--users_ == 0) co_await close(limit);
-}
-
-async<> Sender::send(Batch& batch, const Options& target, const Scope& scope) {
-  auto* flight = new Flight;
-  // The flight is freed by this call or by the last report, whichever ends later.
-  struct Leave {
-    Flight* flight;
-    ~Leave() {
-      flight->waiting = nullptr;
-      flight->target = nullptr;
-      if (flight->outstanding == 0) delete flight;
-    }
-  };
-  const Leave leave{flight};
-  flight->target = &target;
-  flight->parts.resize(batch.size());
-  Gate::Permit turn = co_await turns_->acquire();
-  for (Part& part : flight->parts) {
-    part.flight = flight;
-    part.wants_metadata = target.record_metadata;
-  }
-  co_await issue(*flight, batch, target, scope);
-  turn.release();
-  if (flight->outstanding > 0) {
-    if (alarms_.empty()) alarms_.push_back(s_.clock.make_alarm());
-    std::unique_ptr<Alarm> alarm = std::move(alarms_.back());
-    alarms_.pop_back();
-    flight->waiting = alarm.get();
-    // librdkafka reports every record, at the latest after messageTimeoutMs.
-    const Counted waiting(Outside::of(s_.io).answers);
-    while (flight->outstanding > 0) co_await alarm->wait(milliseconds::max());
-    flight->waiting = nullptr;
-    alarms_.push_back(std::move(alarm));
-  }
-  for (size_t i = 0; i < batch.size(); ++i) {
-    Part& part = flight->parts[i];
-    if (part.error) {
-      batch[i].fail(std::move(*part.error));
-    } else if (part.wants_metadata && part.partition >= 0) {
-      Headers& headers = batch[i].message.headers;
-      headers.set("kafka.sent.topic", Value(target.topics.front()));
-      headers.set("kafka.sent.partition", Value(int64_t{part.partition}));
-      headers.set("kafka.sent.offset", Value(part.offset));
-      headers.set("kafka.sent.timestamp", Value(part.timestamp));
-    }
-  }
 }
 
 // Records without headers are submitted as a batch, which is cheaper than one by one.
@@ -257,6 +192,7 @@ bool Sender::took(Topic& to, const rd_kafka_message_t& record, rd_kafka_resp_err
   Part& part = *static_cast<Part*>(record._private);
   if (!answer) {
     ++to.outstanding;
+    ++part.outstanding;
     ++part.flight->outstanding;
     ++outstanding_;
     return true;
@@ -290,6 +226,7 @@ Sender::Topic& Sender::topic(std::string_view name) {
   const auto known = topics_.find(name);
   if (known != topics_.end()) return known->second;
   if (topics_.size() >= kTopicsKept) forget_topics();
+  client_->watch_cluster(settings_, name, s_.log);
   Topic& made = topics_[std::string(name)];
   made.handle = rd_kafka_topic_new(client_->get(), std::string(name).c_str(), nullptr);
   return made;
@@ -393,6 +330,7 @@ void Sender::send_alone(const rd_kafka_message_t& record, Part& part) {
 void Sender::finish(Part& part, Topic& to) {
   --to.outstanding;
   --outstanding_;
+  --part.outstanding;
   Flight* const flight = part.flight;
   if (--flight->outstanding > 0) return;
   if (flight->waiting) {

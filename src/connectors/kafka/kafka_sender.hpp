@@ -34,6 +34,7 @@ class Sender {
   void join() { ++users_; }
   async<> leave(milliseconds limit);
   // Each exchange gets the outcome of its delivery reports. A list sends one record per element.
+  // If the caller takes late sends (spi/late_send.hpp), slow reports do not delay the others.
   async<> send(Batch& batch, const Options& target, const Scope& scope);
   // Waits up to `limit` for in-flight records, then abandons them.
   async<> close(milliseconds limit);
@@ -61,6 +62,7 @@ class Sender {
   // In librdkafka's format, with the Part in `_private`.
   using Records = std::vector<rd_kafka_message_t>;
 
+  async<> await_reports(Flight& flight, size_t awaited, bool partly);
   async<> issue(Flight& flight, const Batch& batch, const Options& target, const Scope& scope);
   Result<Place> place_of(const Exchange& exchange, const Options& target, const Scope& scope) const;
   async<> put(Records& records, const Options& target);
@@ -95,6 +97,7 @@ class Sender {
   WaitList space_;    // reports arrived: the queue might have space
   WaitList changed_;  // the client was created or destroyed
   bool reopening_ = false;
+  SteadyTime warn_at_{};  // of missing reports, at the earliest
   size_t users_ = 0;
   std::vector<std::unique_ptr<Alarm>> alarms_;  // pooled for reuse
   size_t outstanding_ = 0;                      // records without a report

@@ -1,7 +1,6 @@
 #include "connectors/kafka/kafka_subscription.hpp"
 
 #include <algorithm>
-#include <cstring>
 
 #include "connectors/kafka/kafka_error.hpp"
 #include "rt/lane.hpp"
@@ -39,6 +38,9 @@ async<Result<void>> Subscription::open() {
   closing_ = leaving_ = seen_assignment_ = lost_ = all_paused_ = unread_ = false;
   unread_max_ = 0;
   commit_at_ = full_since_ = SteadyTime::max();
+  worked_ = false;
+  heard_ms_ = bad_looks_ = 0;
+  loss_ = false;
   down_.reset();
   refused_.reset();
   uncommitted_.reset();
@@ -48,11 +50,7 @@ async<Result<void>> Subscription::open() {
   described_.clear();
   Result<void> started;
   if (options_.assigned.empty()) {
-    PartitionList topics(rd_kafka_topic_partition_list_new(4));
-    for (const std::string& topic : options_.topics)
-      rd_kafka_topic_partition_list_add(topics.get(), topic.c_str(), RD_KAFKA_PARTITION_UA);
-    const rd_kafka_resp_err_t error = rd_kafka_subscribe(client_->get(), topics.get());
-    if (error) started = kafka_error(options_.uri, error);
+    started = subscribe();
   } else {
     started = co_await start_assigned();
   }
@@ -62,8 +60,19 @@ async<Result<void>> Subscription::open() {
     co_return started;
   }
   tasks_.spawn(options_.uri, pump());
-  if (!options_.pattern) tasks_.spawn(options_.uri, describe(options_.topics));
+  if (options_.pattern) co_return started;
+  client_->watch_cluster(settings_, options_.topics.front(), s_.log);
+  tasks_.spawn(options_.uri, describe(options_.topics));
   co_return started;
+}
+
+Result<void> Subscription::subscribe() {
+  const PartitionList topics(rd_kafka_topic_partition_list_new(4));
+  for (const std::string& topic : options_.topics)
+    rd_kafka_topic_partition_list_add(topics.get(), topic.c_str(), RD_KAFKA_PARTITION_UA);
+  if (const rd_kafka_resp_err_t error = rd_kafka_subscribe(client_->get(), topics.get()))
+    return kafka_error(options_.uri, error);
+  return {};
 }
 
 async<Result<void>> Subscription::start_assigned() {
@@ -80,25 +89,15 @@ async<Result<void>> Subscription::start_assigned() {
 
 // Logs once which topics are read and whether they exist.
 async<> Subscription::describe(std::vector<std::string> topics) {
-  struct Found {
-    const struct rd_kafka_metadata* data = nullptr;
-    rd_kafka_resp_err_t error = RD_KAFKA_RESP_ERR_NO_ERROR;
-  };
   Lane lane(s_.io, "kafka-topics");
   rd_kafka_t* const handle = client_->get();
   for (const std::string& topic : topics) {
     if (closing_) co_return;
-    auto look = [handle, name = topic] {
-      Found out;
-      rd_kafka_topic_t* about = rd_kafka_topic_new(handle, name.c_str(), nullptr);
-      out.error = rd_kafka_metadata(handle, 0, about, &out.data, kBlockingMs);
-      rd_kafka_topic_destroy(about);
-      return out;
-    };
-    const Found found = co_await lane.call(look);
-    if (found.error || !found.data) continue;  // reported by an error event
-    for (int t = 0; t < found.data->topic_cnt; ++t) {
-      const rd_kafka_metadata_topic& one = found.data->topics[t];
+    auto look = [handle, &topic] { return fetch_metadata(handle, topic, kBlockingMs); };
+    const Metadata found = co_await lane.call(look);
+    if (!found) continue;  // reported by an error event
+    for (int t = 0; t < found->topic_cnt; ++t) {
+      const rd_kafka_metadata_topic& one = found->topics[t];
       if (one.err) {
         refused_ = kafka_error(options_.uri, one.err, std::string("topic ") + one.topic);
         told_ = refused_;
@@ -116,7 +115,6 @@ async<> Subscription::describe(std::vector<std::string> topics) {
       }
       s_.log.info(options_.uri, text);
     }
-    rd_kafka_metadata_destroy(found.data);
   }
 }
 
@@ -201,16 +199,7 @@ void Subscription::on_event(EventPtr event) {
     case RD_KAFKA_EVENT_ERROR: on_error(event.get()); break;
     case RD_KAFKA_EVENT_REBALANCE: on_rebalance(std::move(event)); break;
     case RD_KAFKA_EVENT_OFFSET_COMMIT: on_commit(event.get()); break;
-    case RD_KAFKA_EVENT_STATS: {
-      // The only sign that a broker is back while nothing is read.
-      const char* text = rd_kafka_event_stats(event.get());
-      if (!down_ || !text || !std::strstr(text, "\"state\":\"UP\"")) break;
-      s_.log.info(options_.uri, "connected again");
-      down_.reset();
-      client_->connected();
-      news_();
-      break;
-    }
+    case RD_KAFKA_EVENT_STATS: on_stats(rd_kafka_event_stats(event.get())); break;
     default: break;
   }
 }
@@ -230,15 +219,14 @@ void Subscription::on_record(EventPtr event) {
   }
   const int64_t offset = record->offset;
   Known& known = known_[last_id_];
-  if (offset <= window_.received(last_id_))
-    s_.log.warn(options_.uri, known.topic + " " + std::to_string(known.number) +
-                                  " goes on at offset " + std::to_string(offset) +
-                                  ", before its last record: the topic was made anew, or has lost "
-                                  "records");
+  if (!goes_on_at(last_id_, offset)) return;
+  if (const int64_t time = rd_kafka_message_timestamp(record, nullptr); time > 0)
+    known.read_until_ms = time;
+  note_working();
   refused_.reset();
   const size_t bytes = record->len + record->key_len;
   window_.receive(last_id_, offset, {{event.release(), &destroy_event}, record}, bytes);
-  if (!options_.commits) keep_start(known, offset);
+  if (!options_.commits) keep_start(last_id_, offset);
   if (std::exchange(known.begun, true) || !options_.commits) return;
   window_.commit_start(last_id_);
   commit_at_ = s_.clock.steady();
@@ -264,9 +252,12 @@ void Subscription::on_error(rd_kafka_event_t* event) {
     rd_kafka_topic_partition_t* at = rd_kafka_event_topic_partition(event);
     if (!at) return;
     const Partition id = id_of(at->topic, at->partition);
-    window_.reached_end(id, at->offset);
-    if (!options_.commits) keep_start(known_[id], at->offset);
+    const int64_t end = at->offset;
     rd_kafka_topic_partition_destroy(at);
+    if (!goes_on_at(id, end)) return;
+    note_working();
+    window_.reached_end(id, end);
+    if (!options_.commits) keep_start(id, end);
     if (options_.commits && window_.has_commits()) settled();
     return;
   }
@@ -280,6 +271,13 @@ void Subscription::on_error(rd_kafka_event_t* event) {
                        code == RD_KAFKA_RESP_ERR__SSL;
   // librdkafka retries by itself, so reopening would not help.
   if (error.kind == ErrorKind::not_connected) error.kind = ErrorKind::transient;
+  // The other brokers can be enough, even if librdkafka calls all of them down. on_stats() finds out.
+  const bool is_loss = is_connection_loss(code) || code == RD_KAFKA_RESP_ERR__TIMED_OUT;
+  if (is_loss && worked_ && !error.refused()) {
+    if (!loss_ && !down_) s_.log.warn(options_.uri, error.message());
+    loss_ = true;
+    return;
+  }
   std::optional<Error>& standing = lasting ? down_ : refused_;
   const bool says_more = !standing || (standing->kind != error.kind && error.refused());
   if (says_more) told_ = error;
@@ -333,10 +331,9 @@ void Subscription::commit_due() {
 }
 
 // A group that never commits would begin at the end each time, and miss records in between.
-void Subscription::keep_start(Known& known, int64_t offset) {
-  if (!options_.keeps_start || std::exchange(known.begun, true)) return;
-  const PartitionList list(rd_kafka_topic_partition_list_new(1));
-  rd_kafka_topic_partition_list_add(list.get(), known.topic.c_str(), known.number)->offset = offset;
+void Subscription::keep_start(Partition partition, int64_t offset) {
+  if (!options_.keeps_start || std::exchange(known_[partition].begun, true)) return;
+  const PartitionList list = offsets_of({{partition, offset}});
   rd_kafka_commit_queue(client_->get(), list.get(), client_->queue(), nullptr, nullptr);
 }
 
@@ -412,8 +409,11 @@ PartitionList Subscription::offsets_of(const std::vector<PartitionWindow::Commit
   PartitionList out(rd_kafka_topic_partition_list_new(static_cast<int>(commits.size())));
   for (const PartitionWindow::Commit& one : commits) {
     const Known& known = known_[one.partition];
-    rd_kafka_topic_partition_list_add(out.get(), known.topic.c_str(), known.number)->offset =
-        one.offset;
+    rd_kafka_topic_partition_t& commit =
+        *rd_kafka_topic_partition_list_add(out.get(), known.topic.c_str(), known.number);
+    commit.offset = one.offset;
+    if (const auto first = first_counts_.find(known.topic); first != first_counts_.end())
+      note_first_count(commit, first->second);
   }
   return out;
 }

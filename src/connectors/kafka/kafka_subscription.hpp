@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "connectors/kafka/kafka_client.hpp"
+#include "connectors/kafka/kafka_group_start.hpp"
 #include "connectors/kafka/kafka_lag.hpp"
 #include "connectors/kafka/kafka_options.hpp"
 #include "connectors/kafka/kafka_sender.hpp"
@@ -71,9 +72,12 @@ class Subscription {
     std::string topic;
     int32_t number = 0;
     bool paused = false;
-    bool begun = false;     // a record came since it was assigned
-    bool placed = false;    // this consumer has committed an offset
-    int64_t position = -1;  // the last position, if not placed
+    bool begun = false;         // a record came since it was assigned
+    bool placed = false;        // this consumer has committed an offset
+    int64_t position = -1;      // the last position, if not placed
+    int64_t start = -1;         // where reading began
+    int64_t read_until_ms = 0;  // the time of the last record, else of the assignment
+    uint64_t rewind = 0;        // the running rewind(); 0: none
   };
 
   async<> pump();
@@ -88,11 +92,19 @@ class Subscription {
   void on_event(EventPtr event);
   void on_record(EventPtr event);
   void on_error(rd_kafka_event_t* event);
+  void on_stats(const char* text);
+  void rejoin_before_expiry(const Value& stats);
+  void note_down(Error error);
+  void note_working();
+  bool goes_on_at(Partition partition, int64_t offset);
+  async<> rewind(Partition partition, int64_t offset, uint64_t serial);
+  void seek(rd_kafka_topic_partition_list_t* list);
   bool is_shut_out();
   void on_commit(rd_kafka_event_t* event);
   void on_rebalance(EventPtr event);
   void place(rd_kafka_topic_partition_list_t* list);
   async<Result<void>> place_by_time(rd_kafka_topic_partition_list_t* list);
+  bool needs_group_start(const rd_kafka_topic_partition_t& one) const;
   bool is_added(const rd_kafka_topic_partition_t& one) const;
   async<Result<void>> place_added(rd_kafka_topic_partition_list_t* list);
   void take_over(rd_kafka_topic_partition_list_t* list);
@@ -101,7 +113,7 @@ class Subscription {
   void advance_revocation();
   void give_up(const rd_kafka_topic_partition_list_t* list);
   void commit_due();
-  void keep_start(Known& known, int64_t offset);
+  void keep_start(Partition partition, int64_t offset);
   void commit_refused(rd_kafka_resp_err_t code);
   void look_after_pauses();
   void look_after_fetching();
@@ -111,6 +123,7 @@ class Subscription {
   PartitionList list_of(const std::vector<Partition>& partitions) const;
   bool cooperative() const;
   std::string names(const rd_kafka_topic_partition_list_t* list) const;
+  Result<void> subscribe();
   async<Result<void>> start_assigned();
 
   Shard s_;
@@ -122,7 +135,9 @@ class Subscription {
   std::vector<Known> known_;
   std::map<std::pair<std::string, int32_t>, Partition, std::less<>> ids_;
   std::set<std::string> described_;
-  std::map<std::string, int32_t, std::less<>> counts_;  // partition counts at startup
+  PartitionCounts counts_;        // at startup
+  PartitionCounts first_counts_;  // when the group began
+  uint64_t rewinds_ = 0;
   // Caches the partition of the last record.
   const rd_kafka_topic_t* last_topic_ = nullptr;
   int32_t last_number_ = -1;
@@ -145,13 +160,15 @@ class Subscription {
   bool leaving_ = false;  // librdkafka closes the consumer
   bool hold_commits_ = false;
   WaitList commit_ended_;
-  std::optional<Error> down_;         // no broker is reachable or accepts the login
+  bool worked_ = false;               // since open()
+  int64_t heard_ms_ = 0;              // from the coordinator, by librdkafka's clock
+  int bad_looks_ = 0;                 // consecutive statistics in which something cannot be read
+  bool loss_ = false;                 // a connection has ended since everything was last read
+  std::optional<Error> down_;         // nothing can be read
   std::optional<Error> refused_;      // not authorised, or the topic is missing
   std::optional<Error> uncommitted_;  // commits are refused repeatedly
   std::optional<Error> told_;         // reported once
   TaskGroup tasks_;                   // last: its coroutines use the members above
 };
-
-inline constexpr int kBlockingMs = 5000;
 
 }  // namespace drom::kafka
