@@ -125,7 +125,7 @@ class CallProducer final : public Producer,
     }
     if (std::exchange(liveness_->doubted, false)) {
       ++liveness_->signs;
-      client_.reconnect();
+      client_.drop_silent_connection();
     }
     std::shared_ptr<Call> call = client_.begin(exchange.message.headers, limit);
     attempt.key = *key;

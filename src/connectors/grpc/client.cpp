@@ -46,6 +46,13 @@ void Client::connect() {
       grpc_channel_register_call(channel_.get(), options.method->path.c_str(), nullptr, nullptr);
 }
 
+// A channel without a connection is working through its addresses. A new one would begin with the
+// first again, and with short deadlines never get past a silent one.
+void Client::drop_silent_connection() {
+  if (channel_ && grpc_channel_check_connectivity_state(channel_.get(), 0) == GRPC_CHANNEL_READY)
+    reconnect();
+}
+
 // A channel reconnects by itself with the certificates that it was made with. Running calls keep
 // the old channel.
 void Client::follow_certificates() {

@@ -18,6 +18,7 @@ class Client {
   std::shared_ptr<Call> begin(Headers& headers, milliseconds deadline);
   // Later calls use a new connection.
   void reconnect() { channel_ = nullptr; }
+  void drop_silent_connection();
   SteadyTime deadline_in(milliseconds limit) const;
   milliseconds time_until(SteadyTime deadline) const;
 

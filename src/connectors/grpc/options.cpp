@@ -247,10 +247,12 @@ Result<void> read_target_options(const Config& config, Options& out) {
   out.inherit_properties = config.flag("inheritExchangePropertiesForReplies");
   out.user_agent = config.has("userAgent") ? config.text("userAgent") : "drom/" DROM_VERSION;
   // By default the library obeys http_proxy and TXT records, and reconnects after up to two minutes.
+  // MIN_RECONNECT_BACKOFF is how long it waits for one address before it tries the next.
   out.transport.arguments.insert({{GRPC_ARG_ENABLE_HTTP_PROXY, 0},
                                   {GRPC_ARG_SERVICE_CONFIG_DISABLE_RESOLUTION, 1},
                                   {GRPC_ARG_USE_LOCAL_SUBCHANNEL_POOL, 1},
                                   {GRPC_ARG_INITIAL_RECONNECT_BACKOFF_MS, 100},
+                                  {GRPC_ARG_MIN_RECONNECT_BACKOFF_MS, 10000},
                                   {GRPC_ARG_MAX_RECONNECT_BACKOFF_MS, 1000},
                                   {GRPC_ARG_DNS_MIN_TIME_BETWEEN_RESOLUTIONS_MS, 1000}});
   return {};

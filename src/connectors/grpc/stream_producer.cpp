@@ -178,7 +178,7 @@ class StreamProducer final : public Producer {
       const milliseconds left = client_.time_until(deadline);
       if (left.count() <= 0) {
         call.cancel(GRPC_STATUS_DEADLINE_EXCEEDED);
-        client_.reconnect();
+        client_.drop_silent_connection();
         co_return Error(ErrorKind::timeout, options.uri + " does not read", "option deadline");
       }
       co_await stream->changed.wait(scope.clock, left);

@@ -2,6 +2,7 @@
 import json
 import platform
 import re
+import socket
 import sqlite3
 import subprocess
 import unittest
@@ -42,6 +43,16 @@ class Client(Case):
             2
         ].decode()
         return json.loads(answer) if answer.startswith(("{", "[")) else answer
+
+    def test_short_deadlines_do_not_restart_the_search_for_an_address(self):
+        with socket.create_server(("127.0.0.1", self.peer_port)) as silent:
+            self.start(caller("one", ONE + "&deadline=100ms"))
+            for _ in range(8):
+                self.assertRegex(self.post("one", "a"), "^(timeout|not_connected)")
+            silent.setblocking(False)
+            with self.assertRaises(BlockingIOError):
+                for _ in range(5):
+                    self.addCleanup(silent.accept()[0].close)
 
     def test_all_four_kinds_of_call(self):
         self.serve()
