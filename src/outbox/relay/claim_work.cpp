@@ -166,7 +166,8 @@ class ClaimWork {
     if (answer.ok && !failed.empty()) co_await r_.crashes.marked(failed);
     r_.monitor.report(Access::data, answer.ok, failure);
     if (answer.ok) count(sent, failed, answer);
-    if (answer.ok && reads && answer.rows.empty()) due_ = false;  // stepped() adds rows in flight
+    // stepped() adds the rows in flight.
+    if (answer.ok && reads && answer.rows.empty()) due_ = r_.monitor.awaits_target();
     r_.step(std::move(answer));
   }
 

@@ -51,7 +51,7 @@ struct TakenRow {
 };
 
 template <class Work>
-class RelayDriver final : public Consumer, public HoldAware {
+class RelayDriver final : public Consumer, public HoldAware, public Monitored {
  public:
   // `table` is the one that Work reads.
   RelayDriver(const OutboxServices& services, const OutboxOptions& options,
@@ -65,7 +65,7 @@ class RelayDriver final : public Consumer, public HoldAware {
         rows_(r_.clock.make_alarm()),
         sample_(r_.clock, r_.log, {.round = [this] { return work_.sample(); }}),
         watch_(r_.clock, r_.log, {.round = [this] { return watch(); }}) {
-    if (Work::kReadsLog) held_.emplace(services, options, *rows_);
+    if (Work::kReadsLog) r_.monitor.held = &held_.emplace(services, options, *rows_).monitor();
   }
 
   ConsumerTraits traits() const override {
@@ -84,6 +84,7 @@ class RelayDriver final : public Consumer, public HoldAware {
   }
   // A key, or a probe of the target, waits for the rows in flight.
   bool needs_time_limit() const override { return true; }
+  RelayMonitor& monitor() override { return r_.monitor; }
 
   async<Result<void>> open() override {
     Result<void> opened;
@@ -146,7 +147,7 @@ class RelayDriver final : public Consumer, public HoldAware {
       if (held_) held_->log_row_settled(row.fate == relay::Fate::done);
     }
     if (!ours.rows.empty()) {
-      r_.monitor.news.settled(ours);
+      r_.monitor.settled(ours);
       r_.step(std::move(ours));
       r_.monitor.news.went_on(r_.machine().paused(r_.clock.steady()));
     }

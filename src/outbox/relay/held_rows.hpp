@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "outbox/relay/monitor.hpp"
 #include "outbox/relay/relay.hpp"
 
 namespace drom::outbox {
@@ -26,6 +27,7 @@ class HeldRows {
   async<Result<void>> settle(std::vector<Receipt> receipts);
   // The relay of the held rows cannot see by itself that the target takes other rows.
   void log_row_settled(bool sent) { target_works_ = sent; }
+  RelayMonitor& monitor() { return dynamic_cast<Monitored&>(*relay_).monitor(); }
   void stop();
   async<> close();
 

@@ -24,6 +24,7 @@ std::vector<FailedMark> failures(const LogTrip& trip) {
     row.to = hold.to;
     row.denied = hold.attempts == 0;
     row.attempts = hold.attempts;
+    row.delay = hold.delay;
     row.error = hold.error;
   }
   return out;

@@ -21,7 +21,8 @@ RelayMonitor::RelayMonitor(const OutboxServices& services, const OutboxOptions& 
 void RelayMonitor::reset() {
   stats = OutboxStats();
   progress.observe(false, SteadyTime());
-  data_down_ = lease_down_ = false;
+  data_down_ = lease_down_ = target_failed_ = false;
+  retry_by_.reset();
   trip_.reset();
 }
 
@@ -37,7 +38,10 @@ void RelayMonitor::watch(size_t in_flight) {
                    "the database has not answered within " + to_string(silence_max_),
                    "check the server and the network; statementTimeout limits the wait"));
   }
-  if (in_flight > 0 && progress.stuck(now) && !database_down())
+  if (!progress.stuck(now) || database_down()) return;
+  if (awaits_target() && !news.last_failure().empty())
+    news.hangs(news.last_failure());
+  else if (in_flight > 0)
     news.hangs("the target or a step of the route does not answer");
 }
 
@@ -50,7 +54,24 @@ void RelayMonitor::report(Access access, bool ok, const Error& failure) {
   if (was_down && !database_down()) log_.info(uri_, "the outbox is worked on again");
 }
 
+void RelayMonitor::settled(const relay::SettledAll& rows) {
+  if (held) held->settled(rows);
+  news.settled(rows);
+  for (const relay::Settled& row : rows.rows) {
+    if (row.fate == relay::Fate::failed) target_failed_ = row.blame != Blame::suspect;
+    if (row.fate != relay::Fate::done || !retry_by_) continue;
+    retry_by_.reset();
+    if (!database_down()) progress.progressed(clock_.steady());
+  }
+}
+
+void RelayMonitor::await_retry(const FailedMark& row) {
+  if (row.denied && target_failed_)
+    retry_by_ = std::max(retry_by_, std::optional(clock_.steady() + row.delay + silence_max_));
+}
+
 void RelayMonitor::failed(const FailedMark& row) {
+  (held ? held : this)->await_retry(row);
   if (!row.denied) ++stats.failed;
   if (row.to == FailedMark::To::dead) ++stats.dead;
   if (row.to == FailedMark::To::parked) ++stats.parked;

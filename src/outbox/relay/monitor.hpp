@@ -31,6 +31,9 @@ class RelayMonitor {
   bool database_down() const { return data_down_ || lease_down_ || !locks.holder().empty(); }
   // Called periodically. Reports what produces no error: a database or a target that hangs.
   void watch(size_t in_flight);
+  void settled(const relay::SettledAll& rows);
+  // True while rows wait for their next try because of the target. A read does not find them.
+  bool awaits_target() const { return retry_by_ && clock_.steady() < *retry_by_; }
   // Counts and logs a failure that the database has stored.
   void failed(const FailedMark& row);
   // Sets `ready` and `why`. `denied`: the target refuses every row.
@@ -40,8 +43,11 @@ class RelayMonitor {
   RelayNews news;
   LockWatch locks;
   ProgressWatch progress;
+  // Of a log: the monitor of its held rows, which has to know what the target does with the others.
+  RelayMonitor* held = nullptr;
 
  private:
+  void await_retry(const FailedMark& row);
   std::string cause(const OutboxStats& now, bool denied) const;
 
   Log& log_;
@@ -49,9 +55,18 @@ class RelayMonitor {
   milliseconds silence_max_;
   std::optional<std::pair<Access, SteadyTime>> trip_;  // running request and its start
   std::string uri_;
-  std::string database_failure_;  // the last one
+  std::string database_failure_;        // the last one
+  std::optional<SteadyTime> retry_by_;  // later, the waiting rows are gone or another relay's
+  bool target_failed_ = false;          // the last failure had no unclear cause
   bool data_down_ = false;
   bool lease_down_ = false;
+};
+
+// Implemented by the consumer of a relay.
+class Monitored {
+ public:
+  virtual ~Monitored() = default;
+  virtual RelayMonitor& monitor() = 0;
 };
 
 }  // namespace drom::outbox

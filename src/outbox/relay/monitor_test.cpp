@@ -84,6 +84,23 @@ TEST_F(Monitor, ALockIsReportedUntilAStatementSucceeds) {
   after(seconds(1));
 }
 
+TEST_F(Monitor, RowsAwaitTheTargetUntilTheirRetryIsOverdueUnlessTheCauseIsUnclear) {
+  FailedMark mark;
+  mark.denied = true;
+  mark.delay = seconds(30);
+  for (const Blame blame : {Blame::suspect, Blame::nobody}) {
+    relay::SettledAll refused;
+    refused.rows.push_back(relay::Settled::failure(1, Error(ErrorKind::transient, "full")));
+    refused.rows.back().blame = blame;
+    monitor.settled(refused);
+    monitor.failed(mark);
+    after(seconds(35));
+    EXPECT_EQ(monitor.awaits_target(), blame == Blame::nobody);
+  }
+  after(seconds(10));
+  EXPECT_FALSE(monitor.awaits_target());
+}
+
 TEST_F(Monitor, SendsThatHangAreReportedWithTheirEnd) {
   monitor.progress.observe(true, harness.manual_clock.steady());
   EXPECT_NE(after(seconds(31), 5).find("does not answer"), std::string::npos);
