@@ -12,6 +12,9 @@ constexpr int kEagerPauses = 6;
 constexpr size_t kProbesLasting = 16;
 // A target that recovers must be in use again within three seconds.
 constexpr milliseconds kSoonMax{2000};
+constexpr milliseconds kFullMax{8000};
+// Bounds the work that is spent on a destination that stays full while others take rows.
+constexpr uint64_t kRefusalsPerSend = 16;
 // The target counts as working after this many consecutive sends.
 constexpr int kWorks = 10;
 constexpr int kRefusalsToPause = 32;
@@ -49,6 +52,7 @@ void TargetWatch::let_all_go() {
 
 void TargetWatch::sent(SteadyTime now) {
   sent_since_denial_ = true;
+  ++round_.sent;
   began_to_fail_ = refusals_ = 0;
   sent_since_ = std::min(sent_since_ + 1, kWorks);
   if (denies_all_) pause_until_ = std::min(pause_until_, now);
@@ -126,6 +130,18 @@ milliseconds TargetWatch::unexplained(Failure failure, SteadyTime now) {
 milliseconds TargetWatch::denied_alone(Failure failure, SteadyTime now) {
   if (now >= pause_until_) let_all_go();  // the target is up and accepts other addresses
   return wait_longer(pause_, failure, now);
+}
+
+milliseconds TargetWatch::full(Failure failure, SteadyTime now) {
+  if (now >= round_.end) {
+    const bool anew = !denied_lately(now) || round_.sent * kRefusalsPerSend >= round_.refused;
+    const milliseconds wait = std::min(anew ? pause_.full(1) : pause_.after(round_.wait),
+                                       round_.sent > 0 ? kSoonMax : kFullMax);
+    round_ = {wait, now + wait};
+  }
+  ++round_.refused;
+  const Backoff fixed{round_.wait, 1, round_.wait, pause_.jitter};
+  return std::min(denied_alone(failure, now), wait_of(fixed, 1, failure));
 }
 
 // A denied row is retried after its wait, and the target can take a while to deny it again.

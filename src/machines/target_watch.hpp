@@ -48,6 +48,8 @@ class TargetWatch {
   milliseconds denied(Failure failure, SteadyTime now);
   // The same for a row that is denied by its own address only.
   milliseconds denied_alone(Failure failure, SteadyTime now);
+  // The same for a row whose destination is full or away. The more is sent, the shorter the wait.
+  milliseconds full(Failure failure, SteadyTime now);
 
   void pause(milliseconds duration, SteadyTime now);
   SteadyTime paused_until() const { return pause_until_; }
@@ -85,6 +87,12 @@ class TargetWatch {
   std::unordered_map<int64_t, SteadyTime> first_failures_;
   int began_to_fail_ = 0;
   int refusals_ = 0;
+  struct Round {  // the outcomes during one wait of full()
+    milliseconds wait{0};
+    SteadyTime end = SteadyTime::min();
+    uint64_t sent = 0;
+    uint64_t refused = 0;
+  } round_;
 };
 
 }  // namespace drom

@@ -54,6 +54,21 @@ TEST_F(Watch, RowsThatAreDeniedByTheirOwnAddressHoldUpNobody) {
   EXPECT_EQ(watch.denied_alone({}, now), milliseconds(400));
 }
 
+TEST_F(Watch, TheWaitAtAFullQueueFollowsHowMuchIsSent) {
+  const auto lasting_wait = [&](int sent, int refused) {
+    milliseconds wait{0};
+    for (int round = 0; round < 10; ++round, now += wait) {
+      for (int i = 0; i < sent; ++i) watch.sent(now);
+      for (int i = 0; i < refused; ++i) wait = watch.full({}, now);
+    }
+    return wait;
+  };
+  EXPECT_EQ(lasting_wait(0, 20), seconds(8));
+  EXPECT_EQ(lasting_wait(5, 20), milliseconds(200));
+  EXPECT_EQ(lasting_wait(1, 1000), seconds(2));
+  EXPECT_EQ(watch.full({seconds(60), 0}, now), seconds(60));
+}
+
 TEST_F(Watch, ATargetThatDeniesOneAddressDeniesNotAll) {
   deny_all();
   ASSERT_TRUE(watch.denies_all());

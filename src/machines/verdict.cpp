@@ -49,6 +49,7 @@ std::optional<milliseconds> outage_wait(const Error& error, const RetryRules& ru
   }
   if (blame_of(error) == Blame::nobody) {
     const bool pauses = (rules.pauses_when_full || is_refusal(error)) && target.note_refusal();
+    if (!pauses && error.retryable() && !is_refusal(error)) return target.full(failure, now);
     if (!pauses) return target.denied_alone(failure, now);
     // One breaker's Retry-After must not delay the messages for other targets.
     return std::max(asked, target.denied({std::nullopt, failure.dice}, now));
