@@ -11,6 +11,7 @@ using amqp::Data;
 
 constexpr size_t kIdleSendersMax = 128;
 constexpr milliseconds kAttachTimeMin{5000};  // a broker can have to create the queue
+constexpr milliseconds kFailingMax{3000};
 constexpr int64_t kDeclare = 0x31;
 constexpr int64_t kDischarge = 0x32;
 
@@ -80,6 +81,7 @@ Session::Session(std::shared_ptr<amqp::Connection> connection, const Broker& bro
                  Counts& counts)
     : connection_(std::move(connection)),
       peer_(broker.preset.value_or(traits_of(connection_->peer()))),
+      clock_(clock),
       counts_(counts),
       attaches_(clock),
       transactions_(clock) {
@@ -203,6 +205,17 @@ async<Result<void>> Session::commit(Work work, milliseconds timeout) {
   co_return result;
 }
 
+void Session::failed(const Error& error) {
+  if (!error.retryable() || error.blame == Blame::suspect || connection_->failure()) return;
+  // Another node can have a queue of its own, whose messages would overtake those of a full one.
+  // RabbitMQ's nodes share their queues, and refuse in the same way when they reach no leader.
+  if (error.blame == Blame::nobody && !peer_.routes) return;
+  const SteadyTime now = clock_.steady();
+  if (!failing_since_) failing_since_ = now;
+  if (now - *failing_since_ >= kFailingMax && temporaries_.empty() && listeners == 0)
+    connection_->abort();
+}
+
 std::shared_ptr<Client> Client::of(const EndpointOptions& options, amqp::Role role,
                                    BuildContext& context) {
   Clients& all = shared_tally<Clients>(context);
@@ -234,6 +247,7 @@ async<Result<std::shared_ptr<Session>>> Client::session() {
   const Turns::Turn turn = co_await turns_.take();
   if (!turn) co_return turn.error();
   if (session_ && !session_->connection()->failure()) co_return session_;
+  drop_session();
   Error error;
   std::string reasons;
   for (size_t tried = 0; tried < broker_.targets.size(); ++tried) {
@@ -259,10 +273,15 @@ async<Result<std::shared_ptr<Session>>> Client::session() {
   co_return turns_.fail(error);
 }
 
+void Client::drop_session() {
+  if (session_ && session_->is_bad_node()) target_ = (target_ + 1) % broker_.targets.size();
+  session_.reset();
+}
+
 async<> Client::leave() {
   if (--users_ > 0) co_return;
   const std::shared_ptr<amqp::Connection> connection = std::exchange(latest_, nullptr);
-  session_.reset();
+  drop_session();
   if (connection) co_await connection->close();
 }
 

@@ -71,12 +71,23 @@ class Session {
   // After any other error the connection is closed, and the commit may have happened.
   async<Result<void>> commit(Work work, milliseconds timeout);
 
+  // Record the outcome of sends and attaches. A connection that only fails is ended, unless
+  // temporary destinations or listeners would end with it.
+  void worked() { failing_since_.reset(); }
+  void failed(const Error& error);
+  // True if the next connection should go to another node.
+  bool is_bad_node() const { return failing_since_ || connection_->went_silent(); }
+
+  size_t listeners = 0;  // attached sources, and requests that wait for their replies
+
  private:
   async<Result<void>> check_queue(Destination queue);
   async<Result<std::string>> control(amqp::Data request, milliseconds timeout);
 
   std::shared_ptr<amqp::Connection> connection_;
   PeerTraits peer_;
+  Clock& clock_;
+  std::optional<SteadyTime> failing_since_;
   Counts& counts_;
   std::map<std::string, LinkPtr> senders_;
   std::map<std::string, LinkPtr> temporaries_;
@@ -115,6 +126,8 @@ class Client {
   }
 
  private:
+  void drop_session();
+
   Broker broker_;
   Shard shard_;
   std::unique_ptr<Clock> real_clock_;

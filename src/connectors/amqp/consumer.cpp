@@ -152,6 +152,7 @@ class AmqpConsumer final : public Consumer, public HoldAware {
     held_bytes_ = 0;
     backlog_.clear();
     suspect_ = 0;
+    if (link_) --session_->listeners;
     link_.reset();
     session_.reset();
     if (std::exchange(joined_, false)) co_await client_->leave();
@@ -186,8 +187,11 @@ class AmqpConsumer final : public Consumer, public HoldAware {
     session_ = *connected;
     const std::function<void()> wake = [alarm = alarm_] { alarm->ring(); };
     const Result<LinkPtr> link = co_await attach_source(shard_, session_, options_, wake);
+    if (!link) session_->failed(link.error());
     if (!link) co_return link.error();
     link_ = *link;
+    session_->worked();
+    ++session_->listeners;
     backlog_.rules().attempts_max = deliveries_max();
     co_return Result<void>();
   }

@@ -2,6 +2,7 @@
 #include "connectors/amqp/mapping.hpp"
 #include "model/attachment.hpp"
 #include "net/amqp/requests.hpp"
+#include "rt/outside.hpp"
 #include "rt/run_all.hpp"
 #include "spi/capabilities.hpp"
 
@@ -85,6 +86,7 @@ class AmqpProducer final : public Producer, public KeptForm {
     const Result<Destination> to = co_await session->resolve(options_.destination);
     if (!to) co_return turns_.fail(to.error());
     const Result<LinkPtr> link = co_await session->sender(*to, options_.broker.send_timeout);
+    if (!link) session->failed(link.error());
     if (!link) co_return turns_.fail(link.error());
     link_ = *link;
     Way out{session, *to, link_, std::move(*turn)};
@@ -130,15 +132,22 @@ class AmqpProducer final : public Producer, public KeptForm {
       Session::Work work;
       work.sends.push_back({way->link, std::move(*bytes)});
       const Result<void> done = co_await way->session->commit(std::move(work), patience);
-      if (!done) exchange->fail(done.error());
+      conclude(*exchange, done, *way->session);
       if (!done && done.error().kind == ErrorKind::timeout) way = turns_.fail(done.error());
     }
     if (way) way->turn.reset();
     for (const auto& one : sent) {
-      if (one.second->state && one.second->state->kind == amqp::State::Kind::accepted) continue;
-      const Result<void> done = co_await accepted(way->link, one.second, patience);
-      if (!done) one.first->fail(done.error());
+      Result<void> done;
+      if (!one.second->state || one.second->state->kind != amqp::State::Kind::accepted)
+        done = co_await accepted(way->link, one.second, patience);
+      conclude(*one.first, done, *way->session);
     }
+  }
+
+  static void conclude(Exchange& exchange, const Result<void>& sent, Session& session) {
+    if (sent) return session.worked();
+    session.failed(sent.error());
+    exchange.fail(sent.error());
   }
 
   async<> enlist(Exchange& exchange, std::shared_ptr<Transaction> open) {
@@ -210,12 +219,14 @@ class AmqpProducer final : public Producer, public KeptForm {
     if (!requests) co_return exchange.fail(turns_.fail(requests.error()));
     way->turn.reset();
 
+    const Counted waiting(way->session->listeners);
     Result<WireMessage> reply = co_await (*requests)->call(std::move(*wire), *timeout);
     if (!reply && reply.error().kind == ErrorKind::timeout && reply.error().hint.empty()) {
       reply.error().type = "org.apache.camel.ExchangeTimedOutException";
       reply.error().hint = "raise requestTimeout; if no reply is expected, set `pattern: InOnly`";
     }
     if (!reply) co_return exchange.fail(reply.error());
+    way->session->worked();
     Result<Message> message = from_wire(*reply, reply->to, mapping);
     if (!message) co_return exchange.fail(message.error());
     if (!given.empty()) message->headers.set("JMSCorrelationID", given);

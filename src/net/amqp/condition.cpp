@@ -51,6 +51,7 @@ constexpr Meaning kMeanings[] = {
 // for its reason codes. Then only the description tells that the destination takes nothing now.
 constexpr std::string_view kFullTexts[] = {
     "AMQ229102",  // Artemis: the address is full
+    "AMQ229119",  // Artemis: the disk is full
     "Usage Manager Memory Limit",
     "store is Full",
     "Store is Full",
@@ -60,6 +61,9 @@ constexpr std::string_view kFullTexts[] = {
     "MQRC_STORAGE_MEDIUM_FULL",
     "MQRC_RESOURCE_PROBLEM",
     "MQRC_Q_MGR_QUIESCING",
+    "MQRC_Q_MGR_STOPPING",
+    "MQRC_Q_MGR_NOT_AVAILABLE",
+    "MQRC_CONNECTION_BROKEN",
 };
 
 const Meaning* meaning_of(const Condition& condition) {

@@ -82,6 +82,7 @@ class Driver final : public Connection,
 
   const Peer& peer() const override { return peer_; }
   const Error* failure() const override { return failure_ ? &*failure_ : nullptr; }
+  bool went_silent() const override { return silent_; }
 
   async<Result<std::shared_ptr<Link>>> attach(LinkOptions options) override {
     if (failure_) co_return *failure_;
@@ -137,6 +138,7 @@ class Driver final : public Connection,
   size_t backlog() const override { return socket_->unsent().size(); }
   bool end_if_silent(SteadyTime began) override {
     if (!silence_.means_death(began, clock_->steady())) return false;
+    silent_ = true;
     fail(unreachable("it has stopped answering"));
     return true;
   }
@@ -352,8 +354,9 @@ class Driver final : public Connection,
     if (!used) pn_session_free(session);
   }
 
-  Error transport_error() const {
+  Error transport_error() {
     const Condition reason = read_condition(pn_transport_condition(driver_.transport));
+    silent_ = reason.text.starts_with("local-idle-timeout");
     if (reason.name != "amqp:unauthorized-access") {
       Error out = unreachable(reason.text.substr(0, 200));
       if (!opened_) out.hint = kWrongPort;
@@ -396,6 +399,7 @@ class Driver final : public Connection,
   std::optional<Error> failure_;
   bool opened_ = false;
   bool posted_ = false;
+  bool silent_ = false;
 };
 
 }  // namespace

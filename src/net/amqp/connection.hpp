@@ -45,6 +45,8 @@ class Connection {
   virtual const Peer& peer() const = 0;
   // Why the connection has ended; null before that.
   virtual const Error* failure() const = 0;
+  // True if it has ended because the peer stopped answering.
+  virtual bool went_silent() const = 0;
   // Waits for the peer's answer. Calls can overlap. A refusal has its condition in Error::type.
   virtual async<Result<std::shared_ptr<Link>>> attach(LinkOptions options) = 0;
   // Writes the pending settlements and waits a few seconds for the peer to close too.

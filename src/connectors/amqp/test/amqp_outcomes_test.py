@@ -4,7 +4,7 @@ import time
 import uuid
 
 from amqp_peer.case import GATE, PeerCase, main, route
-from amqp_peer.server import ACCEPTED, MODIFIED, REJECTED, RELEASED, Server, error
+from amqp_peer.server import ACCEPTED, MODIFIED, REJECTED, RELEASED, Refusal, Server, error
 from amqp_peer.wire import Byte, Described, Float, Message, Short, Symbol, Timestamp, UInt, ULong, encode
 
 
@@ -85,6 +85,37 @@ class Outcomes(PeerCase):
         self.peer.silence()
         self.until(lambda: self.post("/send", "b")[0] == 200)
         self.assertEqual(self.peer.received[-1].text, "b")
+
+    def two_nodes(self, first, url=""):
+        """Options for a list of `first` and a good node, which becomes self.peer."""
+        self.serve(first)
+        self.serve(Answering("any"))
+        return {"brokerUrl": f"failover:(amqp://127.0.0.1:{first.port}{url},amqp://127.0.0.1:{self.peer.port}{url})", "disableReplyTo": True}
+
+    def test_a_node_that_refuses_all_is_left_but_not_one_whose_own_queue_is_full(self):
+        def refusing(product, condition):
+            return self.two_nodes(Answering(product, *[Described(REJECTED, [error(condition, "no")])] * 10000))
+
+        lists = {"full": refusing("any", "amqp:resource-limit-exceeded"), "broken": refusing("any", "amqp:internal-error"),
+                 "leaderless": refusing("RabbitMQ", "amqp:resource-limit-exceeded")}
+        self.start(*(route(f"platform-http:/{name}", {"to": self.at("q", **nodes)}) for name, nodes in lists.items()))
+        self.until(lambda: [self.post(f"/{name}")[0] for name in lists][1:] == [200, 200])
+        self.assertNotIn(200, [self.post("/full")[0] for _ in range(3)])
+
+    def test_a_source_leaves_a_node_that_cannot_attach_it(self):
+        class Broken(Answering):
+            def attach(self, _):
+                raise Refusal("amqp:internal-error", "no quorum")
+
+        self.start(route(self.at("in", **self.two_nodes(Broken("any"))), {"log": "x"}))
+        self.until(lambda: self.peer.addresses)
+
+    def test_a_source_leaves_a_node_that_has_gone_silent(self):
+        first = Answering("any")
+        self.start(route(self.at("in", **self.two_nodes(first, "?amqp.idleTimeout=1000")), {"log": "x"}))
+        self.until(lambda: first.addresses or self.peer.addresses)
+        first.silence()
+        self.until(lambda: self.peer.addresses)
 
     def test_properties_and_entries_keep_their_types(self):
         self.serve(Answering("any"))
