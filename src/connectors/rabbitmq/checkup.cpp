@@ -1,6 +1,6 @@
 #include "connectors/rabbitmq/checkup.hpp"
 
-#include "connectors/rabbitmq/connection.hpp"
+#include "connectors/rabbitmq/nodes.hpp"
 #include "rt/lane.hpp"
 
 namespace drom::rabbitmq {
@@ -12,7 +12,7 @@ void check_entity(const EndpointOptions& options, const Topology& topology,
   if (out.server_failed) return;
   Cut cut;
   const Result<std::unique_ptr<Connection>> made =
-      Connection::open(options.broker, options.uri, cut);
+      Nodes(options.broker, options.uri, cut).connect();
   if (!made) return out.cannot_connect(made.error());
   const std::string name = queue.empty() ? "exchange " + topology.exchange : "queue " + queue;
   if (queue.empty() && topology.exchange.empty()) {

@@ -11,7 +11,6 @@
 
 #include <algorithm>
 
-#include "connectors/rabbitmq/login.hpp"
 #include "connectors/rabbitmq/unroutable.hpp"
 #include "net/stream/tls_reload.hpp"
 
@@ -61,6 +60,10 @@ timeval to_timeval(milliseconds time) {
   return out;
 }
 
+int port_of(const Broker& broker, const Address& address) {
+  return address.port > 0 ? address.port : broker.tls ? 5671 : 5672;
+}
+
 // 406 refers either to a conflicting declaration or to a single message.
 Error precondition_failed(std::string_view text, std::string what) {
   const auto says = [text](std::string_view part) {
@@ -92,6 +95,10 @@ Error reply_error(int code, std::string_view text, const std::string& doing) {
       return Error(ErrorKind::denied, what,
                    "check the user name, the password and the user's permissions");
     case 404:
+      if (text.find("is down or inaccessible") != text.npos || text.ends_with("due to timeout") ||
+          text.ends_with("stopped by supervisor"))
+        return Error(ErrorKind::not_connected, what,
+                     "the node of this queue is away; a quorum queue outlasts that");
       return Error(ErrorKind::denied, what,
                    "declare it on the broker, or let autoDeclare or autoDeclareProducer do it");
     case 405: return Error(ErrorKind::transient, what, "another connection holds it exclusively");
@@ -110,27 +117,8 @@ Error reply_error(int code, std::string_view text, const std::string& doing) {
   }
 }
 
-Result<std::unique_ptr<Connection>> Connection::open(const Broker& broker, const std::string& uri,
-                                                     Cut& cut) {
-  Result<credentials::Credential> who = ask_login(broker, cut);
-  if (!who) {
-    who.error().what.insert(0, uri + ": ");
-    return who.error();
-  }
-  Error last;
-  for (const Address& address : broker.addresses) {
-    if (cut.stopped()) return Error(ErrorKind::cancelled, uri + ": stopped while connecting");
-    std::unique_ptr<Connection> made(new Connection(uri, cut));
-    Result<void> connected = made->connect(broker, address, *who);
-    if (connected) return made;
-    last = std::move(connected.error());
-    // Another host of the cluster would refuse the same user, but may have a better certificate.
-    if (last.refused() && made->socket() >= 0) {
-      report_refusal(broker, *who);
-      break;
-    }
-  }
-  return last;
+std::string place_of(const Broker& broker, const Address& address) {
+  return address.host + ":" + std::to_string(port_of(broker, address));
 }
 
 Connection::~Connection() {
@@ -139,10 +127,9 @@ Connection::~Connection() {
 }
 
 Result<void> Connection::connect(const Broker& broker, const Address& address,
-                                 const credentials::Credential& who) {
-  const int port = address.port > 0 ? address.port : broker.tls ? 5671 : 5672;
-  const std::string place = address.host + ":" + std::to_string(port);
-  const std::string doing = uri_ + ": connecting to " + place;
+                                 const credentials::Credential& who, milliseconds patience) {
+  const int port = port_of(broker, address);
+  const std::string doing = uri_ + ": connecting to " + place_of(broker, address);
   amqp_socket_t* socket = nullptr;
   tls_ = broker.tls;
   if (tls_) {
@@ -173,15 +160,15 @@ Result<void> Connection::connect(const Broker& broker, const Address& address,
   } else {
     socket = amqp_tcp_socket_new(state_);
   }
-  const timeval limit = to_timeval(broker.connect_timeout);
+  const timeval limit = to_timeval(patience);
   ERR_clear_error();
   const int opened = amqp_socket_open_noblock(socket, address.host.c_str(), port, &limit);
   if (opened != AMQP_STATUS_OK) return library_error(opened, doing);
   cut_.watch(this->socket());
   // Limits how long a write blocks on a broker that does not read.
   const int heartbeat_ms = broker.heartbeat_s * 2000;
-  const unsigned int patience = static_cast<unsigned int>(std::max(heartbeat_ms, 10'000));
-  ::setsockopt(this->socket(), IPPROTO_TCP, TCP_USER_TIMEOUT, &patience, sizeof patience);
+  const unsigned int write_ms = static_cast<unsigned int>(std::max(heartbeat_ms, 10'000));
+  ::setsockopt(this->socket(), IPPROTO_TCP, TCP_USER_TIMEOUT, &write_ms, sizeof write_ms);
   amqp_set_handshake_timeout(state_, &limit);
   amqp_set_rpc_timeout(state_, &limit);
 
@@ -211,6 +198,7 @@ Result<void> Connection::check(const amqp_rpc_reply_t& reply, const std::string&
   lost_ = reply.reply_type != AMQP_RESPONSE_SERVER_EXCEPTION ||
           reply.reply.id != AMQP_CHANNEL_CLOSE_METHOD;
   if (lost_) cut_.watch(-1);
+  abandoned_ = reply.reply_type != AMQP_RESPONSE_SERVER_EXCEPTION;
   if (reply.reply_type != AMQP_RESPONSE_SERVER_EXCEPTION)
     return library_error(reply.reply_type == AMQP_RESPONSE_NONE ? AMQP_STATUS_CONNECTION_CLOSED
                                                                 : reply.library_error,
@@ -246,6 +234,8 @@ Result<void> Connection::declare_queue(const std::string& name, const Topology& 
 Result<void> Connection::bind(const std::string& queue, const std::string& exchange,
                               const std::string& key, const Headers& arguments) {
   Table table(arguments);
+  if (binds_aside_)
+    return bind_aside({0, bytes(queue), bytes(exchange), bytes(key), 0, *table.get()});
   amqp_queue_bind(state_, kChannel, bytes(queue), bytes(exchange), bytes(key), *table.get());
   return check(amqp_get_rpc_reply(state_),
                uri_ + ": binding the queue '" + queue + "' to '" + exchange + "'");
@@ -330,6 +320,7 @@ Result<void> Connection::select_confirms() {
 }
 
 Result<void> Connection::consume(const Topology& topology, const ConsumerOptions& options) {
+  prefetch_ = options.prefetch;
   amqp_basic_qos(state_, kChannel, 0, options.prefetch, 0);
   Result<void> done = check(amqp_get_rpc_reply(state_), uri_ + ": setting the prefetch");
   if (!done) return done;
@@ -395,22 +386,34 @@ void Connection::close() {
 }
 
 void Connection::lose(int status) {
+  Error why = library_error(status, uri_ + ": the connection is lost");
+  why.kind = ErrorKind::not_connected;
+  abandon(std::move(why));
+}
+
+void Connection::abandon(Error why) {
   if (lost_) return;
-  lost_ = true;
+  lost_ = abandoned_ = true;
   cut_.watch(-1);
-  error_ = library_error(status, uri_ + ": the connection is lost");
-  error_.kind = ErrorKind::not_connected;
+  error_ = std::move(why);
 }
 
 Connection::Read Connection::read(amqp_frame_t& frame) {
   if (lost_) return Read::lost;
   const timeval now{};
-  const int status = amqp_simple_wait_frame_noblock(state_, &frame, &now);
+  int status = AMQP_STATUS_OK;
+  if (set_aside_)
+    frame = *set_aside_;
+  else
+    status = amqp_simple_wait_frame_noblock(state_, &frame, &now);
+  set_aside_.reset();
   if (status == AMQP_STATUS_TIMEOUT) return Read::nothing;
   if (status != AMQP_STATUS_OK) {
     lose(status);
     return Read::lost;
   }
+  if (frame.channel == kChannel) ++frames_;
+  if (frame.channel == kAsideChannel) aside_late_ = false;
   if (frame.frame_type != AMQP_FRAME_METHOD) return Read::frame;
   switch (frame.payload.method.id) {
     case AMQP_CONNECTION_BLOCKED_METHOD: {
@@ -424,6 +427,7 @@ Connection::Read Connection::read(amqp_frame_t& frame) {
       const auto* close = static_cast<amqp_connection_close_t*>(frame.payload.method.decoded);
       error_ = reply_error(close->reply_code, view(close->reply_text),
                            uri_ + ": the broker has closed the connection");
+      if (close->reply_code == AMQP_CONNECTION_FORCED) error_.blame = Blame::nobody;
       amqp_connection_close_ok_t ok{};
       amqp_send_method(state_, 0, AMQP_CONNECTION_CLOSE_OK_METHOD, &ok);
       lost_ = true;
@@ -436,6 +440,7 @@ Connection::Read Connection::read(amqp_frame_t& frame) {
       amqp_channel_close_ok_t ok{};
       amqp_send_method(state_, frame.channel, AMQP_CHANNEL_CLOSE_OK_METHOD, &ok);
       refused_ = refused_ || frame.channel == kChannel;
+      aside_open_ = aside_open_ && frame.channel != kAsideChannel;
       return Read::refused;
     }
     default: break;
@@ -447,8 +452,9 @@ void Connection::wait(int wake_fd, bool at_once) const {
   pollfd fds[2] = {{wake_fd, POLLIN, 0}, {socket(), POLLIN, 0}};
   const int heartbeat = amqp_get_heartbeat(state_);
   // The library sends heartbeats, and notices missing ones, when it is called.
-  int limit = heartbeat > 0 ? std::min(heartbeat * 250, 10'000) : 10'000;
-  if (at_once || amqp_frames_enqueued(state_) || amqp_data_in_buffer(state_)) limit = 0;
+  int limit = heartbeat > 0 ? std::min(heartbeat * 250, static_cast<int>(kTick.count())) : 10'000;
+  if (at_once || set_aside_ || amqp_frames_enqueued(state_) || amqp_data_in_buffer(state_))
+    limit = 0;
   ::poll(fds, 2, limit);
 }
 

@@ -5,6 +5,7 @@
 #include <amqp.h>
 
 #include <memory>
+#include <optional>
 #include <string>
 
 #include "connectors/rabbitmq/cut.hpp"
@@ -16,20 +17,41 @@ namespace drom::rabbitmq {
 constexpr amqp_channel_t kChannel = 1;
 constexpr amqp_channel_t kReplyChannel = 2;
 constexpr amqp_channel_t kQuestionChannel = 3;
+constexpr amqp_channel_t kAsideChannel = 4;
+
+constexpr milliseconds kTick{1000};     // the longest wait()
+constexpr milliseconds kBriefly{2000};  // for an answer that the work can do without
+
+struct QueueCounts {
+  uint32_t ready = 0;
+  uint32_t consumers = 0;
+};
+
+// host:port
+std::string place_of(const Broker& broker, const Address& address);
 
 // Converts a broker reply code to an Error whose text starts with `doing`.
 Error reply_error(int code, std::string_view text, const std::string& doing);
 
 class Connection {
  public:
-  // Tries the addresses in order. `uri` names the endpoint in errors; `cut` outlives it.
-  static Result<std::unique_ptr<Connection>> open(const Broker& broker, const std::string& uri,
-                                                  Cut& cut);
+  // `uri` names the endpoint in errors; `cut` outlives it.
+  Connection(std::string uri, Cut& cut) : uri_(std::move(uri)), cut_(cut) {}
   ~Connection();
   Connection(const Connection&) = delete;
   Connection& operator=(const Connection&) = delete;
 
+  // `patience` limits the wait for each answer, also to later requests.
+  Result<void> connect(const Broker& broker, const Address& address,
+                       const credentials::Credential& who, milliseconds patience);
   Result<void> declare(const Topology& topology);
+  // Waits only briefly for the bindings. While a node is frozen, RabbitMQ 3 confirms none, also if it
+  // exists.
+  Result<void> declare_again(const Topology& topology);
+  // Waits only briefly.
+  Result<QueueCounts> count(const std::string& queue);
+  // Makes the broker send a frame. Does not wait.
+  void ping();
   // Whether the queue exists, or the exchange if `queue` is empty; with `compares`, also whether it
   // has the settings of `topology`. Creates nothing.
   Result<void> confirm_declared(const Topology& topology, const std::string& queue, bool compares);
@@ -63,23 +85,28 @@ class Connection {
   bool works() const { return !lost_ && !refused_; }
   // A library call has failed with `status`.
   void lose(int status);
+  // Gives the connection up without a handshake.
+  void abandon(Error why);
+  // True if the broker may not know that the connection has ended.
+  bool abandoned() const { return abandoned_; }
+  uint64_t frames() const { return frames_; }  // read on the main channel
   // Waits until the socket or `wake_fd` is readable, or until a timeout.
   void wait(int wake_fd, bool at_once) const;
 
   amqp_connection_state_t get() const { return state_; }
+  int socket() const { return amqp_get_sockfd(state_); }
   bool blocked() const { return !block_reason_.empty(); }
   // The broker's reason for blocking publishers.
   const std::string& block_reason() const { return block_reason_; }
 
  private:
-  Connection(std::string uri, Cut& cut) : uri_(std::move(uri)), cut_(cut) {}
-  int socket() const { return amqp_get_sockfd(state_); }
+  Result<void*> open_aside();
+  Result<void*> ask_aside(amqp_method_number_t method, void* fields);
+  Result<void> bind_aside(amqp_queue_bind_t binding);
   void set_corked(bool corked);
   int gather(amqp_basic_publish_t& method, amqp_basic_properties_t& properties,
              std::string_view body);
   void write_gathered();
-  Result<void> connect(const Broker& broker, const Address& address,
-                       const credentials::Credential& who);
   Result<void> check(const amqp_rpc_reply_t& reply, const std::string& doing);
   Result<void> declare_exchange(const std::string& name, const std::string& type,
                                 const Topology& topology, const Headers& arguments);
@@ -95,6 +122,13 @@ class Connection {
   std::string block_reason_;
   std::string gathered_;  // frames that are not yet written
   std::string scratch_;
+  std::optional<amqp_frame_t> set_aside_;  // for the next read()
+  uint64_t frames_ = 0;
+  uint16_t prefetch_ = 0;
+  bool aside_open_ = false;
+  bool aside_late_ = false;
+  bool binds_aside_ = false;
+  bool abandoned_ = false;
   bool tls_ = false;
   bool corked_ = false;
   bool lost_ = false;

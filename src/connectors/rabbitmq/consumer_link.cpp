@@ -45,16 +45,38 @@ Result<void> ConsumerLink::connect() {
   open_ = AckWindow();
   replies_ = false;
   blocked_.clear();
-  Result<std::unique_ptr<Connection>> made = Connection::open(options_.broker, options_.uri, cut_);
+  Result<std::unique_ptr<Connection>> made = nodes_.connect();
   if (!made) return made.error();
-  Result<void> ready = (*made)->declare(options_.topology);
-  if (ready) ready = (*made)->consume(options_.topology, options_.consumer);
+  const Topology& topology = options_.topology;
+  Result<void> ready = declared_ && nodes_.one_is_silent() ? (*made)->declare_again(topology)
+                                                           : (*made)->declare(topology);
+  if (ready) {
+    declared_ = true;
+    ready = (*made)->consume(topology, options_.consumer);
+    left_subscription_ = left_subscription_ || (*made)->abandoned();
+  }
   if (!ready) {
+    if (ready.error().retryable()) nodes_.leave();
     (*made)->close();
     return ready;
   }
+  if (std::exchange(left_subscription_, false)) warn_of_order();
   connection_ = std::move(*made);
+  queues_.begin();
   return {};
+}
+
+// Waiting for the old subscription is no cure: a quorum queue also counts those of a dead node.
+void ConsumerLink::warn_of_order() {
+  const Value* const single = options_.topology.queue_arguments.find("x-single-active-consumer");
+  if (options_.consumer.concurrent > 1 || options_.topology.exclusive ||
+      (single && *single == Value(true)))
+    return;
+  tell(LogLevel::warn,
+       options_.uri + ": the broker may still hold up to " +
+           std::to_string(options_.consumer.prefetch) +
+           " messages for the lost connection, and later ones can overtake them (a queue with "
+           "x-single-active-consumer=true keeps the order)");
 }
 
 Result<std::vector<Delivery>> ConsumerLink::take(size_t max) {
@@ -95,8 +117,10 @@ async<> ConsumerLink::close() {
     if (!connection_) return;
     // Includes settlements made after the subscription ended.
     apply(settled());
+    left_subscription_ = connection_->abandoned();
     connection_->close();
     connection_.reset();
+    queues_.close();
   });
   co_await close_in_time(std::move(closing), cut_, clock_);
 }
@@ -115,12 +139,23 @@ void ConsumerLink::loop() {
     }
     if (!apply(settled())) broken_ = connection_->error();
     if (!broken_) read_all();
+    if (!broken_) watch();
     more = !fresh_.empty();
     post();
     if (broken_) return;  // unsettled messages are redelivered on the next connection
     connection_->wait(wake_.fd(), more);
     wake_.reset();
   }
+}
+
+void ConsumerLink::watch() {
+  const Topology& topology = options_.topology;
+  if (!topology.lasts() || options_.broker.heartbeat_s == 0) return;
+  nodes_.watch(*connection_);
+  // The broker itself cancels the subscription to a classic queue that it cannot reach.
+  if (options_.consumer.counts_deliveries || !topology.declare_queues)
+    queues_.watch(*connection_, open_.size() == 0);
+  if (!connection_->works()) broken_ = connection_->error();
 }
 
 bool ConsumerLink::apply(const std::vector<Settlement>& settlements) {
@@ -188,6 +223,7 @@ void ConsumerLink::read_all() {
       tell(LogLevel::warn, "a reply is lost: " + connection_->error().message());
       continue;
     }
+    if (read == Connection::Read::refused && frame.channel == kAsideChannel) continue;
     if (read == Connection::Read::refused || read == Connection::Read::lost) {
       broken_ = connection_->error();
       return;

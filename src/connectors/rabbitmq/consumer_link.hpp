@@ -12,6 +12,7 @@
 #include "connectors/rabbitmq/connection.hpp"
 #include "connectors/rabbitmq/content.hpp"
 #include "connectors/rabbitmq/message.hpp"
+#include "connectors/rabbitmq/queue_watch.hpp"
 #include "connectors/rabbitmq/wake.hpp"
 #include "drom/model/exchange.hpp"
 #include "drom/spi/build_context.hpp"
@@ -54,7 +55,9 @@ class ConsumerLink {
 
  private:
   Result<void> connect();
+  void warn_of_order();
   void loop();
+  void watch();
   std::vector<Settlement> settled();
   bool apply(const std::vector<Settlement>& settlements);
   void send_reply(const Outgoing& reply);
@@ -81,6 +84,10 @@ class ConsumerLink {
   bool stopping_ = false;
 
   // Worker thread only.
+  Nodes nodes_{options_.broker, options_.uri, cut_};
+  QueueWatch queues_{nodes_, options_};
+  bool declared_ = false;
+  bool left_subscription_ = false;  // that the broker may still serve
   std::unique_ptr<Connection> connection_;
   std::vector<Delivery> fresh_;
   ContentReader content_;

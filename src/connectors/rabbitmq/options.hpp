@@ -71,6 +71,8 @@ struct Topology {
   std::string dead_letter_queue;
   std::string dead_letter_routing_key;
   Headers dead_letter_arguments;  // of that queue
+  // False if the queues can end with a connection.
+  bool lasts() const { return !exclusive && !auto_delete; }
   bool operator==(const Topology&) const = default;
 };
 

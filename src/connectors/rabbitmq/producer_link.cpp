@@ -9,14 +9,14 @@
 #include <unordered_set>
 
 #include "connectors/rabbitmq/connection.hpp"
-#include "connectors/rabbitmq/unroutable.hpp"
 
 namespace drom::rabbitmq {
 namespace {
 
 // Limits per iteration, so that publishing and reading alternate.
 constexpr int kPublishMax = 256;
-constexpr std::chrono::minutes kKnownFor{1};  // cache time for facts learnt from the broker
+constexpr milliseconds kRefusingMax{3000};
+constexpr milliseconds kDrainMax{5000};
 constexpr std::string_view kReplies = "amq.rabbitmq.reply-to";
 
 // True if the broker's reason for closing the channel refers to this message.
@@ -105,19 +105,25 @@ async<> ProducerLink::close() {
 }
 
 Result<void> ProducerLink::connect() {
-  Result<std::unique_ptr<Connection>> made = Connection::open(options_.broker, options_.uri, cut_);
+  Result<std::unique_ptr<Connection>> made = nodes_.connect();
   if (!made) return made.error();
-  Result<void> ready = (*made)->declare(options_.topology);
+  Result<void> ready = declared_ && nodes_.one_is_silent()
+                           ? (*made)->declare_again(options_.topology)
+                           : (*made)->declare(options_.topology);
   if (ready && !options_.park_queue.empty())
     ready = (*made)->declare_lasting_queue(options_.park_queue);
   if (ready) ready = (*made)->select_confirms();
   if (!ready) {
+    if (ready.error().retryable()) nodes_.leave();
     (*made)->close();
     return ready;
   }
   connection_ = std::move(*made);
   content_ = ContentReader();
   first_tag_ = 1;
+  declared_ = true;
+  confirmed_ = false;
+  refusing_.reset();
   listens_ = false;
   exchange_type_.reset();
   return {};
@@ -125,6 +131,7 @@ Result<void> ProducerLink::connect() {
 
 void ProducerLink::loop() {
   while (!collect()) {
+    const bool drains = renew_if_refusing();
     if (!connection_ && !queue_.empty()) {
       Result<void> connected = connect();
       if (!connected) {
@@ -132,17 +139,42 @@ void ProducerLink::loop() {
         fail_waiting(now_.last);
       }
     }
-    if (connection_) publish();
+    if (connection_ && !drains) publish();
     if (connection_) read_all();
+    if (connection_ && options_.topology.lasts()) nodes_.watch(*connection_);
+    if (connection_ && !connection_->works()) lose(connection_->error());
     post();
     if (connection_) {
-      connection_->wait(wake_.fd(), !queue_.empty() && !connection_->blocked());
+      const bool held = connection_->blocked() || (drains && !pending_.empty());
+      connection_->wait(wake_.fd(), !queue_.empty() && !held);
     } else if (queue_.empty()) {
       pollfd woken = {wake_.fd(), POLLIN, 0};
       ::poll(&woken, 1, -1);
     }
     wake_.reset();
   }
+}
+
+// A channel that has once failed to reach the leader of a quorum queue can refuse its messages for
+// ever, and so does a node that is cut off. Both look like a full queue. True while new messages
+// wait for the pending confirms, which the renewal would lose.
+bool ProducerLink::renew_if_refusing() {
+  if (!connection_ || !refusing_ || (queue_.empty() && pending_.empty())) return false;
+  if (!options_.topology.lasts() || !requests_.empty() || connection_->blocked()) return false;
+  const SteadyTime now = nodes_.now();
+  if (now - refusing_->since < kRefusingMax) return false;
+  Error refusal(ErrorKind::transient,
+                options_.uri + ": " + nodes_.place() + " only refuses messages");
+  refusal.blame = Blame::nobody;
+  if (!pending_.empty()) {
+    // Confirms that still come are worth a longer wait.
+    if (!refusing_->drains_since) refusing_->drains_since = now;
+    if (now - *refusing_->drains_since < (refusing_->takes_others ? kDrainMax : kTick)) return true;
+    connection_->abandon(refusal);  // each refusal takes 7 s if the former leader is frozen
+  }
+  nodes_.leave();
+  drop(refusal);
+  return false;
 }
 
 // Takes the work queued by the event loop. True if the link is closing.
@@ -258,66 +290,6 @@ void ProducerLink::take_frame(const amqp_frame_t& frame) {
     take_reply(std::move(*message));
 }
 
-// A return precedes its confirm and can have extra headers, so pick the pending message that
-// differs least. Identical messages are interchangeable.
-ProducerLink::Pending* ProducerLink::find_returned(const Incoming& message) {
-  const Headers properties = from_properties(*message.properties);
-  Pending* found = nullptr;
-  size_t least = SIZE_MAX;
-  for (Pending& pending : pending_) {
-    if (pending.ended || pending.unrouted != Unrouted::no) continue;
-    const size_t differences =
-        count_differences(pending.send.message, message.routing_key, properties, message.body);
-    if (differences >= least) continue;
-    found = &pending;
-    least = differences;
-    if (least == 0) break;
-  }
-  return found;
-}
-
-void ProducerLink::take_returned(const Incoming& message) {
-  Pending* const found = find_returned(message);
-  if (!found) return;
-  if (found->parked) {
-    found->unrouted = Unrouted::waits;
-    found->returned = Error(
-        ErrorKind::transient,
-        options_.uri + ": the queue '" + options_.park_queue + "' for unroutable messages is gone",
-        "it is declared again");
-    const Result<void> declared = connection_->declare_lasting_queue(options_.park_queue);
-    if (!declared) lose(declared.error());
-    return;
-  }
-  // An unroutable request can never get a reply.
-  const bool fails = found->send.request || options_.unroutable == Unroutable::fail;
-  if (fails || found->send.message.headers.find("x-delay")) {
-    const Result<std::string> type = exchange_type();
-    if (!type) return lose(type.error());
-    if (is_delayed(found->send.message, *type)) return;
-    if (fails) found->returned = no_queue(options_, *type, message);
-  }
-  if (fails)
-    found->unrouted =
-        found->returned->kind == ErrorKind::denied ? Unrouted::waits : Unrouted::failed;
-  else
-    found->unrouted =
-        options_.unroutable == Unroutable::park ? Unrouted::parked : Unrouted::dropped;
-}
-
-Result<std::string> ProducerLink::exchange_type() {
-  if (!options_.exchange_type.empty()) return options_.exchange_type;
-  if (options_.topology.exchange.empty()) return std::string("direct");
-  // The exchange might have been recreated.
-  if (!exchange_type_ || clock_.steady() - type_asked_at_ > kKnownFor) {
-    type_asked_at_ = clock_.steady();
-    Result<std::string> asked = connection_->exchange_type(options_.topology.exchange);
-    if (!asked) return asked;
-    exchange_type_ = std::move(*asked);
-  }
-  return *exchange_type_;
-}
-
 void ProducerLink::take_reply(Incoming message) {
   if (!(message.properties->_flags & AMQP_BASIC_CORRELATION_ID_FLAG)) return;
   const auto request = requests_.find(std::string(view(message.properties->correlation_id)));
@@ -347,10 +319,16 @@ void ProducerLink::confirm(uint64_t tag, bool multiple, bool taken) {
 
 void ProducerLink::end(Pending& pending, bool taken) {
   pending.ended = true;
+  const std::string& key = pending.send.message.routing_key;
+  confirmed_ = confirmed_ || taken;
+  if (taken && pending.unrouted == Unrouted::no && !pending.parked) routed_.routed(key);
+  if (taken && refusing_) refusing_->takes_others = true;
+  if (taken && refusing_ && refusing_->key == key) refusing_.reset();
   if (!taken) {
-    Error full(ErrorKind::transient,
-               options_.uri + ": the broker could not take the message (basic.nack)",
-               "look into the broker's log; a queue with x-overflow=reject-publish may be full");
+    if (!refusing_) refusing_ = Refusing{key, nodes_.now()};
+    Error full(
+        ErrorKind::transient, options_.uri + ": the broker could not take the message (basic.nack)",
+        "a queue with x-overflow=reject-publish may be full, or a quorum queue has no leader; look into the broker's log");
     full.blame = Blame::nobody;
     answer(pending.send.id, std::move(full));
   } else if (pending.unrouted == Unrouted::parked && !pending.parked) {
@@ -446,6 +424,9 @@ void ProducerLink::drop(const Error& why) {
 }
 
 void ProducerLink::lose(Error error) {
+  const bool timed_out = timed_out_.exchange(false);
+  if (connection_ && (timed_out || (!confirmed_ && !pending_.empty() && error.retryable())))
+    nodes_.leave();
   drop(error);
   // Later sends are not at fault for this error.
   if (error.retryable() || error.kind == ErrorKind::rejected) error.kind = ErrorKind::not_connected;

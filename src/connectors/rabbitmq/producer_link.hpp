@@ -3,6 +3,7 @@
 // threads in batches. Call all members on the event loop thread (shard).
 #pragma once
 
+#include <atomic>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -15,6 +16,8 @@
 #include "connectors/rabbitmq/connection.hpp"
 #include "connectors/rabbitmq/content.hpp"
 #include "connectors/rabbitmq/message.hpp"
+#include "connectors/rabbitmq/nodes.hpp"
+#include "connectors/rabbitmq/unroutable.hpp"
 #include "connectors/rabbitmq/unrouted.hpp"
 #include "connectors/rabbitmq/wake.hpp"
 #include "rt/lane.hpp"
@@ -56,7 +59,10 @@ class ProducerLink {
   // Abandons a send. It is dropped if not yet published.
   void forget(uint64_t id);
   // Drops the connection to an unresponsive broker.
-  void reset() { cut_.once(); }
+  void reset() {
+    timed_out_ = true;
+    cut_.once();
+  }
   std::vector<Answer> take();
   LinkState state();
   async<> close();
@@ -70,7 +76,16 @@ class ProducerLink {
     std::optional<Error> returned{};  // set if it was returned and that is an error
   };
 
+  struct Refusing {  // the broker has taken no message with this routing key since it refused one
+    std::string key;
+    SteadyTime since;
+    std::optional<SteadyTime> drains_since{};
+    bool takes_others = false;
+  };
+  static constexpr std::chrono::minutes kKnownFor{1};  // cache time for facts from the broker
+
   Result<void> connect();
+  bool renew_if_refusing();
   void loop();
   bool collect();
   void publish();
@@ -97,6 +112,7 @@ class ProducerLink {
   std::shared_ptr<std::function<void()>> answered_;
   Wake wake_;
   Cut cut_;
+  std::atomic<bool> timed_out_ = false;
 
   std::mutex mutex_;  // guards the following
   std::vector<Send> sends_;
@@ -106,6 +122,11 @@ class ProducerLink {
   bool stopping_ = false;
 
   // Worker thread only.
+  Nodes nodes_{options_.broker, options_.uri, cut_};
+  RoutedKeys routed_;
+  std::optional<Refusing> refusing_;
+  bool declared_ = false;
+  bool confirmed_ = false;  // anything, on this connection
   std::unique_ptr<Connection> connection_;
   ContentReader content_;
   std::deque<Send> queue_;

@@ -257,6 +257,19 @@ TEST(RabbitUnroutable, TheBrokersRefusalTellsTheTypeOfAnExchange) {
             "");
 }
 
+TEST(RabbitUnroutable, AKeyThatWasRoutedIsAwaitedForFiveMinutesFromItsFirstReturn) {
+  const auto minute = [](int n) { return SteadyTime(std::chrono::minutes(n)); };
+  rabbitmq::RoutedKeys keys;
+  EXPECT_FALSE(keys.may_recover("k", minute(0)));
+  keys.routed("k");
+  EXPECT_TRUE(keys.may_recover("k", minute(60)));
+  for (int i = 0; i < 5000; ++i) keys.routed(std::to_string(i));
+  EXPECT_TRUE(keys.may_recover("k", minute(64)));
+  EXPECT_FALSE(keys.may_recover("k", minute(65)));
+  keys.routed("k");
+  EXPECT_TRUE(keys.may_recover("k", minute(66)));
+}
+
 TEST(RabbitUnroutable, ADelayedMessageComesBackAlthoughTheBrokerKeepsIt) {
   rabbitmq::Outgoing message;
   EXPECT_FALSE(rabbitmq::is_delayed(message, "x-delayed-message"));

@@ -10,6 +10,8 @@ Error missing(std::string what, std::string hint) {
   return out;
 }
 
+constexpr size_t kRoutedKeysMax = 4096;
+constexpr milliseconds kRestartTime = std::chrono::minutes(5);
 constexpr std::string_view kDirect = "direct";
 constexpr std::string_view kOtherWays = "unroutable=park or unroutable=drop";
 
@@ -31,6 +33,35 @@ Error no_queue(const SenderOptions& options, std::string_view type, const Incomi
       "bind a queue, or choose what becomes of such messages with " + std::string(kOtherWays);
   if (type.empty()) hint += "; exchangeType=direct waits for the queue";
   return Error(ErrorKind::rejected, what, std::move(hint));
+}
+
+Error queue_is_away(const SenderOptions& options, const std::string& key, const std::string& node) {
+  const std::string what =
+      options.uri + ": unroutable, 312 NO_ROUTE: no queue takes the routing key '" + key + "'";
+  Error out = node.empty()
+                  ? missing(what + " any more", "its node may be restarting; after " +
+                                                    to_string(kRestartTime) +
+                                                    " this counts as having no subscriber")
+                  : missing(what + " while " + node + " is away",
+                            "the queue may be on that node: start it, or take it out of addresses");
+  out.kind = ErrorKind::transient;
+  return out;
+}
+
+void RoutedKeys::routed(const std::string& key) {
+  if (keys_.size() >= kRoutedKeysMax) {
+    std::erase_if(keys_, [](const auto& entry) { return !entry.second; });
+    if (keys_.size() >= kRoutedKeysMax / 2) keys_.clear();
+  }
+  keys_[key].reset();
+}
+
+bool RoutedKeys::may_recover(const std::string& key, SteadyTime now) {
+  const auto found = keys_.find(key);
+  if (found == keys_.end()) return false;
+  std::optional<SteadyTime>& since = found->second;
+  if (!since) since = now;
+  return now - *since < kRestartTime;
 }
 
 bool is_delayed(const Outgoing& message, std::string_view type) {

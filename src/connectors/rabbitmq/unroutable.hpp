@@ -4,7 +4,9 @@
 // none can be normal.
 #pragma once
 
+#include <optional>
 #include <string>
+#include <unordered_map>
 
 #include "connectors/rabbitmq/content.hpp"
 #include "connectors/rabbitmq/message.hpp"
@@ -15,6 +17,21 @@ namespace drom::rabbitmq {
 
 // `type` is that of the exchange; "" when it is not known. Of kind denied: the message can wait.
 Error no_queue(const SenderOptions& options, std::string_view type, const Incoming& returned);
+
+// RabbitMQ 3 routes nothing to a classic queue while its node is away. `node`: "" if none is known.
+Error queue_is_away(const SenderOptions& options, const std::string& key, const std::string& node);
+
+// The routing keys that have reached a queue. One that stops doing so hints at an outage.
+class RoutedKeys {
+ public:
+  void routed(const std::string& key);
+  bool contains(const std::string& key) const { return keys_.contains(key); }
+  // Records a return. True if the key was routed, and has only come back for a few minutes.
+  bool may_recover(const std::string& key, SteadyTime now);
+
+ private:
+  std::unordered_map<std::string, std::optional<SteadyTime>> keys_;  // with the first return
+};
 
 // A delayed-message exchange returns a message even though it stores it for later delivery.
 bool is_delayed(const Outgoing& message, std::string_view type);
