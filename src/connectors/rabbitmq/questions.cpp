@@ -63,8 +63,8 @@ Result<void> Connection::bind_aside(amqp_queue_bind_t binding) {
   if (!answer) return answer.error();
   if (aside_late_) {
     binding.nowait = 1;
-    amqp_send_method(state_, kAsideChannel, AMQP_QUEUE_BIND_METHOD,
-                     &binding);  // read() sees a loss
+    // The next request notices a lost connection.
+    amqp_send_method(state_, kAsideChannel, AMQP_QUEUE_BIND_METHOD, &binding);
     return {};
   }
   answer = ask_aside(AMQP_QUEUE_BIND_METHOD, &binding);

@@ -90,7 +90,8 @@ class Outcomes(PeerCase):
         """Options for a list of `first` and a good node, which becomes self.peer."""
         self.serve(first)
         self.serve(Answering("any"))
-        return {"brokerUrl": f"failover:(amqp://127.0.0.1:{first.port}{url},amqp://127.0.0.1:{self.peer.port}{url})", "disableReplyTo": True}
+        nodes = ",".join(f"amqp://127.0.0.1:{node.port}{url}" for node in (first, self.peer))
+        return {"brokerUrl": f"failover:({nodes})", "disableReplyTo": True}
 
     def test_a_node_that_refuses_all_is_left_but_not_one_whose_own_queue_is_full(self):
         def refusing(product, condition):

@@ -58,7 +58,7 @@ class Cluster:
     def evaluate(self, i, expression):
         """As `rabbitmqctl eval`, which needs a CPU second for each call."""
         command = [self.erl_call, "-address", f"127.0.0.1:{self.peer_ports[i]}", "-c", self.cookie, "-R", "-e"]
-        return subprocess.run(command, input=expression + ".\n", capture_output=True, text=True, timeout=PATIENCE_S).stdout
+        return subprocess.run(command, input=expression + ".\n", capture_output=True, text=True, timeout=PATIENCE_S, check=False).stdout
 
     def do(self, i, expression):
         answer = self.evaluate(i, expression + ", done")

@@ -32,10 +32,11 @@ class Campaign(unittest.TestCase):
             chain.check()
 
     def test_1_the_nodes_restart_in_turn(self):
-        with self.chain("turns") as quorum, self.chain("classic", "") as classic, quorum.writing(), classic.writing():
+        with self.chain("turns") as quorum, self.chain("classic", "") as classic, quorum.writing():
             for node in NODES:
                 self.cluster.do(node, "ok = rabbit:stop()")
                 quorum.catch_up(f"node {node} stopped")
+                classic.write(60)
                 if node == 0:
                     until(lambda: any(text in classic.engines[0].log() for text in ("NO_ROUTE", "basic.nack")), "a send finds no queue")
                 self.cluster.do(node, "ok = rabbit:start()")
