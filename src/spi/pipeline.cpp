@@ -13,6 +13,7 @@
 #include "model/parsed_body.hpp"
 #include "rt/task_failures.hpp"
 #include "spi/handling.hpp"
+#include "spi/late_send.hpp"
 #include "spi/left_to_caller.hpp"
 #include "spi/postponed.hpp"
 #include "spi/probe.hpp"
@@ -401,7 +402,12 @@ async<> Pipeline::run_to_send(Batch& batch, Batch& before, Scope& scope) {
   before = copies_for(scope.errors, batch);
   Scope unguarded = scope;
   unguarded.errors = nullptr;
+  const auto first =
+      static_cast<size_t>(std::ranges::find_if(batch, &Exchange::running) - batch.begin());
+  const bool several = first + 1 < batch.size();
+  if (several) attach(batch[first], std::make_shared<TakesLateSends>());
   co_await run_steps(steps.last(1), batch, unguarded);
+  if (several) detach<TakesLateSends>(batch[first]);
 }
 
 std::unique_ptr<Processor> make_processor(ProcessFunction function) {

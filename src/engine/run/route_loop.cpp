@@ -7,6 +7,7 @@
 #include "machines/backoff.hpp"
 #include "rt/fair_share.hpp"
 #include "spi/forwarding.hpp"
+#include "spi/late_send.hpp"
 #include "spi/reports_reads.hpp"
 
 namespace drom {
@@ -312,7 +313,7 @@ async<> RouteLoop::work(Worker* worker) {
   };
   const Leave leave{*this};
   while (true) {
-    if (!window_.has_next() && to_recover_.empty()) {
+    if (!window_.has_next() && to_recover_.empty() && late_.empty()) {
       if (closing_) co_return;
       worker->idle = true;
       co_await worker->alarm->wait(milliseconds::max());
@@ -326,6 +327,7 @@ async<> RouteLoop::work(Worker* worker) {
 
 async<> RouteLoop::run_next() {
   if (!to_recover_.empty()) co_return co_await run_next_recovery();
+  if (!late_.empty()) co_return co_await run_next_late();
   Batch batch = window_.next();
   if (window_.pipelined()) changed_->ring();  // more may be polled
   take_out(batch, [this](Exchange& exchange) {
@@ -342,12 +344,29 @@ async<> RouteLoop::run_next() {
   }
   if (finished_.empty()) finished_.reserve(batch.size());
   for (Exchange& exchange : batch) finish(std::move(exchange), outcome_of(exchange));
-  for (RouteRunner::FailedSend& one : failed) {
-    to_recover_.push_back(std::move(one));
-    wake_worker();
-  }
+  follow_up(std::move(failed));
   if (window_.pipelined() && window_.has_next())
     wake_worker();  // we may be busy with acknowledging
+}
+
+void RouteLoop::follow_up(std::vector<RouteRunner::FailedSend> sends) {
+  take_out(sends, [this](RouteRunner::FailedSend& one) {
+    if (is_late(one.exchange)) return false;
+    to_recover_.push_back(std::move(one));
+    wake_worker();
+    return true;
+  });
+  if (sends.empty()) return;
+  late_.push_back(std::move(sends));
+  wake_worker();
+}
+
+async<> RouteLoop::run_next_late() {
+  std::vector<RouteRunner::FailedSend> late = std::move(late_.front());
+  late_.pop_front();
+  if (window_.has_next()) wake_worker();
+  co_await runner_.await_late(late);
+  follow_up(std::move(late));
 }
 
 async<> RouteLoop::run_next_recovery() {

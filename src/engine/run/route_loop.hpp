@@ -71,6 +71,8 @@ class RouteLoop {
   async<> work(Worker* worker);
   async<> run_next();
   async<> run_next_recovery();
+  async<> run_next_late();
+  void follow_up(std::vector<RouteRunner::FailedSend> sends);
   bool gives_back(const Exchange& exchange) const;
   void finish(Exchange&& exchange, Outcome outcome);
   async<bool> settle(std::vector<Receipt> receipts);  // true: all were done
@@ -99,6 +101,7 @@ class RouteLoop {
 
   // Worker pool.
   std::deque<RouteRunner::FailedSend> to_recover_;
+  std::deque<std::vector<RouteRunner::FailedSend>> late_;  // by batch
   std::vector<std::unique_ptr<Worker>> workers_;
   std::vector<Receipt> finished_;
   bool settling_ = false;

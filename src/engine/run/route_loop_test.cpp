@@ -1,4 +1,5 @@
 #include "engine/run/route_loop_fixture.hpp"
+#include "spi/late_send.hpp"
 
 namespace drom::loop_test {
 namespace {
@@ -188,6 +189,37 @@ TEST_F(RouteLoopTest, WhatTheSourceNoLongerWantsIsReleasedBeforeItBegins) {
   let("3");
   EXPECT_EQ(gate_->running, (Texts{"1", "3"}));
   EXPECT_EQ(source_.settled, (Texts{"1:done", "2:released", "3:done"}));
+}
+
+// Answers at once, except for the body "slow", which fails when the alarm rings.
+struct PartlyLate final : AsyncProcessor {
+  bool pipelines() const override { return true; }
+  async<> run(Batch& batch, Scope&) override {
+    for (Exchange& exchange : batch) {
+      if (is_late(exchange)) {
+        co_await alarm->wait(milliseconds::max());
+        detach<LateSend>(exchange);
+        exchange.fail(Error(ErrorKind::timeout, "no answer"));
+      } else if (exchange.message.body.raw() == "slow" && attached<TakesLateSends>(batch[0])) {
+        attach(exchange, std::make_shared<LateSend>());
+      }
+    }
+  }
+  std::unique_ptr<Alarm> alarm;
+};
+
+TEST_F(RouteLoopTest, ALateSendHoldsUpOnlyItsOwnKey) {
+  auto step = std::make_unique<PartlyLate>();
+  step->alarm = harness_.manual_clock.make_alarm();
+  Alarm& alarm = *step->alarm;
+  start(many(100, true), Step(std::unique_ptr<AsyncProcessor>(std::move(step))));
+  offer({{"a1", "a"}, {"slow", "b"}, {"a2", "a"}, {"b2", "b"}});
+  EXPECT_EQ(counters_.completed, 2u);
+  alarm.ring();
+  harness_.settle();
+  EXPECT_EQ(counters_.completed, 2u);
+  EXPECT_EQ(counters_.failed, 1u);
+  EXPECT_EQ(counters_.released, 1u);
 }
 
 }  // namespace

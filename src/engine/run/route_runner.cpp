@@ -4,9 +4,11 @@
 
 #include "drom/rt/body_stream.hpp"
 #include "engine/around/on_completion.hpp"
+#include "model/error_place.hpp"
 #include "rt/completions.hpp"
 #include "spi/arrival.hpp"
 #include "spi/call_id.hpp"
+#include "spi/late_send.hpp"
 #include "spi/unreadable.hpp"
 
 namespace drom {
@@ -102,8 +104,10 @@ async<> RouteRunner::run_to_send(Batch& batch, std::vector<FailedSend>& failed) 
   begin(batch);
   Batch before;
   co_await pipeline_->run_to_send(batch, before, inner);
-  const auto is_left = [](const Exchange& one) { return one.failed() && !one.error_exhausted; };
-  if (!policy_ || std::ranges::none_of(batch, is_left)) {
+  const auto is_left = [this](const Exchange& one) {
+    return is_late(one) || (policy_ && one.failed() && !one.error_exhausted);
+  };
+  if (std::ranges::none_of(batch, is_left)) {
     co_await Completions::run(batch);
     spans.end();
     counters_.took.add(now() - began, batch.size());
@@ -130,11 +134,26 @@ async<> RouteRunner::run_to_send(Batch& batch, std::vector<FailedSend>& failed) 
   counters_.took.add(now() - began, batch.size());
 }
 
+async<> RouteRunner::await_late(std::vector<FailedSend>& late) {
+  Step& step = pipeline_->steps().back();
+  Scope inner = scope();
+  inner.step = step.id;
+  inner.errors = nullptr;
+  Batch batch;
+  for (FailedSend& one : late) batch.push_back(std::move(one.exchange));
+  co_await run_observed(step, batch, inner);
+  for (size_t i = 0; i < late.size(); ++i) {
+    if (batch[i].failed()) place_error(batch[i], id_, step.id, ErrorAuthor::engine);
+    late[i].exchange = std::move(batch[i]);
+  }
+}
+
 async<> RouteRunner::recover(FailedSend& failed) {
   Scope inner = scope();
   OpenSpans spans(std::move(failed.span), failed.exchange, inner.clock, kFromSource);
   const Exchange* const before = failed.before ? &*failed.before : nullptr;
-  co_await policy_->handle(failed.exchange, before, pipeline_->steps().back(), inner);
+  if (policy_ && failed.exchange.failed())
+    co_await policy_->handle(failed.exchange, before, pipeline_->steps().back(), inner);
   co_await Completions::run(failed.exchange);
   spans.end();
   counters_.took.add(now() - failed.began, 1);

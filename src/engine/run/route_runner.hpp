@@ -38,7 +38,7 @@ class RouteRunner final : public RouteEntry {
 
   // Runs the batch to its end, error handling included.
   async<> run_batch(Batch& batch);
-  // An exchange that failed at the last step of a pipelining route.
+  // An exchange that failed or is late at the last step of a pipelining route.
   struct FailedSend {
     SteadyTime began{};
     Exchange exchange;
@@ -46,8 +46,10 @@ class RouteRunner final : public RouteEntry {
     OpenSpan span;
   };
   // Runs the batch to its end. Exchanges that fail at the last step and have an error handler are
-  // moved to `failed`, for recover().
+  // moved to `failed`, for recover(). So are late ones (spi/late_send.hpp).
   async<> run_to_send(Batch& batch, std::vector<FailedSend>& failed);
+  // Waits until some of the late exchanges of one batch have their outcome.
+  async<> await_late(std::vector<FailedSend>& late);
   async<> recover(FailedSend& failed);
   // An inline call: counted as received and completed here, since no loop does it.
   async<> run(Exchange& exchange) override;
