@@ -3,6 +3,7 @@
 #include <boost/asio/io_context.hpp>
 
 #include "rt/virtual_time.hpp"
+#include "sql/lease_names.hpp"
 
 namespace drom::durable {
 namespace {
@@ -50,9 +51,13 @@ std::string is_alive(const sql::Syntax& syntax, std::string_view resource, std::
        {"expired", syntax.is_past("hb.expires_at")}});
 }
 
-async<Result<milliseconds>> leased_for(sql::Database& database, std::string resource) {
+async<Result<milliseconds>> leased_for(sql::Database& database, std::string table,
+                                       std::string resource) {
+  const Result<std::string> prefix =
+      co_await sql::lease_prefix_in_use(database, std::move(table), resource);
+  if (!prefix) co_return prefix.error();
   const sql::Syntax& syntax = sql::Syntax::of(database.dialect());
-  List params{resource};
+  List params{*prefix + resource};
   const Result<sql::Rows> rows =
       co_await database.execute("SELECT max(" + syntax.ms_until("expires_at") +
                                     ") FROM drom_lease WHERE resource = $1 AND owner <> ''",
@@ -93,6 +98,9 @@ async<Result<void>> BucketOwner::open() {
     if (!file) co_return file.error();
     if (!file->empty()) lock_ = std::make_unique<sql::RelayLock>(lock_path(*file, resource()));
   }
+  const Result<std::string> prefix = co_await sql::lease_prefix(database_, options_.table);
+  if (!prefix) co_return prefix.error();
+  table_.set_prefix(*prefix);
   Result<void> renewed = co_await renew();
   if (!renewed) co_return renewed;
   open_ = true;
@@ -138,6 +146,8 @@ async<Result<void>> BucketOwner::renew() {
   Result<LeaseAnswer> answer = co_await table_.update(std::move(request), options_.lease, takeover);
   if (!answer) co_return answer.error();
   answer->asked = asked;
+  if (!std::exchange(stands_back_, answer->stands_back) && stands_back_)
+    shard_.log.warn(resource(), sql::kStandsBack);
   const std::vector<int64_t> before = serving();
   lease_.granted(*answer, shard_.clock.steady());
   if (answer->went_back) {

@@ -22,7 +22,8 @@ inline int bucket_of(std::string_view key) {
 std::string is_alive(const sql::Syntax& syntax, std::string_view resource, std::string_view owner);
 
 // For how long a process has the resource unless it renews its lease. Zero: no live process has it.
-async<Result<milliseconds>> leased_for(sql::Database& database, std::string resource);
+async<Result<milliseconds>> leased_for(sql::Database& database, std::string table,
+                                       std::string resource);
 
 // Wakes the owners of a resource. Call it after the commit that made work due.
 void announce(sql::Database& database, std::string_view resource);
@@ -30,7 +31,8 @@ void announce(sql::Database& database, std::string_view resource);
 class BucketOwner {
  public:
   struct Options {
-    std::string resource;  // at most 200 bytes
+    std::string resource;              // at most 200 bytes
+    std::string table = "drom_timer";  // that holds the work
     milliseconds lease{10'000};
     milliseconds poll{500};  // finds work whose announcement was lost
   };
@@ -57,6 +59,7 @@ class BucketOwner {
 
   const std::string& id() const { return id_; }  // unique among processes and their restarts
   const std::string& resource() const { return options_.resource; }
+  const std::string& lease_name() const { return table_.resource(); }  // known after open()
   // How often a renewal has found that the database went back in time. It can miss a short step.
   uint64_t steps_back() const { return steps_back_; }
   // Why the latest renewal failed; "" if it worked.
@@ -81,6 +84,7 @@ class BucketOwner {
   PeriodicTask renewal_;
   TaskGroup tasks_;
   uint64_t steps_back_ = 0;
+  bool stands_back_ = false;
   bool open_ = false;
 };
 

@@ -4,6 +4,7 @@
 #include "durable/dispatcher.hpp"
 #include "durable/stored_message.hpp"
 #include "observe/samples.hpp"
+#include "spi/reports_reads.hpp"
 #include "spi/trace_context.hpp"
 
 namespace drom::durable {
@@ -12,7 +13,7 @@ namespace {
 constexpr size_t kQueueWindow = 256;
 constexpr milliseconds kIdleWaitMax = std::chrono::hours(24);
 
-class QueueConsumer final : public Consumer {
+class QueueConsumer final : public Consumer, public ReportsReads {
  public:
   QueueConsumer(QueueSource settings, BuildContext& context)
       : s_(std::move(settings)),

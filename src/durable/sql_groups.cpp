@@ -135,7 +135,10 @@ class SqlUpdate final : public GroupUpdate {
   void take_turn(Trip& trip) const {
     const int64_t number = stable_hash("turn:" + name_[0].to_text());
     if (database_.dialect() == sql::Dialect::postgres)
-      trip.add("SELECT 1 FROM pg_advisory_xact_lock($1::bigint)", {number});
+      trip.add(
+          "SELECT 1 FROM pg_advisory_xact_lock_shared($1::bigint), "  // keeps out release 0.2.0
+          "pg_advisory_xact_lock('drom_group'::regclass::oid::integer, hashint8($1::bigint))",
+          {number});
     if (database_.dialect() == sql::Dialect::mysql)
       trip.add(
           "INSERT INTO drom_group_member (group_id, seq, message) VALUES ($1, 0, '') "

@@ -39,7 +39,8 @@ async<> report_stranded(sql::Database& database, std::set<std::string> own, Log&
   for (const bool last : {false, true}) {
     milliseconds longest{0};
     for (const std::string& name : std::exchange(names, {})) {
-      const Result<milliseconds> leased = co_await leased_for(database, queue_resource(name));
+      const Result<milliseconds> leased =
+          co_await leased_for(database, "drom_timer", queue_resource(name));
       if (!leased) co_return;
       if (leased->count() == 0) co_await report(database, name, log);
       if (leased->count() > 0) names.insert(name);

@@ -242,7 +242,8 @@ async<Result<work::Counts>> WorkRows::count() {
     if (integer(row[1]) > 0) out.oldest = std::min(first, out.oldest.value_or(first));
   }
   if (!out.oldest) co_return out;
-  const Result<milliseconds> leased = co_await leased_for(database_, queue_resource(name_));
+  const Result<milliseconds> leased =
+      co_await leased_for(database_, "drom_timer", queue_resource(name_));
   if (!leased) co_return leased.error();
   if (leased->count() == 0) out.trouble = "no running process reads '" + name_ + "'";
   co_return out;

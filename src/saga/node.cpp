@@ -18,7 +18,9 @@ Node::Node(Options given, sql::Database& database, BuildContext& context)
       store(database, shard.clock),
       targets(context),
       ownership(RouteGraph::of(context)),
-      owner(database, shard, {.resource = resource_of(options.service), .lease = options.lease}),
+      owner(
+          database, shard,
+          {.resource = resource_of(options.service), .table = "drom_saga", .lease = options.lease}),
       suspects(context.shared<SuspectTurn>([] { return std::make_shared<SuspectTurn>(); })) {}
 
 void Node::look_at(SteadyTime time) {

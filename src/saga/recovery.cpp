@@ -96,6 +96,7 @@ async<Result<void>> Recovery::open() {
     share_.emplace(node_.store.database(), node_.shard,
                    durable::BucketOwner::Options{
                        .resource = node_.owner.resource() + "/" + node_.ownership.fingerprint(),
+                       .table = "drom_saga",
                        .lease = node_.options.lease});
   if (done) done = co_await share_->open();
   if (!done) co_return done;
@@ -224,7 +225,7 @@ sql::Command Recovery::select_due() const {
               node_.owner.id(),
               sql::id_list(syntax.dialect, share_->serving()),
               (rollout_.stands_in() ? kStandInAfter : 2 * node_.options.lease).count(),
-              node_.owner.resource(),
+              node_.owner.lease_name(),
               limit()};
   std::string closed = "1 = 0";
   size_t count = 0;

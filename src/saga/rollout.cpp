@@ -1,5 +1,7 @@
 #include "saga/rollout.hpp"
 
+#include "sql/lease_names.hpp"
+
 namespace drom::saga {
 namespace {
 
@@ -42,7 +44,10 @@ async<Result<RolloutFacts>> read_facts(sql::Database& database, std::string serv
   const Result<sql::Rows> found = co_await database.execute(select, List());
   if (!found) co_return found.error();
   RolloutFacts out;
-  const std::string heartbeat = resource_of(service) + "@";
+  const Result<std::string> prefix =
+      co_await sql::lease_prefix_in_use(database, "drom_saga", resource_of(service));
+  if (!prefix) co_return prefix.error();
+  const std::string heartbeat = *prefix + resource_of(service) + "@";
   for (const List& row : found->rows) {
     const std::string& resource = *out.rows.insert(row[0].to_text()).first;
     const std::string left = left_row(service, row[1].to_text(), "");

@@ -29,7 +29,7 @@ async<> report_stranded_services(Node& node, Alarm& stop) {
     for (const List& row : std::exchange(others->rows, {})) {
       const std::string service = row[0].to_text();
       const Result<milliseconds> leased =
-          co_await durable::leased_for(node.store.database(), resource_of(service));
+          co_await durable::leased_for(node.store.database(), "drom_saga", resource_of(service));
       if (!leased) co_return;
       longest = std::max(longest, *leased);
       if (leased->count() > 0) {

@@ -116,7 +116,8 @@ async<Result<work::Counts>> count_phases(sql::Database& database, std::string se
   if (!left && !left.error().refused()) co_return left.error();
   if (left && !left->empty()) out.trouble = *left;
   if (!out.oldest) co_return out;
-  const Result<milliseconds> leased = co_await durable::leased_for(database, resource_of(service));
+  const Result<milliseconds> leased =
+      co_await durable::leased_for(database, "drom_saga", resource_of(service));
   if (!leased) co_return leased.error();
   if (leased->count() == 0) out.trouble = "no running process has this saga service";
   co_return out;

@@ -6,6 +6,7 @@
 #include "durable/shown_form.hpp"
 #include "saga/node.hpp"
 #include "saga/path.hpp"
+#include "sql/lease_names.hpp"
 
 namespace drom::saga {
 
@@ -199,7 +200,10 @@ async<Result<std::vector<WorkView::Saga>>> WorkView::read(std::vector<std::strin
       syntax, kSagas,
       {{"phase", kPhaseOfRow}, {"alive", durable::is_alive(syntax, "$2", "s.runner")}})};
   durable::Trip trip(syntax.dialect);
-  trip.add(select, {service_, resource_of(service_)}, List(ids.begin(), ids.end()));
+  const Result<std::string> prefix =
+      co_await sql::lease_prefix_in_use(store_.database(), "drom_saga", resource_of(service_));
+  if (!prefix) co_return prefix.error();
+  trip.add(select, {service_, *prefix + resource_of(service_)}, List(ids.begin(), ids.end()));
   const Result<std::vector<List>> rows = co_await trip.read(store_.database());
   if (!rows) co_return rows.error();
   std::map<std::string_view, const List*> by_id;

@@ -76,13 +76,11 @@ TEST_P(DatabaseConformance, ReturnsANewColumnWithoutAFailureOrASecondEffect) {
     EXPECT_EQ(std::ssize(rows.columns), i + 2);
   }
   EXPECT_EQ(count("t"), returns ? 4 : 0);
-  if (database->dialect() != Dialect::sqlite) {
-    const Command all{"SELECT * FROM t", {}};
-    as_route(harness, *live, 0, all);
-    run("ALTER TABLE t RENAME COLUMN id TO number");
-    for (int place = 0; place < 3; ++place)
-      EXPECT_EQ(as_route(harness, *live, place, all).columns.at(0), "number");
-  }
+  const Command all{"SELECT * FROM t", {}};
+  as_route(harness, *live, 0, all);
+  run("ALTER TABLE t RENAME COLUMN id TO number");
+  for (int place = 0; place < 3; ++place)
+    EXPECT_EQ(as_route(harness, *live, place, all).columns.at(0), "number");
   harness.run(live->close());
 }
 

@@ -4,6 +4,7 @@
 #include "rt/periodic_task.hpp"
 #include "rt/task_group.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/reports_reads.hpp"
 
 namespace drom::cron {
 namespace {
@@ -16,7 +17,7 @@ constexpr milliseconds kWaitMax = std::chrono::minutes(1);
 constexpr milliseconds kLateMax = std::chrono::minutes(1);
 constexpr milliseconds kRenewalGrace{250};
 
-class CronConsumer final : public Consumer {
+class CronConsumer final : public Consumer, public ReportsReads {
  public:
   CronConsumer(Trigger trigger, Shard shard)
       : t_(std::move(trigger)),

@@ -7,6 +7,7 @@
 #include "connectors/kafka/kafka_message.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/reports_reads.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::kafka {
@@ -31,7 +32,7 @@ Fate fate_of(Outcome outcome) {
   return Fate::released;
 }
 
-class KafkaConsumer final : public Consumer, public HoldAware {
+class KafkaConsumer final : public Consumer, public HoldAware, public ReportsReads {
  public:
   KafkaConsumer(const Shard& services, const Options& options, ClientSettings settings,
                 std::shared_ptr<Transactions> transactions, SampleBoard& board,

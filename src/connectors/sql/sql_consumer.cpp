@@ -5,6 +5,7 @@
 
 #include "connectors/sql/sql_endpoint.hpp"
 #include "model/polled_row.hpp"
+#include "spi/reports_reads.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::sqlc {
@@ -12,7 +13,7 @@ namespace {
 
 int64_t id_of(const Value& row) { return message_number(row.to_text()); }
 
-class SqlConsumer final : public Consumer {
+class SqlConsumer final : public Consumer, public ReportsReads {
  public:
   SqlConsumer(const SqlServices& services, const SqlOptions& options)
       : s_(services),

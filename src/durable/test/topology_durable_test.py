@@ -57,7 +57,8 @@ LOST_EFFECT = """
     uri: seda:slow?durable=true&lease=1h
     steps:
       - setBody: {constant: 0}
-      - loop: {doWhile: true, simple: "${body} == 0", steps: [delay: {constant: 100}, to: "sql:SELECT count(*) FROM gate?outputType=SelectOne"]}
+      - loop: {doWhile: true, simple: "${body} == 0",
+               steps: [delay: {constant: 100}, to: "sql:SELECT count(*) FROM gate?outputType=SelectOne"]}
       - to: "sql:INSERT INTO gate VALUES ('effect')"
       - setBody: {constant: old}
       - to: RECEIVER/slow?ONCE

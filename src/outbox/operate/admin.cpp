@@ -10,6 +10,7 @@
 #include "outbox/table/subscribers.hpp"
 #include "outbox/table/view.hpp"
 #include "sql/column.hpp"
+#include "sql/lease_names.hpp"
 #include "sql/relay_lock.hpp"
 
 namespace drom::outbox {
@@ -96,13 +97,16 @@ async<Result<Status>> status(sql::Database& database, TableShape shape) {
   const Syntax& syntax = Syntax::of(database.dialect());
   std::vector<sql::Command> commands = backlog_commands(syntax, shape);
   const size_t own = commands.size();
+  const Result<std::string> prefix =
+      co_await sql::lease_prefix_in_use(database, shape.table, shape.table);
+  if (!prefix) co_return prefix.error();
   commands.push_back({"SELECT v.state, count(*), max(" + syntax.age_ms("v.created_at") + ")" +
                           from_view(syntax, shape) + " GROUP BY v.state",
                       {}});
   commands.push_back({"SELECT owner, count(*) FROM drom_lease WHERE resource = " +
                           syntax.cast("$1", "text") + " AND bucket >= 0 AND owner <> '' AND NOT " +
                           syntax.is_past("expires_at") + " GROUP BY owner ORDER BY owner",
-                      {shape.table}});
+                      {*prefix + shape.table}});
   Result<std::vector<sql::Rows>> results = co_await database.execute_all(std::move(commands));
   if (!results) co_return std::move(results.error());
   Status out;
@@ -148,7 +152,10 @@ async<Result<bool>> has_relay(sql::Database& database, std::string table) {
   const Syntax& syntax = Syntax::of(database.dialect());
   std::string text = "SELECT 1 FROM drom_lease WHERE resource = " + syntax.cast("$1", "text") +
                      " AND owner <> '' AND NOT " + syntax.is_past("expires_at") + " LIMIT 1";
-  List params{table};
+  const std::string bare = table.substr(0, table.find(':'));  // of a log_resource()
+  const Result<std::string> prefix = co_await sql::lease_prefix_in_use(database, bare, bare);
+  if (!prefix) co_return prefix.error();
+  List params{*prefix + table};
   const Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(params));
   if (!rows) co_return rows.error();
   if (rows->rows.empty() || !syntax.sqlite()) co_return !rows->rows.empty();

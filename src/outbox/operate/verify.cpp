@@ -12,6 +12,7 @@
 #include "outbox/table/view.hpp"
 #include "sql/column.hpp"
 #include "sql/dialect/catalog.hpp"
+#include "sql/lease_names.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -123,8 +124,10 @@ class Verifier {
 
   async<Result<void>> leases() {
     const std::string past = syntax_.is_past("expires_at");
-    List params;
-    params.push_back(shape_.table);
+    const Result<std::string> prefix =
+        co_await sql::lease_prefix_in_use(database_, shape_.table, shape_.table);
+    if (!prefix) co_return prefix.error();
+    List params{*prefix + shape_.table};
     Result<sql::Rows> rows =
         co_await ask("SELECT owner, count(*), sum(CASE WHEN " + past + " THEN 1 ELSE 0 END), " +
                          syntax_.age_ms("min(expires_at)") +

@@ -129,6 +129,8 @@ OutboxWork::Outcome OutboxWork::choose(const work::Order& order, const WorkRows&
                                             : std::string(to_string(row->item.phase))) +
             "; " + order.action + " takes events that are " +
             enumerated(phases, [](Phase one) { return to_string(one); });
+    else if (!order.means(row->item))
+      why = "another event has got the id " + id + " meanwhile";
     else if (!order.expects(row->item.phase))
       why = "event " + id + " has become " + std::string(to_string(row->item.phase)) + " meanwhile";
     else if (replays && row->columns.find("state")->to_text() != "sent")

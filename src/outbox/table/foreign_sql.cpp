@@ -46,7 +46,9 @@ std::string payload_sql(const Syntax& syntax, const Column& column) {
   const std::string name = column_sql(syntax, column, "t");
   // In SQLite each row can hold either a text or a blob.
   if (column.kind == ColumnKind::bytes || !syntax.postgres()) return name;
-  return name + "::text";
+  // Fails once the column has become bytea, whose text would be sent as \x33.
+  return "CASE WHEN 1 / (pg_typeof(" + name + ") <> 'bytea'::regtype)::integer = 1 THEN " + name +
+         "::text END";
 }
 
 std::string foreign_read(const Syntax& syntax, const TableShape& shape, Reading reading) {

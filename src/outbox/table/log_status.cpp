@@ -4,6 +4,7 @@
 
 #include "outbox/table/log_sql.hpp"
 #include "sql/column.hpp"
+#include "sql/lease_names.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -59,12 +60,14 @@ async<Result<std::optional<LogStatus>>> log_status(sql::Database& database, std:
   if (!*there) co_return Out(std::nullopt);
   const LogStatements statements = make_log_statements(table);
   std::vector<sql::Command> commands;
+  const Result<std::string> prefix = co_await sql::lease_prefix_in_use(database, table, table);
+  if (!prefix) co_return prefix.error();
   commands.push_back({statements.last_mark, {}});
   commands.push_back({statements.sizes, {}});
   commands.push_back(
       {"SELECT split_part(owner, ' ', 1) FROM drom_lease WHERE resource = $1::text AND bucket = 0 AND "
        "owner <> '' AND expires_at > now()",
-       {log_resource(table)}});
+       {log_resource(*prefix + table)}});
   Result<std::vector<sql::Rows>> found = co_await database.execute_all(std::move(commands));
   if (!found) co_return std::move(found.error());
   LogStatus out;

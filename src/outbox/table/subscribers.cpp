@@ -7,6 +7,7 @@
 #include "outbox/table/mysql.hpp"
 #include "outbox/table/row_ids.hpp"
 #include "sql/dialect/catalog.hpp"
+#include "sql/lease_names.hpp"
 #include "sql/leases.hpp"
 
 namespace drom::outbox {
@@ -163,8 +164,11 @@ async<Result<void>> drop_queue(sql::Database& database, std::string queue) {
     text = "DROP TABLE IF EXISTS " + log_table(queue) + ";\nDROP TABLE IF EXISTS " +
            log_table(queue) + "_mark;\nDROP SEQUENCE IF EXISTS " + log_table(queue) + "_slot;\n" +
            text;
+  const Result<std::string> prefix = co_await sql::lease_prefix(database, queue);
+  if (!prefix) co_return prefix.error();
+  // With a prefix, the rows under the bare name can serve another schema.
   for (const std::string& resource : {queue, log_resource(queue), queue + std::string(kRegistered)})
-    text += "DELETE FROM drom_lease WHERE resource = '" + resource + "';\n";
+    if (prefix->empty()) text += "DELETE FROM drom_lease WHERE resource = '" + resource + "';\n";
   Result<void> done = co_await database.script(std::move(text));
   co_return done;
 }

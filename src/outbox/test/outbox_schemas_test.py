@@ -89,7 +89,8 @@ class Schemas(unittest.TestCase):
 
     def test_a_dead_row_of_one_schema_holds_back_no_row_of_another(self):
         for schema, first, second in ("a", "bad", "good"), ("b", "good", "bad"):
-            self.sql(f"CREATE TABLE {schema}.events (id serial, payload text); INSERT INTO {schema}.events (payload) VALUES ('{first}'), ('{second}')")
+            self.sql(f"CREATE TABLE {schema}.events (id serial, payload text)")
+            self.sql(f"INSERT INTO {schema}.events (payload) VALUES ('{first}'), ('{second}')")
             relay = self.relay(schema, MAPPED + "sentPolicy=delete")
             until(lambda relay=relay: "got good" in relay.log() and "dead" in relay.log(), f"both rows of {schema}")
         self.assertEqual(self.sql("SELECT resource, row_id FROM drom_trouble ORDER BY 2").split(), ["events|1", "b.events|2"])
@@ -101,10 +102,15 @@ class Schemas(unittest.TestCase):
     def test_a_relay_follows_the_migrations_of_its_table(self):
         self.sql("CREATE TABLE a.events (id serial, key text, payload text, sent boolean)")
         relay = self.relay("a", MAPPED + "sentColumn=sent&sentPolicy=archive")
-        self.sql("".join(f"ALTER TABLE a.{table} ADD tenant text, ALTER sent TYPE timestamptz USING NULL;" for table in ("events", "events_archive")))
+        self.sql("".join(f"ALTER TABLE a.{table} ADD tenant text, ALTER sent TYPE timestamptz USING NULL;"
+                         for table in ("events", "events_archive")))
         self.sql("INSERT INTO a.events (payload, tenant) VALUES ('x', 'acme')")
         self.assertEqual(until(lambda: self.sql("SELECT tenant, sent <= now() FROM a.events_archive"), "the archived row"), "acme|t")
         self.assertEqual(relay.log().count("got x"), 1)
+        self.sql("".join(f"ALTER TABLE a.{table} ALTER payload TYPE bytea USING payload::bytea;" for table in ("events", "events_archive"))
+                 + "INSERT INTO a.events (payload) VALUES ('y')")
+        until(lambda: relay.log().count("got ") > 1, "the event with bytes")
+        self.assertIn("got y", relay.log())
 
 
 if __name__ == "__main__":

@@ -16,7 +16,8 @@ STORES = """
     - { name: inbox, type: drom.sqlIdempotentRepository }
     - { name: claims, type: drom.sqlClaimStore }
     - { name: keys, type: drom.idempotencyKeys }
-- from: { uri: "outbox:orders", steps: [ saga: { name: trip, correlation: { constant: a }, steps: [ sagaStep: { name: a, steps: [log: a] } ] } ] }
+- from: { uri: "outbox:orders",
+          steps: [ saga: { name: trip, correlation: { constant: a }, steps: [ sagaStep: { name: a, steps: [log: a] } ] } ] }
 - from: { uri: "seda:jobs?durable=true", steps: [log: a] }
 """
 
@@ -115,7 +116,8 @@ class Mariadb(Shared, unittest.TestCase):
 
     def sql(self, text):
         at = self.server
-        return call("mariadb", "--no-defaults", f"-h{at.hostname}", f"-P{at.port}", f"-u{at.username}", f"--password={at.password or ''}", "-e", text)
+        return call("mariadb", "--no-defaults", f"-h{at.hostname}", f"-P{at.port}", f"-u{at.username}",
+                    f"--password={at.password or ''}", "-e", text)
 
 
 if __name__ == "__main__":

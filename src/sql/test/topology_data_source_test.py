@@ -68,7 +68,8 @@ class Name:
         require(compiler, "a C compiler")
         self.port, self.file = free_port(), f"{pair.folder}/address"
         self.env = {"LD_PRELOAD": f"{pair.folder}/resolver.so", "ADDRESS_FILE": self.file}
-        subprocess.run([compiler, "-xc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", self.env["LD_PRELOAD"], "-"], input=RESOLVER, text=True, check=True)
+        subprocess.run([compiler, "-xc", "-D_GNU_SOURCE", "-shared", "-fPIC", "-o", self.env["LD_PRELOAD"], "-"],
+                       input=RESOLVER, text=True, check=True)
         self.addresses = {pair.primary: "127.0.0.2", pair.standby: "127.0.0.3"}
         for server, address in self.addresses.items():
             with mock.patch("socket.create_server", return_value=socket.create_server((address, self.port))):
@@ -118,7 +119,8 @@ class Campaign:
                 until(lambda where=session: sql(f"SELECT 1 FROM pg_stat_activity WHERE {where}"), session)
 
     def demote(self):
-        self.pair.sql("ALTER SYSTEM SET default_transaction_read_only = on; SELECT pg_reload_conf()" if self.postgres else "SET GLOBAL read_only = 1")
+        self.pair.sql("ALTER SYSTEM SET default_transaction_read_only = on; SELECT pg_reload_conf()" if self.postgres
+                      else "SET GLOBAL read_only = 1")
 
     def fail_over(self, engine, what, fault, name=None):
         self.pair.catch_up()

@@ -37,8 +37,8 @@ PYTHON = fetch("python_env.sh", HERE / "requirements.txt")
 if sys.executable != PYTHON:
     os.execv(PYTHON, [PYTHON, *sys.argv])
 
-from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition
-from confluent_kafka.admin import AdminClient, ConfigResource, NewPartitions, NewTopic
+from confluent_kafka import Consumer, KafkaException, Producer, TopicPartition  # noqa: E402
+from confluent_kafka.admin import AdminClient, ConfigResource, NewPartitions, NewTopic  # noqa: E402
 
 
 class Cluster:

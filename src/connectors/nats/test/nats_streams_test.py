@@ -113,7 +113,8 @@ class Streams(Case):
         answers = [b'{"stream":"S","seq":10,"duplicate": true}', under_way, *[b'{"stream":"S","seq":0,"duplicate": true}'] * 2]
         sent = self.nats.listen("cluster", lambda _: answers.pop() if answers[1:] else answers[0])
         self.nats.add("a")
-        self.start(route(source(nackWait="1ms", maxDeliver=1, deadLetterSubject="dead", jetstreamName="in"), {"to": stream("cluster")}, OUT))
+        self.start(route(source(nackWait="1ms", maxDeliver=1, deadLetterSubject="dead", jetstreamName="in"),
+                         {"to": stream("cluster")}, OUT))
         self.until_out("a")
         self.assertEqual((len(answers), len({one.headers["Nats-Msg-Id"] for one in sent})), (1, 1))
 

@@ -90,7 +90,8 @@ class Campaign(Case):
         host = self.master.process, self.sentinels[0].process
         for one in host:
             one.send_signal(signal.SIGSTOP)
-        self.fail_over("the master and a sentinel are frozen", lambda: [one.send_signal(signal.SIGCONT) for one in host], self.sentinels[1:])
+        self.fail_over("the master and a sentinel are frozen",
+                       lambda: [one.send_signal(signal.SIGCONT) for one in host], self.sentinels[1:])
 
     def cut_off(self):
         old = self.master

@@ -283,7 +283,8 @@ class Sqlite(unittest.TestCase):
         def version(*steps, more=""):
             return self.node(WAIT, *steps, more=SIGNAL + more, settings="lease: 2s")
 
-        undo = "- route: {id: book, from: {uri: 'platform-http:/book', steps: [saga: {completionMode: MANUAL, compensation: URL/%s}, log: x]}}\n"
+        undo = ("- route: {id: book, from: {uri: 'platform-http:/book', "
+                "steps: [saga: {completionMode: MANUAL, compensation: URL/%s}, log: x]}}\n")
         version(A, more=undo % "old").terminate()
         new = version(B, A, more=undo % "new")
         self.post(new, "/start?n=new")
