@@ -131,7 +131,8 @@ class PostgresPair(Pair):
         if self.synchronous:
             self.sql("ALTER SYSTEM SET synchronous_standby_names = 'walreceiver'; SELECT pg_reload_conf()")
         state = "sync" if self.synchronous else "async"
-        until(lambda: ("streaming", state) in self.sql("SELECT state, sync_state FROM pg_stat_replication WHERE application_name = 'walreceiver'"),
+        until(lambda: ("streaming", state) in self.sql(
+            "SELECT state, sync_state FROM pg_stat_replication WHERE application_name = 'walreceiver'"),
               "the standby streams")
 
     def _promote(self):
@@ -143,7 +144,8 @@ class PostgresPair(Pair):
     def _pooler_file(self, server):
         with open(f"{self.folder}/pooler.ini", "w") as file:
             file.write(f"[databases]\npostgres = host=127.0.0.1 port={server.port} user=postgres\n[pgbouncer]\nlisten_addr = 127.0.0.1\n"
-                       f"listen_port = {self._pooler_port}\nunix_socket_dir =\nauth_type = any\npool_mode = transaction\nserver_login_retry = 1\n")
+                       f"listen_port = {self._pooler_port}\nunix_socket_dir =\nauth_type = any\n"
+                       "pool_mode = transaction\nserver_login_retry = 1\n")
         return file.name
 
 
