@@ -90,31 +90,42 @@ class Recorder final : public sql::Database {
     co_return Result<void>();
   }
   async<Result<std::unique_ptr<sql::Transaction>>> begin() override {
-    co_return Error(ErrorKind::config, "the recorder has no open transactions");
+    co_return std::unique_ptr<sql::Transaction>(std::make_unique<Open>(*this));
   }
   void signal(std::string_view) override {}
   async<> wait(std::string, milliseconds) override { co_return; }
   void cancel_waits() override {}
 
  private:
+  struct Open final : sql::Transaction {
+    explicit Open(Recorder& recorder) : db(recorder) {}
+    async<Result<std::vector<sql::Rows>>> execute_all(std::vector<sql::Command> commands) override {
+      return db.execute_all(std::move(commands));
+    }
+    async<Result<void>> commit() override { co_return Result<void>(); }
+    async<> rollback() override { co_return; }
+    Recorder& db;
+  };
+
   sql::Rows answer(const std::string& text, List params) {
     std::ranges::replace(params, Value(process_name()), Value("PID@HOST"));
     const std::string call = params.empty() ? text : text + "\n<- " + to_json(Value(params));
     record(call);
     const auto has = [&](const char* part) { return call.find(part) != std::string::npos; };
     sql::Rows out;
+    if (has("bucket = -2")) out.affected = 1;
     if (has("attgenerated") || has("generation_expression") || has("hidden IN")) {
       if (has("_archive") && !created_) return out;
       for (const ColumnGroup& group : kColumns)
         for (const char* column : group.names)
           out.rows.push_back(
               {params.back(), column, group.types[static_cast<size_t>(dialect_)], false, Value()});
-    } else if (has("SELECT resource")) {
+    } else if (has("SELECT resource") || has("relnamespace::regnamespace")) {
       return out;
     } else if (has("orders__\"")) {
       out.rows.emplace_back(1, "outbox_orders__billing");
     } else if (has("SELECT v.id, v.state")) {
-      out.rows = {{1, "dead", 0, 1}, {2, "parked", 0, 2}};
+      out.rows = {{1, "dead", 0, 1, "e1", 1}, {2, "parked", 0, 2, "e2", 1}};
     } else if (!has("__\"") && !has("TimeZone") && !has("innodb_lock_waits")) {
       out.rows.emplace_back(kColExtras, Value(1));
     }
@@ -257,6 +268,7 @@ class GoldenSql : public ::testing::TestWithParam<Dialect> {
           s.marks_count, s.marks_lock,   s.marks_reset, s.sizes,     s.set_slot, s.holds_pending[2],
           s.lock[2],     s.truncate[2]})
       db.record(text);
+    db.record(s.same_history);
     db.record(log_ddl(table));
     db.record(message_statement(table));
     db.record(copy_rows_statement(sql::kPostgres, log_table(table), "queue_log"));

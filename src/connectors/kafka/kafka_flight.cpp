@@ -21,7 +21,7 @@ async<> Sender::send(Batch& batch, const Options& target, const Scope& scope) {
   if (resumes) {
     flight = std::static_pointer_cast<Flight>(attached<LateSend>(batch.front())->flight);
   } else {
-    flight.reset(new Flight, [](Flight* left) {
+    flight = std::shared_ptr<Flight>(new Flight, [](Flight* left) {
       left->waiting = nullptr;
       left->target = nullptr;
       if (left->outstanding == 0) delete left;  // else its last report does

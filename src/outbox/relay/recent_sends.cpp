@@ -85,7 +85,8 @@ void RecentSends::tell(const std::deque<Send>& sends, const std::string& what) c
   size_t count = 0;
   for (const std::string& event : events) {
     line += " " + event;
-    if (++count % kEventsInLine == 0 || count == events.size())
+    ++count;
+    if (count % kEventsInLine == 0 || count == events.size())
       s_.log.error(options_.uri, what + ":" + std::exchange(line, {}));
   }
 }

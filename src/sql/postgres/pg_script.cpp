@@ -113,9 +113,9 @@ class ScriptRun {
     if (!yields_ || facts->at(2) != Value(true)) co_return false;
     // A concurrent build that was interrupted has left an invalid index.
     const std::string drop = "DROP INDEX CONCURRENTLY IF EXISTS " + facts->at(0).to_text();
-    const std::string build =
-        std::string(tokens[0].data(), tokens[name - 3].data()) + "CONCURRENTLY " +
-        std::string(tokens[name - 3].data(), tokens.back().data() + tokens.back().size());
+    const std::string build = std::string(tokens[0].begin(), tokens[name - 3].begin()) +
+                              "CONCURRENTLY " +
+                              std::string(tokens[name - 3].begin(), tokens.back().end());
     Result<void> done;
     if (!facts->at(0).is_null()) done = co_await session_.script(drop);
     if (done) done = co_await session_.script(build);

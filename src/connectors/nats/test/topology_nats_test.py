@@ -123,7 +123,7 @@ def restarts(cluster, chain):
 
 
 def main():
-    fetched = subprocess.run([pathlib.Path(__file__).with_name("debian13_server.sh")], stdout=subprocess.PIPE, text=True, check=False)
+    fetched = subprocess.run([pathlib.Path(__file__).with_name("debian13_server")], stdout=subprocess.PIPE, text=True, check=False)
     require(fetched.returncode == 0, "nats-server 2.10")
     with data_folder() as folder, contextlib.ExitStack() as ending:
         cluster = Cluster(folder, fetched.stdout.strip())
