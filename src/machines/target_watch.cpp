@@ -141,7 +141,9 @@ milliseconds TargetWatch::full(Failure failure, SteadyTime now) {
   }
   ++round_.refused;
   const Backoff fixed{round_.wait, 1, round_.wait, pause_.jitter};
-  return std::min(denied_alone(failure, now), wait_of(fixed, 1, failure));
+  const milliseconds wait = wait_of(fixed, 1, failure);
+  round_.end = std::min(round_.end, now + wait);  // jitter must not put a retry into its own round
+  return std::min(denied_alone(failure, now), wait);
 }
 
 // A denied row is retried after its wait, and the target can take a while to deny it again.

@@ -69,6 +69,15 @@ TEST_F(Watch, TheWaitAtAFullQueueFollowsHowMuchIsSent) {
   EXPECT_EQ(watch.full({seconds(60), 0}, now), seconds(60));
 }
 
+TEST_F(Watch, TheWaitAtAFullQueueDoublesWithEachTryInSpiteOfJitter) {
+  TargetWatch jittered(Backoff{milliseconds(200), 2, seconds(30), 0.5});
+  for (const int expected : {150, 300, 600, 1200}) {
+    const milliseconds wait = jittered.full({std::nullopt, uint64_t{1} << 63}, now);
+    EXPECT_EQ(wait.count(), expected);
+    now += wait;
+  }
+}
+
 TEST_F(Watch, ATargetThatDeniesOneAddressDeniesNotAll) {
   deny_all();
   ASSERT_TRUE(watch.denies_all());
