@@ -5,7 +5,7 @@ set -uo pipefail
 cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/../.." || exit
 build=$1 jobs=$2
 shift 2
-export DROM_CHAOS_TIMES=${DROM_CHAOS_TIMES:-3}  # as in `./dev leg campaigns`
+export DROM_CHAOS_TIMES=${DROM_CHAOS_TIMES:-5}  # fault campaigns are longer here than in `./dev test`
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/dromedary/servers
 [[ $EUID -ne 0 ]] || cache=/var/cache/dromedary/servers  # servers run as their own users, who cannot enter /root
 mapfile -t known < <(grep -v '^#' tests/servers.tsv | cut -f1)

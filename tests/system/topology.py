@@ -221,14 +221,8 @@ CHAIN = """
 """
 
 
-class Chain:
-    """Numbered events of 20 keys go from an outbox to the URI `target`, and from the URI `source` through an inbox into
-    a table. `more` is further YAML, such as beans. As a context it runs the engines, and prints their logs on a failure."""
-
-    def __init__(self, folder, target, source, more="", processes=1):
-        self.file = f"{folder}/chain.db"
-        routes = CHAIN % {"file": self.file, "target": target, "source": source} + more
-        self.engines = [Engine(folder, f"engine{i}", routes) for i in range(processes)]
+class Running:
+    """As a context it runs `self.engines`, and prints their logs on a failure."""
 
     def __enter__(self):
         for engine in self.engines:
@@ -240,6 +234,16 @@ class Chain:
             engine.kill()
             if failure:
                 print(engine.log()[-8000:])
+
+
+class Chain(Running):
+    """Numbered events of 20 keys go from an outbox to the URI `target`, and from the URI `source` through an inbox into
+    a table. `more` is further YAML, such as beans."""
+
+    def __init__(self, folder, target, source, more="", processes=1):
+        self.file = f"{folder}/chain.db"
+        routes = CHAIN % {"file": self.file, "target": target, "source": source} + more
+        self.engines = [Engine(folder, f"engine{i}", routes) for i in range(processes)]
 
     def query(self, text):
         with contextlib.closing(sqlite3.connect(self.file, timeout=60, isolation_level=None)) as database:

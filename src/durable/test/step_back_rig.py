@@ -7,7 +7,7 @@ import threading
 import time
 
 from service import free_port
-from topology import PATIENCE_S, Engine, until
+from topology import PATIENCE_S, Engine, Running, until
 
 TOKEN = "only-for-this-test"
 ROUTES = """
@@ -56,8 +56,8 @@ class Receiver(http.server.BaseHTTPRequestHandler):
         pass
 
 
-class Shop(http.server.ThreadingHTTPServer):
-    """`sql` runs a statement on the current database. As a context it runs the engines, and prints their logs on a failure."""
+class Shop(Running, http.server.ThreadingHTTPServer):
+    """`sql` runs a statement on the current database."""
     request_queue_size = 128
 
     def __init__(self, folder, bean, sql, routes=ROUTES, processes=2):
@@ -71,15 +71,10 @@ class Shop(http.server.ThreadingHTTPServer):
 
     def __enter__(self):
         threading.Thread(target=self.serve_forever, daemon=True).start()
-        for engine in self.engines:
-            until(engine.start().ready, f"{engine.log_path} tells of a start")
-        return self
+        return super().__enter__()
 
     def __exit__(self, failure, *_):
-        for engine in self.engines:
-            engine.kill()
-            if failure:
-                print(engine.log()[-8000:])
+        super().__exit__(failure)
         self.shutdown()
         self.server_close()
 
