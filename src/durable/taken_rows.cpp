@@ -4,6 +4,7 @@
 #include <set>
 
 #include "sql/storable_error.hpp"
+#include "sql/witness.hpp"
 
 namespace drom::durable {
 namespace {
@@ -22,11 +23,6 @@ std::string on_same_server(const sql::Syntax& syntax, const char* server, const 
 }
 
 }  // namespace
-
-std::string server_number(const sql::Syntax& syntax) {
-  if (syntax.postgres()) return "(extract(epoch FROM pg_postmaster_start_time()) * 1000)::bigint";
-  return syntax.mysql() ? "@@server_id" : "0";
-}
 
 TakenRows::TakenRows(sql::Database& database, std::string name, std::string owner, Log& log)
     : database_(database),

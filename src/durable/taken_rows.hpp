@@ -14,9 +14,6 @@ struct TakenRow {
   int64_t server = 0, taken_at = 0;  // server_number() and the database's time at the take
 };
 
-// SQL for a number that differs between a primary and its standby.
-std::string server_number(const sql::Syntax& syntax);
-
 class TakenRows {
  public:
   struct Outcome {

@@ -95,6 +95,7 @@ Leases::Statements::Statements(const Syntax& syntax) {
                        {"member", syntax.mysql() ? "concat($1, '@', $2)"
                                                  : syntax.fill("$1{text} || '@' || $2{text}")},
                        {"now", syntax.now()},
+                       {"server", server_number(syntax)},
                        {"expires", syntax.after_ms("$3")},
                        {"expired", syntax.is_past("expires_at")}};
   const auto text = [&](const char* pattern) { return syntax.fill(pattern, words); };
@@ -109,11 +110,17 @@ Leases::Statements::Statements(const Syntax& syntax) {
         "FOR UPDATE SKIP LOCKED)");
   leave = text("DELETE FROM drom_lease WHERE bucket < 0 AND resource IN ({member}, $3{text})");
   set_token = text("UPDATE drom_lease SET token = $3{bigint}{owned}");
+  // The token of a heartbeat is its server's number. MySQL needs the inner SELECT.
+  fence = text(
+      "UPDATE drom_lease SET token = greatest(token, $3{bigint}) + 1{owned} AND (SELECT m.n FROM "
+      "(SELECT count(*) AS n FROM drom_lease AS h WHERE h.resource = {member} AND h.bucket = -1 "
+      "AND h.token = {server}) AS m) = 0");
   heartbeat = "INSERT INTO drom_lease (resource, bucket, owner, token, expires_at)";
   count_owners = "SELECT count(*) FROM drom_lease WHERE bucket = -1 AND ";
   if (syntax.mysql()) {
     heartbeat += text(
-        " VALUES ({member}, -1, $4, 0, {expires}) ON DUPLICATE KEY UPDATE expires_at = {expires}");
+        " VALUES ({member}, -1, $4, {server}, {expires}) ON DUPLICATE KEY UPDATE "
+        "token = {server}, expires_at = {expires}");
     count_owners += text("left(resource, char_length($1) + 1) = concat($1, '@') AND NOT {expired}");
     seed = fill(kMysqlSeed, {{"all", all_buckets()}, {"count", std::to_string(kLeaseBuckets)}});
     claim = text(kMysqlClaim);
@@ -121,8 +128,8 @@ Leases::Statements::Statements(const Syntax& syntax) {
     return;
   }
   heartbeat += text(R"(
-VALUES ({member}, -1, $4{text}, 0, {expires})
-ON CONFLICT (resource, bucket) DO UPDATE SET expires_at = excluded.expires_at)");
+VALUES ({member}, -1, $4{text}, {server}, {expires})
+ON CONFLICT (resource, bucket) DO UPDATE SET token = excluded.token, expires_at = excluded.expires_at)");
   count_owners +=
       text("substr(resource, 1, length($1{text}) + 1) = $1{text} || '@' AND NOT {expired}");
   renew += " RETURNING bucket, token";
@@ -154,6 +161,7 @@ async<Result<LeaseAnswer>> Leases::update(LeaseRequest request, milliseconds dur
     const std::vector<int64_t> buckets(request.release.begin(), request.release.end());
     commands.push_back({sql_.release, {resource_, owner_, id_list(syntax_.dialect, buckets)}});
   }
+  if (std::optional<Command> fenced = fence()) commands.push_back(std::move(*fenced));
   commands.push_back({sql_.heartbeat, {resource_, owner_, ms, process_name()}});
   commands.push_back({sql_.forget_owners, {}});
   size_t first_held = commands.size();
@@ -210,6 +218,11 @@ async<Result<void>> Leases::leave() {
   Result<std::vector<Rows>> results = co_await run(std::move(commands));
   if (!results) co_return std::move(results.error());
   co_return Result<void>();
+}
+
+std::optional<Command> Leases::fence() const {
+  if (!bound_) return std::nullopt;
+  return Command{sql_.fence, {resource_, owner_, token_max_}};
 }
 
 std::optional<Command> Leases::lock() const {

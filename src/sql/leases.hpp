@@ -38,6 +38,10 @@ class Leases {
   // Blocks takeovers until the transaction of this command ends. nullopt for SQLite, which has one
   // writer, and for MySQL, where each write must join drom_lease and so lock its row.
   std::optional<Command> lock() const;
+  // For an owner whose work commits apart from its marks, so that a failover can lose only the work.
+  void bind_to_server() { bound_ = !syntax_.sqlite(); }
+  // If bound: changes the tokens, unless the last update() ran on this server. Goes before marks.
+  std::optional<Command> fence() const;
 
  private:
   // $1 resource, $2 owner, $3 duration in ms.
@@ -51,6 +55,7 @@ class Leases {
     std::string release_all;
     std::string release;    // $3 buckets
     std::string set_token;  // $3
+    std::string fence;      // $3 the highest token so far
   };
 
   async<Result<std::vector<Rows>>> run(std::vector<Command> commands);
@@ -62,6 +67,7 @@ class Leases {
   std::string bare_, resource_, owner_;
   Witness witness_;
   int64_t token_max_ = 0;
+  bool bound_ = false;
   std::optional<int64_t> kept_;  // by a step back that the caller has not been told of
 };
 

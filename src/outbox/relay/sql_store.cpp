@@ -67,6 +67,7 @@ class OutboxStore final : public RelayStore {
         leases_(database, options_.shape.table, options_.owner),
         blocked_(database, clock, options_.shape) {
     leases_.set_prefix(options_.lease_prefix);
+    leases_.bind_to_server();
     reshape(options_.shape);
   }
 
@@ -384,6 +385,8 @@ async<relay::DataAnswer> OutboxStore::mark_and_read(DataTrip trip, Error* failur
   }
   const bool witnessed = unwitnessed_ || !trip.sent.empty() || !trip.failed.empty();
   if (witnessed) commands.push_back(leases_.witness().advance());
+  if (!trip.sent.empty())
+    if (std::optional<sql::Command> fence = leases_.fence()) commands.push_back(std::move(*fence));
   // Lock the lease, so that a failure mark cannot overwrite the next owner's work and two relays
   // cannot copy the same row.
   if (!trip.failed.empty() || !queues.empty())

@@ -58,19 +58,19 @@ def events(numbers):
 class Failovers(unittest.TestCase):
     passed = False
 
-    def begin(self, pair, outboxes, waiting=(), release=None):
-        """The relays named in `waiting` get minStandbys."""
+    def begin(self, pair, outboxes, waiting=(), release=None, first=""):
+        """The relays named in `waiting` get minStandbys. The steps `first` come before the send."""
         self.pair, self.outboxes, self.receiver = self.enterContext(pair), outboxes, Receiver()
         self.postgres, self.counter, self.lost = isinstance(pair, PostgresPair), itertools.count(1), set()
         self.synchronous = self.postgres and pair.synchronous
         self.eager = [] if self.synchronous else [name for name in outboxes if name not in waiting]
         self.key = "key" if self.postgres else "`key`"
-        pair.sql("CREATE TABLE orders (n integer)")
+        pair.sql("CREATE TABLE orders (n integer); CREATE TABLE effects (n text)")
         for table in "marked", "counted":
             pair.sql(f"CREATE TABLE {table} (id serial PRIMARY KEY, event_id text, {self.key} text, payload text, sent boolean)")
         routes = f'- beans: [{{ name: db, type: {pair.bean}, properties: {{ url: "{pair.url}" }} }}]\n' + "".join(
             f'- from: {{ uri: "outbox:{name}?{options}{"&minStandbys=1" * (name in waiting)}", '
-            f'steps: [to: "http://127.0.0.1:{self.receiver.server_port}/{name}?connectionsPerRoute=200"] }}\n'
+            f'steps: [{first}to: "http://127.0.0.1:{self.receiver.server_port}/{name}?connectionsPerRoute=200"] }}\n'
             for name, (_, options) in outboxes.items())
         program = release and released_program(release, pair.folder)
         self.engines = [Engine(pair.folder, f"engine{i}", routes, program=program).start() for i in range(1 if release else 2)]
@@ -182,6 +182,36 @@ class Others(Failovers):
     def test_mariadb(self):
         self.begin(MariadbPair(), CLAIMED)
         self.campaign("kill", "freeze")
+
+    def lose_a_write_of_the_route(self, pair, name):
+        """The event and the relay's own writes survive the failover. What its route has written does not."""
+        table, options = (CLAIMED | LOGGED)[name]
+        gate = Receiver()
+        self.begin(pair, {name: (table, options)},
+                   first=f'setProperty: {{ name: n, simple: "${{body}}" }}, to: "http://127.0.0.1:{gate.server_port}/gate", '
+                         'setBody: { simple: "${exchangeProperty.n}" }, to: "sql:INSERT INTO effects VALUES (:#${body})?noop=true", ')
+        gate.answers.clear()
+        self.receiver.answers.clear()
+        [number] = self.write(1)
+        until(lambda: number in gate.numbers("gate"), "the event is read")
+        time.sleep(1.5)  # the next poll has advanced the witness
+        pair.fall_behind()
+        gate.answers.set()
+        self.arrive({number}, [name])
+        pair.primary.node.kill()
+        pair.promote()
+        self.receiver.answers.set()
+        until(lambda: (str(number),) in pair.sql("SELECT n FROM effects"), "the route has written again")
+        self.passed = True
+
+    def test_a_lost_write_is_repeated(self):
+        self.lose_a_write_of_the_route(PostgresPair(), "claim")
+
+    def test_a_lost_write_is_repeated_in_log_mode(self):
+        self.lose_a_write_of_the_route(PostgresPair(), "log")
+
+    def test_a_lost_write_is_repeated_on_mariadb(self):
+        self.lose_a_write_of_the_route(MariadbPair(), "marked")
 
     def test_the_checker_finds_marks_that_go_by_the_id_alone(self):
         self.begin(PostgresPair(), {"claim": CLAIMED["claim"]}, release="0.2.0")
