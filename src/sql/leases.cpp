@@ -95,7 +95,7 @@ Leases::Statements::Statements(const Syntax& syntax) {
                        {"member", syntax.mysql() ? "concat($1, '@', $2)"
                                                  : syntax.fill("$1{text} || '@' || $2{text}")},
                        {"now", syntax.now()},
-                       {"server", server_number(syntax)},
+                       {"server", "concat(" + server_number(syntax) + ")"},
                        {"expires", syntax.after_ms("$3")},
                        {"expired", syntax.is_past("expires_at")}};
   const auto text = [&](const char* pattern) { return syntax.fill(pattern, words); };
@@ -110,17 +110,18 @@ Leases::Statements::Statements(const Syntax& syntax) {
         "FOR UPDATE SKIP LOCKED)");
   leave = text("DELETE FROM drom_lease WHERE bucket < 0 AND resource IN ({member}, $3{text})");
   set_token = text("UPDATE drom_lease SET token = $3{bigint}{owned}");
-  // The token of a heartbeat is its server's number. MySQL needs the inner SELECT.
+  // The witness's row names the server, because it outlives the lease. MySQL needs the inner SELECT.
+  note_server =
+      text("UPDATE drom_lease SET owner = {server} WHERE resource = $1{text} AND bucket = -2");
   fence = text(
       "UPDATE drom_lease SET token = greatest(token, $3{bigint}) + 1{owned} AND (SELECT m.n FROM "
-      "(SELECT count(*) AS n FROM drom_lease AS h WHERE h.resource = {member} AND h.bucket = -1 "
-      "AND h.token = {server}) AS m) = 0");
+      "(SELECT count(*) AS n FROM drom_lease AS w WHERE w.resource = $4{text} AND w.bucket = -2 "
+      "AND w.owner = {server}) AS m) = 0");
   heartbeat = "INSERT INTO drom_lease (resource, bucket, owner, token, expires_at)";
   count_owners = "SELECT count(*) FROM drom_lease WHERE bucket = -1 AND ";
   if (syntax.mysql()) {
     heartbeat += text(
-        " VALUES ({member}, -1, $4, {server}, {expires}) ON DUPLICATE KEY UPDATE "
-        "token = {server}, expires_at = {expires}");
+        " VALUES ({member}, -1, $4, 0, {expires}) ON DUPLICATE KEY UPDATE expires_at = {expires}");
     count_owners += text("left(resource, char_length($1) + 1) = concat($1, '@') AND NOT {expired}");
     seed = fill(kMysqlSeed, {{"all", all_buckets()}, {"count", std::to_string(kLeaseBuckets)}});
     claim = text(kMysqlClaim);
@@ -128,8 +129,8 @@ Leases::Statements::Statements(const Syntax& syntax) {
     return;
   }
   heartbeat += text(R"(
-VALUES ({member}, -1, $4{text}, {server}, {expires})
-ON CONFLICT (resource, bucket) DO UPDATE SET token = excluded.token, expires_at = excluded.expires_at)");
+VALUES ({member}, -1, $4{text}, 0, {expires})
+ON CONFLICT (resource, bucket) DO UPDATE SET expires_at = excluded.expires_at)");
   count_owners +=
       text("substr(resource, 1, length($1{text}) + 1) = $1{text} || '@' AND NOT {expired}");
   renew += " RETURNING bucket, token";
@@ -161,7 +162,10 @@ async<Result<LeaseAnswer>> Leases::update(LeaseRequest request, milliseconds dur
     const std::vector<int64_t> buckets(request.release.begin(), request.release.end());
     commands.push_back({sql_.release, {resource_, owner_, id_list(syntax_.dialect, buckets)}});
   }
-  if (std::optional<Command> fenced = fence()) commands.push_back(std::move(*fenced));
+  if (std::optional<Command> fenced = fence()) {
+    commands.push_back(std::move(*fenced));
+    commands.push_back({sql_.note_server, {"#" + owner_}});
+  }
   commands.push_back({sql_.heartbeat, {resource_, owner_, ms, process_name()}});
   commands.push_back({sql_.forget_owners, {}});
   size_t first_held = commands.size();
@@ -201,6 +205,7 @@ async<Result<void>> Leases::start_anew(LeaseAnswer& answer) {
   std::vector<Command> commands;
   commands.push_back(witness_.advance());
   commands.push_back({sql_.set_token, {resource_, owner_, ++token_max_}});
+  if (bound_) commands.push_back({sql_.note_server, {"#" + owner_}});
   const Result<std::vector<Rows>> results = co_await run(std::move(commands));
   if (!results) co_return results.error();
   witness_.confirm(results->front());
@@ -222,7 +227,7 @@ async<Result<void>> Leases::leave() {
 
 std::optional<Command> Leases::fence() const {
   if (!bound_) return std::nullopt;
-  return Command{sql_.fence, {resource_, owner_, token_max_}};
+  return Command{sql_.fence, {resource_, owner_, token_max_, "#" + owner_}};
 }
 
 std::optional<Command> Leases::lock() const {

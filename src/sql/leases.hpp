@@ -53,9 +53,10 @@ class Leases {
     std::string seed;   // MySQL: creates the rows that claim updates
     std::string held;   // MySQL, whose updates return nothing: bucket, token
     std::string release_all;
-    std::string release;    // $3 buckets
-    std::string set_token;  // $3
-    std::string fence;      // $3 the highest token so far
+    std::string release;      // $3 buckets
+    std::string set_token;    // $3
+    std::string fence;        // $3 the highest token so far, $4 the witness
+    std::string note_server;  // $1 the witness
   };
 
   async<Result<std::vector<Rows>>> run(std::vector<Command> commands);
