@@ -56,8 +56,8 @@ class Consumer {
   virtual async<Result<void>> open() = 0;
   // Waits for messages and returns at most `max`. The batch can be empty, and always is after
   // stop(). ErrorKind::not_connected makes the engine close and reopen the consumer. After an error
-  // the source is not ready until a poll() or open() succeeds, so a periodic source must return
-  // after every check, with an empty batch if it found nothing.
+  // the source is not ready until a poll() succeeds, or has waited for a second after open(). So a
+  // periodic source must return after every check, with an empty batch if it found nothing.
   virtual async<Result<Batch>> poll(size_t max) = 0;
   // Called just before a polled exchange starts. False settles it as released: since the poll, the
   // message has become due for redelivery or was assigned to another consumer.
