@@ -25,7 +25,7 @@ constexpr Codes kCodes[] = {
     {Cause::load,
      " Throttling Throttled RequestThrottled TooManyRequests ProvisionedThroughputExceeded "
      "RequestLimitExceeded BandwidthLimitExceeded SlowDown OverLimit KmsThrottled KMSThrottling "
-     "KMS.Throttling XMinioStorageFull SlowDownWrite SlowDownRead "},
+     "KMS.Throttling XMinioStorageFull XMinioAdminBucketQuotaExceeded SlowDownWrite SlowDownRead "},
     {Cause::passing,
      " RequestTimeout PriorRequestNotComplete InternalError InternalFailure ServiceUnavailable "
      "IDPCommunicationError OperationAborted ConditionalRequestConflict IncompleteBody BadDigest "

@@ -41,6 +41,7 @@ TEST(AwsErrors, OnlyAFaultOfTheMessageIsRejected) {
   for (const auto& [status, code, kind] : cases)
     EXPECT_EQ(to_error({status, code, ""}, "Call").kind, kind) << status << " " << code;
   EXPECT_EQ(to_error({503, "SlowDown", ""}, "Call").blame, Blame::nobody);
+  EXPECT_EQ(to_error({400, "XMinioAdminBucketQuotaExceeded", ""}, "Call").blame, Blame::nobody);
 }
 
 TEST(AwsErrors, TellsAWrongClockFromWrongKeys) {
