@@ -56,6 +56,9 @@ int serve_console(ConsoleCommand command) {
   const auto offline = OfflineEngine::open(command.url, command.files, exit_code);
   if (!offline) return exit_code;
   Engine& engine = offline->engine();
+  Result<void> added;
+  if (!command.url.empty()) engine.run_now(offline->add_other_schemas(added));
+  if (!added) return complain(added.error());
   const auto settings = http::read_management_settings(engine.context().properties());
   if (!settings || !*settings) return kConfig;
   if (const Result<void> serving = serve_management(engine, **settings, false); !serving)

@@ -1,13 +1,14 @@
 """Replicas, applications and schemas share a database: starts, our DDL, and `drom status`. Argument: the program `drom`."""
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
 import unittest
 import urllib.parse
 
-from topology import PATIENCE_S, Engine, require, until
+from topology import PATIENCE_S, Engine, Node, require, until
 
 BEAN = '- beans: [ { name: db, type: drom.%s, properties: { url: "%s", init: "%s" } } ]\n'
 STORES = """
@@ -77,6 +78,11 @@ class Pooled(Shared, unittest.TestCase):
         own = [store for store in stores if "@" not in store]
         self.assertCountEqual([store.split(":")[0] for store in own], ["outbox", "saga", "timer"])
         self.assertCountEqual(stores, own + [f"{store}@tenant" for store in own])
+        console = Node([sys.argv[1], "console", "--url", self.url], self.enterContext(tempfile.TemporaryDirectory()) + "/log").start()
+        self.addCleanup(console.kill)
+        address, token = until(lambda: re.search(r"(http://[\d.:]+)\S*token=([\w-]+)", console.log()), "the link").groups()
+        shown = json.loads(call("curl", "-sH", f"Authorization: Bearer {token}", f"{address}/api/v1/stores"))
+        self.assertCountEqual([store["id"] for store in shown["stores"]], stores)
         self.drom("dlq", "retry", "--all")
         self.assertEqual(self.sql("SELECT status FROM tenant.outbox_orders"), "dead")
         self.drom("dlq", "retry", "--store", "outbox:orders@tenant")
