@@ -166,9 +166,15 @@ async<Result<void>> drop_queue(sql::Database& database, std::string queue) {
            text;
   const Result<std::string> prefix = co_await sql::lease_prefix(database, queue);
   if (!prefix) co_return prefix.error();
-  // With a prefix, the rows under the bare name can serve another schema.
-  for (const std::string& resource : {queue, log_resource(queue), queue + std::string(kRegistered)})
-    if (prefix->empty()) text += "DELETE FROM drom_lease WHERE resource = '" + resource + "';\n";
+  const std::string forget = "DELETE FROM drom_lease WHERE resource = '";
+  std::string leased;
+  for (const char c : *prefix + queue) leased.append(c == '\'' ? 2 : 1, c);
+  text += forget + leased + "';\n" + forget + log_resource(leased) + "';\n";
+  text += forget + queue + std::string(kRegistered) + "'";
+  // The registration has no prefix, so it serves the subscribers of that name in all schemas.
+  if (database.dialect() == Dialect::postgres && queue.find('.') == std::string::npos)
+    text += " AND NOT EXISTS (SELECT 1 FROM pg_class WHERE relname = lower('" + queue + "'))";
+  text += ";\n";
   Result<void> done = co_await database.script(std::move(text));
   co_return done;
 }

@@ -73,6 +73,19 @@ class Schemas(unittest.TestCase):
             engine = self.run_routes(schema, routes)
             until(lambda engine=engine: len(set(re.findall(r"got \S+", engine.log()))) == 40, f"all messages of {schema}")
 
+    def test_a_subscriber_that_ends_leaves_those_of_other_schemas_alone(self):
+        for schema in "public", "a", "b":
+            self.create(schema, "outbox", "init", "--name", "x")
+            subscriber = self.relay(schema, "x?subscriber=mail")
+            self.gets_all(subscriber, f"{schema}.outbox_x")
+            self.assertEqual(subscriber.stop(), 0)
+        for schema in "public", "a":
+            self.drom(schema, "outbox", "unsubscribe", "--name", "x", "--subscriber", "mail", "--yes")
+        self.assertEqual(self.sql("SELECT DISTINCT resource FROM drom_lease WHERE resource LIKE '%mail%' ORDER BY 1").split(),
+                         ["b.outbox_x__mail", "outbox_x__mail:subscriber"])
+        self.gets_all(self.relay("b", "x?batchSize=50"), "b.outbox_x")
+        until(lambda: self.sql("SELECT count(*) FROM b.outbox_x__mail WHERE status = 'due'") == "40", "the subscriber has its copies")
+
     def test_a_process_stands_back_for_an_earlier_release(self):
         program = released_program("0.2.0", self.folder)
         self.create("a", "outbox", "init", "--name", "x", "--mode", "log")
