@@ -73,7 +73,7 @@ void add_finder(Lifetime& engine, Clock& clock, std::string name, work::WorkBoar
 
 async<Result<bool>> has_log(sql::Database& database, std::string table) {
   if (database.dialect() != sql::Dialect::postgres) co_return false;
-  co_return co_await sql::table_exists(database, log_table(table) + "_mark");
+  co_return co_await sql::table_exists(database, log_table(table) + "_mark", table);
 }
 
 // The catalogue of MySQL also hides a table for which the login has no grant.

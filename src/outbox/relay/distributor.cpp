@@ -55,7 +55,8 @@ async<Result<void>> Distributor::prepare() {
   for (const std::string& name : expected_)
     tables.push_back(subscriber_table(options_.table, name));
   for (std::string& table : tables) {
-    Result<void> ready = co_await prepare_tables(s_.database, table, options_.create_table);
+    Result<void> ready =
+        co_await prepare_tables(s_.database, table, options_.create_table, options_.table);
     if (ready && options_.mode != Mode::claim)
       ready = co_await prepare_log_tables(s_.database, table, options_.create_table);
     if (!ready) co_return ready;

@@ -4,25 +4,14 @@
 
 #include "outbox/table/log_sql.hpp"
 #include "sql/column.hpp"
+#include "sql/dialect/catalog.hpp"
 #include "sql/lease_names.hpp"
 
 namespace drom::outbox {
-namespace {
-
-async<Result<bool>> exists(sql::Database& database, std::string table) {
-  List params;
-  params.push_back(std::move(table));
-  Result<sql::Rows> rows = co_await database.execute(
-      "SELECT to_regclass($1::text) IS NOT NULL AS there", std::move(params));
-  if (!rows) co_return std::move(rows.error());
-  co_return rows->rows.at(0).at(0).to_bool().value_or(false);
-}
-
-}  // namespace
 
 async<Result<void>> prepare_log_tables(sql::Database& database, std::string table, bool create) {
   const std::string marks = log_table(table) + "_mark";
-  Result<bool> there = co_await exists(database, marks);
+  Result<bool> there = co_await sql::table_exists(database, marks, table);
   if (!there) co_return std::move(there.error());
   if (!*there) {
     if (!create)
@@ -31,7 +20,7 @@ async<Result<void>> prepare_log_tables(sql::Database& database, std::string tabl
     Result<void> created = co_await database.script(log_ddl(table));
     if (!created) {
       // Another process may have been faster.
-      there = co_await exists(database, marks);
+      there = co_await sql::table_exists(database, marks, table);
       if (!there || !*there) co_return created;
     }
   }
@@ -55,7 +44,7 @@ async<Result<void>> prepare_log_tables(sql::Database& database, std::string tabl
 async<Result<std::optional<LogStatus>>> log_status(sql::Database& database, std::string table,
                                                    int64_t limit) {
   using Out = Result<std::optional<LogStatus>>;
-  Result<bool> there = co_await exists(database, log_table(table) + "_mark");
+  Result<bool> there = co_await sql::table_exists(database, log_table(table) + "_mark", table);
   if (!there) co_return std::move(there.error());
   if (!*there) co_return Out(std::nullopt);
   const LogStatements statements = make_log_statements(table);

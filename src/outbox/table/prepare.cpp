@@ -40,9 +40,10 @@ async<Result<void>> check_zone(sql::Database& database, std::string table) {
 
 }  // namespace
 
-async<Result<void>> prepare_tables(sql::Database& database, std::string table, bool create) {
+async<Result<void>> prepare_tables(sql::Database& database, std::string table, bool create,
+                                   std::string owner) {
   const Statements statements = make_statements(database.dialect(), table, SentPolicy::mark);
-  Result<bool> outbox = co_await sql::table_exists(database, table);
+  Result<bool> outbox = co_await sql::table_exists(database, table, owner);
   if (!outbox) co_return std::move(outbox.error());
   std::string lease_table = "drom_lease";
   Result<bool> lease = co_await sql::table_exists(database, lease_table);
@@ -55,7 +56,7 @@ async<Result<void>> prepare_tables(sql::Database& database, std::string table, b
     Result<void> created = co_await database.script(outbox_ddl(database.dialect(), table));
     if (!created) {
       // Another process may have created it in between; PostgreSQL then reports a conflict.
-      Result<bool> there = co_await sql::table_exists(database, table);
+      Result<bool> there = co_await sql::table_exists(database, table, owner);
       if (!there) co_return std::move(there.error());
       if (!*there) co_return created;
     }

@@ -79,7 +79,7 @@ std::string subscriber_table(std::string_view table, std::string_view subscriber
 
 async<Result<std::vector<std::string>>> subscribers(sql::Database& database, std::string table) {
   Result<std::vector<std::string>> suffixes =
-      co_await sql::table_suffixes(database, subscriber_table(table, ""));
+      co_await sql::table_suffixes(database, subscriber_table(table, ""), table);
   if (!suffixes) co_return suffixes;
   std::vector<std::string> out;
   for (const std::string& suffix : *suffixes) {

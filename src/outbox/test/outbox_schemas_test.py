@@ -76,6 +76,7 @@ class Schemas(unittest.TestCase):
     def test_a_subscriber_that_ends_leaves_those_of_other_schemas_alone(self):
         for schema in "public", "a", "b":
             self.create(schema, "outbox", "init", "--name", "x")
+            self.create(schema, "outbox", "init", "--name", "x", "--subscriber", "mail")
             subscriber = self.relay(schema, "x?subscriber=mail")
             self.gets_all(subscriber, f"{schema}.outbox_x")
             self.assertEqual(subscriber.stop(), 0)
@@ -85,6 +86,27 @@ class Schemas(unittest.TestCase):
                          ["b.outbox_x__mail", "outbox_x__mail:subscriber"])
         self.gets_all(self.relay("b", "x?batchSize=50"), "b.outbox_x")
         until(lambda: self.sql("SELECT count(*) FROM b.outbox_x__mail WHERE status = 'due'") == "40", "the subscriber has its copies")
+
+    def test_an_outbox_uses_neither_the_log_nor_the_subscribers_of_its_namesake(self):
+        self.create("public", "outbox", "init", "--name", "x")
+        for name in "mail", "billing":
+            self.assertEqual(self.relay("public", f"x?mode=log&subscriber={name}").stop(), 0)
+        self.create("a", "outbox", "init", "--name", "x")
+        relay = self.relay("a", "x?mode=log&subscriber=mail")
+        self.gets_all(relay, "a.outbox_x")
+        self.gets_all(relay, "a.outbox_x_log")
+        for table in "mail", "mail_log", "billing", "billing_log":
+            self.assertEqual(self.sql(f"SELECT count(*) FROM public.outbox_x__{table}"), "0", table)
+
+    def test_a_process_stands_back_when_its_schema_gets_leases_of_its_own(self):
+        self.create("a", "outbox", "init", "--name", "x")
+        first = self.relay("a", "x?mode=claim")
+        self.gets_all(first, "a.outbox_x")
+        self.drom("a", "outbox", "init", "--name", "x", "--apply")
+        second = self.relay("a", "x?mode=claim")
+        until(lambda: "stands back" in first.log(), "the warning")
+        self.gets_all(second, "a.outbox_x")
+        self.assertEqual(first.log().count("got "), 40)
 
     def test_a_process_stands_back_for_an_earlier_release(self):
         program = released_program("0.2.0", self.folder)

@@ -52,15 +52,25 @@ ColumnKind kind_of(Dialect dialect, const std::string& type) {
 
 bool is_true(const Value& value) { return value == Value(true) || value == Value(1); }
 
-// Names of tables that begin with $1, whose case the database may have changed; $2 is a schema.
-std::string tables_statement(Dialect dialect, bool schema) {
+// Of the table c: its schema has no other table with the name of $2.
+constexpr const char* kServesOwner =
+    " AND NOT EXISTS (SELECT 1 FROM pg_class AS o JOIN pg_class AS other ON other.relname = o.relname "
+    "AND other.oid <> o.oid WHERE o.oid = to_regclass($2::text) AND other.relnamespace = c.relnamespace)";
+
+bool can_have_namesake(Dialect dialect, const std::string& owner) {
+  return dialect == Dialect::postgres && !owner.empty() && owner.find('.') == std::string::npos;
+}
+
+// Names of tables that begin with $1, whose case the database may have changed. $2 is a schema or
+// an owner.
+std::string tables_statement(Dialect dialect, bool schema, bool owner) {
   switch (dialect) {
     case Dialect::postgres:
       return "SELECT c.relname::text FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = "
              "c.relnamespace WHERE c.relkind = 'r' AND left(c.relname::text, length($1::text)) = "
              "lower($1::text) AND " +
              std::string(schema ? "n.nspname = lower($2::text)" : "pg_table_is_visible(c.oid)") +
-             " ORDER BY 1";
+             (owner ? kServesOwner : "") + " ORDER BY 1";
     case Dialect::mysql:
       return "SELECT table_name FROM information_schema.tables WHERE table_schema = " +
              std::string(schema ? "$2" : "database()") +
@@ -120,10 +130,15 @@ const CatalogColumn* CatalogTable::find(std::string_view name) const {
   return nullptr;
 }
 
-async<Result<bool>> table_exists(Database& database, std::string table) {
+async<Result<bool>> table_exists(Database& database, std::string table, std::string owner) {
+  std::string text = exists_statement(database.dialect());
   List params{std::move(table)};
-  Result<Rows> rows =
-      co_await database.execute(exists_statement(database.dialect()), std::move(params));
+  if (can_have_namesake(database.dialect(), owner)) {
+    text = std::string("SELECT 1 FROM pg_class AS c WHERE c.oid = to_regclass($1::text)") +
+           kServesOwner;
+    params.emplace_back(std::move(owner));
+  }
+  Result<Rows> rows = co_await database.execute(std::move(text), std::move(params));
   if (!rows) co_return std::move(rows.error());
   co_return !rows->rows.empty();
 }
@@ -197,14 +212,17 @@ async<Result<std::vector<CatalogIndex>>> read_indexes(Database& database, std::s
   co_return out;
 }
 
-async<Result<std::vector<std::string>>> table_suffixes(Database& database, std::string prefix) {
+async<Result<std::vector<std::string>>> table_suffixes(Database& database, std::string prefix,
+                                                       std::string owner) {
   const size_t dot = prefix.find('.');
   const bool schema = dot != std::string::npos && database.dialect() != Dialect::sqlite;
   const std::string name = without_schema(prefix);
   List params{name};
   if (schema) params.push_back(prefix.substr(0, dot));
-  Result<Rows> rows =
-      co_await database.execute(tables_statement(database.dialect(), schema), std::move(params));
+  const bool owned = can_have_namesake(database.dialect(), owner);
+  if (owned) params.emplace_back(std::move(owner));
+  std::string text = tables_statement(database.dialect(), schema, owned);
+  Result<Rows> rows = co_await database.execute(std::move(text), std::move(params));
   if (!rows) co_return std::move(rows.error());
   std::vector<std::string> out;
   for (const List& row : rows->rows) out.push_back(row[0].to_text().substr(name.size()));

@@ -33,12 +33,16 @@ struct CatalogIndex {
   std::string second_column;
 };
 
-async<Result<bool>> table_exists(Database& database, std::string table);
+// `owner` is the table that it serves, if any. PostgreSQL's search path can also lead to a table
+// that serves the owner's namesake in another schema, and that one does not count.
+async<Result<bool>> table_exists(Database& database, std::string table,
+                                 std::string owner = std::string());
 // Tries the exact spelling of `table` first, then the one that the database folds it to.
 async<Result<CatalogTable>> read_catalog(Database& database, std::string table);
 // `sql_name` is the table as it appears in statements.
 async<Result<std::vector<CatalogIndex>>> read_indexes(Database& database, std::string sql_name);
-// The rest of each table name that begins with `prefix`, sorted.
-async<Result<std::vector<std::string>>> table_suffixes(Database& database, std::string prefix);
+// The rest of each table name that begins with `prefix`, sorted. `owner`: see table_exists().
+async<Result<std::vector<std::string>>> table_suffixes(Database& database, std::string prefix,
+                                                       std::string owner = std::string());
 
 }  // namespace drom::sql
