@@ -19,7 +19,7 @@ async<Result<bool>> bare_name_is_held(Database& database, std::string prefix, st
 inline constexpr std::string_view kStandsBack =
     "stands back while a process of release 0.2.0 or earlier works on a table of this name, since "
     "that release does not tell schemas apart; upgrade or stop it, also if it is for another schema. "
-    "If this schema has got a drom_lease of its own instead, restart this process";
+    "If this schema has gained a drom_lease of its own instead, restart this process";
 
 // lease_prefix() for those who only look: "" while an earlier release holds `resource`.
 async<Result<std::string>> lease_prefix_in_use(Database& database, std::string table,
