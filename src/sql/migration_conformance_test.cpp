@@ -35,7 +35,9 @@ TEST_P(DatabaseConformance, StoresAfterAMigrationWhatANewSessionWould) {
   };
   std::vector<Change> changes = {{"float4", "numeric(12,2)", 12.5, 1234567.89, "1234567.89"},
                                  {"integer", "numeric(12,2)", 20, 19.99, "19.99"},
-                                 {"integer", "text", "7", "007", "007"}};
+                                 {"integer", "text", "7", "007", "007"},
+                                 {"float4", "text", "1.5", "1.50", "1.50"},
+                                 {"date", "text", "2024-01-02", "2024-1-2", "2024-1-2"}};
   if (database->dialect() == Dialect::postgres)
     changes.insert(changes.end(), {{"text[]", "text", List{1, 2}, List{1, 2}, "[1,2]"},
                                    {"text", "text[]", "a", "a", "{a}"},

@@ -41,6 +41,16 @@ bool returns_all_columns(std::string_view sql) {
   return std::find(clause, tokens.end(), "*") != tokens.end();
 }
 
+// A text that comes out changed if it is read as a number or a time, such as "007" or "1.50".
+bool has_numeric_spelling(const Value& value) {
+  constexpr size_t kExactDigits = 15;  // of a double
+  if (!value.is_readable()) return false;
+  const std::string_view text = value.letters();
+  if (text.empty() || text.find_first_not_of("0123456789 \t+-.:/eETZ") != text.npos) return false;
+  const bool digits = text.find_first_not_of("0123456789") == text.npos;
+  return !digits || text.size() > kExactDigits || (text.size() > 1 && text[0] == '0');
+}
+
 bool sets_zone(std::string_view sql) {
   constexpr std::string_view kName = "time_zone";
   return std::search(sql.begin(), sql.end(), kName.begin(), kName.end(), [](char a, char b) {
@@ -262,6 +272,9 @@ Result<Rows> MysqlConnection::execute(const Command& command) {
 Result<Rows> MysqlConnection::execute_once(const Command& command) {
   stale_ = 0;
   if (Result<void> entered = enter_zone(command.server_zone); !entered) return entered.error();
+  // MySQL converts a text to the type that it has prepared, and only then notices an ALTER TABLE.
+  if (!mariadb_ && command.server_zone && std::ranges::any_of(command.params, has_numeric_spelling))
+    statements_.erase(command.sql);
   Result<Statement*> statement = prepare(command.sql);
   if (!statement) return statement.error();
   Result<Rows> rows = *statement ? run(**statement, command.params) : run_unprepared(command);
