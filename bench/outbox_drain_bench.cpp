@@ -4,6 +4,7 @@
 #include <numeric>
 
 #include "bare/stores.hpp"
+#include "outbox/table/row_ids.hpp"
 #include "outbox/table/sql.hpp"
 
 namespace drom::bench {
@@ -42,9 +43,10 @@ double drain_bare(BareDatabase& db, size_t rows) {
   do {
     std::vector<Command> trip;
     if (!ids.empty())
-      trip.push_back({sql.mark_sent,
-                      {sql::id_list(db.dialect(), ids), kTable, std::string("me"), int64_t{7},
-                       sql::id_list(db.dialect(), db.last_column)}});
+      trip.push_back(
+          {sql.mark_sent,
+           {sql::id_list(db.dialect(), ids), kTable, std::string("me"), int64_t{7},
+            fingerprint_list(db.dialect(), List(ids.begin(), ids.end()), db.last_column)}});
     if (!sql.before_read.empty()) trip.push_back({sql.before_read, {}});
     trip.push_back(read);
     ids = db.run(trip, together);

@@ -185,9 +185,11 @@ std::vector<List> OutboxStore::params_of(const std::vector<SentMark>& marks) con
   }
   std::vector<List> out;
   out.reserve(by_token.size());
-  for (auto& [token, rows] : by_token)
+  for (auto& [token, rows] : by_token) {
+    std::string read = fingerprint_list(syntax_.dialect, rows.first, rows.second);
     out.push_back({row_list(syntax_.dialect, std::move(rows.first)), leases_.resource(),
-                   options_.owner, token, id_list(syntax_.dialect, rows.second)});
+                   options_.owner, token, std::move(read)});
+  }
   return out;
 }
 

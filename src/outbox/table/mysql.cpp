@@ -137,10 +137,11 @@ WHERE {unsent}{buckets}
 // ids would cause a full scan, as would a small table without the hint. That scan would wait for
 // every open transaction that has inserted a row.
 std::string marks_with_leases(const TableShape& shape, std::string_view marks,
-                              std::string_view token, std::string same_row) {
+                              std::string_view token) {
   return fill(
       "{marks} STRAIGHT_JOIN {table} AS t{hint} ON {id} = {marked} STRAIGHT_JOIN drom_lease AS l "
-      "ON l.resource = $2 AND l.bucket = {bucket} AND l.owner = $3 AND l.token = {token} AND {same_row}",
+      "ON l.resource = $2 AND l.bucket = {bucket} AND l.owner = $3 AND l.token = {token} AND "
+      "{fingerprint} = m.fingerprint",
       {{"marks", std::string(marks)},
        {"entry", mysql_entry_type(shape.by_name())},
        {"marked", lookup_of(shape, "m.id")},
@@ -148,11 +149,12 @@ std::string marks_with_leases(const TableShape& shape, std::string_view marks,
        {"hint", shape.foreign() ? "" : " FORCE INDEX (PRIMARY)"},
        {"id", lookup_sql(kMysql, shape, "t")},
        {"bucket", bucket_sql(kMysql, shape, "t")},
-       {"same_row", std::move(same_row)},
+       {"fingerprint", fingerprint_sql(kMysql, shape, "t")},
        {"token", std::string(token)}});
 }
 
-constexpr std::string_view kSentMarks = "JSON_TABLE($1, '$[*]' COLUMNS (id {entry} PATH '$')) AS m";
+constexpr std::string_view kSentMarks =
+    "JSON_TABLE($5, '$[*]' COLUMNS (id {entry} PATH '$[0]', fingerprint bigint PATH '$[1]')) AS m";
 constexpr std::string_view kFailedMarks =
     "JSON_TABLE($1, '$[*]' COLUMNS (id {entry} PATH '$.id', token bigint PATH '$.token', "
     "fingerprint bigint PATH '$.fingerprint', "
@@ -183,8 +185,7 @@ std::string next_attempt() {
 }
 
 std::string mysql_mark_failed(const TableShape& shape) {
-  const std::string rows = marks_with_leases(
-      shape, kFailedMarks, "m.token", fingerprint_sql(kMysql, shape, "t") + " = m.fingerprint");
+  const std::string rows = marks_with_leases(shape, kFailedMarks, "m.token");
   if (!shape.foreign())
     return "UPDATE " + rows +
            " SET t.status = m.status, t.attempts = m.attempts, t.last_error = m.error, "
@@ -224,7 +225,7 @@ std::string mysql_bucket(const std::string& key, const std::string& id) {
 }
 
 std::string mysql_leased_rows(const TableShape& shape) {
-  return marks_with_leases(shape, kSentMarks, "$4", was_read(kMysql, shape, "t"));
+  return marks_with_leases(shape, kSentMarks, "$4");
 }
 
 Statements make_mysql_statements(const TableShape& shape, SentPolicy sent) {

@@ -99,8 +99,16 @@ std::string fingerprint_sql(const Syntax& syntax, const TableShape& shape, std::
 }
 
 std::string was_read(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
-  const std::string among = among_ids(syntax, fingerprint_sql(syntax, shape, alias), "$5");
-  return syntax.mysql() ? "(" + among + " IS TRUE)" : among;  // no join
+  return among_ids(syntax, fingerprint_sql(syntax, shape, alias), "$5");
+}
+
+std::string fingerprint_list(sql::Dialect dialect, const List& entries,
+                             const std::vector<int64_t>& fingerprints) {
+  if (dialect != sql::Dialect::mysql) return sql::id_list(dialect, fingerprints);
+  List pairs;
+  pairs.reserve(entries.size());
+  for (size_t i = 0; i < entries.size(); ++i) pairs.emplace_back(List{entries[i], fingerprints[i]});
+  return to_json(Value(std::move(pairs)));
 }
 
 void name_rows_by(const Syntax& syntax, const sql::CatalogColumn& column, TableShape& shape) {

@@ -25,8 +25,11 @@ std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::str
 // A hash of a row's id and event. A database that goes back in time gives its ids out again, so only
 // this tells whether a row is the one that was read.
 std::string fingerprint_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
-// Whether the fingerprint is in the id_list() $5.
+// Whether the fingerprint is in the fingerprint_list() $5. Not for MySQL.
 std::string was_read(const Syntax& syntax, const TableShape& shape, std::string_view alias);
+// MySQL would parse a second list again for each row, so it gets pairs of entry and fingerprint.
+std::string fingerprint_list(sql::Dialect dialect, const List& entries,
+                             const std::vector<int64_t>& fingerprints);
 
 // Makes `shape` one without a counter, with this id column.
 void name_rows_by(const Syntax& syntax, const sql::CatalogColumn& column, TableShape& shape);
