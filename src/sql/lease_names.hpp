@@ -13,13 +13,11 @@ namespace drom::sql {
 // and drom_lease is in another one. Else "".
 async<Result<std::string>> lease_prefix(Database& database, std::string table);
 
-// Whether another process can work on the same table under the bare name `resource`: one of an
-// earlier release, or any once the schema of `prefix` has got its own drom_lease. PostgreSQL only.
-async<Result<bool>> bare_name_is_held(Database& database, std::string prefix, std::string resource);
+// Whether a process of an earlier release works under the bare name `resource`. PostgreSQL only.
+async<Result<bool>> earlier_release_holds(Database& database, std::string resource);
 inline constexpr std::string_view kStandsBack =
     "stands back while a process of release 0.2.0 or earlier works on a table of this name, since "
-    "that release does not tell schemas apart; upgrade or stop it, also if it is for another schema. "
-    "If this schema has gained a drom_lease of its own instead, restart this process";
+    "that release does not tell schemas apart; upgrade or stop it, also if it is for another schema";
 
 // lease_prefix() for those who only look: "" while an earlier release holds `resource`.
 async<Result<std::string>> lease_prefix_in_use(Database& database, std::string table,

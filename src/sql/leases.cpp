@@ -151,8 +151,7 @@ async<Result<LeaseAnswer>> Leases::update(LeaseRequest request, milliseconds dur
   const int64_t ms = duration.count();
   const bool alone = takeover == Takeover::any;
   Result<bool> stands_back = false;
-  const std::string prefix = resource_.substr(0, resource_.size() - bare_.size());
-  if (!prefix.empty()) stands_back = co_await bare_name_is_held(database_, prefix, bare_);
+  if (resource_ != bare_) stands_back = co_await earlier_release_holds(database_, bare_);
   if (!stands_back) co_return std::move(stands_back.error());
   std::vector<Command> commands;
   commands.push_back(witness_.advance());

@@ -33,11 +33,9 @@ Distributor::Distributor(const OutboxServices& services, OutboxOptions options)
 
 void Distributor::expect(std::string subscriber) { expected_.push_back(std::move(subscriber)); }
 
-async<Result<void>> Distributor::join() {
-  Result<void> prepared = co_await prepare();
+async<> Distributor::join() {
   while (closing_) co_await s_.clock.sleep(kClosing);  // one route ends while another one begins
-  if (prepared && ++members_ == 1) tasks_.spawn(options_.uri, run());
-  co_return prepared;
+  if (++members_ == 1) tasks_.spawn(options_.uri, run());
 }
 
 async<> Distributor::leave() {

@@ -20,11 +20,12 @@ class Distributor {
   // Registers a subscriber of this engine before the start, so that it misses no event.
   void expect(std::string subscriber);
 
-  async<Result<void>> join();
+  // Creates the tables of the outbox and of all expected subscribers. Call it before join().
+  async<Result<void>> prepare();
+  async<> join();
   async<> leave();
 
  private:
-  async<Result<void>> prepare();
   async<> run();
   async<bool> open();
   async<> hand_on(Batch batch);

@@ -201,8 +201,7 @@ async<> LogTables::turn_to(int slot) {
 // the checkpoint read next is final. Returns false if another owner has the lease.
 async<Result<bool>> LogTables::take_lease(bool load) {
   if (!options_.lease_prefix.empty()) {
-    const Result<bool> earlier =
-        co_await sql::bare_name_is_held(database_, options_.lease_prefix, options_.table);
+    const Result<bool> earlier = co_await sql::earlier_release_holds(database_, options_.table);
     if (!earlier) co_return earlier;
     if (*earlier) co_return held_ = false;
   }

@@ -23,10 +23,13 @@ class SubscriberConsumer final : public ForwardingConsumer, public HoldAware {
 
   bool needs_time_limit() const override { return true; }
   async<Result<void>> open() override {
-    Result<void> opened = co_await inner_->open();
+    // Until the queue exists, its name can lead to that of an outbox in another schema.
+    Result<void> opened;
+    if (!joined_) opened = co_await distributor_->prepare();
+    if (opened) opened = co_await inner_->open();
     if (!opened || joined_) co_return opened;
-    opened = co_await distributor_->join();
-    joined_ = opened.ok();
+    co_await distributor_->join();
+    joined_ = true;
     co_return opened;
   }
   async<> close() override {

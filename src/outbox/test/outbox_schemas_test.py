@@ -98,15 +98,16 @@ class Schemas(unittest.TestCase):
         for table in "mail", "mail_log", "billing", "billing_log":
             self.assertEqual(self.sql(f"SELECT count(*) FROM public.outbox_x__{table}"), "0", table)
 
-    def test_a_process_stands_back_when_its_schema_gets_leases_of_its_own(self):
+    def test_added_tables_do_not_hide_the_leases_that_a_schema_uses(self):
         self.create("a", "outbox", "init", "--name", "x")
-        first = self.relay("a", "x?mode=claim")
-        self.gets_all(first, "a.outbox_x")
-        self.drom("a", "outbox", "init", "--name", "x", "--apply")
-        second = self.relay("a", "x?mode=claim")
-        until(lambda: "stands back" in first.log(), "the warning")
-        self.gets_all(second, "a.outbox_x")
-        self.assertEqual(first.log().count("got "), 40)
+        for schema in "a", "b":
+            self.drom(schema, "outbox", "init", "--name", "y", "--apply")
+        self.run_routes("a", """
+- beans: [{ name: sagas, type: drom.sqlSagaService }]
+- from: { uri: "seda:q?durable=true",
+          steps: [saga: { name: s, correlation: { constant: a }, steps: [sagaStep: { name: a, steps: [log: a] }] }] }""")
+        self.assertEqual(self.sql("SELECT schemaname, tablename FROM pg_tables WHERE tablename IN ('drom_lease', 'drom_saga', 'drom_timer') "
+                                  "ORDER BY 1, 2").split(), ["a|drom_saga", "a|drom_timer", "b|drom_lease", "public|drom_lease"])
 
     def test_a_process_stands_back_for_an_earlier_release(self):
         program = released_program("0.2.0", self.folder)

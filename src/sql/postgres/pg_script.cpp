@@ -21,6 +21,11 @@ constexpr const char* kIndexFacts =
     "1000000 FROM pg_class AS t JOIN pg_namespace AS n ON n.oid = t.relnamespace LEFT JOIN pg_index AS i ON i.indrelid = t.oid AND i.indexrelid = "
     "to_regclass(quote_ident(n.nspname) || '.' || $2::text) WHERE t.oid = to_regclass($1::text) AND "
     "(n.nspname = current_schema() OR strpos($1::text, '.') > 0 OR NOT $3::boolean)";
+// Whether the first schema of the search path has work that is leased in the visible drom_lease.
+constexpr const char* kUsesLeases =
+    "SELECT 1 WHERE EXISTS (SELECT 1 FROM drom_lease WHERE starts_with(resource, quote_ident(current_schema()) || '.')) "
+    "OR EXISTS (SELECT 1 FROM pg_class AS c JOIN pg_attribute ON attrelid = c.oid WHERE c.relnamespace = "
+    "to_regnamespace(quote_ident(current_schema())) AND (attname = 'payload_bytes' OR left(relname, 5) = 'drom_'))";
 
 // Against a process that takes no turn: a duplicate in the catalog, or a deadlock.
 bool lost_race(const Error& error) {
@@ -94,6 +99,16 @@ class ScriptRun {
     if (!ended) core_.log.debug("sql", "after a script: " + ended.error().what);
   }
 
+  // True if the statement would hide a drom_lease that is in use. Prepared statements would stay
+  // with the old table, so two owners could hold one lease.
+  async<Result<bool>> hides_leases(const Tokens& tokens) {
+    if (!yields_ || !begins_with(tokens, "create table if not exists drom_lease")) co_return false;
+    Result<List> row = co_await ask("SELECT 1 WHERE to_regclass('drom_lease') IS NOT NULL", List());
+    if (row && !row->empty()) row = co_await ask(kUsesLeases, List());
+    if (!row) co_return row.error();
+    co_return !row->empty();
+  }
+
   // True if the statement creates an index, and that is there now.
   async<Result<bool>> settle_index(const Tokens& tokens) {
     const bool unique = begins_with(tokens, "create unique index if not exists");
@@ -132,7 +147,8 @@ class ScriptRun {
                         (begins_with(tokens, "create") && tokens.size() > 1 &&
                          is_one_of(tokens[1], "index unique sequence extension"));
       if (!adds) break;
-      const Result<bool> settled = co_await settle_index(tokens);
+      Result<bool> settled = co_await settle_index(tokens);
+      if (settled && !*settled) settled = co_await hides_leases(tokens);
       if (!settled) co_return settled.error();
       const char* const end = tokens.back().data() + tokens.back().size();
       if (*settled)
