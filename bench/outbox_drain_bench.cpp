@@ -46,7 +46,7 @@ double drain_bare(BareDatabase& db, size_t rows) {
       trip.push_back(
           {sql.mark_sent,
            {sql::id_list(db.dialect(), ids), kTable, std::string("me"), int64_t{7},
-            fingerprint_list(db.dialect(), List(ids.begin(), ids.end()), db.last_column)}});
+            outbox::fingerprint_list(db.dialect(), List(ids.begin(), ids.end()), db.last_column)}});
     if (!sql.before_read.empty()) trip.push_back({sql.before_read, {}});
     trip.push_back(read);
     ids = db.run(trip, together);

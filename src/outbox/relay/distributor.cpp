@@ -33,9 +33,16 @@ Distributor::Distributor(const OutboxServices& services, OutboxOptions options)
 
 void Distributor::expect(std::string subscriber) { expected_.push_back(std::move(subscriber)); }
 
-async<> Distributor::join() {
+async<Result<void>> Distributor::prepare_queue(std::string subscriber) {
+  return prepare_tables(s_.database, subscriber_table(options_.table, subscriber),
+                        options_.create_table, options_.table);
+}
+
+async<Result<void>> Distributor::join() {
+  Result<void> prepared = co_await prepare();
   while (closing_) co_await s_.clock.sleep(kClosing);  // one route ends while another one begins
-  if (++members_ == 1) tasks_.spawn(options_.uri, run());
+  if (prepared && ++members_ == 1) tasks_.spawn(options_.uri, run());
+  co_return prepared;
 }
 
 async<> Distributor::leave() {

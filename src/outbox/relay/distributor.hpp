@@ -20,12 +20,13 @@ class Distributor {
   // Registers a subscriber of this engine before the start, so that it misses no event.
   void expect(std::string subscriber);
 
-  // Creates the tables of the outbox and of all expected subscribers. Call it before join().
-  async<Result<void>> prepare();
-  async<> join();
+  // Until a subscriber has its table, that name can lead to the table of another schema's outbox.
+  async<Result<void>> prepare_queue(std::string subscriber);
+  async<Result<void>> join();
   async<> leave();
 
  private:
+  async<Result<void>> prepare();
   async<> run();
   async<bool> open();
   async<> hand_on(Batch batch);

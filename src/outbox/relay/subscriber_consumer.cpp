@@ -18,18 +18,20 @@ OutboxOptions for_queue(OutboxOptions options) {
 
 class SubscriberConsumer final : public ForwardingConsumer, public HoldAware {
  public:
-  SubscriberConsumer(std::unique_ptr<Consumer> queue, std::shared_ptr<Distributor> distributor)
-      : ForwardingConsumer(std::move(queue)), distributor_(std::move(distributor)) {}
+  SubscriberConsumer(std::string name, std::unique_ptr<Consumer> queue,
+                     std::shared_ptr<Distributor> distributor)
+      : ForwardingConsumer(std::move(queue)),
+        name_(std::move(name)),
+        distributor_(std::move(distributor)) {}
 
   bool needs_time_limit() const override { return true; }
   async<Result<void>> open() override {
-    // Until the queue exists, its name can lead to that of an outbox in another schema.
     Result<void> opened;
-    if (!joined_) opened = co_await distributor_->prepare();
+    if (!joined_) opened = co_await distributor_->prepare_queue(name_);
     if (opened) opened = co_await inner_->open();
     if (!opened || joined_) co_return opened;
-    co_await distributor_->join();
-    joined_ = true;
+    opened = co_await distributor_->join();
+    joined_ = opened.ok();
     co_return opened;
   }
   async<> close() override {
@@ -40,6 +42,7 @@ class SubscriberConsumer final : public ForwardingConsumer, public HoldAware {
   }
 
  private:
+  std::string name_;
   std::shared_ptr<Distributor> distributor_;
   bool joined_ = false;
 };
@@ -50,8 +53,8 @@ std::unique_ptr<Consumer> make_subscriber(const OutboxServices& services,
                                           const OutboxOptions& options,
                                           std::shared_ptr<Distributor> distributor) {
   distributor->expect(options.subscriber);
-  return std::make_unique<SubscriberConsumer>(make_consumer(services, for_queue(options)),
-                                              std::move(distributor));
+  return std::make_unique<SubscriberConsumer>(
+      options.subscriber, make_consumer(services, for_queue(options)), std::move(distributor));
 }
 
 }  // namespace drom::outbox
