@@ -106,8 +106,8 @@ class Schemas(unittest.TestCase):
 - beans: [{ name: sagas, type: drom.sqlSagaService }]
 - from: { uri: "seda:q?durable=true",
           steps: [saga: { name: s, correlation: { constant: a }, steps: [sagaStep: { name: a, steps: [log: a] }] }] }""")
-        self.assertEqual(self.sql("SELECT schemaname, tablename FROM pg_tables WHERE tablename IN ('drom_lease', 'drom_saga', 'drom_timer') "
-                                  "ORDER BY 1, 2").split(), ["a|drom_saga", "a|drom_timer", "b|drom_lease", "public|drom_lease"])
+        tables = "SELECT schemaname, tablename FROM pg_tables WHERE tablename IN ('drom_lease', 'drom_saga', 'drom_timer') ORDER BY 1, 2"
+        self.assertEqual(self.sql(tables).split(), ["a|drom_saga", "a|drom_timer", "b|drom_lease", "public|drom_lease"])
 
     def test_a_process_stands_back_for_an_earlier_release(self):
         program = released_program("0.2.0", self.folder)
