@@ -88,7 +88,9 @@ class Sandbox::Conversation {
       if (moved && writes && written_ == out_.size()) return Need::read;
       if (moved || errno == EINTR) continue;
       if (errno == EAGAIN) return writes ? Need::write : Need::read;
-      if (was_idle_) {  // it has died between calls
+      // It has died between calls. A write still succeeds while its parent holds the socket, and
+      // a reset says that nobody has read it.
+      if (was_idle_ && (writes || errno == ECONNRESET)) {
         sandbox::drop_child(leave_child());
       } else {
         fail_call();
@@ -180,13 +182,13 @@ class Sandbox::Conversation {
         send(child_.socket, &out_[written_], out_.size() - written_, MSG_NOSIGNAL | MSG_DONTWAIT);
     if (count < 0) return false;
     written_ += count;
-    was_idle_ = false;
     return true;
   }
   bool read() {
     std::array<char, 32 * 1024> block;
     const ssize_t count = recv(child_.socket, block.data(), block.size(), MSG_DONTWAIT);
     if (count < 0) return false;
+    was_idle_ = false;
     std::string_view rest = in_.append(block.data(), count);
     bool intact = count > 0;
     while (intact) {
@@ -220,7 +222,7 @@ class Sandbox::Conversation {
   std::span<Call* const> calls_;  // without a result
   size_t sent_ = 0;               // how many of them the child has
   Child child_;
-  bool was_idle_ = false;  // the child was taken from the idle ones, and has received nothing since
+  bool was_idle_ = false;  // the child was taken from the idle ones, and has said nothing since
   std::string out_;
   size_t written_ = 0;
   std::string in_;

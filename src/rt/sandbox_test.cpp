@@ -64,6 +64,20 @@ TEST_F(SandboxTest, ReplacesAChildThatDiedBetweenCalls) {
   EXPECT_NE(*call("pid")->as_int(), first);
 }
 
+TEST_F(SandboxTest, ReplacesAChildThatDiesBeforeItHasReadTheCall) {
+  const auto first = static_cast<int>(*call("pid")->as_int());
+  kill(first, SIGSTOP);
+  Sandbox::Call next{{"pid", Value()}, {milliseconds(60'000), 1 << 30}, {}};
+  next.wanted = [&, looks = 0]() mutable { return ++looks != 3 || kill(first, SIGKILL) == 0; };
+  const std::array all{&next};
+  boost::asio::io_context io;
+  boost::asio::co_spawn(io, sandbox.call_all(all), boost::asio::detached);
+  io.run();
+  const Result<Value> result = next.result.value_or(Value(first));
+  ASSERT_TRUE(result.ok());
+  EXPECT_NE(*result->as_int(), first);
+}
+
 TEST_F(SandboxTest, ForksFromAParentOfItsOwnAndReplacesThat) {
   const auto parent = static_cast<int>(*call("parent")->as_int());
   ASSERT_NE(parent, getpid());
