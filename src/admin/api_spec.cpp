@@ -29,7 +29,7 @@ constexpr Shape kShapes[] = {
     {"Switch", "on:bool, setting"},
     {"Routes", "now:int, routes:[Route]"},
     {"Route",
-     "id, place, state:starting|started|stopping|stopped|suspended|failed, from, trouble, "
+     "id, place, state:starting|started|stopping|stopped|suspended|failed, from, trouble, setAside:[text], "
      "count:int, errors:int, seconds:number, redelivered:int, calls:[text], steps?:[Step]"},
     {"Step",
      "place, id, name, label, parent, branch, location, count:int, errors:int, seconds:number"},

@@ -45,11 +45,14 @@ Value route_json(Engine& engine, const StepPlace& place, RouteStatus status,
                  const RouteCounters& counters, const Presenter& show) {
   static constexpr std::array kStates{"starting", "started",   "stopping",
                                       "stopped",  "suspended", "failed"};
+  List aside;
+  for (const std::string& name : counters.set_aside) aside.emplace_back(show.text(name));
   return json({{"id", place.route},
                {"place", std::to_string(place.index)},
                {"state", kStates.at(static_cast<size_t>(status))},
                {"from", show.text(place.endpoint)},
                {"trouble", show.text(counters.trouble)},
+               {"setAside", std::move(aside)},
                {"count", json_count(counters.completed + counters.failed)},
                {"errors", json_count(counters.failed)},
                {"seconds", counters.took.seconds()},

@@ -14,7 +14,8 @@ namespace {
 constexpr milliseconds kRetryDelayMax{30'000};
 constexpr milliseconds kCloseTimeout{5'000};
 constexpr milliseconds kLastFetchTimeout{2'500};
-constexpr milliseconds kTurnPeriod{100};  // how often a suspect asks for its turn
+// Messages that wait for their destination leave room for this many others to be fetched.
+constexpr size_t kWaitingMax = 2000;
 
 bool is_suspect(const Delivery& delivery) {
   return judge_crashes(delivery.crashes) != AfterCrashes::run;
@@ -140,16 +141,18 @@ Backlog::Taken Session::take(size_t max) {
   const SteadyTime now = clock_.steady();
   TargetWatch& target = source_->target;
   const size_t allowed = target.allowed(running_, now);
+  for (const uint64_t number : waiting_.call(now)) backlog_.bring_forward(number);
   if (allowed == 0) return {{}, target.paused(now) ? target.paused_until() : SteadyTime::max()};
   max = suspects_ > 0 ? 1 : std::min(max, allowed);
   Backlog::Taken taken =
       allowed == SIZE_MAX ? backlog_.take(max, now) : backlog_.take_probes(max, now);
+  taken.next_due = std::min(taken.next_due, waiting_.next_call());
+  if (waiting_.size() > 0) room_->ring();
   if (taken.numbers.empty()) return taken;
   target.went(taken.numbers.size());
   const Delivery& first = *items_.at(taken.numbers.front()).delivery;
   if (!is_suspect(first)) return taken;
   suspect_ = Suspect{taken.numbers.front()};
-  suspect_from_ = source_->started + calm_time(first.crashes);
   return admit_suspect();
 }
 
@@ -161,11 +164,11 @@ Backlog::Taken Session::admit_suspect() {
     return {{suspect_->number}};
   }
   if (suspect_->step != waits || running_ > 0) return {};
-  if (clock_.steady() < suspect_from_) return {{}, suspect_from_};
-  suspect_->turn = source_->suspect_turn.take();
-  if (!suspect_->turn) return {{}, clock_.steady() + kTurnPeriod};
-  suspect_->step = storing;
   const DeliveryPtr& delivery = items_.at(suspect_->number).delivery;
+  CrashGate::Admission admission = source_->gate.admit(delivery->crashes, clock_.steady());
+  if (!admission.turn) return {{}, clock_.steady() + admission.wait};
+  suspect_->turn = std::move(admission.turn);
+  suspect_->step = storing;
   ++delivery->crashes;
   source_->ran_alone = message_number(delivery->identity());
   crash_counts_.push_back(delivery);
@@ -187,6 +190,7 @@ Batch Session::deliver(const std::vector<uint64_t>& numbers) {
   for (const uint64_t number : numbers) {
     Item& item = items_.at(number);
     item.running = true;
+    waiting_.remove(number);
     Exchange& exchange = batch.emplace_back();
     exchange.delivery = number;
     exchange.key = item.delivery->key;
@@ -216,7 +220,7 @@ void Session::failed(uint64_t number, Item& item, const Error& error) {
   const SteadyTime now = clock_.steady();
   // Messages with equal content are different messages.
   const MessageState message{static_cast<int64_t>(number), item.attempts};
-  const Verdict verdict =
+  Verdict verdict =
       judge(error, message, rules_of(parts_), source_->target, now, source_->shard.rng.next());
   if (verdict.give_up && !state_.dead_letters.empty())
     return give_up(number, {item.delivery, error}, state_.dead_letters);
@@ -226,6 +230,10 @@ void Session::failed(uint64_t number, Item& item, const Error& error) {
   if (verdict.counts) {
     ++item.attempts;
     ++item.delivery->deliveries;
+  }
+  if (verdict.awaits) {
+    verdict.delay = waiting_.delay(*verdict.awaits, now);
+    waiting_.add(verdict.awaits, number, number, now);
   }
   backlog_.add(number, item.delivery->key, now + verdict.delay);
 }
@@ -272,6 +280,7 @@ std::optional<Error> Session::judge_arrival(Delivery& delivery) {
     if (judge_crashes(delivery.crashes) != AfterCrashes::set_aside) return std::nullopt;
     return Error(ErrorKind::bug, crash_reason(delivery.crashes));
   }
+  if (source_->restarts_were_clean) return std::nullopt;
   // The count also rises for messages that only wait behind the culprit. Those before it run alone
   // and are acknowledged, so the culprit is the first suspect of a process.
   const int64_t earlier = delivery.deliveries - 1;
@@ -298,11 +307,13 @@ async<> Session::read() {
   const size_t prefetch = parts_.options.prefetch;
   size_t count = 1;
   while (!stopped_ && !failure_) {
-    if (items_.size() >= prefetch || bytes_ >= kBufferBytesMax) {
+    const size_t limit =
+        prefetch + (waiting_.size() > 0 ? std::min(backlog_.delayed(), kWaitingMax) : 0);
+    if (items_.size() >= limit || bytes_ >= kBufferBytesMax) {
       co_await room_->wait(milliseconds::max());
       continue;
     }
-    const size_t wanted = std::min(count, prefetch - items_.size());
+    const size_t wanted = std::min(count, limit - items_.size());
     const Result<Deliveries> fetched = co_await subscription_->fetch(wanted);
     if (!fetched) {
       fail(fetched.error());

@@ -9,6 +9,7 @@
 #include "broker/source.hpp"
 #include "machines/crash_verdict.hpp"
 #include "machines/target_watch.hpp"
+#include "machines/waiting_room.hpp"
 
 namespace drom::broker {
 
@@ -16,12 +17,12 @@ namespace drom::broker {
 struct Source {
   SourceParts parts;
   Shard shard;
-  SuspectTurn& suspect_turn;  // of the engine
+  CrashGate& gate;  // of the engine
   TargetWatch target;
   uint64_t last_number = 0;
-  SteadyTime started{};                // all suspects count their calm_time() from here
   std::optional<int64_t> ran_alone{};  // the last suspect that this process has begun
   bool had_suspect = false;
+  bool restarts_were_clean = false;
   bool warned = false;
   bool failed = false;  // the engine knows of a failure, and of no read since
 };
@@ -53,7 +54,7 @@ class Session : public std::enable_shared_from_this<Session> {
     enum class Step : uint8_t { waits, storing, stored, runs };
     uint64_t number = 0;
     Step step = Step::waits;
-    SuspectTurn::Held turn{};
+    CrashGate::Held turn{};
   };
 
   void warn(const std::string& text) const;
@@ -96,13 +97,13 @@ class Session : public std::enable_shared_from_this<Session> {
   std::unordered_map<std::string_view, uint64_t> numbers_;
   size_t bytes_ = 0;
   Backlog backlog_;
+  WaitingRoom<uint64_t> waiting_;
   std::vector<uint64_t> done_;
   std::vector<DeadLetter> dead_;
   std::vector<uint64_t> dead_numbers_;
   size_t running_ = 0;
   size_t suspects_ = 0;  // that have not run yet, or run
   std::optional<Suspect> suspect_;
-  SteadyTime suspect_from_{};
   Deliveries crash_counts_;  // to store
   std::optional<Error> failure_;
   bool has_read_ = false;

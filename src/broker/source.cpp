@@ -2,6 +2,7 @@
 
 #include "broker/session.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/redelivering.hpp"
 #include "spi/reports_reads.hpp"
 #include "spi/step_support.hpp"
 
@@ -26,7 +27,10 @@ SampleSource samples_of(const SourceParts& parts) {
   return {.labels = {{"source", parts.uri}}, .read = read};
 }
 
-class BrokerConsumer final : public Consumer, public HoldAware, public ReportsReads {
+class BrokerConsumer final : public Consumer,
+                             public HoldAware,
+                             public ReportsReads,
+                             public Redelivering {
  public:
   BrokerConsumer(std::shared_ptr<Source> source, SampleBoard& board)
       : source_(std::move(source)), board_(board) {}
@@ -38,11 +42,12 @@ class BrokerConsumer final : public Consumer, public HoldAware, public ReportsRe
             .keyed = true,
             .poll_max = std::max(kPollMax, options.concurrent),
             .window = options.prefetch,
-            .unsettled_max = options.prefetch};
+            .unsettled_max = options.prefetch,
+            .overtakes = true};
   }
+  void restarts_were_clean() override { source_->restarts_were_clean = true; }
   async<Result<void>> open() override {
     stopped_ = false;
-    if (!source_->parts.state->was_open) source_->started = source_->shard.clock.steady();
     board_.add(source_.get(), samples_of(source_->parts));
     session_->abandon();
     session_ = std::make_shared<Session>(source_);
@@ -108,7 +113,7 @@ SourceOptions read_source_options(const Config& config, const SourceOptionNames&
 std::unique_ptr<Consumer> make_source(SourceParts parts, BuildContext& context) {
   Backoff pause = kTargetPause;
   pause.initial = std::min(pause.initial, parts.options.retry_delay);
-  auto& turn = context.shared<SuspectTurn>([] { return std::make_shared<SuspectTurn>(); });
+  auto& turn = context.shared<CrashGate>([] { return std::make_shared<CrashGate>(); });
   auto source =
       std::make_shared<Source>(Source{std::move(parts), context.shard(), turn, TargetWatch(pause)});
   return std::make_unique<BrokerConsumer>(std::move(source), SampleBoard::of(context));

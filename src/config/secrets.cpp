@@ -120,18 +120,40 @@ void mask_named(std::string& text, Text kind) {
   }
 }
 
+// The first or last of `sign` or its escaped form within text[begin, end); npos if there is none.
+size_t find_sign(std::string_view text, size_t begin, size_t end, char sign,
+                 std::string_view escaped, bool last) {
+  const std::string_view part = text.substr(begin, end - begin);
+  size_t at = last ? part.rfind(sign) : part.find(sign);
+  if (at == std::string_view::npos) at = last ? part.rfind(escaped) : part.find(escaped);
+  return at == std::string_view::npos ? at : begin + at;
+}
+
 // svc:p:a@ss@host: the password reaches from the first colon to the last @ of the authority.
+// Without a colon, all before the @ can be a token. Without a scheme, a port must tell the address
+// from one for mail.
+void mask_login(std::string& text, size_t begin, bool has_scheme) {
+  const char* const ends = has_scheme ? "/?# \t\n\"'" : "/?#& \t\n\"'";
+  const size_t end = std::min(text.find_first_of(ends, begin), text.size());
+  const size_t sign = find_sign(text, begin, end, '@', "%40", true);
+  if (sign == std::string::npos) return;
+  const size_t colon = find_sign(text, begin, sign, ':', "%3A", false);
+  const size_t port = text.find(':', sign);
+  if (!has_scheme && colon == std::string::npos &&
+      (port + 1 >= end || port >= end ||
+       std::isdigit(static_cast<unsigned char>(text[port + 1])) == 0))
+    return;
+  const size_t from = colon == std::string::npos ? begin : colon + (text[colon] == ':' ? 1 : 3);
+  if (!is_placeholder(std::string_view(text).substr(from))) mask(text, from, sign);
+}
+
 void mask_userinfo(std::string& text) {
-  for (size_t at = text.find("//"); at != std::string::npos; at = text.find("//", at + 2)) {
-    const size_t begin = at + 2;
-    const size_t end = std::min(text.find_first_of("/?# \t\n\"'", begin), text.size());
-    const size_t sign = text.substr(begin, end - begin).rfind('@');
-    if (sign == std::string::npos) continue;
-    const size_t colon = text.find(':', begin);
-    if (colon >= begin + sign) continue;
-    if (!is_placeholder(std::string_view(text).substr(colon + 1)))
-      mask(text, colon + 1, begin + sign);
-  }
+  if (text.find('@') == std::string::npos && text.find("%40") == std::string::npos) return;
+  for (const std::string_view before : {"//", "%2F%2F"})
+    for (size_t at = text.find(before); at != std::string::npos; at = text.find(before, at + 2))
+      mask_login(text, at + before.size(), true);
+  for (size_t at = text.find('='); at != std::string::npos; at = text.find('=', at + 1))
+    mask_login(text, at + 1, false);
 }
 
 }  // namespace

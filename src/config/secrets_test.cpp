@@ -23,6 +23,9 @@ TEST(Secrets, AreMaskedInUris) {
             "q?x=1&api-key=********&authorization=*****************&note=a}b");
   EXPECT_EQ(mask_secrets("sql:x?password=RAW(a&b)c)&y=1"), "sql:x?password=**********&y=1");
   EXPECT_EQ(mask_secrets("http://host:80/a@b"), "http://host:80/a@b");
+  EXPECT_EQ(mask_secrets("x:y?servers=tcp://t0ken@h,tcp://a:b@i"),
+            "x:y?servers=tcp://*****@h,tcp://a:*@i");
+  EXPECT_EQ(mask_secrets("x:y?to=ada@example.com&a=b:c"), "x:y?to=ada@example.com&a=b:c");
 }
 
 TEST(Secrets, AreMaskedInSignedWebAddresses) {

@@ -276,6 +276,14 @@ std::string escape_option_value(std::string_view value) {
   return out;
 }
 
+bool is_web_address(std::string_view text) {
+  // lint: allow(plugin-name) the grammar of web addresses
+  if (text.starts_with("http:") || text.starts_with("https:")) return true;
+  text.remove_prefix(std::min(text.find(':'), text.size() - 1) + 1);
+  // lint: allow(plugin-name) the grammar of web addresses
+  return text.starts_with("http://") || text.starts_with("https://");
+}
+
 std::string whole_url(std::string_view scheme, std::string_view url) {
   // lint: allow(plugin-name) the grammar of web addresses
   const bool whole = url.empty() || url.starts_with("http://") || url.starts_with("https://");

@@ -22,6 +22,11 @@ std::string escape_option_value(std::string_view value);
 // The address that `uri: https` and the parameter `httpUri: example.com/x` give together.
 std::string whole_url(std::string_view scheme, std::string_view url);
 
+// http: and https:, also behind another scheme (webhook:https://...).
+bool is_web_address(std::string_view text);
+// In a URL, a parameter of this name holds the URL's own query, escaped: none of it is an option.
+inline constexpr std::string_view kOwnQuery = "drom.query";
+
 // The end of "${...}" that begins at `begin`, nested braces counted; npos when it never ends.
 size_t expression_end(std::string_view text, size_t begin);
 

@@ -8,8 +8,6 @@ namespace {
 
 using Fate = Settlement::Fate;
 
-constexpr milliseconds kTurnPoll{250};  // for the turn that another source has
-
 bool runs_alone(const Delivery& delivery) {
   return judge_crashes(delivery.crashes) != AfterCrashes::run;
 }
@@ -24,7 +22,7 @@ RetryRules retry_rules(const Recovery& recovery) {
           .suspects_thrown_kinds = true};
 }
 
-Dispatcher::Dispatcher(DeliveryQueue& queue, const Recovery& recovery, SuspectTurn& turn,
+Dispatcher::Dispatcher(DeliveryQueue& queue, const Recovery& recovery, CrashGate& turn,
                        const Shard& shard, bool serial)
     : queue_(queue), rules_(retry_rules(recovery)), turn_(turn), shard_(shard), serial_(serial) {}
 
@@ -34,11 +32,15 @@ async<Result<Taken>> Dispatcher::take(size_t max) {
     co_return Taken{{}, std::chrono::ceil<milliseconds>(watch_.paused_until() - now)};
   max = std::min(max, watch_.room(running_.size()));
   if (max == 0) co_return Taken();
+  if (std::vector<DeliveryQueue::Row> called = room_.call(now); !called.empty()) {
+    const Result<void> due = co_await queue_.bring_forward(std::move(called));
+    if (!due) co_return due.error();
+  }
 
   if (const auto next = next_waiting(); next != waiting_.end()) {
     // Behind other deliveries, a suspect would be blamed for their crash.
     if (serial_ && !running_.empty()) co_return Taken();
-    if (SuspectTurn::Held turn = turn_.take()) {
+    if (CrashGate::Held turn = turn_.admit(next->delivery.crashes, now).turn) {
       std::vector<Delivery> one;
       one.push_back(std::move(next->delivery));
       waiting_.erase(next);
@@ -51,8 +53,10 @@ async<Result<Taken>> Dispatcher::take(size_t max) {
   if (taken->deliveries.empty()) {
     for (const Waiting& one : waiting_) {
       const auto left = std::chrono::ceil<milliseconds>(one.not_before - now);
-      taken->next = std::min(taken->next, left.count() > 0 ? left : kTurnPoll);
+      taken->next = std::min(taken->next, left.count() > 0 ? left : CrashGate::kTurnPoll);
     }
+    if (room_.next_call() != SteadyTime::max())
+      taken->next = std::min(taken->next, std::chrono::ceil<milliseconds>(room_.next_call() - now));
     co_return taken;
   }
   std::vector<Delivery> ready;
@@ -63,7 +67,7 @@ async<Result<Taken>> Dispatcher::take(size_t max) {
       continue;
     }
     behind.insert(one.key);
-    const SteadyTime not_before = now + calm_time(one.crashes);
+    const SteadyTime not_before = now + turn_.calm_left(one.crashes, now);
     waiting_.push_back({std::move(one), not_before});
   }
   co_return co_await start(std::move(ready), nullptr);
@@ -94,11 +98,12 @@ std::list<Dispatcher::Waiting>::iterator Dispatcher::next_waiting() {
 }
 
 // A dying process writes nothing, so the count is raised before the start.
-async<Result<Taken>> Dispatcher::start(std::vector<Delivery> deliveries, SuspectTurn::Held turn) {
+async<Result<Taken>> Dispatcher::start(std::vector<Delivery> deliveries, CrashGate::Held turn) {
   std::vector<CrashCount> counts;
   for (const Delivery& one : deliveries) {
     if (one.crashes > 0) counts.push_back({one.id, one.crashes + 1});
     running_[one.id] = {one.key, turn};
+    room_.remove(one.id);
   }
   Result<void> noted;
   if (!counts.empty()) noted = co_await queue_.note_crashes(std::move(counts));
@@ -121,14 +126,20 @@ Settlement Dispatcher::succeeded(const Delivery& delivery) {
 }
 
 Settlement Dispatcher::failed(const Delivery& delivery, const Error& error) {
-  told_to_wait_ = error.retry_after.has_value();
-  const Verdict verdict = judge(error, {message_number(delivery.id), delivery.failures}, rules_,
-                                watch_, shard_.clock.steady(), shard_.rng.next());
+  if (!error.destination) told_to_wait_ = error.retry_after.has_value();
+  const SteadyTime now = shard_.clock.steady();
+  Verdict verdict = judge(error, {message_number(delivery.id), delivery.failures}, rules_, watch_,
+                          now, shard_.rng.next());
+  if (verdict.awaits) {
+    verdict.delay = room_.delay(*verdict.awaits, now);
+    room_.add(verdict.awaits, delivery.id, {delivery.seq, delivery.id}, now);
+  }
   return {.id = delivery.id,
           .fate = verdict.give_up ? Fate::dead : Fate::retry,
           .failures = delivery.failures + (verdict.counts ? 1 : 0),
           .delay = verdict.delay,
-          .error = (error.where.empty() ? "" : error.where + ": ") + error.message()};
+          .error = (error.where.empty() ? "" : error.where + ": ") + error.message(),
+          .awaits_destination = verdict.awaits != nullptr};
 }
 
 void Dispatcher::ended(Settlement settlement) {

@@ -9,13 +9,14 @@
 #include "durable/group_store.hpp"
 #include "machines/crash_verdict.hpp"
 #include "machines/verdict.hpp"
+#include "machines/waiting_room.hpp"
 
 namespace drom::durable {
 
 class Dispatcher {
  public:
   // `queue` and `turn` outlive this object. `serial`: the caller runs one delivery at a time.
-  Dispatcher(DeliveryQueue& queue, const Recovery& recovery, SuspectTurn& turn, const Shard& shard,
+  Dispatcher(DeliveryQueue& queue, const Recovery& recovery, CrashGate& turn, const Shard& shard,
              bool serial);
 
   // As DeliveryQueue::take(). The caller reports each delivery to ended(). It sets those aside for
@@ -39,20 +40,21 @@ class Dispatcher {
   };
   struct Running {
     std::string key;
-    SuspectTurn::Held turn;
+    CrashGate::Held turn;
   };
 
   async<Result<Taken>> take_from_queue(size_t max);
   std::list<Waiting>::iterator next_waiting();
-  async<Result<Taken>> start(std::vector<Delivery> deliveries, SuspectTurn::Held turn);
+  async<Result<Taken>> start(std::vector<Delivery> deliveries, CrashGate::Held turn);
   void release_waiting(const std::string& key);
 
   DeliveryQueue& queue_;
   RetryRules rules_;
-  SuspectTurn& turn_;
+  CrashGate& turn_;
   Shard shard_;
   bool serial_;
   TargetWatch watch_;
+  WaitingRoom<std::string, DeliveryQueue::Row> room_;
   std::list<Waiting> waiting_;  // suspects, and the later deliveries of their keys
   std::unordered_map<std::string, Running> running_;
   std::vector<Settlement> ended_;

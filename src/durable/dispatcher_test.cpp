@@ -146,7 +146,7 @@ class Dispatching : public testing::EngineTest {
   }
 
   FakeQueue queue{engine.clock()};
-  SuspectTurn turn;
+  CrashGate turn;
   std::optional<Dispatcher> dispatcher;
   std::function<std::optional<Error>(const std::string&)> target = [](const std::string&) {
     return std::nullopt;
@@ -240,7 +240,7 @@ TEST_F(Dispatching, ASuspectWaitsForThatOfAnotherSourceWhileOthersRun) {
   queue.add("suspect");
   queue.rows.back().owned = true;
   queue.rows.back().noted = kCrashesToRunAlone;
-  SuspectTurn::Held other = turn.take();
+  CrashGate::Held other = turn.admit(0, SteadyTime()).turn;
   run_for(5s);
   queue.add("new");
   run_for(5s);

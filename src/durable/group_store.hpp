@@ -43,6 +43,7 @@ struct Delivery {
   // 0 if the last take was settled. Otherwise what note_crashes() has stored, and at least 1.
   int64_t crashes = 0;
   bool timer = false;  // it has a timerKey
+  int64_t seq = 0;     // of its row, in a table
 };
 
 struct CrashCount {
@@ -62,6 +63,7 @@ struct Settlement {
   int64_t failures = 0;  // to store, for retry and dead
   milliseconds delay{0};
   std::string error = {};
+  bool awaits_destination = false;  // the log has one line for all of these
 };
 
 struct Taken {
@@ -96,6 +98,12 @@ class DeliveryQueue {
   virtual async<Result<void>> note_crashes(std::vector<CrashCount> /*counts*/) {
     co_return Result<void>();
   }
+  // Makes deliveries due that wait for a retry. Those that are gone or taken are ignored.
+  struct Row {
+    int64_t seq = 0;
+    std::string id;
+  };
+  virtual async<Result<void>> bring_forward(std::vector<Row> /*rows*/) { co_return Result<void>(); }
   // Repeated after an error. Only `confirmed` applies to what another process is delivering.
   virtual async<Result<void>> settle(std::vector<Settlement> settlements) = 0;
 };

@@ -20,15 +20,15 @@ class QueueConsumer final : public Consumer, public ReportsReads {
         shard_(context.shard()),
         board_(SampleBoard::of(context)),
         reader_(s_.queue, context),
-        dispatcher_(reader_, s_.recovery,
-                    context.shared<SuspectTurn>(std::make_shared<SuspectTurn>), shard_,
-                    s_.queue.consumers == 1) {}
+        dispatcher_(reader_, s_.recovery, context.shared<CrashGate>(std::make_shared<CrashGate>),
+                    shard_, s_.queue.consumers == 1) {}
 
   ConsumerTraits traits() const override {
     return {.in_flight_max = s_.queue.consumers,
             .keyed = true,
             .poll_max = std::max(s_.poll_max, s_.queue.consumers),
-            .window = kQueueWindow};
+            .window = kQueueWindow,
+            .overtakes = !s_.judge};
   }
   async<Result<void>> open() override {
     stopped_ = false;
@@ -115,7 +115,7 @@ class QueueConsumer final : public Consumer, public ReportsReads {
 
  private:
   void fail(Settlement end) {
-    log_failure(shard_.log, s_.queue.name, "message", end);
+    if (!end.awaits_destination) log_failure(shard_.log, s_.queue.name, "message", end);
     dispatcher_.ended(std::move(end));
   }
 

@@ -359,7 +359,8 @@ async<Result<Taken>> QueueReader::claim(Due due) {
         .failures = integer(row[7]),
         .messages = std::move(members[row[1].raw()]),
         .crashes = due.unsettled.contains(integer(seq)) ? crashes_of(row[10].raw()) : 0,
-        .timer = !row[9].is_null()};
+        .timer = !row[9].is_null(),
+        .seq = integer(seq)};
     const TakenRow taken{integer(seq),      integer(row[2]) & INT64_MAX,
                          !row[4].is_null(), delivery.timer,
                          integer(row[12]),  integer(row[13])};
@@ -382,6 +383,19 @@ async<Result<void>> QueueReader::note_crashes(std::vector<CrashCount> counts) {
   for (const CrashCount& one : counts)
     if (const auto at = held_.find(one.id); at != held_.end())
       taken_.note(at->second, one.id, std::string(kStartsText) + std::to_string(one.crashes), trip);
+  const Result<std::vector<sql::Rows>> done =
+      co_await database_.execute_all(std::move(trip.commands));
+  if (!done) co_return done.error();
+  co_return Result<void>();
+}
+
+async<Result<void>> QueueReader::bring_forward(std::vector<Row> rows) {
+  const std::string text = statement(
+      syntax_,
+      "UPDATE drom_timer SET due_at = {now} WHERE seq = $1 AND id = $2 AND owner IS NULL AND "
+      "due_at > {now}");
+  Trip trip(syntax_.dialect);
+  for (Row& row : rows) trip.add(text, {row.seq, std::move(row.id)});
   const Result<std::vector<sql::Rows>> done =
       co_await database_.execute_all(std::move(trip.commands));
   if (!done) co_return done.error();

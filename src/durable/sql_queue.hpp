@@ -67,6 +67,7 @@ class QueueReader final : public DeliveryQueue {
   async<Result<Taken>> take_untried(size_t max) override { return take(untried_, max); }
   bool holds(const std::string& id) const override;
   async<Result<void>> note_crashes(std::vector<CrashCount> counts) override;
+  async<Result<void>> bring_forward(std::vector<Row> rows) override;
   async<Result<void>> settle(std::vector<Settlement> settlements) override;
   async<Result<GroupCounts>> count();
 

@@ -4,6 +4,7 @@
 #include "eip/grouped_messages.hpp"
 #include "eip/rollback_mark.hpp"
 #include "spi/caller.hpp"
+#include "spi/destinations.hpp"
 #include "spi/handling.hpp"
 
 namespace drom {
@@ -93,10 +94,12 @@ bool Gathering::survives(size_t index, Exchange& failed) {
     failure.set("message", failed.error->what);
     failures_.emplace_back(std::move(failure));
   }
-  if (rules_.stop_on_exception || unit_ || failed.error->kind == ErrorKind::cancelled) return false;
+  if (rules_.stop_on_exception || unit_) return false;
   // A part that should have become a dead letter must not be dropped as a tolerated failure.
   const bool tolerant =
       rules_.counts_failures() || ((rules_.by_name || rules_.merge.skips_failed) && !has_caller_);
+  if (failed.error->kind == ErrorKind::cancelled)
+    return was_turned_back(*failed.error) && !tolerant;
   if (tolerant && Handling::lacks_dead_letter(failed)) return false;
   if (!rules_.counts_failures()) return true;
   if (failed_ == rules_.failures_max) return false;

@@ -5,6 +5,8 @@
 #include "base/lazy_library.hpp"
 #include "config/option_value.hpp"
 #include "config/renewal.hpp"
+#include "config/secrets.hpp"
+#include "config/uri_text.hpp"
 #include "engine/catalog/catalog.hpp"
 #include "engine/common_options.hpp"
 #include "engine/context.hpp"
@@ -13,6 +15,7 @@
 #include "engine/prepare/beans.hpp"
 #include "engine/stand_ins.hpp"
 #include "engine/uri.hpp"
+#include "spi/call_id.hpp"
 #include "spi/checkup.hpp"
 #include "spi/endpoint_support.hpp"
 #include "spi/observed_producer.hpp"
@@ -71,6 +74,18 @@ std::string with_sample_data(std::string_view text, std::string_view sample = "1
       out += text[at];
     }
   }
+  return out;
+}
+
+// `uri` is as it was computed; the endpoint's own leaves out the query of a URL.
+Address address_of(const Endpoint& endpoint, Producer& producer, const std::string& uri) {
+  Address out{.server = endpoint.source(), .shown = mask_secrets(split_uri(endpoint.uri()).target)};
+  const auto* const receiver = interface_of<Receiver>(producer);
+  const size_t slashes = out.shown.find("://");
+  if (slashes == std::string::npos || !is_web_address(out.shown)) return out;
+  out.server = out.shown.substr(slashes + 3, out.shown.find('/', slashes + 3) - slashes - 3);
+  out.url = split_uri(uri).target;
+  out.url_is_receiver = receiver && receiver->is_third_party();
   return out;
 }
 
@@ -190,6 +205,7 @@ Producer* EndpointTable::producer(const std::string& uri, const std::vector<Opti
   if (found != producers_.end()) return found->second.producer.get();
   Endpoint* target = endpoint(uri, parameters, where);
   if (!target) return nullptr;
+  warn_of_expression(uri, parameters, where);
   Result<std::unique_ptr<Producer>> made = target->make_producer();
   if (!made) {
     context_.diagnostics().error(
@@ -207,25 +223,82 @@ Producer* EndpointTable::producer(const std::string& uri, const std::vector<Opti
   return producers_.emplace(key, std::move(entry)).first->second.producer.get();
 }
 
+// Options can be expressions, but the URL and the parameters of its query are sent as written.
+void EndpointTable::warn_of_expression(const std::string& uri,
+                                       const std::vector<OptionText>& parameters,
+                                       const Location& where) {
+  if (cache_key(uri, parameters).find("${") == std::string::npos) return;
+  Diagnostics ignored;
+  const EndpointUri parts =
+      split_uri(resolve_placeholders(uri, context_.properties(), {}, ignored).value_or(uri));
+  const ComponentInfo* const info = context_.registry().component(parts.scheme);
+  if (!info || !is_web_address(parts.target + ":")) return;
+  const ConfigSpec spec = info->spec();
+  for (const OptionText& option :
+       endpoint_options(parts, parameters, *info, spec, context_.properties(), where)) {
+    const auto known = std::ranges::find(spec.options, option.name, &OptionSpec::name);
+    if (option.is_expression || option.text.find("${") == std::string::npos ||
+        (known != spec.options.end() && known->type == OptionType::expression))
+      continue;
+    return context_.diagnostics().warning(
+        "E0511", option.where,
+        "${...} is not filled in here: '" + option.name + "' is used as it is written",
+        "use toD for a target that depends on the message");
+  }
+}
+
+// They would fail each message. The values are not known yet, so only the names are checked.
+void EndpointTable::warn_of_unknown_options(const OptionText& uri,
+                                            const std::vector<OptionText>& parameters) {
+  const EndpointUri parts = split_uri(with_sample_data(uri.text));
+  const ComponentInfo* const info = context_.registry().component(parts.scheme);
+  if (!info || info->stands_in || stubbed(parts.scheme)) return;
+  Diagnostics found;
+  {
+    const EngineContext::Visit visit(context_, {.diagnostics = &found});
+    ConfigSpec spec = info->spec();
+    std::vector<OptionText> options =
+        endpoint_options(parts, parameters, *info, spec, context_.properties(), uri.where);
+    for (OptionText& option : options) option.text = with_sample_data(option.text);
+    const CommonEndpointOptions common(options, spec, context_);
+    add_foreign_options(context_.registry(), info->scheme, options, spec);
+    Config::validate(spec, options, uri.where, context_.properties(), found,
+                     context_.registry().languages());
+  }
+  for (const auto& one : found.items())
+    if ((one.code == "E0201" || one.code == "E0215") && one.what.find("'1'") == std::string::npos)
+      context_.diagnostics().warning(one.code, one.where, one.what, one.hint);
+}
+
 bool EndpointTable::leaves_process(const Endpoint& endpoint) const {
   const ComponentInfo* const component = context_.registry().component_of(endpoint.uri());
   return component && !component->stays_in_process() && !stubbed(component->scheme);
 }
 
+// All messages need the data source, whichever statement they choose.
+bool EndpointTable::is_destination(const Endpoint& endpoint, const Producer& producer) const {
+  return leaves_process(endpoint) && producer.data_source().empty();
+}
+
 Producer& EndpointTable::observed(Producer& producer, Endpoint& endpoint, const Location& where) {
   return *observed_.emplace_back(std::make_unique<ObservedProducer>(
       producer, nullptr, Places::of(context_).add_send(endpoint, where),
-      ObservedProducer::Options{.carries = leaves_process(endpoint)}));
+      ObservedProducer::Options{
+          .carries = leaves_process(endpoint),
+          .address = address_of(endpoint, producer, endpoint.uri()),
+          .way = is_destination(endpoint, producer) ? Deliveries::add_way(context_) : nullptr}));
 }
 
-void EndpointTable::observe(DynamicTarget& target, Endpoint& endpoint) {
+void EndpointTable::observe(DynamicTarget& target, Endpoint& endpoint, const std::string& uri) {
   const Places& places = Places::of(context_);
   if (!places.computing) return;
   Producer& producer = target.producer ? *target.producer : *target.known;
   SendTarget named{places.mask(endpoint.uri()), interface_of<SpanDescriber>(endpoint)};
   target.producer = std::make_unique<ObservedProducer>(
       producer, std::move(target.producer), *places.computing,
-      ObservedProducer::Options{leaves_process(endpoint), std::move(named)});
+      ObservedProducer::Options{
+          leaves_process(endpoint), std::move(named), address_of(endpoint, producer, uri),
+          is_destination(endpoint, producer) ? places.computing_way : nullptr});
 }
 
 async<Result<void>> EndpointTable::open_producer(ProducerEntry& entry) {
@@ -284,7 +357,7 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
     if (known != endpoints_.end()) endpoint = known->second.endpoint.get();
   }
   if (out.known) {
-    observe(out, *endpoint);
+    observe(out, *endpoint, uri);
     return out;
   }
   if (!endpoint) {
@@ -297,7 +370,7 @@ Result<DynamicTarget> EndpointTable::dynamic_target(const std::string& uri, UriA
   Result<std::unique_ptr<Producer>> made = endpoint->make_producer();
   if (!made) return std::move(made.error());
   out.producer = std::move(*made);
-  observe(out, *endpoint);
+  observe(out, *endpoint, uri);
   return out;
 }
 
@@ -334,6 +407,7 @@ void EndpointTable::check_dynamic_scheme(const StepSpec& spec) {
                         written_policy(*uri, spec.parameters, context_.properties()), uri->where,
                         context_);
   if (uri && traits.only_sends && traits.computes_uri) add_computed_check(*uri, spec.parameters);
+  if (uri && traits.computes_uri) warn_of_unknown_options(*uri, spec.parameters);
   if (!uri || uri->text.find("${") == std::string::npos) return;
   const std::string scheme = split_uri(uri->text).scheme;
   if (scheme.find_first_of("{$") != std::string::npos) return;

@@ -88,8 +88,8 @@ void EngineShard::begin_placement(std::shared_ptr<const Placement::Plan> plan) {
                                : placement.uses(registry, kind, name);
   });
   SampleBoard::of(*context).runs_here = [&placement] { return placement.runs_here(); };
-  context->shared<SuspectTurn>(
-      [this] { return seat.crew->common<SuspectTurn>("", std::make_shared<SuspectTurn>); });
+  context->shared<CrashGate>(
+      [this] { return seat.crew->common<CrashGate>("", std::make_shared<CrashGate>); });
 }
 
 std::vector<BuiltRoute> EngineShard::build_routes(const ContextSpec& spec) {

@@ -15,6 +15,7 @@
 #include "engine/context.hpp"
 #include "engine/engine_env.hpp"
 #include "engine/run/block_handler.hpp"
+#include "engine/run/crash_counter.hpp"
 #include "engine/stand_ins.hpp"
 #include "expr/host.hpp"
 #include "spi/arrival.hpp"
@@ -24,6 +25,7 @@
 #include "spi/history_choices.hpp"
 #include "spi/placement.hpp"
 #include "spi/places.hpp"
+#include "spi/rehearsal.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/scripts_loaded.hpp"
 #include "spi/specs/block_handler_spec.hpp"
@@ -88,6 +90,17 @@ void place_source(const BuiltRoute& route, BuildContext& context) {
   placement.limit(at_once, "its source (" + std::to_string(at_once) + " at a time)");
 }
 
+void count_crashes(BuiltRoute& route, const Endpoint& source, RouteCounters& counters,
+                   BuildContext& context) {
+  if (!interface_of<Redelivering>(*route.consumer) || Rehearsal::of(context)) return;
+  const std::string& id = route.runner->id();
+  route.consumer = std::make_unique<CrashCounter>(
+      std::move(route.consumer),
+      CrashCounter::Services{context.clock(), context.log(),
+                             context.shared<CrashGate>(std::make_shared<CrashGate>), counters, id,
+                             id + " " + source.uri()});
+}
+
 }  // namespace
 
 std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
@@ -111,6 +124,9 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
   InboxChecks::of(context_).report(context_);
   warn_of_scattered_lists(spec.routes, context_);
   Deliveries::of(context_).finish(context_);
+  for (BuiltRoute& route : routes)
+    if (route.runner && Deliveries::of(context_).chooses())
+      route.runner->set_chooses_destinations();
   for (const BuiltRoute& route : routes)
     route.runner->set_origins(CallOrigins::of_route(route.runner->id(), route.uri, context_));
   return routes;
@@ -171,6 +187,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
     if (consumer) {
       out.consumer = std::move(*consumer);
       place_source(out, context_);
+      count_crashes(out, *source, counters, context_);
       add_check(context_, *source, EndpointUse::source, from.where("uri"));
     } else {
       problems.error("E0403", from.where("uri"), consumer.error().what,
@@ -179,7 +196,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
     }
   }
   // Error handlers and interceptors run beside the route's own sends.
-  const Deliveries::At beside(context_, {.first = false, .last = false});
+  const Deliveries::At beside(context_, {.first = false, .last = false, .fresh = false});
   const Configurations configurations = configurations_of(spec, context);
   Arounds& arounds = context_.arounds();
   arounds.begin_route(spec, from.text("uri"), context, configurations);
@@ -272,11 +289,12 @@ RoutePolicy::DeadLetter Planner::build_dead_letter(const StepSpec& spec, const C
   const std::string& uri = config.text("deadLetterUri");
   const Location where = config.where("deadLetterUri");
   RoutePolicy::DeadLetter letter;
-  letter.uri = mask_secrets(uri);
   const Places::Branch branch(context_, "deadLetterChannel");
   letter.producer = context_.producer(uri, spec.parameters, where);
-  if (letter.producer)
-    letter.sent_to = camel_uri(context_.endpoint(uri, spec.parameters, where)->uri());
+  if (letter.producer) {
+    letter.uri = mask_secrets(context_.endpoint(uri, spec.parameters, where)->uri());
+    letter.sent_to = camel_uri(letter.uri);
+  }
   letter.use_original_message = config.flag("useOriginalMessage");
   letter.routes = &RouteGraph::of(context_);
   const ComponentInfo* const component = context_.registry().component_of(uri);
@@ -296,7 +314,7 @@ Step Planner::build_with_handler(const StepInfo& info, const StepSpec& spec, con
   route.errors = outer;
   block.probe = Places::of(context_).innermost();  // each attempt has its span
   if (config.has("deadLetterUri")) {
-    const Deliveries::At beside(context_, {.first = false, .last = false});
+    const Deliveries::At beside(context_, {.first = false, .last = false, .fresh = false});
     RoutePolicy::DeadLetter letter = build_dead_letter(spec, config);
     if (letter.producer) policy->dead_letter = std::move(letter);
   }
@@ -345,6 +363,12 @@ std::unique_ptr<Pipeline> Planner::build_pipeline(const std::vector<StepSpec>& s
   const size_t first_send = sites.next();
   const Deliveries& deliveries = Deliveries::of(context_);
   const size_t sends_before = deliveries.sends();
+  const RouteGraph& graph = RouteGraph::of(context_);
+  const size_t first_call = graph.next_call();
+  const size_t acting_before = acting_steps_;
+  const auto looks_up = [](const RouteGraph::Call& call) {
+    return call.producer && call.producer->only_reads();
+  };
   size_t effects_end = specs.size();
   while (effects_end > 0 &&
          Deliveries::only_rewrite({&specs[effects_end - 1], 1}, context_.registry()))
@@ -354,6 +378,8 @@ std::unique_ptr<Pipeline> Planner::build_pipeline(const std::vector<StepSpec>& s
     if (disabled(specs[i])) continue;
     StepPosition position = RouteGraph::current(context_).position;
     position.first = position.first && deliveries.sends() == sends_before;
+    position.fresh = position.fresh && acting_steps_ == acting_before &&
+                     std::ranges::all_of(graph.calls().subspan(first_call), looks_up);
     // `- transacted: {}` without steps takes all that follows, as in Camel.
     if (traits_of(specs[i], context_.registry()).takes_rest && !specs[i].has_steps &&
         i + 1 < specs.size()) {
@@ -405,6 +431,11 @@ Step Planner::build_step(const StepSpec& spec, Probe& probe) {
   std::string id = name_step(spec);
   RouteGraph::Route& route = RouteGraph::current(context_);
   route.step = id;
+  if (info->traits.chooses) route.position.chosen = true;
+  if (info->traits.has_span || info->traits.opens_unit) {
+    route.position.fresh = false;
+    ++acting_steps_;
+  }
   CallSites::of(context_).begin_step(route);
   if (info->traits.opens_unit) route.downstream.opens_unit = true;
   if (info->traits.streams && info->traits.streams(spec)) route.downstream.splits_stream = true;

@@ -57,6 +57,7 @@ class Planner {
   std::set<std::string, std::less<>> route_ids_, step_ids_;
   std::map<std::string, int> step_numbers_;
   size_t route_number_ = 0;
+  size_t acting_steps_ = 0;  // built so far: those that can have an effect without a send
   Location step_place_;
   RedeliveryPolicy route_redelivery_;     // of the error handler of the route that is being built
   std::set<std::string> original_users_;  // routes with a block that wants the original message

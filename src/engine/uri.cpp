@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/text.hpp"
+#include "config/uri_text.hpp"
 
 namespace drom {
 namespace {
@@ -10,15 +11,6 @@ namespace {
 bool is_name(char c) {
   return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '_' ||
          c == '.' || c == '-';
-}
-
-// http: and https:, also behind another scheme (webhook:https://...).
-bool is_url(std::string_view text) {
-  // lint: allow(plugin-name) the grammar of web addresses
-  if (text.starts_with("http:") || text.starts_with("https:")) return true;
-  text.remove_prefix(std::min(text.find(':'), text.size() - 1) + 1);
-  // lint: allow(plugin-name) the grammar of web addresses
-  return text.starts_with("http://") || text.starts_with("https://");
 }
 
 // Where the query starts: in a URL at the first `?`; else at the first one before `name=`, because
@@ -110,7 +102,7 @@ Parameter next_parameter(std::string_view text, size_t& at) {
 
 EndpointUri split_uri(std::string_view text) {
   EndpointUri out;
-  const bool url = is_url(text);
+  const bool url = is_web_address(text);
   const size_t question = query_start(text, url);
   out.target = text.substr(0, question);
   if (question == std::string_view::npos && out.target.ends_with('?')) out.target.pop_back();
@@ -119,8 +111,9 @@ EndpointUri split_uri(std::string_view text) {
   while (at < text.size()) {
     Parameter parameter = next_parameter(text, at);
     if (parameter.written.empty()) continue;
-    if (url && !parameter.may_be_option()) {
-      (out.target += separator) += parameter.written;
+    if (url && (!parameter.may_be_option() || parameter.name == kOwnQuery)) {
+      (out.target += separator) +=
+          parameter.name == kOwnQuery ? parameter.value : parameter.written;
       separator = '&';
     } else {
       out.query.emplace_back(decode(parameter.name), std::move(parameter.value));

@@ -6,17 +6,20 @@
 // message is set aside only after several crashes during which it ran alone.
 #pragma once
 
-#include <chrono>
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
+
+#include "drom/base/time.hpp"
 
 namespace drom {
 
 enum class AfterCrashes : uint8_t {
   run,
-  run_alone,  // with a SuspectTurn, and while nothing else of its source runs
+  run_alone,  // in its turn at the CrashGate, and while nothing else of its source runs
   set_aside,  // dead or parked, with crash_reason()
 };
 
@@ -28,34 +31,45 @@ constexpr AfterCrashes judge_crashes(int64_t crashes) {
   return crashes >= kCrashesToRunAlone ? AfterCrashes::run_alone : AfterCrashes::run;
 }
 
-// How long the process must live before a suspect starts. A process that dies again and again for
-// another reason therefore sets nothing aside.
-constexpr std::chrono::milliseconds calm_time(int64_t crashes) {
-  if (judge_crashes(crashes) != AfterCrashes::run_alone) return {};
-  return std::chrono::milliseconds(int64_t{250} << (crashes - kCrashesToRunAlone));
-}
-
 inline std::string crash_reason(int64_t crashes) {
   return "set aside: the process ended " + std::to_string(crashes) +
          " times in a row while handling it (look for a crash or a lack of memory)";
 }
 
-// Lets one suspect run at a time among all sources that share this object. Otherwise a slow message
-// of one source would be set aside together with the culprit of another.
-class SuspectTurn {
+// Admits the suspects of all sources of an engine, one at a time. Otherwise a slow message of one
+// source would be set aside together with the culprit of another.
+class CrashGate {
  public:
   using Held = std::shared_ptr<const void>;
-  // Null while another suspect runs. The turn ends when the result is destroyed.
-  Held take() {
+  struct Admission {
+    Held turn;             // ends when it is destroyed
+    milliseconds wait{0};  // without a turn: ask again after this time
+  };
+
+  // How much longer the process must live before a suspect starts, counted from its first suspect.
+  // A process that dies again and again for another reason therefore sets nothing aside.
+  milliseconds calm_left(int64_t crashes, SteadyTime now) {
     const std::lock_guard lock(mutex_);
-    if (!held_.expired()) return nullptr;
-    Held out = std::make_shared<const bool>();
-    held_ = out;
-    return out;
+    if (judge_crashes(crashes) != AfterCrashes::run_alone) return {};
+    if (!since_) since_ = now;
+    const SteadyTime from = *since_ + milliseconds(int64_t{250} << (crashes - kCrashesToRunAlone));
+    return std::chrono::ceil<milliseconds>(std::max(from, now) - now);
   }
 
+  Admission admit(int64_t crashes, SteadyTime now) {
+    if (const milliseconds left = calm_left(crashes, now); left.count() > 0) return {nullptr, left};
+    const std::lock_guard lock(mutex_);
+    if (!held_.expired()) return {nullptr, kTurnPoll};
+    Held out = std::make_shared<const bool>();
+    held_ = out;
+    return {std::move(out)};
+  }
+
+  static constexpr milliseconds kTurnPoll{50};
+
  private:
-  std::mutex mutex_;  // the shards of an engine share one turn
+  std::mutex mutex_;  // the shards of an engine share one gate
+  std::optional<SteadyTime> since_;
   std::weak_ptr<const void> held_;
 };
 

@@ -50,6 +50,10 @@ class KeyedWindow {
   }
   size_t wanted() const { return std::min(room(), rules_.poll_max); }
 
+  // So many running items have places elsewhere (spi/destinations.hpp). Items that wait for their
+  // key then take no place either, or a few slow keys would fill the window.
+  void set_stalled(size_t count) { stalled_ = count; }
+
   // These count all items, including those that the caller runs without enqueue().
   void polled(size_t count) { in_flight_ += count; }
   void settled(size_t count) {
@@ -87,6 +91,7 @@ class KeyedWindow {
       busy_.erase(at);
       return;
     }
+    --behind_;
     make_ready(std::move(later.front()));
     later.pop_front();
   }
@@ -97,18 +102,27 @@ class KeyedWindow {
     if (!ordered(item)) return {};
     const auto entry = busy_.extract(item.ordered_by());
     DROM_ASSERT(!entry.empty());
+    behind_ -= entry.mapped().size();
     return std::move(entry.mapped());
   }
 
  private:
-  size_t room() const { return rules_.in_flight_max - std::min(in_flight_, rules_.in_flight_max); }
+  static constexpr size_t kBehindMax = 4096;
+
+  size_t room() const {
+    const size_t elsewhere = stalled_ == 0 ? 0 : stalled_ + std::min(behind_, kBehindMax);
+    const size_t placed = in_flight_ - std::min(in_flight_, elsewhere);
+    return rules_.in_flight_max - std::min(placed, rules_.in_flight_max);
+  }
   bool ordered(const T& item) const { return rules_.keyed && !item.ordered_by().empty(); }
 
   bool hold_if_busy(T& item) {
     if (!ordered(item)) return false;
     const auto [at, is_new] = busy_.try_emplace(item.ordered_by());
-    if (!is_new) at->second.push_back(std::move(item));
-    return !is_new;
+    if (is_new) return false;
+    at->second.push_back(std::move(item));
+    ++behind_;
+    return true;
   }
 
   void make_ready(T&& item) {
@@ -119,6 +133,8 @@ class KeyedWindow {
 
   WindowRules rules_;
   size_t in_flight_ = 0;
+  size_t stalled_ = 0;
+  size_t behind_ = 0;  // items that wait for their key
   std::deque<std::vector<T>> ready_;
   // For each key with a ready or running item: its later items. An empty list allocates nothing.
   std::unordered_map<std::string, std::list<T>> busy_;

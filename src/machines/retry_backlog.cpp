@@ -34,6 +34,10 @@ Error set_aside_error(int64_t deliveries) {
 RetryBacklog::RetryBacklog(RetryRules rules) : rules_(rules), target_(pause_of(rules.backoff)) {}
 
 std::optional<uint64_t> RetryBacklog::next(SteadyTime now) {
+  for (const uint64_t id : room_.call(now)) {
+    const auto at = std::ranges::find(due_, id, [](const auto& one) { return one.second.first; });
+    if (at != due_.end()) due_.emplace(now, due_.extract(at).mapped());
+  }
   while (!due_.empty() && due_.begin()->first <= now) {
     const auto [id, group] = due_.extract(due_.begin()).mapped();
     ready_.emplace(id, group);
@@ -62,6 +66,7 @@ bool RetryBacklog::start(uint64_t id, const std::string& group) {
     put_back(id, group);
     return false;
   }
+  room_.remove(id);
   if (!unstarted_.empty()) unstarted_.erase({group, id});
   if (!probing()) return true;
   target_.went(1);
@@ -73,7 +78,8 @@ bool RetryBacklog::start(uint64_t id, const std::string& group) {
 milliseconds RetryBacklog::until_due(SteadyTime now) const {
   const bool paused = target_.paused(now);
   if (!paused && (due_.empty() || allowed(now) == 0)) return milliseconds::max();
-  const SteadyTime next = paused ? target_.paused_until() : due_.begin()->first;
+  const SteadyTime next =
+      paused ? target_.paused_until() : std::min(due_.begin()->first, room_.next_call());
   return std::max(std::chrono::ceil<milliseconds>(next - now), milliseconds(1));
 }
 
@@ -89,8 +95,12 @@ Verdict RetryBacklog::failed(const Delivery& delivery, const Error& error, Stead
     message.fingerprint = delivery.fingerprint;
   }
   const MessageState state{.id = message.identity, .attempts = delivery.earlier + message.counted};
-  const Verdict out = judge(error, state, rules_, target_, now, random);
-  ++message.failures;
+  Verdict out = judge(error, state, rules_, target_, now, random);
+  if (out.awaits) {
+    out.delay = std::min(room_.delay(*out.awaits, now), kTargetPause.maximum);
+    room_.add(out.awaits, delivery.id, delivery.id, now);
+  }
+  if (error.kind != ErrorKind::cancelled) ++message.failures;
   if (out.counts) ++message.counted;
   return out;
 }
@@ -140,11 +150,13 @@ void RetryBacklog::returned(uint64_t id) {
 void RetryBacklog::settled(uint64_t id, const std::string& group) {
   if (!undone_.empty() && undone_.erase({group, id}) > 0) unstarted_.erase({group, id});
   failing_.erase(id);
+  room_.remove(id);
 }
 
 void RetryBacklog::clear() {
   ready_.clear();
   due_.clear();
+  room_ = {};
   paused_.clear();
   undone_.clear();
   unstarted_.clear();

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "machines/verdict.hpp"
+#include "machines/waiting_room.hpp"
 
 namespace drom {
 
@@ -87,6 +88,7 @@ class RetryBacklog {
 
   RetryRules rules_;
   TargetWatch target_;
+  WaitingRoom<uint64_t> room_;
   std::map<uint64_t, std::string> ready_;
   std::multimap<SteadyTime, std::pair<uint64_t, std::string>> due_;
   std::map<std::string, std::vector<uint64_t>> paused_;

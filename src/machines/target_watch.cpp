@@ -63,6 +63,10 @@ void TargetWatch::answered(SteadyTime now) {
   if (now >= pause_until_ && !denies_all_) probes_ = left_ = 0;
 }
 
+void TargetWatch::passed(SteadyTime now) {
+  if (now >= pause_until_) let_all_go();
+}
+
 void TargetWatch::away(Failure failure, SteadyTime now) {
   if (now < pause_until_) return;
   pause(wait_of(soon_, ++pauses_, failure), now);
@@ -128,7 +132,7 @@ milliseconds TargetWatch::unexplained(Failure failure, SteadyTime now) {
 }
 
 milliseconds TargetWatch::denied_alone(Failure failure, SteadyTime now) {
-  if (now >= pause_until_) let_all_go();  // the target is up and accepts other addresses
+  passed(now);  // the target is up and accepts other addresses
   return wait_longer(pause_, failure, now);
 }
 

@@ -1,6 +1,6 @@
 // Circuit breaker for a source's target, fed with the outcome of each row. While the target is
 // unreachable, failing or denies all rows, all rows wait in growing pauses. After each pause a few
-// rows probe it. Pure; one for each source. A row is any message; verdict.hpp records the failures.
+// rows probe it. Pure; one for each source or destination. A row is any message; verdict.hpp records the failures.
 //
 // The outcomes of other rows show whether the target or the row caused a transient failure.
 //
@@ -29,6 +29,7 @@ class TargetWatch {
   // These record the outcome of a row.
   void sent(SteadyTime now);
   void answered(SteadyTime now);  // the row was at fault; the target is reachable
+  void passed(SteadyTime now);    // the row has failed further on, at a destination of its own
   void away(Failure failure, SteadyTime now);
   // Who has caused the failure of `row`. `suspect`: the target's answer can also mean a bad row, so
   // the cause is unknown until another row has been sent or has failed.

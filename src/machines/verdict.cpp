@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "base/refusal.hpp"
+#include "machines/destination.hpp"
 
 namespace drom {
 namespace {
@@ -72,10 +73,8 @@ Cause cause_of(const Error& error, const MessageState& message, const RetryRules
   return target.several_began_to_fail() ? Cause::target : Cause::row;
 }
 
-}  // namespace
-
-Verdict judge(const Error& error, const MessageState& message, const RetryRules& rules,
-              TargetWatch& target, SteadyTime now, uint64_t random) {
+Verdict judge_at(const Error& error, const MessageState& message, const RetryRules& rules,
+                 TargetWatch& target, SteadyTime now, uint64_t random) {
   TargetWatch::Failure failure{error.retry_after, random};
   if (failure.retry_after)
     failure.retry_after =
@@ -98,6 +97,21 @@ Verdict judge(const Error& error, const MessageState& message, const RetryRules&
                          message.age.value_or(milliseconds(0)) < rules.age_max;
   const bool spent = rules.attempts_max > 0 && message.attempts + 1 >= rules.attempts_max;
   return {.give_up = is_final(error, rules) || (spent && !too_early), .delay = own};
+}
+
+}  // namespace
+
+Verdict judge(const Error& error, const MessageState& message, const RetryRules& rules,
+              TargetWatch& target, SteadyTime now, uint64_t random) {
+  if (!error.destination) return judge_at(error, message, rules, target, now, random);
+  target.passed(now);
+  RetryRules own = rules;
+  own.pauses_when_full = true;
+  Verdict out = judge_at(error, message, own, error.destination->watch, now, random);
+  const bool untried = error.kind == ErrorKind::cancelled;
+  if (untried || (!out.counts && error.destination->down() && !error.retry_after))
+    out.awaits = error.destination;
+  return out;
 }
 
 }  // namespace drom

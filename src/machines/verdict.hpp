@@ -55,9 +55,12 @@ struct Verdict {
   bool give_up = false;
   bool counts = true;     // as an attempt
   milliseconds delay{0};  // before the next attempt; also set for a source that cannot give up
+  // Set if a new attempt is useless until this destination works or has room (waiting_room.hpp).
+  std::shared_ptr<Destination> awaits{};
 };
 
-// Judges one failure and records it in `target`. `random` is any random number, for the jitter.
+// Judges one failure and records it in `target`, or in the error's destination if it has one.
+// `random` is any random number, for the jitter.
 Verdict judge(const Error& error, const MessageState& message, const RetryRules& rules,
               TargetWatch& target, SteadyTime now, uint64_t random);
 

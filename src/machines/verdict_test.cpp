@@ -124,12 +124,16 @@ TEST(CrashVerdict, AMessageRunsAloneBeforeItIsSetAside) {
 }
 
 TEST(CrashVerdict, OneSuspectHasItsTurnAtATime) {
-  SuspectTurn turns;
-  SuspectTurn::Held first = turns.take();
+  CrashGate turns;
+  const SteadyTime start{};
+  EXPECT_EQ(turns.admit(2, start).wait, milliseconds(250));
+  const SteadyTime calm = start + milliseconds(250);
+  EXPECT_EQ(turns.admit(5, calm).wait, milliseconds(1750));
+  CrashGate::Held first = turns.admit(2, calm).turn;
   EXPECT_TRUE(first);
-  EXPECT_FALSE(turns.take());
+  EXPECT_FALSE(turns.admit(2, calm).turn);
   first.reset();
-  EXPECT_TRUE(turns.take());
+  EXPECT_TRUE(turns.admit(2, calm).turn);
 }
 
 }  // namespace

@@ -20,6 +20,8 @@ void Counters::add(const Counters& other) {
     sum.released += part.released;
     sum.redelivered += part.redelivered;
     sum.dead_letter_failed += part.dead_letter_failed;
+    sum.destinations_down += part.destinations_down;
+    sum.set_aside.insert(part.set_aside.begin(), part.set_aside.end());
     sum.took.add(part.took);
     if (sum.state == RouteState::started && part.state != RouteState::off) sum.state = part.state;
     if (sum.trouble.empty()) sum.trouble = part.trouble;

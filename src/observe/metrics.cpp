@@ -23,6 +23,8 @@ void append_routes(Exposition& page, const Counters& counters) {
          {"drom_route_deadletter_failed_total",
           "Exchanges that the dead letter endpoint did not take; their sources keep them.",
           route.dead_letter_failed},
+         {"drom_route_destinations_down", "Destinations whose messages wait while others go on.",
+          route.destinations_down},
          {"drom_route_started", "1 when the source of the route has been opened and not been lost.",
           route.state == RouteState::started && route.trouble.empty()}});
   samples.write(page);

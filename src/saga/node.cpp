@@ -21,7 +21,7 @@ Node::Node(Options given, sql::Database& database, BuildContext& context)
       owner(
           database, shard,
           {.resource = resource_of(options.service), .table = "drom_saga", .lease = options.lease}),
-      suspects(context.shared<SuspectTurn>([] { return std::make_shared<SuspectTurn>(); })) {}
+      suspects(context.shared<CrashGate>([] { return std::make_shared<CrashGate>(); })) {}
 
 void Node::look_at(SteadyTime time) {
   if (time >= next_look) return;

@@ -67,13 +67,12 @@ struct Node : std::enable_shared_from_this<Node> {
   LostCommits commits;
   std::set<SagaKind> left;     // to processes with other routes
   durable::BucketOwner owner;  // has the heartbeat, which all programs and versions read
-  SuspectTurn& suspects;
+  CrashGate& suspects;
   std::map<SiteKey, Site> sites;
   std::map<std::string, DefinitionPtr> named;            // the definitions for new sagas
   std::unordered_map<std::string, size_t> held;          // the number of Hold objects, by saga id
   std::set<std::pair<std::string, std::string>> events;  // saga and event that routes signal
   std::set<std::string> names;  // for scopes, which late work keeps beyond its call
-  SteadyTime started{};         // when recovery began
   bool interrupted = false;     // some work has ended unfinished
   bool backlog = false;         // due sagas wait for a place
   SteadyTime next_look = SteadyTime::max();

@@ -147,7 +147,6 @@ async<Result<void>> Recovery::check_open_sagas() {
 }
 
 async<Result<void>> Recovery::start() {
-  node_.started = node_.shard.clock.steady();
   if (!tasks_.empty()) co_return Result<void>();
   tasks_.spawn("saga", loop_.run());
   tasks_.spawn("saga", report_stranded_services(node_, *closing_));
@@ -286,9 +285,9 @@ bool Recovery::resume(const List& row) {
     look_when_open(node_, site);
     return false;
   }
-  SuspectTurn::Held turn;
+  CrashGate::Held turn;
   if (const auto suspect = suspects_.find(saga); suspect != suspects_.end() && !timed_out) {
-    if (now >= suspect->second) turn = node_.suspects.take();
+    if (now >= suspect->second) turn = node_.suspects.admit(0, now).turn;
     if (!turn) {
       node_.next_look = std::min(node_.next_look, std::max(suspect->second, now + kTurnPoll));
       return true;

@@ -207,11 +207,10 @@ bool Run::recover() {
     record.error = record.name(due.step) + ": " + record.step_errors[due.step];
   }
   if (judge_crashes(crashes) == AfterCrashes::run_alone) {
-    // From the start of the process, which includes opening its stores.
-    const SteadyTime from = node_.started + 2 * calm_time(crashes);
-    if (!turn && node_.shard.clock.steady() >= from) turn = node_.suspects.take();
+    const SteadyTime now = node_.shard.clock.steady();
+    if (!turn) turn = node_.suspects.admit(crashes, now).turn;
     if (!turn) {
-      turn_from = from;
+      turn_from = now + node_.suspects.calm_left(crashes, now);
       return false;
     }
   }

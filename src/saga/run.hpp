@@ -35,7 +35,7 @@ class Run : public std::enable_shared_from_this<Run> {
   } committed;
   // These are for recovery.
   std::unique_ptr<Place> place;  // moves on with the saga; null: no limit
-  SuspectTurn::Held turn;        // for a call during which several processes have died
+  CrashGate::Held turn;          // for a call during which several processes have died
   // Set if the run has ended for lack of a turn: the earliest time for one.
   std::optional<SteadyTime> turn_from;
 

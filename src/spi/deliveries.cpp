@@ -26,6 +26,8 @@ struct Ways {
   bool sole = false;    // all do, with no other send before or after
   bool last = false;    // all do, and then end their message
   bool in_saga = false;
+  bool chosen = false;  // some pass a choice
+  bool spent = false;   // some have had an effect
   bool operator==(const Ways&) const = default;
 };
 
@@ -37,6 +39,15 @@ class WayFinder {
     for (size_t i = 0; i < graph.next_call(); ++i) {
       if (graph.calls()[i].producer) ++into_[graph.calls()[i].source].calls;
       open_.push_back(i);
+    }
+    // A computed call can reach any route.
+    for (const RouteGraph::Call& call : graph.calls()) {
+      if (call.kind != RouteGraph::Call::Kind::listed) continue;
+      for (const auto& [id, route] : graph.routes()) {
+        if (!route.is_inline || !(call.source.empty() || call.source == route.source)) continue;
+        ++into_[route.source].chosen;
+        if (!call.position.fresh || call.caller->is_inline) ++into_[route.source].spent;
+      }
     }
     while (!open_.empty()) {
       const size_t call = open_.back();
@@ -51,15 +62,22 @@ class WayFinder {
                    : into_[route.source].ways();
     out.sole = out.sole && at.first && at.last;
     out.last = out.last && at.last;
+    out.chosen = (out.chosen && route.is_inline) || at.chosen;
+    out.spent = (out.spent && route.is_inline) || !at.fresh;
     return out;
   }
 
  private:
   // Counts the calls to one source, and those for which each fact holds.
   struct Tally {
-    size_t calls = 0, stored = 0, sole = 0, last = 0, in_saga = 0;
+    size_t calls = 0, stored = 0, sole = 0, last = 0, in_saga = 0, chosen = 0, spent = 0;
     Ways ways() const {
-      return {stored > 0, stored > 0 && sole == calls, stored > 0 && last == calls, in_saga > 0};
+      return {stored > 0,
+              stored > 0 && sole == calls,
+              stored > 0 && last == calls,
+              in_saga > 0,
+              chosen > 0,
+              spent > 0};
     }
   };
 
@@ -73,6 +91,8 @@ class WayFinder {
     tally.sole += now.sole != was.sole ? 1 : 0;
     tally.last += now.last != was.last ? 1 : 0;
     tally.in_saga += now.in_saga != was.in_saga ? 1 : 0;
+    tally.chosen += now.chosen != was.chosen ? 1 : 0;
+    tally.spent += now.spent != was.spent ? 1 : 0;
     if (tally.ways() == before) return;
     for (const RouteGraph::Route* const called : graph_.consumers(call.source))
       for (size_t i = called->calls.begin; i < called->calls.end; ++i) open_.push_back(i);
@@ -120,8 +140,22 @@ std::shared_ptr<const Delivering> Deliveries::add_send(BuildContext& context, Wr
   return result;
 }
 
+std::shared_ptr<const SendWay> Deliveries::add_way(BuildContext& context, SendWay own) {
+  const RouteGraph::Route& route = RouteGraph::current(context);
+  auto result = std::make_shared<SendWay>(own);
+  of(context).ways_.emplace_back(Place{&route, route.position}, result);
+  return result;
+}
+
 void Deliveries::finish(BuildContext& context) {
   WayFinder finder(RouteGraph::of(context));
+  for (const auto& [place, way] : std::exchange(ways_, {})) {
+    const Ways ways = finder.to(*place.route, place.position);
+    way->chooses_server = way->chooses_server || ways.chosen;
+    way->chooses_url = way->chooses_url || way->chooses_server;
+    way->repeats_nothing = !ways.spent;
+    chooses_ = chooses_ || way->chooses_url;
+  }
   for (const Send& send : sends_) {
     if (!send.written.asks) continue;
     const Ways ways = finder.to(*send.place.route, send.place.position);

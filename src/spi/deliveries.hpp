@@ -15,6 +15,13 @@ struct Delivering {
   bool ends_message = false;  // success acknowledges it
 };
 
+// How messages come to a send, for spi/destinations.hpp.
+struct SendWay {
+  bool chooses_server = false;   // other messages of the source go to other servers
+  bool chooses_url = false;      // or at least to other URLs
+  bool repeats_nothing = false;  // a message that goes back from here has had no effect
+};
+
 // For the send that the current step is about to make.
 void mark_delivery(Exchange& exchange, const Scope& scope, Delivering what = {true, true});
 Delivering delivery_of(const Exchange& exchange, const Scope& scope);
@@ -54,6 +61,10 @@ class Deliveries {
   size_t sends() const { return sends_.size(); }
   // finish() fills the result.
   static std::shared_ptr<const Delivering> add_send(BuildContext& context, Written written);
+  // The same for the way to the current step. `own` is what the step itself chooses.
+  static std::shared_ptr<const SendWay> add_way(BuildContext& context, SendWay own = {});
+  // True, after finish(), if any message chooses its destination.
+  bool chooses() const { return chooses_; }
   // Warns of each send that leaves a stored body behind and may or may not be its delivery.
   void finish(BuildContext& context);
 
@@ -68,6 +79,8 @@ class Deliveries {
     std::shared_ptr<Delivering> result;
   };
   std::vector<Send> sends_;
+  std::vector<std::pair<Place, std::shared_ptr<SendWay>>> ways_;
+  bool chooses_ = false;
 };
 
 }  // namespace drom

@@ -45,6 +45,7 @@ class ForwardingProducer : public Wrapper<Producer> {
   std::string data_source() const override { return inner_->data_source(); }
   bool defers_in_transaction() const override { return inner_->defers_in_transaction(); }
   bool defers_when_in_only() const override { return inner_->defers_when_in_only(); }
+  bool only_reads() const override { return inner_->only_reads(); }
 };
 
 class ForwardingConsumer : public Wrapper<Consumer> {

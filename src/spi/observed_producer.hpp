@@ -1,7 +1,8 @@
-// A producer at one place: it makes the spans of the sends, and puts the trace into the messages.
-// Event loop thread only.
+// A producer at one place: it makes the spans of the sends, puts the trace into the messages, and
+// passes a chosen destination's checks. Event loop thread only.
 #pragma once
 
+#include "spi/destinations.hpp"
 #include "spi/forwarding.hpp"
 #include "spi/probe.hpp"
 
@@ -18,6 +19,8 @@ class ObservedProducer final : public ForwardingProducer {
   struct Options {
     bool carries = true;  // false: the exchange stays in the process, and its trace with it
     std::optional<SendTarget> computed{};
+    Address address{};
+    std::shared_ptr<const SendWay> way{};  // null: the target is in this process, or a database
   };
 
   // Opens and closes only what it owns.
@@ -32,15 +35,16 @@ class ObservedProducer final : public ForwardingProducer {
   // Not a coroutine: without observers a send costs no frame.
   async<> run(Batch& batch, Scope& scope) override {
     const bool seen = anyone_observes() && (probe_.active() || probe_.board.traces());
-    return seen ? run_in_spans(batch, scope) : inner_->run(batch, scope);
+    return seen ? run_in_spans(batch, scope) : send(batch, scope);
   }
   async<Result<void>> open() override;
   async<> close() override;
 
   // The same target at another place, which names it in its spans.
-  std::unique_ptr<ObservedProducer> at(Probe& probe) const;
+  std::unique_ptr<ObservedProducer> at(Probe& probe, std::shared_ptr<const SendWay> way) const;
 
  private:
+  async<> send(Batch& batch, Scope& scope);
   async<> run_in_spans(Batch& batch, Scope& scope);
 
   std::unique_ptr<Producer> owned_;

@@ -7,6 +7,8 @@ namespace drom {
 
 class RouteGraph;
 
+struct SendWay;
+
 class Places {
  public:
   // While it lives, new places lie inside this one.
@@ -52,8 +54,9 @@ class Places {
   void finish();
 
   std::function<std::string(std::string)> mask = std::identity();
-  // The place of the send whose computed target is being made. The only member for run time.
+  // The place of the send whose computed target is being made. The only members for run time.
   Probe* computing = nullptr;
+  std::shared_ptr<const SendWay> computing_way;
 
  private:
   struct Frame {

@@ -16,8 +16,12 @@ struct ProducerCache::Entry {
   Producer* producer() const { return target.producer ? target.producer.get() : target.known; }
 };
 
-ProducerCache::ProducerCache(BuildContext& context, UriAuthor author, size_t size)
-    : context_(context), probe_(Places::of(context).computed_send()), author_(author), size_(size) {
+ProducerCache::ProducerCache(BuildContext& context, UriAuthor author, size_t size, SendWay chosen)
+    : context_(context),
+      probe_(Places::of(context).computed_send()),
+      way_(Deliveries::add_way(context, chosen)),
+      author_(author),
+      size_(size) {
   RouteGraph::add_call(context, {RouteGraph::Call::Kind::computed});
 }
 
@@ -28,6 +32,7 @@ async<Result<ProducerLease>> ProducerCache::get(const std::string& uri) {
   } else {
     Places& places = Places::of(context_);
     places.computing = probe_;
+    places.computing_way = way_;
     Result<DynamicTarget> target = context_.dynamic_target(uri, author_);
     places.computing = nullptr;
     if (!target) co_return std::move(target.error());

@@ -9,6 +9,7 @@
 #include <unordered_map>
 
 #include "drom/spi/build_context.hpp"
+#include "spi/deliveries.hpp"
 
 namespace drom {
 
@@ -20,7 +21,8 @@ class ProducerCache {
   static constexpr size_t kSize = 1000;
 
   // More than `size` are open only while that many are in use.
-  ProducerCache(BuildContext& context, UriAuthor author, size_t size = kSize);
+  ProducerCache(BuildContext& context, UriAuthor author, size_t size = kSize,
+                SendWay chosen = {.chooses_server = true});
 
   async<Result<ProducerLease>> get(const std::string& uri);
   // All leases must have been released.
@@ -35,6 +37,7 @@ class ProducerCache {
 
   BuildContext& context_;
   Probe* probe_;  // of the sends; null outside of routes
+  std::shared_ptr<const SendWay> way_;
   UriAuthor author_;
   size_t size_;
   Entries entries_;

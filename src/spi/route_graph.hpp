@@ -31,8 +31,10 @@ struct Downstream {
 struct StepPosition {
   enum class Block : uint8_t { route, group, saga };  // the last two read a table
   Block block = Block::route;
-  bool first = true;  // no send before it
-  bool last = true;   // only steps without an effect follow
+  bool first = true;    // no send before it
+  bool last = true;     // only steps without an effect follow
+  bool chosen = false;  // only some messages come here
+  bool fresh = true;    // no step with an effect is before or around it
 };
 
 class RouteGraph {

@@ -24,8 +24,10 @@ bool SourceFailures::failed(int64_t id, const Error* error) {
   const RetryRules rules = rules_for(*error);
   const Verdict verdict = judge(*error, message, rules, watch_, now, rng_.next());
   if (verdict.counts) ++state.attempts;
+  if (verdict.awaits) state.due = now + verdict.delay;
   if (!error->retry_after) return verdict.give_up;
   state.due = now + std::min(*error->retry_after, rules.retry_after_max);
+  if (error->destination) return verdict.give_up;
   // If others have got through since its last wait, the target means this message alone.
   if (state.waits == 0 || state.successes == successes_)
     held_until_ = std::max(held_until_, state.due);

@@ -24,6 +24,7 @@ class SourceFailures {
   void succeeded(int64_t id);
   void forget(int64_t id) { messages_.erase(id); }
   bool empty() const { return messages_.empty(); }  // no id is remembered
+  size_t size() const { return messages_.size(); }
 
   // Until then the target has asked all messages to wait (Retry-After).
   SteadyTime held_until() const { return held_until_; }

@@ -48,6 +48,8 @@ enum class LoadCause : uint8_t {
   replaceable,  // unsupported, and a stand-in can replace it
 };
 
+class Destination;  // internal to the engine
+
 struct Error {
   ErrorKind kind = ErrorKind::bug;
   std::string what;   // what happened, one sentence, no secrets
@@ -59,6 +61,8 @@ struct Error {
   Blame blame = Blame::unclear;
   uint16_t status = 0;  // of the reply that caused the error: ${exception.statusCode}; 0: none
   LoadCause cause = LoadCause::mistake;  // only read at load time
+  // Which of the source's several destinations has failed; null if the failure concerns all.
+  std::shared_ptr<Destination> destination;
 
   Error() = default;
   Error(ErrorKind k, std::string text, std::string fix = {}, LoadCause why = LoadCause::mistake)

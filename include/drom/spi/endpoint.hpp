@@ -45,6 +45,9 @@ struct ConsumerTraits {
   // How many exchanges can stay unsettled while later ones, also of the same key, are polled. Steps
   // that hold messages back need it. 0: none.
   size_t unsettled_max = 0;
+  // A failed exchange comes again, and those of other keys go on meanwhile. Where messages choose
+  // their destination, the engine then fails those at once whose destination is down or slow.
+  bool overtakes = false;
 };
 
 class Consumer {
@@ -100,6 +103,8 @@ class Producer : public AsyncProcessor {
   virtual bool defers_in_transaction() const { return false; }
   // True if a send waits for the commit only when the step has `pattern: InOnly`.
   virtual bool defers_when_in_only() const { return false; }
+  // True for a look-up, which can be repeated without any effect.
+  virtual bool only_reads() const { return false; }
 };
 
 class Endpoint {

@@ -85,6 +85,7 @@ struct StepTraits {
   bool has_span = false;          // it waits or encloses work, so traces show it by default
   bool in_history = false;        // the history records it also if it went well at once
   bool marks_duplicates = false;  // it sets CamelDuplicateMessage, which the history records
+  bool chooses = false;           // only some messages reach its children
 };
 
 struct StepInfo {

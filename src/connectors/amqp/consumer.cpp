@@ -9,6 +9,7 @@
 #include "model/attachment.hpp"
 #include "rt/outside.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/redelivering.hpp"
 #include "spi/source_group.hpp"
 #include "spi/unreadable.hpp"
 
@@ -41,7 +42,7 @@ int64_t fingerprint_of(std::string_view bytes) {
   return message_number(text);
 }
 
-class AmqpConsumer final : public Consumer, public HoldAware {
+class AmqpConsumer final : public Consumer, public HoldAware, public Redelivering {
  public:
   AmqpConsumer(const EndpointOptions& options, BuildContext& context)
       : options_(options),
@@ -57,8 +58,10 @@ class AmqpConsumer final : public Consumer, public HoldAware {
             .keyed = true,
             .poll_max = std::min(kPollMax, prefetch),
             .window = prefetch,
-            .unsettled_max = prefetch};
+            .unsettled_max = prefetch,
+            .overtakes = true};
   }
+  void restarts_were_clean() override { restarts_were_clean_ = true; }
 
   async<Result<void>> open() override {
     stopped_ = false;
@@ -272,7 +275,8 @@ class AmqpConsumer final : public Consumer, public HoldAware {
 
   bool ends_processes(const Held& held) const {
     const int64_t limit = options_.source.deliveries_max.value_or(kDeliveriesToSetAside);
-    return limit > 0 && held.earlier >= std::max(limit, kCrashesToSetAside);
+    return !restarts_were_clean_ && limit > 0 &&
+           held.earlier >= std::max(limit, kCrashesToSetAside);
   }
 
   bool has_expired(uint64_t id) const {
@@ -467,6 +471,7 @@ class AmqpConsumer final : public Consumer, public HoldAware {
   LinkPtr link_;
   std::unordered_map<uint64_t, Held> held_;  // by an id that is unique across links
   RetryBacklog backlog_;
+  bool restarts_were_clean_ = false;
   uint64_t last_id_ = 0;
   size_t held_bytes_ = 0;
   size_t recent_bytes_ = kFirstGuessBytes;

@@ -150,6 +150,7 @@ class ServiceBusConsumer final : public Consumer, public HoldAware {
   ConsumerTraits traits() const override {
     ConsumerTraits out;
     out.keyed = options_.sessions;
+    out.overtakes = !options_.deletes && !out.keyed;
     out.in_flight_max = options_.concurrent * (out.keyed ? options_.prefetch + 1 : 1);
     out.poll_max = std::max(options_.concurrent, std::min(options_.prefetch, kPollMax));
     out.window = options_.concurrent + options_.prefetch;

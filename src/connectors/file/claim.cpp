@@ -74,8 +74,8 @@ size_t digest_of(std::string_view content) { return std::hash<std::string_view>(
 // Size and time can be equal for another content (cp -p, rsync), and some network file systems
 // change the inode of a file that stays the same. Then the content decides.
 bool is_version(const Place& place, const FileInfo& now, const Version& read) {
-  if (!now.written_like(read.info)) return false;
-  const bool same_inode = now.inode == read.info.inode;
+  if (now.size != read.info.size) return false;
+  const bool same_inode = now.inode == read.info.inode && now.written_like(read.info);
   if (!read.digest || (same_inode && now.touched_ns == read.info.touched_ns)) return same_inode;
   const Result<std::string> content = read_file(place, static_cast<size_t>(now.size));
   return content ? digest_of(*content) == *read.digest : same_inode;

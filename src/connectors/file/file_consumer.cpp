@@ -8,6 +8,8 @@
 #include "connectors/file/file_headers.hpp"
 #include "connectors/file/in_flight.hpp"
 #include "machines/backoff.hpp"
+#include "model/attachment.hpp"
+#include "spi/redelivering.hpp"
 #include "spi/source_failures.hpp"
 
 namespace drom::file {
@@ -33,7 +35,7 @@ struct Unfinished {
   Retry retry;
 };
 
-class FileConsumer final : public Consumer {
+class FileConsumer final : public Consumer, public Redelivering {
  public:
   FileConsumer(std::shared_ptr<const ConsumerOptions> options, Services services)
       : options_(std::move(options)),
@@ -43,8 +45,17 @@ class FileConsumer final : public Consumer {
         failures_(s_.clock, s_.rng) {}
 
   ConsumerTraits traits() const override {
-    return {.poll_max = kPollMax, .unsettled_max = kUnsettledMax};
+    return {
+        .poll_max = kPollMax, .unsettled_max = kUnsettledMax, .overtakes = o_.polling.scheduled};
   }
+  std::string name_of(const Exchange& exchange) const override {
+    const auto file = in_flight_.find(exchange.delivery);
+    if (file == in_flight_.end()) return {};
+    const Value* const modified = file->second.headers.find("CamelFileLastModified");
+    return "the file '" + joined(directory_->path(), file->second.origin.name) + "' (modified at " +
+           (modified ? modified->to_text() : "") + ")";
+  }
+  bool gives_up() const override { return o_.move_failed.has_value(); }
   async<Result<void>> open() override;
   async<Result<Batch>> poll(size_t max) override;
   bool wants(const Exchange&) const override { return !held(); }
@@ -75,7 +86,7 @@ class FileConsumer final : public Consumer {
   void note_failure(const std::string& name);
   Retry next(Retry retry) const;
   bool held() const { return o_.polling.scheduled && failures_.held(); }
-  bool gives_up(const InFlight& file, const Receipt& receipt);
+  bool moves_to_failed(const InFlight& file, const Receipt& receipt);
   bool last_of_look() const {
     return waiting_.empty() && in_flight_.size() <= 1 && retries_.empty();
   }
@@ -314,6 +325,8 @@ Exchange FileConsumer::deliver(InFlight file, Claimed claimed) {
   file.marker = std::move(claimed.marker);
   file.headers = headers_of(claimed.info, *directory_, o_.path);
   Exchange exchange;
+  file.own = std::make_shared<OwnFile>(OwnFile{joined(file.at.directory->path(), file.at.name)});
+  attach(exchange, file.own);
   exchange.message.headers = file.headers;
   if (o_.flatten) exchange.message.headers.set("CamelFileName", base_of(file.origin.name));
   exchange.delivery = ++deliveries_;
@@ -336,7 +349,7 @@ Exchange FileConsumer::deliver(InFlight file, Claimed claimed) {
 }
 
 // Records the outcome. True if the file belongs in moveFailed, where an outage puts none.
-bool FileConsumer::gives_up(const InFlight& file, const Receipt& receipt) {
+bool FileConsumer::moves_to_failed(const InFlight& file, const Receipt& receipt) {
   const int64_t id = message_number(file.origin.name);
   if (receipt.outcome == Outcome::done) failures_.succeeded(id);
   if (receipt.outcome != Outcome::failed) return false;
@@ -365,7 +378,7 @@ async<Result<void>> FileConsumer::settle(std::vector<Receipt> receipts) {
     if (receipt.exchange.delivery == 0) continue;  // made by the schedule
     const auto it = in_flight_.find(receipt.exchange.delivery);
     DROM_ASSERT(it != in_flight_.end());
-    jobs.push_back(plan(it->second, receipt, gives_up(it->second, receipt)));
+    jobs.push_back(plan(it->second, receipt, moves_to_failed(it->second, receipt)));
     outcomes.push_back(receipt.outcome);
     files.push_back(std::move(it->second));
     in_flight_.erase(it);

@@ -1,9 +1,12 @@
+#include <sys/stat.h>
 #include "base/moment.hpp"
 #include "connectors/file/file_endpoint.hpp"
 #include "connectors/file/file_headers.hpp"
 #include "connectors/file/file_text.hpp"
+#include "connectors/file/own_file.hpp"
 #include "connectors/file/writer.hpp"
 #include "drom/rt/body_stream.hpp"
+#include "model/attachment.hpp"
 #include "rt/files/temporary.hpp"
 
 namespace drom::file {
@@ -77,6 +80,18 @@ class FileProducer final : public Producer {
     std::vector<Result<std::string>> files;
   };
 
+  async<> note_written(Exchange& exchange, std::string path) {
+    exchange.message.headers.set("CamelFileNameProduced", path);
+    const std::shared_ptr<OwnFile> own = attached<OwnFile>(exchange);
+    if (!own || own->path != path) co_return;
+    auto work = [path]() -> std::optional<FileInfo> {
+      struct stat status{};
+      if (::lstat(path.c_str(), &status) != 0) return std::nullopt;
+      return info_of(path, status);
+    };
+    own->rewritten = co_await lane_.call(std::move(work));
+  }
+
   async<Result<void>> open_directories() {
     auto job = [options = options_] {
       return Directory::open(options->path, FolderRules{options->auto_create});
@@ -131,7 +146,7 @@ class FileProducer final : public Producer {
       for (size_t i = 0; i < places.size(); ++i) {
         Exchange& exchange = batch[places[i]];
         if (written.files[i]) {
-          exchange.message.headers.set("CamelFileNameProduced", *written.files[i]);
+          co_await note_written(exchange, *written.files[i]);
         } else {
           exchange.fail(written.files[i].error());
         }
@@ -158,7 +173,7 @@ class FileProducer final : public Producer {
     auto last = [file] { return file->finish(); };
     Result<std::string> path = co_await lane_.call(std::move(last));
     if (!path) co_return std::move(path.error());
-    exchange.message.headers.set("CamelFileNameProduced", std::move(*path));
+    co_await note_written(exchange, *path);
     co_return Result<void>();
   }
 

@@ -10,7 +10,9 @@ FinishJob plan_finish(const ConsumerOptions& options, const InFlight& file, Rece
   job.marker = file.marker;
   Headers& headers = receipt.exchange.message.headers;
   // A route that rewrites its own file would get it again for ever.
-  if (headers.text("CamelFileNameProduced") != joined(file.at.directory->path(), file.at.name))
+  if (file.own->rewritten)
+    job.as_read = Version{*file.own->rewritten, std::nullopt};
+  else if (headers.text("CamelFileNameProduced") != file.own->path)
     job.as_read = file.version;
   // ${file:name} is the file that was read, even when the route has changed the header.
   for (const auto& [name, value] : file.headers) headers.set(name, value);

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "connectors/file/file_options.hpp"
+#include "connectors/file/own_file.hpp"
 #include "drom/spi/endpoint.hpp"
 
 namespace drom::file {
@@ -16,6 +17,7 @@ struct InFlight {
   std::optional<FileInfo> done_file;
   Headers headers;
   std::shared_ptr<Marker> marker;
+  std::shared_ptr<OwnFile> own;
   std::string key;    // idempotent key
   Exchange identity;  // the owner of the key
 };

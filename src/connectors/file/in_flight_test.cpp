@@ -1,7 +1,9 @@
 // Files that change while the route has them, and names that are taken.
 #include "connectors/file/file_fixture.hpp"
+#include "connectors/file/own_file.hpp"
 #include "connectors/file/streamed_file.hpp"
 #include "drom/rt/body_stream.hpp"
+#include "model/attachment.hpp"
 
 namespace drom::testing {
 namespace {
@@ -89,6 +91,22 @@ TEST_F(FileDeliveries, AreNotReadAgainForANewModeOrAWriteOfTheirOwnRoute) {
   batch[1].message.headers.set("CamelFileNameProduced", (folder / "b").string());
   settle(std::move(batch), Outcome::done);
   EXPECT_EQ(all(), (Texts{".camel/a", ".camel/b"}));
+}
+
+TEST_F(FileDeliveries, AreReadAgainOnlyForContentThatTheirRouteHasNeitherReadNorWritten) {
+  for (const char* const name : {"same", "own", "late"}) put(name, "1");
+  open();
+  Batch batch = poll();
+  for (const Exchange& exchange : batch) {
+    const std::string name(exchange.message.headers.text("CamelFileName"));
+    replace(name, name == "same" ? "1" : "result");
+    if (name == "same") continue;
+    const auto directory = *file::Directory::open(folder.string(), {});
+    attached<file::OwnFile>(exchange)->rewritten = *file::look(*directory->existing(name));
+  }
+  replace("late", "of another writer");
+  settle(std::move(batch), Outcome::done);
+  EXPECT_EQ(all(), (Texts{".camel/own", ".camel/same", "late"}));
 }
 
 TEST_F(FileDeliveries, ThatGrowWhileTheyWaitMustStandStillAgain) {

@@ -85,6 +85,7 @@ class HttpProducer final : public Producer,
 
   bool takes_streams() const override { return takes_streams_; }
   bool defers_in_transaction() const override { return options_.in_only; }
+  bool only_reads() const override { return options_.method == "GET"; }
   bool defers_when_in_only() const override { return true; }
 
   async<> run(Batch& batch, Scope& scope) override {
@@ -190,7 +191,9 @@ class HttpProducer final : public Producer,
       path = std::move(*kept);
       if (sink->decoded()) forget_coding(response->headers);
     }
-    if (!options_.is_ok(response->status) && course.of_policy) {
+    if (is_gone_already(*out, response->status, exchange, course, scope)) {
+      take(exchange, std::move(*response));
+    } else if (!options_.is_ok(response->status) && course.of_policy) {
       fail_attempt(exchange, std::move(*response), *course.of_policy, scope);
     } else if (!options_.is_ok(response->status) && options_.throw_on_failure) {
       const bool keyed =
@@ -206,6 +209,20 @@ class HttpProducer final : public Producer,
       exchange.message.headers.set("CamelFileLength", Value(static_cast<int64_t>(sink->size())));
     }
     co_return Result<void>();
+  }
+
+  // A repeated DELETE finds nothing. A stored message can have been sent before a crash.
+  bool is_gone_already(const Outgoing& out, int status, const Exchange& exchange,
+                       const Course& course, const Scope& scope) {
+    if (out.method != "DELETE" || (status != 404 && status != 410) || options_.is_ok(status))
+      return false;
+    if (course.record.sent < 2 && !delivery_of(exchange, scope).ends_message) return false;
+    if (!std::exchange(told_of_gone_, true))
+      scope.log.warn(
+          scope.route,
+          "DELETE " + options_.uri + " answered " + std::to_string(status) +
+              ", which counts as done, since the request can be a repeat; check the URL if it is none");
+    return true;
   }
 
   async<Result<void>> open_files(const Exchange& exchange, Outgoing& out,
@@ -401,6 +418,7 @@ class HttpProducer final : public Producer,
   bool swept_ = false;  // leftovers in the download directory were removed
   std::set<LostBody> told_;
   bool told_of_credential_ = false;
+  bool told_of_gone_ = false;
 };
 
 class HttpEndpoint final : public Endpoint, public Examined, public EndpointSpans {

@@ -85,6 +85,17 @@ TEST_F(HttpDelivery, AValueStaysInItsSegmentWithEscapeSlashes) {
   EXPECT_EQ(got(1, "CamelHttpPath"), Texts{"/got/a%2Fb"});
 }
 
+TEST_F(HttpDelivery, ADeleteThatFindsNothingEndsAStoredMessageAndFailsAnyOther) {
+  route("platform-http:/gone",
+        "{to: 'mock:gone'}, {setHeader: {name: CamelHttpResponseCode, constant: 404}}");
+  route("outbox:events", "{to: '@/gone?httpMethod=DELETE'}, {log: deleted}");
+  route("direct:in", "{to: '@/gone?httpMethod=DELETE'}");
+  start();
+  send("outbox:events", "order");
+  EXPECT_TRUE(engine.drive_until([&] { return log->contains("deleted"); }, milliseconds(120'000)));
+  EXPECT_TRUE(send("direct:in", "order").failed());
+}
+
 // The number of ways doubles with each route, so no test of each way would end.
 TEST_F(HttpDelivery, IsFoundBehindManyBranchingRoutes) {
   route("outbox:events", "{to: 'direct:0'}");

@@ -7,6 +7,8 @@
 #include "connectors/kafka/kafka_message.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/destinations.hpp"
+#include "spi/redelivering.hpp"
 #include "spi/reports_reads.hpp"
 #include "spi/source_failures.hpp"
 
@@ -32,7 +34,10 @@ Fate fate_of(Outcome outcome) {
   return Fate::released;
 }
 
-class KafkaConsumer final : public Consumer, public HoldAware, public ReportsReads {
+class KafkaConsumer final : public Consumer,
+                            public HoldAware,
+                            public ReportsReads,
+                            public Redelivering {
  public:
   KafkaConsumer(const Shard& services, const Options& options, ClientSettings settings,
                 std::shared_ptr<Transactions> transactions, SampleBoard& board,
@@ -62,7 +67,17 @@ class KafkaConsumer final : public Consumer, public HoldAware, public ReportsRea
     traits.in_flight_max = options.consumers;
     traits.poll_max = std::min({kPollMax, options.poll_max, options.window});
     traits.window = options.window;
+    traits.overtakes = !transactions_->wanted();
     return traits;
+  }
+
+  std::string name_of(const Exchange& exchange) const override {
+    const Headers& headers = exchange.message.headers;
+    const Value* const partition = headers.find("kafka.partition");
+    const Value* const offset = headers.find("kafka.offset");
+    if (!partition || !offset) return {};
+    return "the record at offset " + offset->to_text() + " of " +
+           std::string(headers.text(kTopic)) + "-" + partition->to_text();
   }
 
   async<Result<void>> open() override {
@@ -288,7 +303,8 @@ class KafkaConsumer final : public Consumer, public HoldAware, public ReportsRea
     const bool asked = fate == Fate::failed && error && error->retry_after;
     if (asked) failures_.failed(id, error);
     if (fate == Fate::done && !failures_.empty()) failures_.succeeded(id);
-    subscription_.settle(handle, fate, logs ? error : nullptr,
+    subscription_.settle(handle, fate,
+                         logs && !(error && was_turned_back(*error)) ? error : nullptr,
                          asked ? failures_.due(id) : SteadyTime::min());
   }
 

@@ -99,7 +99,8 @@ constexpr std::string_view kTypeHeader = "eventType";
 
 class SendCaptured final : public AsyncProcessor {
  public:
-  SendCaptured(SendTargets& targets, Probe* probe) : targets_(targets), probe_(probe) {}
+  SendCaptured(SendTargets& targets, Probe* probe, std::shared_ptr<const SendWay> way)
+      : targets_(targets), probe_(probe), way_(std::move(way)) {}
 
   async<> run(Batch& batch, Scope& scope) override {
     for (Exchange& exchange : batch) co_await send_one(exchange, scope);
@@ -131,12 +132,13 @@ class SendCaptured final : public AsyncProcessor {
   Producer& here(Producer& target) {
     std::unique_ptr<Producer>& known = placed_[&target];
     const auto* const observed = known ? nullptr : interface_of<ObservedProducer>(target);
-    if (observed && probe_) known = observed->at(*probe_);
+    if (observed && probe_) known = observed->at(*probe_, way_);
     return known ? *known : target;
   }
 
   SendTargets& targets_;
   Probe* probe_;
+  std::shared_ptr<const SendWay> way_;
   std::map<const Producer*, std::unique_ptr<Producer>> placed_;
 };
 
@@ -159,8 +161,9 @@ ConfigSpec send_captured_spec() {
 }
 
 Step make_send_captured(const StepSpec&, const Config&, BuildContext& context) {
-  return Step(std::make_unique<SendCaptured>(SendTargets::of(context),
-                                             Places::of(context).computed_send()));
+  return Step(
+      std::make_unique<SendCaptured>(SendTargets::of(context), Places::of(context).computed_send(),
+                                     Deliveries::add_way(context, {.chooses_server = true})));
 }
 
 }  // namespace

@@ -278,7 +278,7 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
   RelayModes& modes = context.shared<RelayModes>([] { return std::make_shared<RelayModes>(); });
   Distributors& distributors =
       context.shared<Distributors>([] { return std::make_shared<Distributors>(); });
-  SuspectTurn& turns = context.shared<SuspectTurn>([] { return std::make_shared<SuspectTurn>(); });
+  CrashGate& turns = context.shared<CrashGate>([] { return std::make_shared<CrashGate>(); });
   OutboxServices services{context.shard(), **database,    &SampleBoard::of(context),
                           &modes,          &distributors, &turns};
   return std::unique_ptr<Endpoint>(

@@ -4,6 +4,7 @@
 #include "connectors/rabbitmq/ends.hpp"
 #include "machines/retry_backlog.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/redelivering.hpp"
 #include "spi/unreadable.hpp"
 
 namespace drom::rabbitmq {
@@ -18,7 +19,7 @@ constexpr int64_t kRoundsMax = 4;
 constexpr const char* kRedelivered = "rabbitmq.redelivered";
 constexpr const char* kDeliveryCount = "rabbitmq.deliveryCount";
 
-class RabbitConsumer final : public Consumer, public HoldAware {
+class RabbitConsumer final : public Consumer, public HoldAware, public Redelivering {
  public:
   RabbitConsumer(EndpointOptions options, BuildContext& context)
       : options_(options.consumer),
@@ -36,8 +37,25 @@ class RabbitConsumer final : public Consumer, public HoldAware {
     traits.in_flight_max = options_.concurrent;
     traits.window = traits.unsettled_max = options_.prefetch;
     traits.poll_max = std::max(std::min<size_t>(kPollMax, options_.prefetch), options_.concurrent);
+    traits.overtakes = true;
     return traits;
   }
+
+  // A classic queue counts no deliveries.
+  std::string name_of(const Exchange& exchange) const override {
+    const Message& message = exchange.message;
+    if (!is_redelivered(message) ||
+        earlier_deliveries(held_.at(exchange.delivery).delivery.message) > 0)
+      return {};
+    return "message '" + std::string(message.headers.text("rabbitmq.messageId")) +
+           "' with the checksum " +
+           std::to_string(static_cast<uint32_t>(message_number(message.body.raw())));
+  }
+  bool gives_up() const override {
+    return options_.rejects == Rejects::always ||
+           (options_.rejects == Rejects::by_kind && options_.has_dead_letters);
+  }
+  void restarts_were_clean() override { received_ = true; }
 
   async<Result<void>> open() override {
     stopped_ = false;
@@ -90,7 +108,7 @@ class RabbitConsumer final : public Consumer, public HoldAware {
         // A requeue would increase its delivery count. At a stop, closing the connection does it.
         case Outcome::released: backlog_.put_back(id, {}); break;
         case Outcome::failed:
-          if (gives_up(id, receipt.exchange.error ? *receipt.exchange.error : Error(), now))
+          if (rejects(id, receipt.exchange.error ? *receipt.exchange.error : Error(), now))
             out.push_back(finish(id, Disposition::reject));
           break;
       }
@@ -206,7 +224,7 @@ class RabbitConsumer final : public Consumer, public HoldAware {
   }
 
   // False: the message waits in the backlog.
-  bool gives_up(uint64_t id, const Error& error, SteadyTime now) {
+  bool rejects(uint64_t id, const Error& error, SteadyTime now) {
     Held& held = held_.at(id);
     const Message& message = held.delivery.message;
     const bool limited = options_.rejects == Rejects::always;
@@ -217,9 +235,7 @@ class RabbitConsumer final : public Consumer, public HoldAware {
         message_number(message.headers.text("rabbitmq.messageId")) ^
             message_number(message.body.raw())};
     const Verdict verdict = backlog_.failed(delivery, error, now, rng_.next());
-    const bool rejects =
-        limited || (options_.rejects == Rejects::by_kind && options_.has_dead_letters);
-    if (verdict.give_up && rejects) {
+    if (verdict.give_up && gives_up()) {
       log_.warn("rabbitmq", uri_ + ": a message is rejected: " + error.what);
       return true;
     }
@@ -249,7 +265,7 @@ class RabbitConsumer final : public Consumer, public HoldAware {
   std::unordered_map<uint64_t, Held> held_;  // by epoch and tag
   RetryBacklog backlog_;
   int64_t failed_in_row_ = 0;
-  bool received_ = false;  // a message, since the process began
+  bool received_ = false;  // only the first message after crashes can be their cause
   bool opening_ = false;
   bool stopped_ = false;
   bool warned_ = false;

@@ -5,6 +5,7 @@
 
 #include "connectors/sql/sql_endpoint.hpp"
 #include "model/polled_row.hpp"
+#include "spi/redelivering.hpp"
 #include "spi/reports_reads.hpp"
 #include "spi/source_failures.hpp"
 
@@ -13,7 +14,7 @@ namespace {
 
 int64_t id_of(const Value& row) { return message_number(row.to_text()); }
 
-class SqlConsumer final : public Consumer, public ReportsReads {
+class SqlConsumer final : public Consumer, public ReportsReads, public Redelivering {
  public:
   SqlConsumer(const SqlServices& services, const SqlOptions& options)
       : s_(services),
@@ -22,7 +23,17 @@ class SqlConsumer final : public Consumer, public ReportsReads {
         failures_(s_.clock, s_.rng) {}
 
   // One at a time: onConsume of a row comes before the next row starts, and may end the batch.
-  ConsumerTraits traits() const override { return {}; }
+  ConsumerTraits traits() const override { return {.overtakes = true}; }
+
+  // The first column is usually the key.
+  std::string name_of(const Exchange& exchange) const override {
+    if (exchange.delivery == 0 || !current_.is_object() || current_.as_object()->empty()) return {};
+    const auto& [column, value] = *current_.as_object()->begin();
+    const std::string first = value.to_int() ? column + "=" + value.to_text() + " and " : "";
+    return "the row with " + first + "the checksum " +
+           std::to_string(static_cast<uint32_t>(id_of(current_)));
+  }
+  bool gives_up() const override { return options_.on_consume_failed.has_value(); }
 
   async<Result<void>> open() override {
     schedule_.open();
@@ -88,7 +99,10 @@ class SqlConsumer final : public Consumer, public ReportsReads {
     Result<sql::Rows> rows = co_await s_.database.run(std::move(*command));
     if (!rows) co_return std::move(rows.error());
     size_t count = rows->rows.size();
-    if (options_.messages_per_poll_max > 0) count = std::min(count, options_.messages_per_poll_max);
+    // Rows that wait must not use up the limit.
+    const size_t limit =
+        options_.messages_per_poll_max > 0 ? options_.messages_per_poll_max : count;
+    count = std::min(count, limit + (options_.use_iterator ? failures_.size() : 0));
     total_ = index_ = 0;
     if (options_.use_iterator) {
       for (size_t i = 0; i < count; ++i) rows_.emplace_back(rows->object(i));
@@ -99,8 +113,9 @@ class SqlConsumer final : public Consumer, public ReportsReads {
     }
     const size_t found = rows_.size();
     failures_.arrange(rows_, id_of);
+    rows_left_ = rows_.size() < found;
+    if (options_.use_iterator && rows_.size() > limit) rows_.resize(limit);
     total_ = rows_.size();
-    rows_left_ = total_ < found;
     if (count > 0 && total_ > 0) schedule_.found();
     co_return Result<void>();
   }

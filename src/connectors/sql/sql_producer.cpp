@@ -1,6 +1,7 @@
 #include "base/not_found.hpp"
 #include "connectors/sql/sql_endpoint.hpp"
 #include "sql/last_statement.hpp"
+#include "sql/route_call.hpp"
 
 namespace drom::sqlc {
 namespace {
@@ -11,6 +12,7 @@ class SqlProducer final : public Producer {
       : database_(services.database), options_(options) {}
 
   bool takes_batches() const override { return true; }
+  bool only_reads() const override { return sql::only_reads(options_.query.fixed); }
   std::string data_source() const override { return database_.name(); }
   async<> run(Batch& batch, Scope& scope) override {
     const EvalScope eval = scope.eval();

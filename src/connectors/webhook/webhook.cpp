@@ -16,6 +16,7 @@
 #include "spi/call_id.hpp"
 #include "spi/call_sites.hpp"
 #include "spi/conduct.hpp"
+#include "spi/placement.hpp"
 
 namespace drom::http {
 namespace {
@@ -140,7 +141,9 @@ class WebhookProducer final : public Producer, public Receiver, public Foreseein
 
   WireRequest write(const Exchange& exchange, const std::string& id, const Scope& scope) const {
     WireRequest out;
-    out.caller = CallSites::step_key(scope.route, scope.step);
+    // Receivers that share a host must not wait for each other's connections.
+    out.caller =
+        CallSites::step_key(scope.route, scope.step) ^ std::hash<std::string>()(options_.url.path);
     WireBody wire = to_wire_body(exchange.message.body);
     out.body = std::move(wire.body);
     std::string type(exchange.message.headers.text("Content-Type"));
@@ -277,6 +280,19 @@ ConfigSpec webhook_spec() {
        .fallback = "5s",
        .minimum = 1,
        .maximum = 600'000},
+      {.name = "connectionsPerRoute",
+       .type = OptionType::integer,
+       .doc =
+           "The most connections to one host. Unless it or maxTotalConnections is given, each URL can have four more.",
+       .fallback = "20",
+       .minimum = 1,
+       .maximum = 100'000},
+      {.name = "maxTotalConnections",
+       .type = OptionType::integer,
+       .doc = "The most connections to all hosts.",
+       .fallback = "200",
+       .minimum = 1,
+       .maximum = 100'000},
       {.name = "allowPrivateAddresses",
        .type = OptionType::boolean,
        .doc = "Admits receivers in private networks and on this machine.",
@@ -321,7 +337,14 @@ Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& conte
   if (Result<void> tls = read_client_tls(config, options.client.tls); !tls) return tls.error();
   options.client.connect_timeout = config.duration("connectTimeout");
   options.client.response_timeout = config.duration("timeout");
-  options.client.connections.spare = ConnectionPool::kSpare;
+  options.client.connections = {static_cast<size_t>(config.integer("connectionsPerRoute")),
+                                static_cast<size_t>(config.integer("maxTotalConnections")),
+                                ConnectionPool::kSpare};
+  for (const char* const limit : {"connectionsPerRoute", "maxTotalConnections"}) {
+    if (!config.given(limit)) continue;
+    options.client.connections.spare = 0;
+    Placement::of(context).pin(limit);
+  }
   options.client.body_bytes_max = kAnswerMax;
   options.uri = "webhook:" + std::string(options.url.target.tls ? "https://" : "http://") +
                 options.url.target.authority() +

@@ -1,9 +1,12 @@
 #include "eip/send/dynamic_send.hpp"
 
 #include <algorithm>
+#include <set>
 
+#include "base/text.hpp"
 #include "config/secrets.hpp"
 #include "eip/send/java_options.hpp"
+#include "model/header_nature.hpp"
 #include "observe/counters.hpp"
 #include "observe/timed_producer.hpp"
 #include "spi/placement.hpp"
@@ -13,6 +16,21 @@
 
 namespace drom {
 namespace {
+
+constexpr size_t kToldMax = 1000;
+
+// The header that a secret was looked up into must not be sent, here or by a later step. A short
+// secret can be in other headers by chance, so the expression must name the header.
+void keep_at_home(const UriTemplate::Notes::Secret& secret, Headers& headers) {
+  constexpr size_t kUnmistakable = 12;
+  headers.set_origin_if(HeaderOrigin::parameter, [&](const Headers::Entry& header) {
+    const bool named =
+        ascii_lower(secret.expression).find(ascii_lower(header.first)) != std::string::npos;
+    return (named || (secret.value.size() >= kUnmistakable &&
+                      nature_of(header.first) != HeaderNature::credential)) &&
+           header.second.to_text().find(secret.value) != std::string::npos;
+  });
+}
 
 class DynamicSend final : public AsyncProcessor {
  public:
@@ -32,9 +50,9 @@ class DynamicSend final : public AsyncProcessor {
 
  private:
   async<> send_one(Exchange& exchange, Scope& scope) {
-    bool split = false;
-    Result<std::string> uri = options_.uri.fill(exchange, scope.eval(), &split);
-    if (split && uri.ok() && std::exchange(options_.warns_of_slash, false))
+    UriTemplate::Notes notes;
+    Result<std::string> uri = options_.uri.fill(exchange, scope.eval(), &notes);
+    if (notes.split && uri.ok() && std::exchange(options_.warns_of_slash, false))
       scope.log.warn(
           scope.route,
           "a '/' in a value has added a segment to the path of " +
@@ -52,8 +70,21 @@ class DynamicSend final : public AsyncProcessor {
       co_return;
     }
     note_target(exchange, *uri);
+    for (const UriTemplate::Notes::Secret& secret : notes.secrets) {
+      if (secret.value.empty())
+        warn_of_empty(secret.option, *uri, scope);
+      else
+        keep_at_home(secret, exchange.message.headers);
+    }
     const ProducerLease timed = std::make_shared<TimedProducer>(std::move(*producer), took_);
     co_await send(exchange, *timed, options_.send, scope, timed);
+  }
+
+  void warn_of_empty(std::string_view option, const std::string& uri, const Scope& scope) {
+    const std::string target = mask_secrets(uri.substr(0, uri.find('?')));
+    if (told_.size() < kToldMax && told_.insert(target).second)
+      scope.log.warn(scope.route, "the value for '" + std::string(option) + "' is empty, so " +
+                                      target + " gets messages without that signature or login");
   }
 
   Result<std::string> checked(std::string uri) const {
@@ -69,6 +100,7 @@ class DynamicSend final : public AsyncProcessor {
   Options options_;
   std::shared_ptr<ProducerCache> producers_;
   Durations& took_;  // keyed by the template: computed URIs are unbounded
+  std::set<std::string> told_;
 };
 
 // `file:?directoryName=${...}`: the guards of a path do not see an option.
@@ -185,10 +217,11 @@ Step make_dynamic_send(const StepSpec& spec, const Config& config, SendOptions s
   Placement::of(context).sends_to(config.text("uri"), spec.parameters);
   const bool decided = config.given("escapeSlashes");
   if (decided && config.flag("escapeSlashes")) uri->escape_slashes();
+  const SendWay chosen{.chooses_server = uri->chooses_server(), .chooses_url = uri->fills_path()};
   DynamicSend::Options options{std::move(*uri), config.list("allowedSchemes"),
                                config.flag("ignoreInvalidEndpoint"), std::move(send), !decided};
   auto producers =
-      std::make_shared<ProducerCache>(context, UriAuthor::message, cache_size_of(config));
+      std::make_shared<ProducerCache>(context, UriAuthor::message, cache_size_of(config), chosen);
   RouteGraph::Call* const call = RouteGraph::last_call(context);
   if (call && !has_computed_uri(spec, config))
     call->source = called_source(config.text("uri"), spec.parameters, context.registry());

@@ -8,6 +8,7 @@
 #include "spi/call_id.hpp"
 #include "spi/caller.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/destinations.hpp"
 #include "spi/final_unit.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/send_targets.hpp"
@@ -24,6 +25,7 @@ class DeferredSend final : public DeferredAction {
                ProducerLease lease)
       : producer_(producer), lease_(std::move(lease)), scope_(scope), target_(std::move(target)) {
     exchange.unit = nullptr;
+    detach<Destinations>(exchange);               // the commit stands, so the send must be tried
     exchange.pattern = ExchangePattern::in_only;  // the route no longer waits for a reply
     scope_.errors = nullptr;
     batch_.push_back(std::move(exchange));

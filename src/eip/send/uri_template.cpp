@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "config/option_value.hpp"
+#include "config/secrets.hpp"
 #include "config/uri_text.hpp"
 #include "spi/step_support.hpp"
 
@@ -49,6 +50,15 @@ std::string path_option(std::string_view scheme, BuildContext& context) {
   return {};
 }
 
+// Without a written scheme, the name decides.
+bool is_secret_option(std::string_view scheme, std::string_view name, BuildContext& context) {
+  const ComponentInfo* const component = context.registry().component(scheme);
+  if (!component) return is_secret_name(name);
+  return std::ranges::any_of(component->spec().options, [&](const OptionSpec& option) {
+    return option.secret && same_option(option.name, name);
+  });
+}
+
 // The URI and its parameters as one text. `uri: seda` with the parameter `name` is seda:NAME, so
 // that a value in it is guarded as one in a path.
 std::string whole_uri(std::string_view uri, const std::vector<OptionText>& parameters,
@@ -78,7 +88,8 @@ std::string whole_uri(std::string_view uri, const std::vector<OptionText>& param
 std::string_view UriTemplate::separators(Place place) {
   switch (place) {
     // A whole URI with its options: allowedSchemes is its guard.
-    case Place::start: return "";
+    case Place::start:
+    case Place::url: return "";
     case Place::path: return "?";
     case Place::host: return "";
     // The path is sent as written, so the server decodes the original value. Slashes are allowed;
@@ -130,13 +141,16 @@ std::optional<UriTemplate> UriTemplate::compile(std::string_view uri,
   for (size_t at = 0; at < text.size();) {
     size_t begin = text.find("${", at);
     if (begin == std::string::npos) begin = text.size();
-    if (begin > at) {
-      Piece literal{text.substr(at, begin - at), nullptr, Place::path};
-      if (before.find('?') == std::string::npos)
-        out.text_ += literal.literal.substr(0, literal.literal.find('?'));
-      before += literal.literal;
-      out.pieces_.push_back(std::move(literal));
+    std::string literal = text.substr(at, begin - at);
+    const bool in_address = before.find('?') == std::string::npos;
+    before += literal;
+    if (in_address) {
+      const size_t question = std::min(literal.find('?'), literal.size());
+      out.text_ += literal.substr(0, question);
+      if (question > 0) out.pieces_.push_back({literal.substr(0, question), nullptr});
+      if (!literal.erase(0, question).empty()) out.first_option_ = out.pieces_.size();
     }
+    if (!literal.empty()) out.pieces_.push_back({std::move(literal), nullptr});
     if (begin == text.size()) break;
     const size_t end = expression_end(text, begin);
     if (end == std::string::npos) {
@@ -148,6 +162,13 @@ std::optional<UriTemplate> UriTemplate::compile(std::string_view uri,
         compile_template(std::string_view(text).substr(begin, end - begin), where, context);
     if (!piece.expression) return std::nullopt;
     piece.place = place_of(before);
+    piece.literal = text.substr(begin, end - begin);
+    if (before.size() == scheme_of(before).size() + 1 &&
+        path_option(scheme_of(before), context) == "url")
+      piece.place = Place::url;
+    if (piece.place == Place::query &&
+        is_secret_option(scheme_of(before), option_of(before), context))
+      piece.secret_option = option_of(before);
     if (before.find('?') == std::string::npos) out.text_ += text.substr(begin, end - begin);
     out.fills_path_ = out.fills_path_ || piece.place != Place::query;
     if (piece.place == Place::query) out.filled_.emplace_back(option_of(before));
@@ -161,11 +182,40 @@ std::optional<UriTemplate> UriTemplate::compile(std::string_view uri,
   return out;
 }
 
+bool UriTemplate::chooses_server() const {
+  return std::ranges::any_of(pieces_, [this](const Piece& piece) {
+    // In a URL an option names no server, and neither does the path.
+    return piece.expression && piece.place != Place::url_path &&
+           (piece.place != Place::query || !is_web_address(text_));
+  });
+}
+
+// Only a whole URI without written options can bring its own. The query of any other URL is sent
+// as it is.
+std::string UriTemplate::join(std::string address, std::string_view options) const {
+  const bool whole = scheme_.empty() && options.empty();
+  const bool url = !whole && is_web_address(address);
+  if (url && !pieces_.empty() &&
+      (scheme_.empty() || pieces_[std::min<size_t>(1, pieces_.size() - 1)].place == Place::url))
+    address.resize(std::min(address.find('#'), address.size()));
+  const size_t question = address.find('?');
+  if (whole || question == std::string::npos) return address.append(options);
+  if (url) {
+    const std::string query = address.substr(question + 1);
+    address.resize(question + 1);
+    address.append(kOwnQuery).append("=");
+    append_escaped(address, query, separators(Place::query));
+  }
+  return options.empty() ? address : address.append("&").append(options.substr(1));
+}
+
 Result<std::string> UriTemplate::fill(const Exchange& exchange, const EvalScope& scope,
-                                      bool* split) const {
-  std::string out;
+                                      Notes* notes) const {
+  std::string address, options;
   bool upward = false;
-  for (const Piece& piece : pieces_) {
+  for (size_t i = 0; i < pieces_.size(); ++i) {
+    const Piece& piece = pieces_[i];
+    std::string& out = i < first_option_ ? address : options;
     if (!piece.expression) {
       out += piece.literal;
       continue;
@@ -177,16 +227,18 @@ Result<std::string> UriTemplate::fill(const Exchange& exchange, const EvalScope&
       return Error(ErrorKind::rejected, "a value in the host of a URL would end it",
                    "write the ':' or '/' after the host in the route, before the value");
     const bool slashes = piece.place == Place::url_path && text.find('/') != std::string::npos;
-    if (slashes && !escapes_slashes_ && split) *split = true;
+    if (slashes && !escapes_slashes_ && notes) notes->split = true;
+    if (notes && !piece.secret_option.empty())
+      notes->secrets.push_back({piece.secret_option, piece.literal, text});
     // Some servers decode a path before they resolve it.
     upward = upward ||
              (slashes && ("/" + text + "/").find("/../") != std::string::npos && escapes_slashes_);
     append_escaped(out, text, slashes && escapes_slashes_ ? "?#%/" : separators(piece.place));
   }
-  if (upward || upward_segments(out) > dots_)
+  if (upward || upward_segments(address) > dots_)
     return Error(ErrorKind::rejected, "a value in the URI of toD leads upward by '..'",
                  "let the message fill in a name, not a path");
-  return out;
+  return join(std::move(address), options);
 }
 
 }  // namespace drom

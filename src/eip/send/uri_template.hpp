@@ -29,15 +29,24 @@ class UriTemplate {
   bool fills_path() const { return fills_path_; }
   // True if an expression appears in the value of this option.
   bool fills_option(std::string_view name) const;
+  // True if a value can choose the server; else it stays within the path or query of a written one.
+  bool chooses_server() const;
+  struct Notes {
+    bool split = false;  // a `/` in a value has added a segment to the path of a URL
+    struct Secret {
+      std::string_view option, expression;
+      std::string value;
+    };
+    std::vector<Secret> secrets;  // that the message has filled in
+  };
   // Fails with `rejected` if a value escapes its folder, or with the error of an expression.
-  // `split` is set if a `/` in a value has added a segment to the path of a URL.
   Result<std::string> fill(const Exchange& exchange, const EvalScope& scope,
-                           bool* split = nullptr) const;
+                           Notes* notes = nullptr) const;
   // From here on, a value in the path of a URL stays within its segment. Load time.
   void escape_slashes() { escapes_slashes_ = true; }
 
  private:
-  enum class Place : uint8_t { start, path, host, url_path, query };
+  enum class Place : uint8_t { start, url, path, host, url_path, query };
   // The characters to escape in a value at this position.
   static std::string_view separators(Place place);
   static Place place_of(std::string_view before);
@@ -46,8 +55,12 @@ class UriTemplate {
     std::string literal;
     ExpressionPtr expression;  // null: literal
     Place place = Place::path;
+    std::string secret_option = {};  // that the expression fills; `literal` is then its text
   };
+  std::string join(std::string address, std::string_view options) const;
+
   std::vector<Piece> pieces_;
+  size_t first_option_ = SIZE_MAX;  // the piece that begins with the written `?`
   std::string text_;
   std::string scheme_;
   size_t dots_ = 0;  // ".." segments in the template itself

@@ -299,8 +299,8 @@ Step make_filter(const StepSpec& spec, const Config& config, BuildContext& conte
 }  // namespace
 
 void register_choice_step(Registry& registry) {
-  registry.add(StepInfo{"choice", choice_spec, make_choice, {.pure = true}});
-  registry.add(StepInfo{"filter", filter_spec, make_filter, {.pure = true}});
+  registry.add(StepInfo{"choice", choice_spec, make_choice, {.pure = true, .chooses = true}});
+  registry.add(StepInfo{"filter", filter_spec, make_filter, {.pure = true, .chooses = true}});
 }
 
 }  // namespace drom

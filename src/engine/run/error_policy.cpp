@@ -81,6 +81,7 @@ void blame_dead_letter_endpoint(Error& kept, const Error& failure) {
   if (!outage || failure.thrown || failure.blame == Blame::message) return;
   if (!kept.retryable()) kept.kind = ErrorKind::transient;
   kept.blame = Blame::nobody;
+  kept.destination = nullptr;
   kept.thrown = false;
   kept.retry_after = std::max(kept.retry_after, failure.retry_after);
 }

@@ -5,7 +5,9 @@
 #include <set>
 
 #include "machines/backoff.hpp"
+#include "model/attachment.hpp"
 #include "rt/fair_share.hpp"
+#include "rt/outside.hpp"
 #include "spi/forwarding.hpp"
 #include "spi/late_send.hpp"
 #include "spi/reports_reads.hpp"
@@ -21,11 +23,14 @@ constexpr size_t kTogetherMax = 256;
 constexpr size_t kOneKeyPart = 4;
 // The maximum is short, to resume soon after the source recovers.
 constexpr Backoff kSourceRetry{milliseconds(100), 2, milliseconds(2000)};
-constexpr milliseconds kQuietTime{1000};  // see ReportsReads
+constexpr milliseconds kQuietTime{1000};   // see ReportsReads
+constexpr milliseconds kStallReview{100};  // a full window looks for sends that have become slow
 
 Outcome outcome_of(const Exchange& exchange) {
   if (!exchange.failed()) return Outcome::done;
-  return exchange.error->kind == ErrorKind::cancelled ? Outcome::released : Outcome::failed;
+  const Error& error = *exchange.error;
+  return error.kind == ErrorKind::cancelled && !was_turned_back(error) ? Outcome::released
+                                                                       : Outcome::failed;
 }
 
 // A queue in memory would start an exchange that the shutdown has interrupted again and again.
@@ -83,6 +88,10 @@ async<> RouteLoop::run() {
                                    .together_max = kTogetherMax,
                                    .keyed = traits_.keyed,
                                    .pipelined = pipelined});
+  if (traits_.overtakes && runner_.chooses_destinations() && !pipelined && !sends_in_transactions())
+    destinations_ = std::make_shared<Destinations>(
+        Destinations::Options{runner_.id(), traits_.in_flight_max, !runner_.has_completions()},
+        runner_.counters(), s_.clock, s_.log, *changed_);
   if (held_) {
     ++workers_running_;
     s_.tasks.spawn(runner_.id(), settle_held());
@@ -161,6 +170,7 @@ void RouteLoop::prepare(Batch& batch) {
     exchange.serial = ++s_.serial;
     if (traits_.keyed) exchange.fix_order();
     if (exchange.created == WallTime()) exchange.created = now;
+    if (destinations_) attach(exchange, destinations_);
   }
   polls_.push_back({batch.front().serial, batch.back().serial});
   if (polls_.size() > kPollsKept) polls_.pop_front();
@@ -177,8 +187,9 @@ async<> RouteLoop::poll_until_stopped() {
     const bool apart = runner_.waits_for_scripts() && traits_.in_flight_max > 1 && !traits_.keyed;
     const bool together = runner_.batchwise() && !apart;
     ExchangeTransactions* const transactions = s_.transactions ? s_.transactions->keeper : nullptr;
+    if (destinations_) review_stalled();
     if (!window_.can_poll() || (held_ && held_->full() && !stopping_)) {
-      co_await changed_->wait(milliseconds::max());
+      co_await changed_->wait(destinations_ ? kStallReview : milliseconds::max());
       continue;
     }
     const bool in_turn = traits_.in_flight_max == 1;
@@ -287,14 +298,24 @@ async<> RouteLoop::run_in_turn(Batch batch) {
   }
 }
 
+void RouteLoop::review_stalled() {
+  window_.set_stalled(stalled_ = destinations_->stalled());
+  if (window_.has_next()) wake_worker();
+}
+
+bool RouteLoop::may_work() const {
+  return workers_busy_ < std::min(traits_.in_flight_max, kWorkersMax) + stalled_;
+}
+
 void RouteLoop::wake_worker() {
+  if (!may_work()) return;
   for (const auto& worker : workers_) {
     if (!worker->idle) continue;
     worker->idle = false;
     worker->alarm->ring();
     return;
   }
-  if (workers_.size() >= std::min(traits_.in_flight_max, kWorkersMax)) return;
+  if (workers_.size() >= std::min(traits_.in_flight_max, kWorkersMax) + stalled_) return;
   workers_.push_back(std::make_unique<Worker>());
   Worker* worker = workers_.back().get();
   worker->alarm = s_.clock.make_alarm();
@@ -313,13 +334,14 @@ async<> RouteLoop::work(Worker* worker) {
   };
   const Leave leave{*this};
   while (true) {
-    if (!window_.has_next() && to_recover_.empty() && late_.empty()) {
+    if (!may_work() || (!window_.has_next() && to_recover_.empty() && late_.empty())) {
       if (closing_) co_return;
       worker->idle = true;
       co_await worker->alarm->wait(milliseconds::max());
       worker->idle = false;
       continue;
     }
+    const Counted busy(workers_busy_);
     co_await run_next();
     co_await settle_pending();
   }
@@ -330,6 +352,7 @@ async<> RouteLoop::run_next() {
   if (!late_.empty()) co_return co_await run_next_late();
   Batch batch = window_.next();
   if (window_.pipelined()) changed_->ring();  // more may be polled
+  if (stalled_ > 0 && window_.has_next()) wake_worker();
   take_out(batch, [this](Exchange& exchange) {
     const bool back = gives_back(exchange);
     if (back) finish(std::move(exchange), Outcome::released);
@@ -433,8 +456,13 @@ async<bool> RouteLoop::settle(std::vector<Receipt> receipts) {
   if (traits_.internal && s_.stop.stopping()) fail_interrupted(receipts, runner_.id(), s_.log);
   if (held_) co_await held_->swap(receipts);
   RouteCounters& counters = runner_.counters();
+  std::vector<Error> at_destinations;
   for (const Receipt& receipt : receipts) {
-    switch (receipt.outcome) {
+    const Error* const error = receipt.exchange.error.get();
+    const bool turned_back = error && was_turned_back(*error);
+    if (destinations_ && error && error->destination && !turned_back)
+      at_destinations.push_back(*error);
+    switch (turned_back ? Outcome::released : receipt.outcome) {
       case Outcome::done: ++counters.completed; break;
       case Outcome::failed: ++counters.failed; break;
       case Outcome::released: ++counters.released; break;
@@ -446,6 +474,7 @@ async<bool> RouteLoop::settle(std::vector<Receipt> receipts) {
     s_.log.warn(runner_.id(),
                 "acknowledging to " + uri_ +
                     " failed, the source will deliver again: " + settled.error().message());
+  for (const Error& error : at_destinations) destinations_->judged(error);
   window_.settled(count);
   changed_->ring();
   co_return done;

@@ -16,6 +16,7 @@
 #include "engine/run/share_limit.hpp"
 #include "machines/keyed_window.hpp"
 #include "rt/task_group.hpp"
+#include "spi/destinations.hpp"
 #include "spi/exchange_transactions.hpp"
 
 namespace drom {
@@ -80,6 +81,8 @@ class RouteLoop {
   async<> settle_held();
   async<> return_held();
   void wake_worker();
+  bool may_work() const;
+  void review_stalled();
   void prepare(Batch& batch);
 
   LoopServices s_;
@@ -98,6 +101,8 @@ class RouteLoop {
   std::deque<Serials> polls_;
   std::unique_ptr<HeldMessages> held_;  // null unless messages wait in groups
   bool settling_held_ = false;
+  std::shared_ptr<Destinations> destinations_;  // null: all messages go the same way
+  size_t stalled_ = 0;
 
   // Worker pool.
   std::deque<RouteRunner::FailedSend> to_recover_;
@@ -106,6 +111,7 @@ class RouteLoop {
   std::vector<Receipt> finished_;
   bool settling_ = false;
   size_t workers_running_ = 0;
+  size_t workers_busy_ = 0;
   bool closing_ = false;
 };
 

@@ -36,6 +36,11 @@ class RouteRunner final : public RouteEntry {
   bool waits_for_scripts() const { return waits_for_scripts_; }
   void set_waits_for_scripts() { waits_for_scripts_ = true; }
 
+  // True if messages can go to different destinations (spi/destinations.hpp).
+  bool chooses_destinations() const { return chooses_destinations_; }
+  void set_chooses_destinations() { chooses_destinations_ = true; }
+  bool has_completions() const { return !completions_.empty(); }
+
   // Runs the batch to its end, error handling included.
   async<> run_batch(Batch& batch);
   // An exchange that failed or is late at the last step of a pipelining route.
@@ -84,6 +89,7 @@ class RouteRunner final : public RouteEntry {
   Probe* probe_ = nullptr;
   const AttemptHeader* attempt_header_ = nullptr;  // null: the source does not count
   bool waits_for_scripts_ = false;
+  bool chooses_destinations_ = false;
   bool keeps_original_ = false;
   bool keeps_arrivals_ = false;
 };

@@ -202,7 +202,7 @@ void LogRelay::put_back(uint64_t seq, Entry& e) {
 
 void LogRelay::fail(uint64_t seq, Entry& e, relay::Settled settled, SteadyTime now) {
   const RowVerdict verdict = judge(settled, 0, e.row.age, policy_, target_, now);
-  if (settled.kind == ErrorKind::not_connected) {
+  if (settled.unreachable()) {
     // The target is unreachable, which is not the row's fault. Keep the row and pause all delivery.
     put_back(seq, e);
     return;
@@ -212,6 +212,7 @@ void LogRelay::fail(uint64_t seq, Entry& e, relay::Settled settled, SteadyTime n
   how.attempts = verdict.counts ? 1 : 0;
   how.delay = verdict.delay;
   how.error = std::move(settled.error);
+  how.awaits = verdict.awaits;
   how.event = std::move(settled.event);
   const bool blocks = how.to != FailedMark::To::dead;
   hold(e, std::move(how));

@@ -76,6 +76,7 @@ struct Hold {
   std::string key;
   std::string event;
   List columns;  // only of rows without a row in the table
+  std::shared_ptr<Destination> awaits{};
 };
 
 // Events.

@@ -71,6 +71,7 @@ void OutboxRelay::add_to_buffer(RelayRow row, SteadyTime now) {
   if (policy_.ordering == Ordering::none) row.key.clear();
   if (policy_.ordering == Ordering::total) row.key = kOneKey;
   row.expires_at = expiry(now, row.expires_in);
+  if (room_.size() > 0) room_.remove(row.id);
   buffer_.push_back(std::move(row));
 }
 
@@ -88,8 +89,7 @@ void OutboxRelay::give_up_expired(RelayRow row, SteadyTime now) {
   mark.name = std::move(row.name);
   mark.fingerprint = row.fingerprint;
   ++load_[static_cast<size_t>(row.bucket)];
-  if (sent_.empty() && failed_.empty()) marks_since_ = now;
-  failed_.push_back(std::move(mark));
+  add_mark(std::move(mark), now);
 }
 
 // Must be true only if a Take returns a row, or the driver would spin.
@@ -203,7 +203,7 @@ void OutboxRelay::settle(relay::Settled settled, SteadyTime now) {
 void OutboxRelay::fail(relay::Settled settled, InFlight row, SteadyTime now) {
   const bool probe = !target_.paused(now);
   RowVerdict verdict = judge(settled, row.attempts, row.age, policy_, target_, now);
-  if (settled.kind == ErrorKind::not_connected) {
+  if (settled.unreachable()) {
     // All rows pause. Only the probes of a lasting outage are marked, so that the table shows why.
     if (!probe || !target_.paused(now + kLongPause)) {
       leave_bucket(row.bucket, now);
@@ -211,7 +211,9 @@ void OutboxRelay::fail(relay::Settled settled, InFlight row, SteadyTime now) {
     }
     verdict.delay = {};
   }
-  if (verdict.next == RowVerdict::Next::retry)
+  if (verdict.awaits)
+    verdict.delay = room_.delay(*verdict.awaits, now);
+  else if (verdict.next == RowVerdict::Next::retry)
     last_retry_at_ = std::max(last_retry_at_.value_or(now), now + verdict.delay);
   FailedMark mark;
   mark.id = settled.id;
@@ -226,8 +228,24 @@ void OutboxRelay::fail(relay::Settled settled, InFlight row, SteadyTime now) {
   mark.key = std::move(row.key);
   mark.name = std::move(row.name);
   mark.fingerprint = row.fingerprint;
+  mark.awaits = std::move(verdict.awaits);
+  add_mark(std::move(mark), now);
+}
+
+void OutboxRelay::add_mark(FailedMark mark, SteadyTime now) {
   if (sent_.empty() && failed_.empty()) marks_since_ = now;
   failed_.push_back(std::move(mark));
+}
+
+// The same mark without a delay makes a waiting row due. No read may run meanwhile: the row's next
+// outcome could share a statement with this mark.
+void OutboxRelay::call_waiting(SteadyTime now) {
+  for (FailedMark& mark : room_.call(now)) {
+    if (stopping_ || !lease_.owns(mark.bucket, mark.token) || !lease_.serves(mark.bucket)) continue;
+    mark.delay = {};
+    ++load_[static_cast<size_t>(mark.bucket)];
+    add_mark(std::move(mark), now);
+  }
 }
 
 bool OutboxRelay::denied() const {
@@ -295,6 +313,7 @@ void OutboxRelay::on(relay::DataAnswer answer, SteadyTime now, RelayEffects&) {
   for (const FailedMark& mark : trip.failed) {
     leave_bucket(mark.bucket, now);
     if (mark.to == FailedMark::To::retry) retry_at_ = std::min(retry_at_, now + mark.delay);
+    if (mark.awaits && mark.delay.count() > 0) room_.add(mark.awaits, mark.id, mark, now);
   }
   if (answer.refused > 0 || answer.went_back) lease_.check(now);
   if (trip.purge > 0) purge_at_ = now + (answer.purge_on ? policy_.purge_again : kPurgeEvery);
@@ -452,6 +471,7 @@ void OutboxRelay::plan(SteadyTime now, RelayEffects& out) {
     out.trip = std::move(request);
     return;
   }
+  call_waiting(now);
   const bool ahead = lease_.valid(now) && reads_ahead(now);
   const bool read = ahead || (lease_.valid(now) && now >= read_due());
   if (read || marks_due(now)) {
@@ -473,7 +493,7 @@ SteadyTime OutboxRelay::next_wake(SteadyTime now) const {
   if (!buffer_.empty() && target_.paused(now)) at = target_.paused_until();
   if (now < stalls_at()) at = std::min(at, stalls_at());
   if (trip_ != Trip::none || released_) return at;  // the answer is the next event
-  SteadyTime work = release_due() ? now : lease_.due();
+  SteadyTime work = release_due() ? now : std::min(lease_.due(), room_.next_call());
   if (!sent_.empty() || !failed_.empty()) work = std::min(work, marks_since_ + policy_.mark_delay);
   if (lease_.valid(now)) work = std::min(work, read_due());
   if (policy_.purge_max > 0 && lease_.valid(now) && lease_.serves(0) && !stopping_)

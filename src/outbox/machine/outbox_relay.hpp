@@ -32,6 +32,7 @@
 #include "machines/backoff.hpp"
 #include "machines/bucket_lease.hpp"
 #include "machines/target_watch.hpp"
+#include "machines/waiting_room.hpp"
 #include "outbox/machine/growing_window.hpp"
 #include "outbox/machine/verdict.hpp"
 
@@ -133,6 +134,7 @@ struct FailedMark {
   std::string event;
   std::string name = {};
   int64_t fingerprint = 0;
+  std::shared_ptr<Destination> awaits{};  // the row is marked again when that can take it
 };
 
 struct ReadRequest {
@@ -215,6 +217,8 @@ class OutboxRelay {
 
   void settle(relay::Settled settled, SteadyTime now);
   void fail(relay::Settled settled, InFlight row, SteadyTime now);
+  void add_mark(FailedMark mark, SteadyTime now);
+  void call_waiting(SteadyTime now);
   void leave_bucket(int bucket, SteadyTime now);
   void drop_undone();
   void take_rows(std::vector<RelayRow> rows, const ReadRequest& read, SteadyTime now);
@@ -271,6 +275,7 @@ class OutboxRelay {
   SteadyTime purge_at_ = SteadyTime::min();
 
   TargetWatch target_;
+  WaitingRoom<int64_t, FailedMark> room_;
   bool stopping_ = false;
   bool released_ = false;
 };

@@ -12,6 +12,7 @@ relay::Settled relay::Settled::failure(int64_t id, const Error& error) {
   out.blame = error.thrown ? Blame::message : error.blame;
   out.status = error.status;
   out.type = error.type;
+  out.destination = error.destination;
   return out;
 }
 
@@ -26,6 +27,7 @@ RowVerdict judge(const relay::Settled& settled, int attempts, milliseconds age,
   error.retry_after = settled.retry_after;
   error.blame = settled.blame;
   error.status = settled.status;
+  error.destination = settled.destination;
   const RetryRules rules{.attempts_max = policy.attempts_max,
                          .age_max = policy.age_max,
                          .backoff = policy.retry,
@@ -36,7 +38,7 @@ RowVerdict judge(const relay::Settled& settled, int attempts, milliseconds age,
   const MessageState row{settled.id, attempts, age};
   const Verdict verdict = judge(error, row, rules, target, now, settled.dice);
   if (!verdict.give_up || policy.on_exhausted == OnExhausted::block)
-    return {.counts = verdict.counts, .delay = verdict.delay};
+    return {.counts = verdict.counts, .delay = verdict.delay, .awaits = verdict.awaits};
   const bool parks = policy.on_exhausted == OnExhausted::park;
   return {.next = parks ? RowVerdict::Next::parked : RowVerdict::Next::dead};
 }

@@ -41,8 +41,11 @@ struct Settled {
   uint16_t status = 0;
   std::string type;
   bool kills = false;  // the row was not tried, because it has killed the process too often
+  std::shared_ptr<Destination> destination{};
 
   static Settled failure(int64_t id, const Error& error);
+  // True if all rows must wait.
+  bool unreachable() const { return kind == ErrorKind::not_connected && !destination; }
   // True if the row is not at fault, regardless of the outcome of other rows.
   bool denied() const { return kind == ErrorKind::denied || blame == Blame::nobody; }
 };
@@ -53,6 +56,7 @@ struct RowVerdict {
   Next next = Next::retry;
   bool counts = true;  // as an attempt
   milliseconds delay{0};
+  std::shared_ptr<Destination> awaits{};
 };
 
 // Judges a row that has failed `attempts` times before and is `age` old.

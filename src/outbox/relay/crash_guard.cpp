@@ -14,7 +14,6 @@ constexpr size_t kRowsMax = 4096;
 // A suspect can belong to another relay, so only so many other rows run alone to find it.
 constexpr size_t kOthersAloneMax = 64;
 constexpr milliseconds kNoteLife = std::chrono::hours(24);
-constexpr milliseconds kTurnPoll{20};
 constexpr int64_t kRowMask = 0x7fffffff;  // the column `bucket` holds the row
 
 // A tableless event has no row id.
@@ -63,7 +62,7 @@ async<Result<std::set<int>>> unreleased_buckets(sql::Database& database, std::st
 CrashGuard::CrashGuard(const OutboxServices& services, const std::string& table)
     : database_(services.database),
       clock_(services.clock),
-      turns_(services.turns),
+      gate_(services.turns ? *services.turns : own_gate_),
       bare_(table + ":started"),
       resource_(bare_) {}
 
@@ -90,8 +89,7 @@ async<> CrashGuard::arm() {
   }
   rows_left_ = kRowsMax;
   alone_left_ = suspects_.size() + kOthersAloneMax;
-  armed_at_ = clock_.steady();
-  until_ = armed_at_ + kArmedFor;
+  until_ = clock_.steady() + kArmedFor;
   co_await erase_notes(std::move(expired));
 }
 
@@ -127,12 +125,10 @@ std::string CrashGuard::set_aside(const Batch& batch) {
 async<bool> CrashGuard::admit(const Batch& batch, std::function<bool()> gives_way) {
   const int64_t row = row_of(batch.front());
   while (suspects_.contains(row)) {
-    if (clock_.steady() >= armed_at_ + calm_time(crashes_of(row))) {
-      if (turns_ && !turn_) turn_ = turns_->take();
-      if (turn_ || !turns_) break;
-    }
+    if (!turn_) turn_ = gate_.admit(crashes_of(row), clock_.steady()).turn;
+    if (turn_) break;
     if (gives_way()) co_return false;
-    co_await clock_.sleep(kTurnPoll);
+    co_await clock_.sleep(CrashGate::kTurnPoll);
   }
   co_return true;
 }

@@ -56,16 +56,16 @@ class CrashGuard {
 
   sql::Database& database_;
   Clock& clock_;
-  SuspectTurn* turns_;  // null: this relay is the only source
+  CrashGate own_gate_;  // if this relay is the only source
+  CrashGate& gate_;
   std::string bare_, resource_;
   std::map<int64_t, int64_t> crashes_;   // by row, as loaded
   std::set<int64_t> suspects_;           // rows that must run alone and have not been seen
   std::map<uint64_t, int64_t> running_;  // delivery -> row
   std::vector<int64_t> set_aside_;
-  SuspectTurn::Held turn_;
+  CrashGate::Held turn_;
   size_t rows_left_ = 0;
   size_t alone_left_ = 0;
-  SteadyTime armed_at_{};
   SteadyTime until_{};
   bool alone_ = false;  // rows start one at a time
 };

@@ -113,7 +113,7 @@ INSTANTIATE_TEST_SUITE_P(Places, CrashGuardDb, ::testing::ValuesIn(places()), pl
 
 class CrashGuardLogDb : public LogModeDb {
  protected:
-  SuspectTurn turns;
+  CrashGate turns;
 };
 
 // The held row gets the turn first, and reaches the route only through the relay of the log.

@@ -79,6 +79,7 @@ class RelayDriver final : public Consumer, public HoldAware, public Monitored {
       return traits;
     }
     traits.unsettled_max = r_.options.window;
+    traits.overtakes = true;
     traits.window = std::max(r_.options.window, r_.options.policy.window.max);
     return traits;
   }
@@ -141,7 +142,7 @@ class RelayDriver final : public Consumer, public HoldAware, public Monitored {
       ours.rows.push_back(
           settled_row(static_cast<int64_t>(delivery & ~kTag), receipt, r_.rng.next()));
       relay::Settled& row = ours.rows.back();
-      if (row.retry_after)
+      if (row.retry_after && row.kind != ErrorKind::cancelled)
         row.error +=
             retry_after_note(*row.retry_after, r_.options.policy.retry.maximum, r_.clock.wall());
       if (held_) held_->log_row_settled(row.fate == relay::Fate::done);

@@ -81,7 +81,8 @@ void HeldRows::add(Receipt receipt, std::vector<Receipt>& to) {
   const std::string key = receipt.exchange.key;
   const bool done = receipt.outcome == Outcome::done;
   auto& error = receipt.exchange.error;
-  if (error && error->blame == Blame::suspect && std::exchange(target_works_, false))
+  if (error && !error->destination && error->blame == Blame::suspect &&
+      std::exchange(target_works_, false))
     error->blame = Blame::message;
   to.push_back(std::move(receipt));
   const auto part = out_.find(key);

@@ -29,6 +29,7 @@ std::vector<FailedMark> failures(const LogTrip& trip) {
     row.attempts = hold.attempts;
     row.delay = hold.delay;
     row.error = hold.error;
+    row.awaits = hold.awaits;
   }
   return out;
 }

@@ -70,7 +70,9 @@ void RelayMonitor::await_retry(const FailedMark& row) {
     retry_by_ = std::max(retry_by_, std::optional(clock_.steady() + row.delay + silence_max_));
 }
 
+// The outage of one destination is in the log already, and leaves the relay ready.
 void RelayMonitor::failed(const FailedMark& row) {
+  if (row.awaits) return progress.progressed(clock_.steady());
   (held ? held : this)->await_retry(row);
   if (!row.denied) ++stats.failed;
   if (row.to == FailedMark::To::dead) ++stats.dead;

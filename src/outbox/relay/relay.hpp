@@ -79,7 +79,7 @@ struct OutboxServices : Shard {
   SampleBoard* board = nullptr;  // null: the relay publishes no metrics
   RelayModes* modes = nullptr;
   Distributors* distributors = nullptr;
-  SuspectTurn* turns = nullptr;
+  CrashGate* turns = nullptr;
 };
 
 std::unique_ptr<Producer> make_producer(const OutboxServices& services,

@@ -84,7 +84,7 @@ void RelayNews::settled(const relay::SettledAll& rows) {
   sent_ = false;
   for (const relay::Settled& row : rows.rows) {
     sent_ = sent_ || row.fate == relay::Fate::done;
-    if (row.fate == relay::Fate::failed) failure_ = row.error;
+    if (row.fate == relay::Fate::failed && row.kind != ErrorKind::cancelled) failure_ = row.error;
   }
 }
 

@@ -54,6 +54,11 @@ class Survey {
   void look_at_route(const Answer& route) {
     const std::string state = route["state"].text();
     const std::string trouble = route["trouble"].text();
+    for (const Answer& name : route["setAside"].items())
+      concerns.push_back({"route",
+                          route["id"].text(),
+                          name.text() + " is set aside",
+                          {"it has killed the process again and again, and stays in its source"}});
     if (trouble.empty() && state != "failed" && state != "suspended") return;
     Concern concern{
         "route", route["id"].text(),

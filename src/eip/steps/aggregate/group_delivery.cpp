@@ -38,7 +38,7 @@ Courier::Courier(const Options& options, const durable::AggregationRepository& r
       holders_(Holders::of(context)),
       route_(RouteGraph::current(context)),
       woken_(std::move(woken)),
-      dispatcher_(store_, recovery_, context.shared<SuspectTurn>(std::make_shared<SuspectTurn>),
+      dispatcher_(store_, recovery_, context.shared<CrashGate>(std::make_shared<CrashGate>),
                   context.shard(), !options.parallel),
       task_(repository_task({.round = [this] { return round(); },
                              .wait = [this](milliseconds limit) { return wait(limit); },

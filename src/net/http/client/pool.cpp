@@ -40,7 +40,7 @@ void ConnectionPool::occupy(Host& host, uint64_t caller) {
 
 // Passes the slot to the first waiter that can use it, and a spare one to the next of this caller.
 void ConnectionPool::release(Host& host, uint64_t caller) {
-  --host.by_caller_[caller];
+  if (--host.by_caller_[caller] == 0) host.by_caller_.erase(caller);
   --host.busy_;
   --busy_;
   for (Waiter* waiter : waiting_) {

@@ -1,0 +1,203 @@
+#include "spi/destinations.hpp"
+
+#include "machines/verdict.hpp"
+
+namespace drom {
+namespace {
+
+constexpr milliseconds kSlow{250};
+// Sends to slow destinations, running or queued, that a source can have beside its own places.
+constexpr size_t kStalledMax = 256;
+constexpr size_t kEntriesKept = 16'384;
+
+}  // namespace
+
+// A send that holds a place, or waits for one. It leaves also when it is cancelled.
+class Destinations::Visit {
+ public:
+  Visit(Destinations& all, EntryPtr at) : all_(all), at_(std::move(at)) {
+    all_.change(*at_, 0, 1, at_->slow);
+  }
+  Visit(const Visit&) = delete;
+  ~Visit() {
+    if (young_) all_.young_.erase(*young_);
+    bool slow = at_->slow;
+    if (const SteadyTime now = all_.clock_.steady(); began_ && now < *began_ + kSlow) {
+      at_->quick_at = now;
+      slow = false;
+    } else if (began_) {
+      slow = slow || at_->quick_at + kSlow <= now;
+    }
+    all_.change(*at_, began_ ? -1 : 0, began_ ? 0 : -1, slow);
+    at_->line.ring_all();
+  }
+
+  void begin() {
+    began_ = all_.clock_.steady();
+    all_.change(*at_, 1, -1, at_->slow);
+    watch(*began_);
+  }
+  // One send that hangs among quick ones does not make the destination slow.
+  bool review(SteadyTime now) {
+    if (now < review_at_) return false;
+    all_.young_.erase(*young_);
+    young_.reset();
+    if (at_->quick_at + kSlow <= now)
+      all_.change(*at_, 0, 0, true);
+    else
+      watch(now);
+    return true;
+  }
+
+ private:
+  void watch(SteadyTime now) {
+    review_at_ = now + kSlow;
+    young_ = all_.young_.insert(all_.young_.end(), this);
+  }
+
+  Destinations& all_;
+  EntryPtr at_;
+  std::optional<SteadyTime> began_;
+  SteadyTime review_at_{};
+  std::optional<std::list<Visit*>::iterator> young_;
+};
+
+void Destinations::change(Entry& entry, int running, int queued, bool slow) {
+  if (entry.slow && entry.load() > 0) {
+    --slow_count_;
+    slow_load_ -= entry.load();
+  }
+  entry.running += static_cast<size_t>(running);
+  entry.queued += static_cast<size_t>(queued);
+  entry.slow = slow && o_.places > 1;
+  if (entry.slow && entry.load() > 0) {
+    ++slow_count_;
+    slow_load_ += entry.load();
+    freed_.ring();
+  }
+  const size_t share = std::max(kStalledMax / 2, o_.places) / std::max<size_t>(slow_count_, 1);
+  entry.places = entry.slow ? std::clamp<size_t>(share, 1, o_.places) : SIZE_MAX;
+}
+
+size_t Destinations::stalled() {
+  const SteadyTime now = clock_.steady();
+  while (!young_.empty() && young_.front()->review(now)) continue;
+  // The sends that began before their destination was known to be slow exceed its share.
+  return std::min(slow_load_, std::max(kStalledMax, 2 * o_.places) + o_.places);
+}
+
+Destinations::EntryPtr Destinations::find(const std::string& key) const {
+  const auto found = key.empty() ? entries_.end() : entries_.find(key);
+  return found == entries_.end() ? nullptr : found->second;
+}
+
+Destinations::EntryPtr Destinations::entry(const std::string& key, const std::string& shown) {
+  if (EntryPtr known = find(key)) return known;
+  if (entries_.size() >= std::max(sweep_at_, kEntriesKept)) sweep();
+  const EntryPtr& made = entries_[key] = std::make_shared<Entry>();
+  made->shown = shown;
+  return made;
+}
+
+// Forgets the destinations that no send and no waiting message refers to.
+void Destinations::sweep() {
+  std::erase_if(entries_, [this](const auto& one) {
+    if (one.second.use_count() > 1) return false;
+    if (one.second->told) --counters_.destinations_down;
+    return true;
+  });
+  sweep_at_ = 2 * entries_.size();
+}
+
+void Destinations::turn_back(Exchange& exchange, const EntryPtr& at, const std::string& why) const {
+  Error error(ErrorKind::cancelled, "waits for " + at->shown + ", which " + why);
+  const SteadyTime now = clock_.steady();
+  error.retry_after =
+      std::chrono::ceil<milliseconds>(std::max(now + kSlow, at->watch.paused_until()) - now);
+  error.destination = at;
+  exchange.fail(std::move(error));
+  exchange.error_exhausted = true;
+}
+
+bool Destinations::admit(Exchange& exchange, const EntryPtr& server, const EntryPtr& url) {
+  for (const EntryPtr* const one : {&server, &url}) {
+    if (!*one || !(*one)->down() || (*one)->watch.allowed((*one)->running, clock_.steady()) > 0)
+      continue;
+    turn_back(exchange, *one, "is down: " + (*one)->failure);
+    return false;
+  }
+  if (server) server->watch.went(1);
+  if (url) url->watch.went(1);
+  return true;
+}
+
+async<> Destinations::send(const Address& to, SendWay way, Producer& producer, Batch& batch,
+                           Scope& scope) {
+  const EntryPtr server =
+      way.chooses_server ? entry(to.server, to.url.empty() ? to.shown : to.server) : nullptr;
+  const EntryPtr url = to.url_is_receiver ? entry(to.url, to.shown) : find(to.url);
+  for (const EntryPtr* const one : {&server, &url})
+    if (*one) (*one)->arrived();
+  const EntryPtr& host = to.url_is_receiver ? url : server;
+  std::optional<Visit> visit;
+  if (host && batch.size() == 1) {
+    if (host->room() == 0 && way.repeats_nothing && o_.turns_back)
+      co_return turn_back(batch.front(), host, "is slow");
+    visit.emplace(*this, host);
+    while (host->running >= host->places) co_await host->line.wait(clock_, milliseconds::max());
+  }
+  // Once one is turned back, so are all behind it.
+  size_t admitted = 0;
+  for (Exchange& exchange : batch)
+    if (admit(exchange, server, url)) ++admitted;
+  if (admitted == 0) co_return;
+  const auto rest = batch.begin() + static_cast<std::ptrdiff_t>(admitted);
+  Batch turned(std::make_move_iterator(rest), std::make_move_iterator(batch.end()));
+  batch.erase(rest, batch.end());
+  if (visit) visit->begin();
+  co_await producer.run(batch, scope);
+  for (Exchange& exchange : batch) note(exchange, to, server);
+  std::ranges::move(turned, std::back_inserter(batch));
+}
+
+// A server that cannot be reached fails all its URLs. An answer concerns the URL alone if that is a
+// receiver, or if it fails for a second message.
+void Destinations::note(Exchange& exchange, const Address& to, const EntryPtr& server) {
+  if (!exchange.failed()) {
+    if (server) works(*server);
+    if (const EntryPtr url = find(to.url)) works(*url);
+    return;
+  }
+  Error& error = *exchange.error;
+  if (error.kind == ErrorKind::cancelled) return;
+  EntryPtr blamed = server;
+  if (!to.url.empty() && error.kind != ErrorKind::not_connected) {
+    const EntryPtr url = entry(to.url, to.shown);
+    const auto message = static_cast<uint64_t>(message_number(exchange.key) ^
+                                               message_number(exchange.message.body.to_text())) |
+                         1U;
+    if (url->failing == 0) url->receiver = to.url_is_receiver;
+    url->receiver = url->receiver || (url->failing != 0 && url->failing != message);
+    url->failing = message;
+    if (url->receiver) blamed = url;
+    if (url->receiver && server) server->watch.passed(clock_.steady());
+  }
+  if (blamed) blamed->failure = error.what;
+  error.destination = std::move(blamed);
+}
+
+void Destinations::works(Entry& entry) {
+  entry.watch.sent(clock_.steady());
+  if (entry.down() || !std::exchange(entry.told, false)) return;
+  --counters_.destinations_down;
+  log_.info(o_.route, entry.shown + " works again");
+}
+
+void Destinations::judged(const Error& error) {
+  auto& entry = static_cast<Entry&>(*error.destination);
+  if (!entry.down() || std::exchange(entry.told, true)) return;
+  ++counters_.destinations_down;
+  log_.warn(o_.route, "messages for " + entry.shown + " wait, others go on: " + error.message());
+}
+
+}  // namespace drom

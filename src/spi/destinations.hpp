@@ -1,0 +1,88 @@
+// The destinations of one source, if its messages choose among several. A send to one that is down
+// is not made, and the message goes back to the source to wait. Sends to a slow one have places of
+// their own and leave those of the source free. Owned by the route loop, which attaches it to each
+// exchange; event loop thread only.
+#pragma once
+
+#include <list>
+#include <unordered_map>
+
+#include "drom/spi/endpoint.hpp"
+#include "machines/destination.hpp"
+#include "observe/counters.hpp"
+#include "rt/wait_list.hpp"
+#include "spi/deliveries.hpp"
+
+namespace drom {
+
+// Where a producer sends to.
+struct Address {
+  std::string server;      // host and port of a URL, or the whole endpoint
+  std::string url = {};    // empty: it is no URL. Can hold secrets
+  std::string shown = {};  // for the log
+  // The URL is a receiver of its own, as with a webhook. Else it can name one message's resource.
+  bool url_is_receiver = false;
+};
+
+// True if the message was not sent, because its destination cannot take it now. The kind
+// `cancelled` passes every error handler.
+inline bool was_turned_back(const Error& error) {
+  return error.kind == ErrorKind::cancelled && error.destination;
+}
+
+class Destinations {
+ public:
+  struct Options {
+    std::string route;
+    size_t places = 1;        // of the source, and so of each destination
+    bool turns_back = false;  // a run that ends at its first send leaves no trace
+  };
+  // `freed` is rung when stalled() may have grown.
+  Destinations(Options options, RouteCounters& counters, Clock& clock, Log& log, Alarm& freed)
+      : o_(std::move(options)), counters_(counters), clock_(clock), log_(log), freed_(freed) {}
+  Destinations(const Destinations&) = delete;
+  ~Destinations() { counters_.destinations_down = 0; }
+
+  // Runs `producer`, and names the destination in the errors.
+  async<> send(const Address& to, SendWay way, Producer& producer, Batch& batch, Scope& scope);
+  // The sends that take no place of the source. It changes with time.
+  size_t stalled();
+  // Call when the source has judged this failure. Logs the begin of an outage.
+  void judged(const Error& error);
+
+ private:
+  struct Entry : Destination {
+    std::string shown;
+    std::string failure;  // the last one
+    WaitList line;
+    SteadyTime quick_at = SteadyTime::min();  // when a send last ended in good time
+    uint64_t failing = 0;                     // names the message that failed last
+    bool receiver = true;                     // false: only one message has failed at this URL
+    bool slow = false;
+    bool told = false;  // its outage is in the log
+  };
+  using EntryPtr = std::shared_ptr<Entry>;
+  class Visit;
+
+  EntryPtr entry(const std::string& key, const std::string& shown);
+  EntryPtr find(const std::string& key) const;
+  void sweep();
+  bool admit(Exchange& exchange, const EntryPtr& server, const EntryPtr& url);
+  void turn_back(Exchange& exchange, const EntryPtr& at, const std::string& why) const;
+  void note(Exchange& exchange, const Address& to, const EntryPtr& server);
+  void works(Entry& entry);
+  void change(Entry& entry, int running, int queued, bool slow);
+
+  Options o_;
+  RouteCounters& counters_;
+  Clock& clock_;
+  Log& log_;
+  Alarm& freed_;
+  std::unordered_map<std::string, EntryPtr> entries_;
+  size_t sweep_at_ = 0;
+  std::list<Visit*> young_;  // running sends, by the time at which they become slow
+  size_t slow_count_ = 0;    // slow destinations with a load
+  size_t slow_load_ = 0;
+};
+
+}  // namespace drom

@@ -1,0 +1,144 @@
+"""A receiver that is down or slow holds up only its own messages, at every source. Argument: the program `drom`."""
+import collections
+import http.server
+import sys
+import tempfile
+import threading
+import unittest
+
+from service import free_port
+from sources import Service
+from topology import until
+
+WEBHOOK = '- toD: "webhook:http://127.0.0.1:%(port)s/${body.substring(0, 3)}?allowPrivateAddresses=true&timeout=10m"'
+CHOICE = """- choice:
+    when: [ { simple: "${body} startsWith 'bad'", steps: [ { to: "http://127.0.0.1:%(other)s/bad?resilience=none" } ] } ]
+    otherwise: { steps: [ { to: "http://127.0.0.1:%(port)s/fit" } ] }"""
+BAD = [f"bad{key}-{number}" for number in range(3) for key in range(40)]
+FIT = [f"fit{key}-{number}" for number in range(3) for key in range(10)]
+
+
+class Receiver(http.server.ThreadingHTTPServer):
+    """Until `healed` is set, the path /bad gets the status `trouble`, or no answer if that is None."""
+    request_queue_size = 256
+
+    def __init__(self, test, trouble, port=0):
+        super().__init__(("127.0.0.1", port), Handler)
+        self.trouble, self.healed, self.got, self.refused = trouble, threading.Event(), [], 0
+        threading.Thread(target=self.serve_forever, args=(0.02,), daemon=True).start()
+        for cleanup in self.server_close, self.shutdown, self.healed.set:
+            test.addCleanup(cleanup)
+
+
+class Handler(http.server.BaseHTTPRequestHandler):
+    def do_POST(self):
+        server, text = self.server, self.rfile.read(int(self.headers["Content-Length"])).decode()
+        sick = self.path == "/bad" and not server.healed.is_set()
+        server.refused += sick
+        if sick and not server.trouble:
+            server.healed.wait()
+        if not (sick and server.trouble):
+            server.got.append(text)
+        self.send_response(server.trouble if sick and server.trouble else 200)
+        self.send_header("Content-Length", "0")
+        self.end_headers()
+
+    def log_message(self, *_):
+        pass
+
+
+class Destinations(unittest.TestCase):
+    def start(self, name, steps, trouble, options=""):
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="drom-system-"))
+        self.receiver, self.other = Receiver(self, trouble), free_port()
+        steps = "- log: RUN ${body}\n" + steps % {"port": self.receiver.server_port, "other": self.other}
+        self.service = Service(self, name, folder, steps, options)
+        self.log = self.service.engine.log
+
+    def others_pass(self, noticed):
+        self.service.send(BAD)
+        until(noticed, "the trouble")
+        self.service.send(FIT)
+        until(lambda: len(self.receiver.got) >= len(FIT), "the messages of the healthy receiver")
+        self.assertCountEqual(self.receiver.got, FIT)
+
+    def all_arrive(self, got, ordered=True):
+        until(lambda: len(got()) >= len(BAD + FIT), "the messages that have waited")
+        self.assertCountEqual(got(), BAD + FIT)
+        by_key = collections.defaultdict(list)
+        for text in got():
+            by_key[text.partition("-")[0]].append(text)
+        self.assertTrue(not ordered or all(texts == sorted(texts) for texts in by_key.values()), by_key)
+
+    def down(self, name, ordered=True, options=""):
+        self.start(name, WEBHOOK, 503, options)
+        self.others_pass(lambda: "/bad wait, others go on" in self.log())
+        self.assertIn('drom_route_destinations_down{route="take"} 1', self.service.engine.page("/metrics")[1])
+        self.assertTrue(self.service.engine.ready())
+        self.receiver.healed.set()
+        self.all_arrive(lambda: self.receiver.got, ordered)
+        self.assertIn("/bad works again", self.log())
+
+    def slow(self, name, ordered=True, options=""):
+        self.start(name, WEBHOOK, None, options)
+        self.others_pass(lambda: self.receiver.refused)
+        self.receiver.healed.set()
+        self.all_arrive(lambda: self.receiver.got, ordered)
+
+
+class Local(Destinations):
+    def test_outbox(self):
+        self.down("outbox")
+        self.assertLess(self.receiver.refused, len(BAD))
+        self.slow("outbox", options="&maxInFlight=4")
+
+    def test_queue(self):
+        self.down("seda")
+        self.slow("seda")
+
+    def test_files_and_rows(self):
+        self.down("file", ordered=False, options="&retryDelay=50ms")
+        self.down("sql", ordered=False, options="&maxMessagesPerPoll=20")
+
+    def test_choice_between_two_services(self):
+        self.start("outbox", CHOICE, None)
+        self.others_pass(lambda: "cannot connect" in self.log())
+        (late := Receiver(self, None, self.other)).healed.set()
+        self.all_arrive(lambda: self.receiver.got + late.got)
+
+    def test_split_serves_the_other_parts(self):
+        self.start("outbox", '- split: { tokenize: "-", steps: [ { ' + WEBHOOK[2:] + " } ] }", 503)
+        self.service.send(f"bad{key}-fit{key}" for key in range(100))
+        until(lambda: len(set(self.receiver.got)) == 100, "the second part of each message")
+
+    def test_a_slow_receiver_repeats_no_earlier_effect(self):
+        self.start("outbox", "- to: \"sql:INSERT INTO work (text) VALUES ('once')\"\n" + WEBHOOK, None, "&maxInFlight=2")
+        self.service.send(BAD)
+        until(lambda: self.log().count("RUN") > 4, "more messages than the receiver has places")
+        self.receiver.healed.set()
+        until(lambda: len(self.receiver.got) == len(BAD), "all messages")
+        self.assertEqual(self.log().count("RUN"), len(BAD))
+
+
+class Nats(Destinations):
+    def test_stream(self):
+        self.down("nats")
+        self.slow("nats")
+
+
+class SharedServers(Destinations):
+    def test_outbox_on_postgres(self):
+        for mode in "claim", "log":
+            self.down("postgres", options=f"&mode={mode}")
+            self.slow("postgres", options=f"&mode={mode}&maxInFlight=4")
+
+    def test_kafka(self):
+        self.slow("kafka")
+
+    def test_rabbitmq(self):
+        self.down("rabbitmq", ordered=False)
+        self.slow("rabbitmq", ordered=False)
+
+
+if __name__ == "__main__":
+    unittest.main(argv=sys.argv[:1] + sys.argv[2:])
