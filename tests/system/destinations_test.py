@@ -132,9 +132,6 @@ class SharedServers(Destinations):
             self.down("postgres", options=f"&mode={mode}")
             self.slow("postgres", options=f"&mode={mode}&maxInFlight=4")
 
-    def test_kafka(self):
-        self.slow("kafka")
-
     def test_rabbitmq(self):
         self.down("rabbitmq", ordered=False)
         self.slow("rabbitmq", ordered=False)

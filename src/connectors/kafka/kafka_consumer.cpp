@@ -7,7 +7,6 @@
 #include "connectors/kafka/kafka_message.hpp"
 #include "connectors/kafka/kafka_serde.hpp"
 #include "spi/capabilities.hpp"
-#include "spi/destinations.hpp"
 #include "spi/redelivering.hpp"
 #include "spi/reports_reads.hpp"
 #include "spi/source_failures.hpp"
@@ -67,7 +66,6 @@ class KafkaConsumer final : public Consumer,
     traits.in_flight_max = options.consumers;
     traits.poll_max = std::min({kPollMax, options.poll_max, options.window});
     traits.window = options.window;
-    traits.overtakes = !transactions_->wanted();
     return traits;
   }
 
@@ -304,7 +302,7 @@ class KafkaConsumer final : public Consumer,
     if (asked) failures_.failed(id, error);
     if (fate == Fate::done && !failures_.empty()) failures_.succeeded(id);
     subscription_.settle(handle, fate,
-                         logs && !(error && was_turned_back(*error)) ? error : nullptr,
+                         logs ? error : nullptr,
                          asked ? failures_.due(id) : SteadyTime::min());
   }
 

@@ -59,9 +59,11 @@ spec:
             {{- range .Values.args }}
             - {{ . | quote }}
             {{- end }}
-          {{- with .Values.env }}
-          env: {{- toYaml . | nindent 12 }}
-          {{- end }}
+          env:
+            - { name: DROM_STATE_DIR, value: /tmp }
+            {{- with .Values.env }}
+            {{- toYaml . | nindent 12 }}
+            {{- end }}
           {{- if or .Values.secretEnv .Values.envFrom }}
           envFrom:
             {{- if .Values.secretEnv }}
