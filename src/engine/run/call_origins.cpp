@@ -39,7 +39,10 @@ std::string CallOrigins::source_id(const Message& message) const {
     text = reader_;
     const auto add = [&](const std::string& name) {
       const auto header = std::ranges::find_if(message.headers, [&](const Headers::Entry& entry) {
-        return entry.origin == HeaderOrigin::route && iequals(entry.first, name);
+        // No sender can supply a header of the engine, whatever origin its source gives it.
+        const bool own = entry.origin == HeaderOrigin::route ||
+                         (entry.origin == HeaderOrigin::answer && is_engine_header(name));
+        return own && iequals(entry.first, name);
       });
       if (header == message.headers.end()) return false;
       const std::string id = header->second.to_text();
