@@ -153,7 +153,9 @@ class OAuthProvider final : public Provider {
         has_header_injection(token->raw()))
       return strange;
     const Value* type = object->find("token_type");
-    if (type && !iequals(type->raw(), "bearer")) return strange;
+    // Servers call bearer tokens BearerToken, jwt-bearer and more. These types need a proof.
+    for (const std::string_view other : {"mac", "DPoP", "pop", "N_A"})
+      if (type && iequals(type->raw(), other)) return strange;
     milliseconds lifetime = options_.lifetime;
     if (const Value* expires = object->find("expires_in"))
       if (const auto seconds = expires->to_int())

@@ -130,6 +130,16 @@ TEST_F(HttpOAuth, TriesAgainWhenThereIsNoTokenNow) {
   EXPECT_EQ(tokens.requests.size(), 2u);
 }
 
+TEST_F(HttpOAuth, TakesABearerTokenUnderAnotherName) {
+  for (const std::string type : {"BearerToken", "jwt-bearer", "access_token"}) {
+    ScriptedServer& tokens =
+        serve({answer(200, "", R"({"access_token":"a","token_type":")" + type + "\"}")});
+    ScriptedServer& server = serve({answer(200)});
+    EXPECT_TRUE(send_to(server, oauth(tokens)).running()) << type;
+    EXPECT_EQ(header(server.requests.at(0), "Authorization"), "Bearer a");
+  }
+}
+
 TEST_F(HttpOAuth, TakesNoTokenThatIsNone) {
   ScriptedServer& tokens =
       serve({answer(200, "", "<html>"), answer(200, "", R"({"access_token":"a\r\nb"})"),
