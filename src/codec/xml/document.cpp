@@ -2,6 +2,8 @@
 
 #include <libxml/SAX2.h>
 #include <libxml/parser.h>
+#include <charconv>
+#include <cmath>
 
 #include <algorithm>
 
@@ -154,6 +156,17 @@ Result<void> prepare() {
   Result<void> loaded = load_libraries("xml");
   if (loaded) xmlInitParser();
   return loaded;
+}
+
+std::string number_text(double value) {
+  char digits[400];
+  // The library's parser can miss the nearest double by one: it reads 1.14 as 1.1400000000000001.
+  double number = 0;
+  std::from_chars(
+      digits, std::to_chars(digits, std::end(digits), value, std::chars_format::general, 13).ptr,
+      number);
+  if (std::nextafter(value, number) != number || std::abs(number) > 1e13) number = value;
+  return {digits, std::to_chars(digits, std::end(digits), number, std::chars_format::fixed).ptr};
 }
 
 Result<Document> parse(const Value& body, size_t nodes_max) {

@@ -38,6 +38,9 @@ inline const xmlChar* chars(const std::string& text) {
   return reinterpret_cast<const xmlChar*>(text.c_str());
 }
 
+// A finite number as XPath 1.0 writes it (4.2). The library would write 3000000000 as 3e+09.
+std::string number_text(double value);
+
 // A message of the library as one short line.
 std::string one_line(const char* message);
 

@@ -18,6 +18,7 @@
 #include "base/charset.hpp"
 #include "base/lazy_library.hpp"
 #include "codec/xml/document.hpp"
+#include "connectors/xslt/plain_numbers.hpp"
 
 namespace drom::xslt {
 namespace {
@@ -119,6 +120,7 @@ xmlDoc* load_document(const xmlChar* url, xmlDict*, int, void*, xsltLoadType typ
   if (!document) request.refuse(request.failure("the file is not well-formed XML"));
   if (!document || type == XSLT_LOAD_DOCUMENT) return document.release();
   announce_documents(text, url);
+  wrap_written_values(document.get());
   return is_version_one(document.get(), path) ? document.release() : nullptr;
 }
 
@@ -193,8 +195,13 @@ Result<Value> transform(xsltStylesheet* sheet, const Value& input, const Object&
                                        xsltFreeTransformContext);
   if (!run) return request.failure("the transformation cannot start");
   request.run = run.get();
-  for (const auto& [name, value] : parameters)
-    xsltQuoteOneUserParam(run.get(), xml::chars(name), xml::chars(value.to_text()));
+  add_plain_numbers(run->xpathCtxt);
+  for (const auto& [name, value] : parameters) {
+    if (value.is_bool())
+      xsltEvalOneUserParam(run.get(), xml::chars(name), xml::chars(value.to_text() + "()"));
+    else
+      xsltQuoteOneUserParam(run.get(), xml::chars(name), xml::chars(value.to_text()));
+  }
   const xml::Document result(
       xsltApplyStylesheetUser(sheet, document->get(), nullptr, nullptr, nullptr, run.get()));
   request.run = nullptr;

@@ -1,13 +1,18 @@
 // xslt: its options, and what runs in the engine. It reads the files at load time; the library runs
 // in child processes, where time and memory are limited.
 #include <algorithm>
+#include <array>
 #include <filesystem>
+#include <set>
 
+#include "base/charset.hpp"
+#include "base/stated_charset.hpp"
 #include "base/utf8.hpp"
 #include "codec/options.hpp"
 #include "codec/xml/document.hpp"
 #include "connectors/xslt/transformer.hpp"
 #include "expr/host.hpp"
+#include "model/typed_body.hpp"
 #include "rt/files/text_file.hpp"
 #include "spi/conduct.hpp"
 #include "spi/endpoint_support.hpp"
@@ -23,11 +28,38 @@ struct Stylesheet {
   std::string path;
   Object files;  // by the names that the library asks for
   std::vector<std::string> parameters;
+  std::set<std::string> texts;  // the parameters that the sheet compares with 'true' or 'false'
   ExpressionPtr source;
   Sandbox::Limits limits{};
   bool as_bytes = false;
   bool needs_input = true;
 };
+
+// A target would encode the result in the charset of the input's Content-Type.
+void fit_declaration(Message& message) {
+  const std::string_view declared = declared_charset(message.body.raw());
+  if (declared.empty() || !is_utf8_charset(declared)) return;
+  const auto type = std::ranges::find_if(message.headers, [](const Headers::Entry& entry) {
+    return iequals(entry.first, "Content-Type");
+  });
+  if (type == message.headers.end()) return;
+  std::string text = type->second.to_text();
+  fit_utf8(text);
+  if (text != type->second.raw()) message.headers.set("Content-Type", text, type->origin);
+}
+
+// As a Boolean, the parameter would be equal to any such text.
+bool is_compared_with_text(const Object& files, const std::string& name) {
+  return std::ranges::any_of(files, [&](const auto& file) {
+    std::string text(file.second.raw());
+    std::erase_if(text, [](char c) { return c == '!' || static_cast<unsigned char>(c) <= ' '; });
+    std::ranges::replace(text, '"', '\'');
+    return std::ranges::any_of(std::array{"'true'", "'false'"}, [&](const std::string& word) {
+      return text.find("$" + name + "=" + word) != std::string::npos ||
+             text.find(word + "=$" + name) != std::string::npos;
+    });
+  });
+}
 
 class XsltProducer final : public Producer {
  public:
@@ -51,6 +83,7 @@ class XsltProducer final : public Producer {
     for (auto& [exchange, call] : jobs) {
       if (*call.result) {
         exchange->message.body = std::move(**call.result);
+        fit_declaration(exchange->message);
       } else {
         const Error* const recalled = Recall::reason_for(*exchange);
         exchange->fail(recalled ? *recalled : call.result->error());
@@ -83,6 +116,10 @@ class XsltProducer final : public Producer {
       if (!value) value = exchange.message.headers.find(name);
       if (!value) value = exchange.properties.find(name);
       if (!value || value->is_null()) continue;
+      if (value->is_bool() && !sheet_->texts.contains(name)) {
+        parameters.set(name, *value);
+        continue;
+      }
       std::string text = value->to_text();
       // The library would copy them into the result, which is then no XML.
       const auto control = [](unsigned char c) {
@@ -132,6 +169,8 @@ Result<void> load_sheet(Stylesheet& sheet, const Config& config) {
   if (!names)
     return Error(ErrorKind::config, names.error().what, names.error().hint, LoadCause::replaceable);
   for (const Value& one : *names->as_list()) sheet.parameters.push_back(one.to_text());
+  for (const std::string& one : sheet.parameters)
+    if (is_compared_with_text(sheet.files, one)) sheet.texts.insert(one);
   return {};
 }
 

@@ -4,7 +4,6 @@
 #include <libxml/xpathInternals.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cmath>
 #include <cstring>
 
@@ -46,22 +45,11 @@ struct Evaluation {
     return work_left > 0;
   }
 
-  // The library would write 3000000000 as 3e+09, which XPath does not allow.
   std::string text(xmlXPathObject* value) {
     if (value->type != XPATH_NUMBER || !std::isfinite(value->floatval) || value->floatval == 0)
       return std::string(xml::view(xml::Text(xmlXPathCastToString(value)).get()));
     rounded |= std::abs(value->floatval) >= 0x1p53;
-    char digits[400];
-    // The library's parser can miss the nearest double by one: it reads 1.14 as 1.1400000000000001.
-    double number = 0;
-    std::from_chars(
-        digits,
-        std::to_chars(digits, std::end(digits), value->floatval, std::chars_format::general, 13)
-            .ptr,
-        number);
-    if (std::nextafter(value->floatval, number) != number || std::abs(number) > 1e13)
-      number = value->floatval;
-    return {digits, std::to_chars(digits, std::end(digits), number, std::chars_format::fixed).ptr};
+    return xml::number_text(value->floatval);
   }
 };
 

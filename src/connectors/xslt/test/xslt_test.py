@@ -34,6 +34,12 @@ SHEETS = {
                    '<xsl:import href="lib/base.xsl"/><xsl:param name="who" select="1"/>' + TEXT),
     "lookup": '<!DOCTYPE a [<!ENTITY dash "-">]>' + sheet("""<xsl:value-of select="document('lib/codes.xml')"/>&dash;"""
                                                           """<xsl:value-of select="document('')/*/@version"/>""", TEXT),
+    "numbers": sheet("""<t a="{{{sum(//n)}}}" b="{'}'}{1 div 10000000}"><xsl:value-of select="sum(//n)"/>|"""
+                     """<xsl:copy-of select="/a/n * 2"/>|"""
+                     """<xsl:value-of select="concat(-sum(//n) - 0.25, '|', substring(sum(//n), 2, 3), '|', 1 div 4)"/></t>""",
+                     '<xsl:output omit-xml-declaration="yes"/>'),
+    "flags": sheet("""<xsl:if test="$a">a</xsl:if><xsl:if test="$b = 'false'">b</xsl:if><xsl:value-of select="$a"/>""",
+                   '<xsl:param name="a"/><xsl:param name="b"/>' + TEXT),
     "read": sheet('<xsl:copy-of select="document(string(/a))"/>'),
     "write": sheet('<exsl:document href="{/a}"><b/></exsl:document>'),
     "evaluate": sheet('<xsl:value-of select="dyn:evaluate(/a)"/>'),
@@ -48,6 +54,8 @@ ROUTE = """
 - from:
     uri: rest:post:{0}
     steps:
+      - setHeader: {{name: a, simple: {{expression: "${{header.flag}} ?: 'false'", resultType: boolean}}}}
+      - setHeader: {{name: b, simple: "${{header.a}}"}}
       - doTry:
           steps: [to: "xslt:{0}.xsl{1}"]
           doCatch: [{{exception: [java.lang.Exception], steps: [setBody: {{simple: "failed: ${{exception.message}}"}}]}}]
@@ -92,6 +100,18 @@ class Xslt(unittest.TestCase):
     def test_headers_are_strings(self):
         self.assertEqual(self.post("param"), b"1")
         self.assertEqual(self.post("param", who="""count(/a) ' " """.strip(), deep="/a"), b"""count(/a) ' "/a""")
+
+    def test_a_boolean_stays_one_unless_the_sheet_compares_it_with_a_text(self):
+        self.assertEqual([self.post("flags", flag=flag) for flag in ("true", "false")], [b"atrue", b"bfalse"])
+
+    def test_numbers_have_no_exponent(self):
+        self.assertEqual(self.post("numbers", "<a><n>1500000000</n><n>1250000000</n></a>"),
+                         b'<t a="{2750000000}" b="}0.0000001">2750000000|3000000000|-2750000000.25|750|0.25</t>')
+
+    def test_the_charset_of_the_input_does_not_outlive_a_declaration_of_utf8(self):
+        _, headers, answer = self.service.request("POST", "/copy", b"<a>\xe9</a>", {"Content-Type": "text/xml; charset=ISO-8859-1"})
+        self.assertEqual(answer.decode(), '<?xml version="1.0" encoding="UTF-8"?><a>é</a>')
+        self.assertNotIn("8859", str(headers))
 
     def test_files_are_those_of_load_time(self):
         (self.folder / "lib/codes.xml").unlink()
