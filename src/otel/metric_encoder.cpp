@@ -1,5 +1,7 @@
 #include "otel/metric_encoder.hpp"
 
+#include <bit>
+
 #include "base/to_number.hpp"
 #include "otel/wire.hpp"
 
@@ -105,9 +107,14 @@ class MetricEncoder::Pass {
     const size_t begin = out.open(1);
     write_series(out, 9, sample);
     uint64_t below = 0;
-    for (const auto& [bound, count] : buckets_) out.fixed64(6, count - std::exchange(below, count));
-    for (const auto& [bound, count] : buckets_)
-      if (bound != "+Inf") out.real(7, number_in(bound));
+    std::vector<uint64_t> counts;
+    std::vector<uint64_t> bounds;
+    for (const auto& [bound, count] : buckets_) {
+      counts.push_back(count - std::exchange(below, count));
+      if (bound != "+Inf") bounds.push_back(std::bit_cast<uint64_t>(number_in(bound)));
+    }
+    out.packed_fixed64(6, counts);
+    out.packed_fixed64(7, bounds);
     out.fixed64(4, below);
     out.real(5, sample.value);
     out.close(begin);

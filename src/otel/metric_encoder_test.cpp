@@ -50,10 +50,11 @@ TEST(OtelMetrics, EachBucketOfAHistogramCountsItsOwn) {
   const std::string items = encoded(page);
   const std::string_view point =
       read_field(read_field(read_field(items, Envelope::kItemField).bytes, 9).bytes, 1).bytes;
-  std::vector<uint64_t> counts;
-  for (const WireField& count : read_fields(point, 6)) counts.push_back(count.number);
+  const std::string_view packed = read_field(point, 6).bytes;
+  std::vector<uint64_t> counts(packed.size() / 8);
+  for (size_t i = 0; i < counts.size(); ++i) counts[i] = static_cast<uint8_t>(packed[8 * i]);
   EXPECT_EQ(counts, (std::vector<uint64_t>{2, 0, 3, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 1}));
-  EXPECT_EQ(read_fields(point, 7).size(), 15U);
+  EXPECT_EQ(read_field(point, 7).bytes.size(), 15U * 8);
   EXPECT_EQ(read_fields(point, 9).size(), 1U);
   EXPECT_EQ(read_field(point, 4).number, 6U);
 }

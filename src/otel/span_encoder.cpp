@@ -5,6 +5,7 @@
 
 #include "config/secrets.hpp"
 #include "spi/call_id.hpp"
+#include "spi/trace_context.hpp"
 
 namespace drom::otel {
 namespace {
@@ -12,6 +13,7 @@ namespace {
 // The fields of opentelemetry.proto.trace.v1.Span. A Link has the first two as well.
 constexpr int kTraceField = 1;
 constexpr int kIdField = 2;
+constexpr int kStateField = 3;
 constexpr int kParentField = 4;
 constexpr int kNameField = 5;
 constexpr int kKindField = 6;
@@ -191,6 +193,9 @@ void SpanEncoder::encode(const StepPlace& place, const Exchange& exchange, const
   WireWriter wire(out);
   const size_t begin = wire.open(Envelope::kItemField);
   write_context(wire, span.context.trace, span.context.id);
+  if (const TracePtr trace = trace_of(exchange);
+      trace && trace->state && trace->context.trace == span.context.trace)
+    wire.bytes(kStateField, *trace->state);
   if (span.parent != 0) write_span_id(wire, kParentField, span.parent);
   wire.fixed32(kFlagsField, span.remote_parent ? 0x301 : 0x101);  // sampled; remote or not
   wire.integer(kKindField, static_cast<uint64_t>(shape.kind));

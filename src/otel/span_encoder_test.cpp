@@ -1,6 +1,8 @@
 #include "otel/span_encoder.hpp"
 
 #include "chaos/http_io.hpp"
+#include "spi/span_names.hpp"
+#include "spi/trace_context.hpp"
 #include "support/engine_fixture.hpp"
 
 namespace drom::otel {
@@ -146,6 +148,19 @@ TEST_F(SpanLines, ARefusedGrpcCallFailsOnlyTheClient) {
       "shop.Orders/One |3| rpc.system.name=grpc server.address=127.0.0.1 server.port=" + port +
       " rpc.method=shop.Orders/One rpc.status_code=NOT_FOUND error.type=NOT_FOUND !"))
       << lines.at(1);
+}
+
+TEST_F(SpanLines, ASpanHasTheStateOfItsTrace) {
+  set_trace(exchange, remote_trace(SpanContext(), "vendor=a"));
+  describe("direct:in", "mock:out");
+  EXPECT_EQ(read_field(last, 3).bytes, "vendor=a");
+}
+
+TEST_F(SpanLines, ASubscriberIsInTheNameOfItsSpans) {
+  const messaging::Destination billing{
+      .system = "drom.outbox", .name = "orders", .subscription = "billing"};
+  EXPECT_EQ(messaging::facts(SpanLevel::route, billing).name, "process orders/billing");
+  EXPECT_EQ(messaging::facts(SpanLevel::send, billing).name, "send orders");
 }
 
 TEST_F(SpanLines, Kafka) {

@@ -27,6 +27,11 @@ class WireWriter {
     tag(field, 1);
     little_endian(value);
   }
+  // Some collectors refuse a repeated number that is not packed.
+  void packed_fixed64(int field, const std::vector<uint64_t>& values) {
+    head(field, values.size() * sizeof(uint64_t));
+    for (const uint64_t value : values) little_endian(value);
+  }
   void real(int field, double value);
   // For a field of the type string, `value` must be valid UTF-8.
   void bytes(int field, std::string_view value) {

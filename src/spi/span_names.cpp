@@ -60,6 +60,7 @@ SpanFacts messaging::facts(SpanLevel level, const Destination& destination) {
   const bool computed = destination.name.find("${") != std::string::npos;
   notes.text(computed ? "messaging.destination.template" : kDestination, destination.name);
   if (!source) return out;
+  if (!destination.subscription.empty()) out.name += "/" + std::string(destination.subscription);
   notes.text("messaging.consumer.group.name", destination.group);
   notes.text("messaging.destination.subscription.name", destination.subscription);
   return out;
