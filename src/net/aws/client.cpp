@@ -129,6 +129,7 @@ Result<http::WireRequest> Client::to_wire(const Request& request, const Keys* ke
   out.head += "\r\n";
   out.body = request.body;
   out.source = request.source;
+  out.paced = true;
   // An error is streamed too, so that send() can limit it.
   if (request.streams) out.streams = [](int) { return true; };
   out.head_only = request.method == "HEAD";

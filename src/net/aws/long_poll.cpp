@@ -6,6 +6,8 @@ namespace drom::aws {
 namespace {
 
 constexpr milliseconds kPollSweepPeriod(250);
+// Ten messages of 1 MiB, of which JSON can write each byte as six.
+constexpr uint64_t kPollAnswerBytesMax = uint64_t{64} << 20U;
 
 Error poll_interrupted() { return Error(ErrorKind::cancelled, "the long poll was interrupted"); }
 
@@ -52,7 +54,7 @@ async<Result<http::Response>> LongPoll::send(const http::ClientOptions& options,
     }
     const Counted waiting(wait.count() > 0 ? Outside::of(io_).news : Outside::of(io_).answers);
     Result<http::Response> response = co_await connection_->exchange(
-        request, options.response_timeout + wait, milliseconds::max(), options.body_bytes_max);
+        request, options.response_timeout + wait, milliseconds::max(), kPollAnswerBytesMax);
     const bool unanswered = connection_->unanswered();
     if (!response || !response->keep_alive || interrupted_) connection_.reset();
     if (response) co_return response;

@@ -145,7 +145,8 @@ async<Result<Response>> Connection::exchange(const WireRequest& request, millise
   if (!written && small) {
     written = co_await write_small(unsent, request.chunked);
   } else if (!written && (request.source || unsent.size() > 0)) {
-    Upload::Cargo cargo{std::string(unsent.head), unsent.body, request.source, request.chunked};
+    Upload::Cargo cargo{std::string(unsent.head), unsent.body, request.source, request.chunked,
+                        request.paced};
     upload_ = Upload::start(io_, wire_, std::move(cargo), patience_);
   }
   if (failpoint("publish.sent_no_ack")) {

@@ -37,6 +37,7 @@ struct WireRequest {
   // Selects responses to stream: a body that did not arrive with the head is read by rest().
   std::function<bool(int status)> streams;
   bool chunked = false;     // chunked encoding; must match the head
+  bool paced = false;       // sending `body` restarts the timeout, as sending `source` does
   bool head_only = false;   // HEAD: the response has no body
   bool idempotent = false;  // can be resent if delivery is uncertain
   uint64_t caller = 0;      // tells the steps apart that share the pool

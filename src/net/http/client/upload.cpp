@@ -114,7 +114,7 @@ async<ErrorCode> Upload::write(std::string_view head, std::string_view piece) {
     piece.remove_prefix(part.size());
     ec = co_await write_piece(*wire_, head, part, cargo_.chunked);
     head = {};
-    if (patience_ && cargo_.source) patience_->moved(part.size());
+    if (patience_ && (cargo_.source || cargo_.paced)) patience_->moved(part.size());
   } while (!ec && !piece.empty());
   co_return ec;
 }

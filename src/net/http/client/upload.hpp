@@ -28,6 +28,7 @@ class Upload {
     std::string_view body;               // must stay valid until abandon() or keep_body()
     std::shared_ptr<BodyStream> source;  // in place of `body`
     bool chunked = false;
+    bool paced = false;  // see WireRequest
   };
   // `patience` must stay valid until abandon(). This timeout restarts as data from a source is
   // sent, and pauses while the upload waits for the source.
