@@ -8,7 +8,8 @@
 #include "drom/spi/build_context.hpp"
 #include "rt/gate.hpp"
 #include "rt/task_failures.hpp"
-#include "spi/kept_form.hpp"
+#include "spi/asking.hpp"
+#include "spi/capabilities.hpp"
 #include "spi/with_call_ids.hpp"
 
 namespace drom::broker {
@@ -115,7 +116,7 @@ class SendQueue : public std::enable_shared_from_this<SendQueue> {
   std::optional<Error> failure_;
 };
 
-class BrokerProducer final : public Producer {
+class BrokerProducer final : public Producer, public KeptForm, public Asking {
  public:
   BrokerProducer(TargetParts parts, const Shard& shard)
       : queue_(std::make_shared<SendQueue>(std::move(parts), shard)) {}
@@ -123,6 +124,11 @@ class BrokerProducer final : public Producer {
 
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return queue_->parts().waits_for_commit; }
+  Asks asks() const override { return queue_->parts().asks ? Asks::yes : Asks::no; }
+  void prepare_to_keep(Message& message) const override {
+    if (queue_->parts().sends_items && (message.body.is_list() || message.body.is_object()))
+      preserve_body(message);
+  }
 
   async<Result<void>> open() override { return queue_->connect(); }
   async<> close() override {
@@ -167,7 +173,7 @@ class BrokerProducer final : public Producer {
 }  // namespace
 
 Result<std::unique_ptr<Producer>> make_target(TargetParts parts, BuildContext& context) {
-  Receiver::Traits receiver{.endpoint = parts.scope};
+  Receiver::Traits receiver{.endpoint = parts.scope, .id_header = parts.id_header};
   std::unique_ptr<Producer> producer =
       std::make_unique<BrokerProducer>(std::move(parts), context.shard());
   return with_call_ids(std::move(producer), context, std::move(receiver));

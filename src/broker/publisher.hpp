@@ -63,6 +63,9 @@ struct TargetParts {
   std::string scope;  // of message ids: sends with different scopes can get the same id
   BatchLimits limits;
   bool waits_for_commit = true;  // inside `transacted`; false for a request that wants its reply
+  bool sends_items = false;      // each item of a list is a message
+  bool asks = false;             // an InOut exchange is a request
+  std::string id_header = {};    // see Receiver::Traits
   std::shared_ptr<Publisher> publisher;
 };
 

@@ -23,7 +23,8 @@ bool is_one_of(std::string_view name, std::initializer_list<std::string_view> na
 class ListWalk {
  public:
   ListWalk(const std::vector<RouteSpec>& routes, BuildContext& context) : context_(context) {
-    for (const RouteSpec& route : routes) by_source_.emplace(address_of(route.from), &route);
+    for (const RouteSpec& route : routes)
+      by_source_.emplace(address_of_step(route.from, context), &route);
   }
 
   bool route(const RouteSpec& spec, bool list) {
@@ -83,7 +84,7 @@ class ListWalk {
 
   bool send(const StepSpec& spec, bool list) {
     const bool sent = list && !spec.find("variableSend");
-    const std::string address = address_of(spec);
+    const std::string address = address_of_step(spec, context_);
     const ComponentInfo* const component = context_.registry().component_of(address);
     if (!component) return false;
     if (sends_list_items(context_.registry(), *component)) {
@@ -108,18 +109,6 @@ class ListWalk {
     return name && !name->empty() && collects_a_list(*name, context_.registry());
   }
 
-  // The URI without options.
-  std::string address_of(const StepSpec& spec) {
-    const std::string uri =
-        resolve_uri(spec.text("uri"), context_.properties(), spec.where, repeated_).value_or("");
-    std::string out = uri.substr(0, uri.find('?'));
-    if (const size_t at = out.find("://"); at != std::string::npos) out.erase(at + 1, 2);
-    for (const OptionText& parameter : spec.parameters)
-      if (parameter.name == "name" && out.find(':') == std::string::npos)
-        out += ":" + parameter.text;
-    return out;
-  }
-
   BuildContext& context_;
   Diagnostics repeated_;  // the planner has reported them
   std::map<std::string, const RouteSpec*> by_source_;
@@ -130,6 +119,17 @@ class ListWalk {
 // NOLINTEND(misc-no-recursion)
 
 }  // namespace
+
+std::string address_of_step(const StepSpec& spec, BuildContext& context) {
+  Diagnostics repeated;  // the planner reports them
+  const std::string uri =
+      resolve_uri(spec.text("uri"), context.properties(), spec.where, repeated).value_or("");
+  std::string out = uri.substr(0, uri.find('?'));
+  if (const size_t at = out.find("://"); at != std::string::npos) out.erase(at + 1, 2);
+  for (const OptionText& parameter : spec.parameters)
+    if (parameter.name == "name" && out.find(':') == std::string::npos) out += ":" + parameter.text;
+  return out;
+}
 
 void warn_of_scattered_lists(const std::vector<RouteSpec>& routes, BuildContext& context) {
   ListWalk walk(routes, context);

@@ -6,6 +6,9 @@
 
 namespace drom {
 
+// The URI of a `from` or a send, without options.
+std::string address_of_step(const StepSpec& spec, BuildContext& context);
+
 void warn_of_scattered_lists(const std::vector<RouteSpec>& routes, BuildContext& context);
 
 }  // namespace drom

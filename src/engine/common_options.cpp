@@ -3,13 +3,14 @@
 #include <algorithm>
 
 #include "config/option_value.hpp"
+#include "spi/asking.hpp"
 #include "spi/caller.hpp"
 #include "spi/forwarding.hpp"
 
 namespace drom {
 namespace {
 
-class PatternProducer final : public ForwardingProducer {
+class PatternProducer final : public ForwardingProducer, public Asking {
  public:
   PatternProducer(std::unique_ptr<Producer> inner, ExchangePattern pattern)
       : ForwardingProducer(std::move(inner)), pattern_(pattern) {}
@@ -27,6 +28,7 @@ class PatternProducer final : public ForwardingProducer {
     return in_only() && (inner_->defers_in_transaction() || inner_->defers_when_in_only());
   }
   bool defers_when_in_only() const override { return in_only() && inner_->defers_when_in_only(); }
+  Asks asks() const override { return Asks::no; }  // the option has decided
   bool pipelines() const override { return in_only() && inner_->pipelines(); }
 
  private:

@@ -17,6 +17,7 @@ constexpr std::string_view kStoredId = "drom.callId";
 constexpr std::string_view kStoredEvent = "drom.eventId";
 constexpr std::string_view kStoredKey = "drom.requestId";
 constexpr std::string_view kSetHeaders = "drom.setHeaders";  // their names, in a captured send
+constexpr std::string_view kLaterPart = "drom.laterPart";    // in a captured send
 
 // With a suffix it stays below the 128 characters of the strictest broker.
 constexpr size_t kBaseMax = 100;
@@ -130,6 +131,7 @@ class Calls {
   }
 
   std::string id() const {
+    if (std::string named = named_id(); !named.empty()) return named;
     std::string own = own_text(headers_, kStoredEventId);
     if (!place_ || (!own.empty() && own != origin().id.header)) return own;
     return derive(origin().id.value());
@@ -161,7 +163,14 @@ class Calls {
     return out == text ? std::string() : out;
   }
 
-  std::string lasting_id() const { return place_ && origin().lasting ? id() : std::string(); }
+  std::string lasting_id() const { return place_ && origin().lasting ? id() : named_id(); }
+
+  // For a captured send, whose row keeps the id and loses the place.
+  void leave_place(Headers& headers) const {
+    if (!to_) return;
+    if (!to_->traits_.id_header.empty()) headers.erase(to_->traits_.id_header);
+    if (to_->traits_.names_parts && place_ && place_->later_part) headers.set(kLaterPart, true);
+  }
 
   StoredIds stored() const {
     std::string own = lasting_id();
@@ -172,6 +181,15 @@ class Calls {
 
  private:
   Origin& origin() const { return *place_->origin; }
+  // A received header has the same origin, so a step must be known to set it. The calls of a saga
+  // share their headers, and need different ids.
+  std::string named_id() const {
+    if (!to_ || to_->traits_.id_header.empty() || (place_ && !origin().saga_key.empty())) return {};
+    const std::string& name = to_->traits_.id_header;
+    std::string out = own_text(headers_, name);
+    if (out.empty() || sites_->sets_header(to_->endpoint_, name)) return out;
+    return headers_.find(kStoredEventId) && sites_->any_sets_header(name) ? out : std::string();
+  }
   uint64_t site() const { return call_hash(place_->path, scope_.step); }
   std::string suffix() const { return "/" + call_digest(std::to_string(site())).substr(0, 16); }
 
@@ -267,6 +285,11 @@ std::string event_id(const Exchange& exchange, const Scope& scope, const Receive
 
 std::string idempotency_key(const Exchange& exchange, const Scope& scope, const Receiver& to) {
   return Calls(exchange, scope, to).key();
+}
+
+bool is_later_part(const Exchange& exchange) {
+  const CallPlacePtr place = call_place(exchange);
+  return (place && place->later_part) || !own_text(exchange.message.headers, kLaterPart).empty();
 }
 
 std::string saga_key(const Exchange& exchange) {
@@ -456,6 +479,7 @@ void capture_call_ids(Exchange& send, const Scope& scope, const Receiver* to,
   set_or_erase(headers, kStoredId, id);
   set_or_erase(headers, kStoredEvent, id);
   headers.erase(kStoredKey);
+  calls.leave_place(headers);
   end_calls(send);  // the outbox stores these ids as they are
 }
 

@@ -32,6 +32,8 @@ class Receiver {
     bool message_ids = true;   // false: it never asks for call_id()
     bool stores = false;       // a queue in a table, whose reader makes the calls
     bool third_party = false;  // it asks is_set_by_route()
+    std::string id_header = {};  // the protocol's field for the message id, which a step can set
+    bool names_parts = false;    // it asks is_later_part()
   };
   Receiver(BuildContext& context, Traits traits);
   virtual ~Receiver() = default;
@@ -54,6 +56,8 @@ std::string call_id(const Exchange& exchange, const Scope& scope, const Receiver
 std::string event_id(const Exchange& exchange, const Scope& scope, const Receiver& to);
 // The value to send as Idempotency-Key. Empty: the message's header, if any, is right.
 std::string idempotency_key(const Exchange& exchange, const Scope& scope, const Receiver& to);
+// True after the first part of a split or round of a loop.
+bool is_later_part(const Exchange& exchange);
 // The key of the saga's call and part, which its targets must honour; empty outside a durable saga.
 std::string saga_key(const Exchange& exchange);
 

@@ -174,6 +174,12 @@ const CallSites::Targets& CallSites::before(uint64_t step_key) {
   return at->second = std::move(out.targets);
 }
 
+bool CallSites::any_sets_header(std::string_view name) const {
+  const uint64_t key = header_key(name);
+  return std::ranges::any_of(set_headers_,
+                             [key](const auto& route) { return route.second.contains(key); });
+}
+
 bool CallSites::sets_header(uint64_t endpoint, std::string_view name) {
   if (headers_.empty()) {
     std::set<uint64_t>& computed = headers_[0];

@@ -77,6 +77,7 @@ class CallSites {
   const Targets& before(uint64_t step_key);
   // True if a route that leads to the endpoint has a step that sets this header.
   bool sets_header(uint64_t endpoint, std::string_view name);
+  bool any_sets_header(std::string_view name) const;
 
  private:
   using Range = RouteGraph::Range;

@@ -36,8 +36,11 @@ bool may_keep(std::string_view name, const Value& value) {
 bool needs_exact_form(const Headers::Entry& entry) {
   const auto& [name, value] = entry;
   if (begins(name, kKept)) return false;
+  // Such as the keys of the items of a list.
+  if (is_engine_header(name) && value.is_list() && !is_secret_name(name)) return true;
   if (stays_behind(entry)) return !is_set_by_step(entry) && nature_of(name) != HeaderNature::hop;
-  return value.as_time() || value.as_decimal() || value.is_list() || value.is_object();
+  return value.as_time() || value.as_real() || value.as_decimal() || value.is_list() ||
+         value.is_object();
 }
 
 Properties named_in(std::string_view options, const Properties& all) {

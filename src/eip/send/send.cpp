@@ -2,9 +2,11 @@
 
 #include "drom/rt/body_stream.hpp"
 #include "drom/rt/unit_of_work.hpp"
+#include "eip/send/read_replies.hpp"
 #include "expr/variables.hpp"
 #include "model/attachment.hpp"
 #include "model/header_nature.hpp"
+#include "spi/asking.hpp"
 #include "spi/call_id.hpp"
 #include "spi/caller.hpp"
 #include "spi/capabilities.hpp"
@@ -72,8 +74,31 @@ class Deferral final : public AsyncProcessor {
   SendOptions options_;
 };
 
+Asking::Asks asks_for_reply(const Producer& producer, const SendOptions& options) {
+  const bool open = options.reply_is_read && !options.pattern;
+  const auto* const asking = open ? interface_of<const Asking>(producer) : nullptr;
+  return asking ? asking->asks() : Asking::Asks::no;
+}
+
+// A stored saga keeps no pattern, and the reply to an action is the input of its next step.
+bool is_request(const Exchange& exchange, const Producer& producer, const SendOptions& options) {
+  return options.reply_is_read &&
+         (exchange.pattern == ExchangePattern::in_out ||
+          (saga_key(exchange) + "/").find("/do/") != std::string::npos) &&
+         may_ask(producer, options);
+}
+
 bool deferred(const Exchange& exchange, const Producer& producer, const SendOptions& options) {
-  return exchange.unit && may_wait(producer, options);
+  return exchange.unit && may_wait(producer, options) && !is_request(exchange, producer, options);
+}
+
+void warn_of_lost_reply(const Producer& producer, const SendOptions& options, const Scope& scope) {
+  if (asks_for_reply(producer, options) != Asking::Asks::unsure) return;
+  if (std::exchange(options.has_warned, true)) return;
+  scope.log.warn(scope.route,
+                 "the send of step '" + std::string(scope.step) +
+                     "' waits for the commit, so later steps read its message and no reply "
+                     "(write `pattern: InOut` for a request, or InOnly to end this warning)");
 }
 
 bool delivers(const SendOptions& options) {
@@ -105,6 +130,10 @@ bool may_wait(const Producer& producer, const SendOptions& options) {
   if (options.pattern == ExchangePattern::in_out) return false;
   return producer.defers_in_transaction() ||
          (options.pattern == ExchangePattern::in_only && producer.defers_when_in_only());
+}
+
+bool may_ask(const Producer& producer, const SendOptions& options) {
+  return asks_for_reply(producer, options) == Asking::Asks::yes;
 }
 
 void note_written_send(Producer& producer, const Location& where, SendOptions& options,
@@ -143,7 +172,9 @@ void note_computed_send(const std::string& uri, const std::vector<OptionText>& p
 bool needs_nothing(const Batch& batch, const Producer& producer, const SendOptions& options) {
   if (!options.plain() || delivers(options)) return false;
   for (const Exchange& exchange : batch)
-    if (deferred(exchange, producer, options)) return false;
+    if (deferred(exchange, producer, options) ||
+        (exchange.pattern == ExchangePattern::in_only && is_request(exchange, producer, options)))
+      return false;
   return true;
 }
 
@@ -163,8 +194,10 @@ async<> send(Exchange& exchange, Producer& producer, const SendOptions& options,
     exchange.message.body = get_variable(exchange, scope.eval(), options.variable_send);
   }
   if (options.pattern) set_pattern(exchange, *options.pattern);
+  if (is_request(exchange, producer, options)) set_pattern(exchange, ExchangePattern::in_out);
 
   const bool later = deferred(exchange, producer, options);
+  if (later && pattern == ExchangePattern::in_out) warn_of_lost_reply(producer, options, scope);
   if (auto* const intercepted = later ? interface_of<InterceptedProducer>(producer) : nullptr) {
     Deferral deferral(intercepted->wrapped(), options, std::move(lease));
     co_await intercepted->run_around(deferral, exchange, scope);
@@ -206,8 +239,9 @@ void add_send_options(ConfigSpec& spec) {
                                 "`header:VARIABLE.NAME`, and keeps the message."));
 }
 
-SendOptions read_send_options(const Config& config) {
+SendOptions read_send_options(const Config& config, BuildContext& context) {
   SendOptions out;
+  out.reply_is_read = is_reply_read(config.where("uri"), context);
   if (config.has("pattern"))
     out.pattern = iequals(config.text("pattern"), "InOut") ? ExchangePattern::in_out
                                                            : ExchangePattern::in_only;

@@ -18,11 +18,15 @@ struct SendOptions {
   std::string variable_receive;            // put the reply there and leave the message as it is
   std::string target;                      // the endpoint's key in SendTargets; empty: none
   std::shared_ptr<const Delivering> delivering;  // null: the send is no delivery
+  bool reply_is_read = false;                    // see read_replies.hpp
+  mutable bool has_warned = false;
   bool plain() const { return !pattern && variable_send.empty() && variable_receive.empty(); }
 };
 
 // Whether a send inside a transaction waits for the commit.
 bool may_wait(const Producer& producer, const SendOptions& options);
+// True if it does not wait all the same when its exchange is InOut.
+bool may_ask(const Producer& producer, const SendOptions& options);
 
 // Load time. Registers a send of the step that is being built, and sets `options.delivering`.
 void note_written_send(Producer& producer, const Location& where, SendOptions& options,
@@ -46,6 +50,6 @@ void keep_in_variables(const std::string& name, Exchange& exchange, const EvalSc
 
 // Declare and read the options common to both steps.
 void add_send_options(ConfigSpec& spec);
-SendOptions read_send_options(const Config& config);
+SendOptions read_send_options(const Config& config, BuildContext& context);
 
 }  // namespace drom

@@ -67,7 +67,7 @@ Step make_to(const StepSpec& spec, const Config& config, BuildContext& context) 
   const Location where = config.where("uri");
   Producer* const producer = context.producer(uri, spec.parameters, where);
   if (!producer) return Step();
-  SendOptions options = read_send_options(config);
+  SendOptions options = read_send_options(config, context);
   note_written_send(*producer, where, options, context);
   Endpoint* const endpoint = context.endpoint(uri, spec.parameters, where);
   if (endpoint && may_wait(*producer, options)) {
@@ -75,12 +75,14 @@ Step make_to(const StepSpec& spec, const Config& config, BuildContext& context) 
     SendTargets::of(context).add(options.target, *producer, where, context.diagnostics());
     SendTargets::of(context).note_expressions(options.target, uri, spec.parameters, context);
     const Result<void> safe = FinalUnit::of(context).admits(*producer, options.target);
-    if (!safe && context.in_unit())
+    if (!safe && context.in_unit() && !may_ask(*producer, options))
       context.diagnostics().error("E0505", where, safe.error().what, safe.error().hint);
   }
   if (RouteGraph::Call* const call = RouteGraph::last_call(context)) {
     call->joins = true;
     call->deferred = options.target;
+    // A block that waits for a reply cannot share its commit.
+    if (may_ask(*producer, options)) call->joins = false;
   }
   return Step(std::make_unique<To>(*producer, endpoint ? camel_uri(endpoint->uri()) : std::string(),
                                    std::move(options), context.in_unit()));

@@ -20,7 +20,7 @@ ConfigSpec to_d_spec() {
 }
 
 Step make_to_d(const StepSpec& spec, const Config& config, BuildContext& context) {
-  return make_dynamic_send(spec, config, read_send_options(config), context);
+  return make_dynamic_send(spec, config, read_send_options(config, context), context);
 }
 
 }  // namespace

@@ -1,0 +1,209 @@
+#include "eip/send/read_replies.hpp"
+
+#include <algorithm>
+#include <map>
+#include <ranges>
+#include <set>
+#include <span>
+
+#include "base/text.hpp"
+#include "eip/merged_lists.hpp"
+
+namespace drom {
+namespace {
+
+constexpr size_t kReplyCallsMax = 32;  // inside each other
+
+struct ReadReplies : std::set<std::string> {
+  static ReadReplies& of(BuildContext& context) {
+    return context.shared<ReadReplies>(std::make_shared<ReadReplies>);
+  }
+};
+
+bool is_named(std::string_view name, std::initializer_list<std::string_view> names) {
+  return std::ranges::find(names, name) != names.end();
+}
+
+bool names_body(std::string_view text) {
+  constexpr std::string_view kReaders[] = {"${body",       "${in.body",    "${mandatorybody",
+                                           "${prettybody", "${tojsonbody", "${jq(",
+                                           "${jsonpath(",  "${xpath("};
+  const std::string lower = ascii_lower(text);
+  return std::ranges::any_of(kReaders, [&](auto one) { return lower.find(one) != lower.npos; });
+}
+
+bool option_reads_body(const OptionText& option) {
+  if (!option.is_expression) return names_body(option.text);
+  const ExpressionSpec& expression = option.expression;
+  if (expression.native) return true;
+  if (is_named(expression.language, {"constant", "header", "exchangeProperty", "variable"}))
+    return false;
+  return expression.language != "simple" || names_body(expression.text);
+}
+
+// NOLINTBEGIN(misc-no-recursion): as deep as the route file, times kReplyCallsMax
+bool options_read_body(const StepSpec& spec) {
+  return std::ranges::any_of(spec.options, option_reads_body) ||
+         std::ranges::any_of(spec.parameters, option_reads_body) ||
+         std::ranges::any_of(spec.clauses, options_read_body);
+}
+
+// Goes backwards. Each function is told whether the body is read after its steps, and returns
+// whether it is read from their beginning on.
+class ReplyWalk {
+ public:
+  ReplyWalk(const std::vector<RouteSpec>& routes, BuildContext& context) : context_(context) {
+    for (const RouteSpec& route : routes)
+      by_source_.emplace(address_of_step(route.from, context), &route);
+  }
+
+  bool route(const RouteSpec& spec, bool read) {
+    if (depth_ >= kReplyCallsMax) return read;
+    const auto [known, is_new] = results_.try_emplace({&spec, read}, read);
+    if (!is_new) return known->second;
+    ++depth_;
+    const bool declined = std::exchange(declined_, false);
+    known->second = block(spec.steps, read);
+    declined_ = declined;
+    --depth_;
+    return known->second;
+  }
+
+ private:
+  bool block(std::span<const StepSpec> steps, bool read) {
+    const StepSpec* next_send = nullptr;
+    bool read_after_send = false;
+    const auto declines = std::ranges::find_if(steps, [](const StepSpec& one) {
+      return one.name == "setExchangePattern" && iequals(one.text("pattern"), "InOnly");
+    });
+    const bool declined = declined_;
+    for (const StepSpec& one : steps | std::views::reverse) {
+      declined_ = declined || (declines != steps.end() && &one > &*declines);
+      if (one.text("disabled") == "true") continue;
+      // Sends that differ only in their destination publish one message to several.
+      if (next_send && is_like(one, *next_send)) read = read_after_send;
+      if (one.name == "to" || one.name == "toD") {
+        next_send = &one;
+        read_after_send = read;
+      } else if (options_read_body(one) || !is_blind(one)) {
+        next_send = nullptr;
+      }
+      read = step(one, read);
+    }
+    declined_ = declined;
+    return read;
+  }
+
+  bool is_like(const StepSpec& a, const StepSpec& b) const {
+    const auto form = [](const StepSpec& spec) {
+      const std::string_view uri = spec.text("uri");
+      std::string out(uri.substr(0, uri.find(':')));
+      out.append(uri.substr(std::min(uri.find('?'), uri.size()))).append(spec.text("pattern"));
+      for (const OptionText& one : spec.parameters) out.append(one.name).append(one.text);
+      return out;
+    };
+    const ComponentInfo* const component = context_.registry().component_of(b.text("uri"));
+    return (a.name == "to" || a.name == "toD") && component && !component->calls_route &&
+           !component->path_is_code && form(a) == form(b) && !options_read_body(b);
+  }
+
+  // True if it passes the body on, and reads it only in its options and children.
+  static bool is_blind(const StepSpec& spec) {
+    return is_named(spec.name, {"log",
+                                "setHeader",
+                                "setHeaders",
+                                "setProperty",
+                                "setVariable",
+                                "setVariables",
+                                "removeHeader",
+                                "removeHeaders",
+                                "removeProperty",
+                                "removeProperties",
+                                "removeVariable",
+                                "setExchangePattern",
+                                "delay",
+                                "throttle",
+                                "validate",
+                                "transacted",
+                                "threads",
+                                "choice",
+                                "filter",
+                                "doTry",
+                                "pipeline",
+                                "step",
+                                "loop",
+                                "idempotentConsumer",
+                                "circuitBreaker"});
+  }
+
+  bool step(const StepSpec& spec, bool read) {
+    const std::string& name = spec.name;
+    if (name == "to" || name == "toD") return send(spec, read);
+    if (is_named(name, {"setBody", "transform", "throwException", "rollback", "stop"}))
+      return options_read_body(spec);
+    if (name == "sagaStep") {
+      const bool declined = std::exchange(declined_, false);
+      if (const OptionText* const action = spec.find("action")) {
+        StepSpec call;
+        call.options.push_back(*action);
+        call.options.back().name = "uri";
+        send(call, true);
+      }
+      block(spec.steps, true);
+      declined_ = declined;
+      return true;
+    }
+    // The results of parts and branches count only for a strategy.
+    const bool apart = is_named(name, {"split", "multicast", "aggregate"});
+    const bool after = apart ? name != "aggregate" && spec.find("aggregationStrategy") : read;
+    bool inside = false;
+    if (name == "multicast" || name == "loadBalance") {
+      for (const StepSpec& branch : spec.steps) block({&branch, 1}, after || read);
+    } else {
+      inside = block(spec.steps, after);
+    }
+    for (const StepSpec& clause : spec.clauses) inside = block(clause.steps, after) || inside;
+    const bool optional = is_named(name, {"filter", "loop", "idempotentConsumer"});
+    return inside || (optional && read) || !is_blind(spec) || options_read_body(spec);
+  }
+
+  bool send(const StepSpec& spec, bool read) {
+    const bool keeps = spec.find("variableReceive") != nullptr;
+    if (const OptionText* const uri = spec.find("uri"); uri && (read || keeps) && !declined_)
+      ReadReplies::of(context_).insert(uri->where.text());
+    const bool passes = options_read_body(spec) || (keeps && read);
+    const std::string address = address_of_step(spec, context_);
+    const ComponentInfo* const component = context_.registry().component_of(address);
+    const auto called = by_source_.find(address);
+    if (component && component->calls_route && called != by_source_.end())
+      return route(*called->second, read || keeps) || passes;
+    if (passes || spec.find("variableSend")) return passes;
+    // lint: allow(plugin-name) a statement takes only the values that it names
+    if (!address.starts_with("sql:")) return true;
+    const std::string text = ascii_lower(spec.text("uri"));
+    for (size_t at = text.find('#'); at < text.find('?'); at = text.find('#', at + 1))
+      if (text[at - 1] != ':') return true;
+    const bool gives_rows = text.find("select ") == 4 || text.find(" returning ") != text.npos;
+    return read && (!gives_rows || text.find("outputheader=") != text.npos);
+  }
+
+  BuildContext& context_;
+  std::map<std::string, const RouteSpec*> by_source_;
+  std::map<std::pair<const RouteSpec*, bool>, bool> results_;
+  size_t depth_ = 0;
+  bool declined_ = false;  // an earlier step has made the exchange InOnly
+};
+// NOLINTEND(misc-no-recursion)
+
+}  // namespace
+
+void find_read_replies(const std::vector<RouteSpec>& routes, BuildContext& context) {
+  ReplyWalk walk(routes, context);
+  for (const RouteSpec& route : routes) walk.route(route, false);
+}
+
+bool is_reply_read(const Location& where, BuildContext& context) {
+  return ReadReplies::of(context).contains(where.text());
+}
+
+}  // namespace drom
