@@ -9,6 +9,7 @@
 #include "eip/from_variable.hpp"
 #include "eip/inbox_checks.hpp"
 #include "eip/merged_lists.hpp"
+#include "eip/send/read_replies.hpp"
 #include "eip/unbatched.hpp"
 #include "engine/around/arounds.hpp"
 #include "engine/catalog/catalog.hpp"
@@ -97,6 +98,7 @@ std::vector<BuiltRoute> Planner::build(const ContextSpec& spec) {
                                  "the route id '" + route.id + "' is used twice",
                                  "route ids name routes in logs and metrics; choose another");
   }
+  find_read_replies(spec.routes, context_);
   std::vector<BuiltRoute> routes;
   for (const RouteSpec& route : spec.routes) routes.push_back(build_route(route, spec));
   for (const RouteSpec& route : added_routes_) {
