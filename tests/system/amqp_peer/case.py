@@ -75,6 +75,7 @@ class PeerCase(unittest.TestCase):
         command = [sys.argv[1], "run", self.write([*items, gate], text), *(f"-Ddrom.{one}" for one in settings)]
         self.drom = Service([*command, *arguments], str(self.folder))
         self.addCleanup(self.drom.kill)
+        return self.drom
 
     def open_gate(self):
         self.post("/gate")

@@ -6,6 +6,7 @@ import socket
 import threading
 
 from redis_support import GATE, OUT, Case, Redis, bean, fails, main, pairs, route, served, to, uri
+from seams import Got, check_seams
 
 QUICKSTART = pathlib.Path(__file__).resolve().parents[4] / "examples/quickstart/orders.yaml"
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -215,6 +216,11 @@ class Streams(Queue, Case):
 
     def unacknowledged(self):
         return self.redis("XPENDING", "in", "g")[0]
+
+    def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
+        def read():
+            return [Got(one["body"].encode(errors="surrogateescape"), one) for one in self.redis.entries("in")]
+        check_seams(self, self.start, uri("XADD", key="in"), read)
 
     def renewed_at(self):
         stream = self.redis("XINFO", "STREAM", "in", "FULL")

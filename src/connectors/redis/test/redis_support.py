@@ -40,7 +40,7 @@ def read_reply(stream):
         return None
     if kind == "*":
         return [read_reply(stream) for _ in range(int(rest))]
-    return stream.read(int(rest) + 2)[:-2].decode(errors="replace")
+    return stream.read(int(rest) + 2)[:-2].decode(errors="surrogateescape")
 
 
 def pairs(words):
