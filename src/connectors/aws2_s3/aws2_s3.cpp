@@ -97,7 +97,8 @@ class BucketEndpoint final : public Endpoint,
   Result<std::unique_ptr<Producer>> make_producer() override {
     Result<std::unique_ptr<Producer>> made = make_target(config_, dialect_, bucket_, context_);
     if (!is("putObject")) return made;
-    return with_call_ids(std::move(made), context_, {.endpoint = named_with({"keyName"}, false)});
+    return with_call_ids(std::move(made), context_,
+                         {.endpoint = named_with({"keyName"}, false), .names_parts = true});
   }
 
   Result<std::unique_ptr<Consumer>> make_consumer() override {

@@ -22,6 +22,16 @@ DoctorCheck bucket_check(const std::shared_ptr<Bucket>& bucket, std::string pref
 // The listing that the options prefix, delimiter, recursive and startAfter describe.
 Listing read_listing(const Config& config, const Dialect& dialect);
 
+// Stands before or behind the key of a moved object.
+struct Affix {
+  std::string text;
+  ExpressionPtr computed = {};  // null: `text` is taken as it is
+
+  // What each value begins and ends with.
+  std::string_view head() const;
+  std::string_view tail() const;
+};
+
 struct SourceOptions {
   const Dialect* dialect = nullptr;
   std::string uri;
@@ -41,15 +51,16 @@ struct SourceOptions {
 
   bool deletes = false;
   std::shared_ptr<Bucket> destination;  // null: objects are not copied
-  std::string destination_prefix;
-  std::string destination_suffix;
+  Affix destination_prefix;
+  Affix destination_suffix;
   bool removes_prefix = false;
   aws::Pairs copy_fields;
 
   bool only_reads() const { return !deletes && !destination; }
   // True for the keys that this source gives its own copies.
   bool is_own_copy(std::string_view key) const;
-  std::string destination_of(std::string_view key) const;
+  std::string destination_of(std::string_view key, const std::string& prefix,
+                             const std::string& suffix) const;
 };
 Result<SourceOptions> read_source_options(const Config& config, const Dialect& dialect,
                                           std::shared_ptr<Bucket> bucket, BuildContext& context);

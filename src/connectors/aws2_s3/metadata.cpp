@@ -6,6 +6,7 @@
 #include "base/hex.hpp"
 #include "base/text.hpp"
 #include "broker/message.hpp"
+#include "model/spare_headers.hpp"
 #include "net/http/wire/http_text.hpp"
 
 namespace drom::s3 {
@@ -83,12 +84,18 @@ Metadata read_metadata(const Headers& fields) {
 Result<void> append_metadata(const Metadata& metadata, aws::Pairs& fields) {
   Metadata encoded;  // names can differ in case only
   for (const auto& [name, value] : metadata) encoded[ascii_lower(name)] = encode_words(value);
-  size_t bytes = 0;
+  const auto size = [&] {
+    size_t out = 0;
+    for (const auto& [name, value] : encoded) out += name.size() + value.size();
+    return out;
+  };
+  shed_spare_headers(encoded, &Metadata::value_type::first,
+                     [&] { return size() <= kMetadataBytesMax; });
+  const size_t bytes = size();
   for (const auto& [name, value] : encoded) {
     if (!http::is_token(name))
       return Error(ErrorKind::data, "'" + shown_key(name) + "' cannot name metadata of an object",
                    "use letters, digits and hyphens");
-    bytes += name.size() + value.size();
     fields.emplace_back(std::string(kMetadataPrefix) + name, value);
   }
   if (bytes <= kMetadataBytesMax) return {};

@@ -1,4 +1,5 @@
 #include "connectors/aws2_s3/endpoint.hpp"
+#include "drom/config/language.hpp"
 #include "rt/loadable_stream.hpp"
 
 namespace drom::s3 {
@@ -22,6 +23,31 @@ Result<aws::Given> given_by_minio(const Config& config) {
   return out;
 }
 
+void warn_of_literal(const Config& config, const char* name, const std::string& why,
+                     std::string hint, BuildContext& context) {
+  context.diagnostics().warning("E0511", config.where(name),
+                                std::string(name) + " is taken as it is written, because " + why,
+                                std::move(hint));
+}
+
+Affix read_affix(const Config& config, const char* name, BuildContext& context) {
+  Affix out{config.text(name)};
+  if (config.is_data(name) || out.text.find("${") == std::string::npos) return out;
+  ExpressionError error;
+  Diagnostics repeated;
+  out.computed = context.registry().languages().compile({"simple", {}, config.where(name), nullptr},
+                                                        out.text, ExpressionUse::value,
+                                                        context.properties(), repeated, error);
+  if (!out.computed) warn_of_literal(config, name, error.what, error.hint, context);
+  return out;
+}
+
+// True if a copy in the source's own bucket has a mark that no new object has.
+bool marks_copies(const SourceOptions& options) {
+  return !options.destination_suffix.tail().empty() ||
+         !options.listing.prefix.starts_with(options.destination_prefix.head());
+}
+
 Result<void> read_destination(const Config& config, SourceOptions& out, BuildContext& context) {
   const Dialect& dialect = *out.dialect;
   const std::string option = dialect.destination_bucket;
@@ -37,14 +63,23 @@ Result<void> read_destination(const Config& config, SourceOptions& out, BuildCon
   if (!fields) return std::move(fields.error());
   out.destination = std::move(*bucket);
   out.copy_fields = std::move(*fields);
-  out.destination_prefix = config.text("destinationBucketPrefix");
-  out.destination_suffix = config.text("destinationBucketSuffix");
+  out.destination_prefix = read_affix(config, "destinationBucketPrefix", context);
+  out.destination_suffix = read_affix(config, "destinationBucketSuffix", context);
   out.removes_prefix = config.flag("removePrefixOnMove");
   if (out.destination->name() != out.bucket->name()) return {};
-  const bool alike =
-      out.only_key.empty()
-          ? out.destination_suffix.empty() && out.listing.prefix.starts_with(out.destination_prefix)
-          : out.destination_of(out.only_key) == out.only_key;
+  Affix& prefix = out.destination_prefix;
+  Affix& suffix = out.destination_suffix;
+  // A computed folder beside the listed one needs no mark.
+  if (prefix.computed && prefix.head().size() < out.listing.prefix.size()) return {};
+  if (out.only_key.empty() && !marks_copies(out) && (prefix.computed || suffix.computed)) {
+    warn_of_literal(config, prefix.computed ? "destinationBucketPrefix" : "destinationBucketSuffix",
+                    "the source could not tell its copies from new objects",
+                    "begin destinationBucketPrefix with a fixed folder, such as done/", context);
+    prefix.computed = suffix.computed = nullptr;
+  }
+  const bool alike = out.only_key.empty() ? !marks_copies(out)
+                                          : out.destination_of(out.only_key, prefix.text,
+                                                               suffix.text) == out.only_key;
   if (!alike) return {};
   return wrong_option("the source could not tell the objects that it has moved from new ones",
                       "set destinationBucketPrefix to a folder that does not hold `prefix`, or use "
@@ -95,17 +130,26 @@ Listing read_listing(const Config& config, const Dialect& dialect) {
   return out;
 }
 
-bool SourceOptions::is_own_copy(std::string_view key) const {
-  return destination && destination->name() == bucket->name() &&
-         key.starts_with(destination_prefix) && key.ends_with(destination_suffix);
+std::string_view Affix::head() const {
+  return std::string_view(text).substr(0, computed ? text.find("${") : text.size());
 }
 
-std::string SourceOptions::destination_of(std::string_view key) const {
+std::string_view Affix::tail() const {
+  return std::string_view(text).substr(computed ? text.rfind('}') + 1 : 0);
+}
+
+bool SourceOptions::is_own_copy(std::string_view key) const {
+  return destination && destination->name() == bucket->name() && marks_copies(*this) &&
+         key.starts_with(destination_prefix.head()) && key.ends_with(destination_suffix.tail());
+}
+
+std::string SourceOptions::destination_of(std::string_view key, const std::string& prefix,
+                                          const std::string& suffix) const {
   // The marker of the folder itself would get no name.
-  const bool keeps_a_name = key.size() > listing.prefix.size() || !destination_prefix.empty();
+  const bool keeps_a_name = key.size() > listing.prefix.size() || !prefix.empty();
   if (removes_prefix && keeps_a_name && key.starts_with(listing.prefix))
     key.remove_prefix(listing.prefix.size());
-  return destination_prefix + std::string(key) + destination_suffix;
+  return prefix + std::string(key) + suffix;
 }
 
 Result<SourceOptions> read_source_options(const Config& config, const Dialect& dialect,

@@ -47,6 +47,7 @@ struct Taken {
 // An object whose route has succeeded. Until it is put away, it is not read again.
 struct Handled {
   ObjectInfo object;
+  std::string destination;  // its key there
   Pause pause = {};
   std::optional<Error> failure = {};
 };
@@ -82,7 +83,8 @@ class Source final : public Consumer, public ReportsReads {
   Result<Batch> deliver(std::vector<Fetch> jobs);
   Exchange exchange_of(Listed listed, Download download);
   bool may_put_away(Taken& taken, const Receipt& receipt);
-  async<Result<bool>> move_or_delete(const ObjectInfo& object);
+  async<Result<bool>> move_or_delete(const Handled& one);
+  std::string destination_of(const std::string& key, const Exchange& exchange) const;
   async<> try_to_put_away(Handled& one);
   async<> put_away(std::vector<Handled> handled);
   async<> put_away_leftovers(SteadyTime due);
@@ -296,17 +298,38 @@ async<Result<void>> Source::settle(std::vector<Receipt> receipts) {
     auto node = taken_.extract(receipt.exchange.delivery);
     if (!node) continue;  // made by the schedule, or only read
     Taken& taken = node.mapped();
-    if (may_put_away(taken, receipt))
-      handled.push_back({std::move(taken.object)});
-    else
+    if (!may_put_away(taken, receipt)) {
       busy_.erase(taken.listed.key);
+      continue;
+    }
+    std::string destination = destination_of(taken.object.key, receipt.exchange);
+    handled.push_back({std::move(taken.object), std::move(destination)});
   }
   co_await put_away(std::move(handled));
   co_return Result<void>();
 }
 
+std::string Source::destination_of(const std::string& key, const Exchange& exchange) const {
+  const Scope scope{shard_.clock, shard_.log, shard_.rng, shard_.env, "", ""};
+  const auto text_of = [&](const Affix& affix) {
+    if (!affix.computed) return affix.text;
+    const Result<Value> value = affix.computed->evaluate(exchange, scope.eval());
+    if (value) return value->to_text();
+    warn("'" + shown_key(key) + "' is moved with '" + affix.text +
+         "' as it is written: " + value.error().message());
+    return affix.text;
+  };
+  const std::string out =
+      o_.destination_of(key, text_of(o_.destination_prefix), text_of(o_.destination_suffix));
+  // A copy onto itself would be deleted.
+  const bool same = out == key && o_.destination && o_.destination->name() == o_.bucket->name();
+  return same ? o_.destination_of(key, o_.destination_prefix.text, o_.destination_suffix.text)
+              : out;
+}
+
 // False if the object has been written since it was read.
-async<Result<bool>> Source::move_or_delete(const ObjectInfo& object) {
+async<Result<bool>> Source::move_or_delete(const Handled& one) {
+  const ObjectInfo& object = one.object;
   if (o_.destination) {
     const Result<ObjectInfo> now = co_await o_.bucket->head(object.key);
     if (!now) co_return is_not_found(now.error()) ? Result<bool>(true) : now.error();
@@ -314,7 +337,7 @@ async<Result<bool>> Source::move_or_delete(const ObjectInfo& object) {
     aws::Pairs fields = o_.copy_fields;
     if (!object.etag.empty()) fields.emplace_back("x-amz-copy-source-if-match", object.etag);
     const Result<Written> copied = co_await o_.destination->copy(
-        o_.bucket->name(), object.key, o_.destination_of(object.key), std::move(fields));
+        o_.bucket->name(), object.key, one.destination, std::move(fields));
     if (!copied) co_return copied.error().status == 412 ? Result<bool>(false) : copied.error();
   }
   if (!o_.deletes) co_return true;
@@ -322,7 +345,7 @@ async<Result<bool>> Source::move_or_delete(const ObjectInfo& object) {
 }
 
 async<> Source::try_to_put_away(Handled& one) {
-  const Result<bool> unchanged = co_await move_or_delete(one.object);
+  const Result<bool> unchanged = co_await move_or_delete(one);
   one.failure.reset();
   if (!unchanged)
     one.failure = unchanged.error();

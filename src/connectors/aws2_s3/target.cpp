@@ -8,6 +8,7 @@
 #include "connectors/aws2_s3/upload.hpp"
 #include "net/aws/signer.hpp"
 #include "spi/background_work.hpp"
+#include "spi/call_sites.hpp"
 #include "spi/capabilities.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/steering.hpp"
@@ -125,11 +126,22 @@ void Target::prepare_to_keep(Message& message) const {
   preserve_body(message);
 }
 
+// True for one of several messages that were made of one object. The first keeps the key, unless it
+// is a dead letter: that of the next object with this key would replace it.
+bool shares_its_object(const Exchange& exchange) {
+  const Value* const index = exchange.properties.find("CamelSplitIndex");
+  return is_later_part(exchange) ||
+         (index && (index->to_int() > 0 || exchange.properties.find("CamelFailureEndpoint") ||
+                    exchange.message.headers.find("deadLetterKind")));
+}
+
 Result<std::string> Target::key_of(const Exchange& exchange, Scope& scope) const {
   const Headers& headers = exchange.message.headers;
   if (o_.key || set_by_step(headers, dialect_.key_header))
     return argument(exchange, scope, dialect_.key_header, o_.key);
   std::string key(headers.text(dialect_.key_header));  // of the object that a source has read
+  if (!key.empty() && o_.operation == Operation::put && shares_its_object(exchange))
+    key += "." + call_digest(message_id(headers)).substr(0, 16);
   // The ids of an event's calls are ID and ID/CALL. A server that stores keys as paths cannot keep both.
   if (key.empty() && o_.operation == Operation::put) key = aws::encode(message_id(headers));
   if (!key.empty()) return key;

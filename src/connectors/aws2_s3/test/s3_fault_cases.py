@@ -2,9 +2,11 @@
 import os
 import socket
 import threading
+import time
 
-from s3_support import FAIL, KEY, MEGABYTE, Case, body, route, seen, served, when
-from small_s3 import Store, fault
+from s3_support import FAIL, KEY, MEGABYTE, Case, body, header, route, seen, served, when
+from seams import BEANS, aggregate, split, traced, transacted
+from small_s3 import Request, Store, fault
 
 LARGE = os.urandom(3 * MEGABYTE)
 
@@ -40,6 +42,58 @@ class WithFaults(Case):
         self.requests.clear()
         self.count(lambda request: "list-type" in request.query)
         self.until(lambda: len(self.requests) >= 3)
+
+    def bucket_of(self, name):
+        return {path.partition("/")[2]: found[1] for path, found in list(self.store.objects.items()) if path.startswith(name + "/")}
+
+    def test_the_parts_of_an_object_get_keys_of_their_own_and_the_same_in_each_attempt(self):
+        self.store.put("b/k", b"x,y,y")
+        self.count(lambda request: request.place == "whole/k", lambda _: fault(400, "InvalidRequest"), 1)
+        steps = split(self.to(bucket="parts")), transacted(split(self.to(bucket="kept"))), self.to(bucket="whole")
+        self.start(BEANS, route(self.source(), *steps))
+        self.until(lambda: (self.bucket_of("b"), len(self.bucket_of("kept"))), ({}, 3))
+        self.assertEqual((self.bucket_of("whole"), len(self.requests)), ({"k": b"x,y,y"}, 2))
+        for name in ("parts", "kept"):
+            self.assertEqual((self.bucket_of(name)["k"], sorted(self.bucket_of(name).values())), (b"x", [b"x", b"y", b"y"]))
+
+    def test_groups_of_parts_never_replace_each_other(self):
+        self.store.put("b/k", b"a,b,c,d,e,f")
+        self.start(route(self.source(), split(aggregate(self.to(bucket="groups")))))
+        self.until(lambda: self.bucket_of("b"), {})
+        self.assertEqual(len(self.bucket_of("groups")), 3)
+
+    def test_dead_letters_of_parts_never_replace_each_other(self):
+        dead = "aws2-s3:dead?" + "&".join(f"{name}={value}" for name, value in self.access().items())
+        self.start({"route": {"errorHandler": {"deadLetterChannel": {"deadLetterUri": dead}}, **route(self.source(), split(FAIL))}})
+        for content in (b"a,b", b"c,d"):
+            self.store.put("b/k", content)
+            self.until(lambda: self.bucket_of("b"), {})
+        self.assertEqual(sorted(self.bucket_of("dead").values()), [b"a", b"b", b"c", b"d"])
+
+    def test_the_place_of_a_moved_object_can_be_computed(self):
+        self.store.put("b/k", b"monday")
+        place = {"destinationBucket": "b", "destinationBucketPrefix": "done/${header.day}/", "destinationBucketSuffix": ".${header.day}"}
+        self.start(route(self.source(moveAfterRead=True, **place), header("day", "${bodyAs(String)}")))
+        self.until(self.keys, ["done/monday/k.monday"])
+        self.after_more_listings()
+        self.assertEqual(self.keys(), ["done/monday/k.monday"])
+
+    def test_tracing_yields_where_the_metadata_is_full(self):
+        drom = traced(self.start, served("put", header("h", "x" * 1970), self.to(keyName="k", metadataHeaders="h,traceparent")))
+        self.assertEqual(drom.post("put", "x"), "x")
+        self.assertEqual(len(self.store.objects["b/k"][0]["x-amz-meta-h"]), 1970)
+
+    def test_an_upload_that_makes_progress_outlasts_the_response_timeout(self):
+        class Slow(Request):
+            def do_PUT(self):
+                left = int(self.headers["Content-Length"])
+                while left and (piece := self.rfile.read(min(left, 200_000))):
+                    left -= len(piece)
+                    time.sleep(0.05 if left > 5 * MEGABYTE else 0)  # the rest can lie in the socket's buffer
+                self.wfile.write(b'HTTP/1.1 200 OK\r\nETag: "1"\r\nContent-Length: 0\r\n\r\n')
+        self.store.RequestHandlerClass = Slow
+        drom = self.start(served("put", self.to(keyName="k", responseTimeout="2s"), body("stored")))
+        self.assertEqual(drom.post("put", b"x" * 15_500_000), "stored")
 
     def test_objects_that_stay_do_not_hide_the_second_page(self):
         for number in range(1001):

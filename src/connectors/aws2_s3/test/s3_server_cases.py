@@ -8,7 +8,7 @@ import urllib.request
 import uuid
 
 from s3_support import DATABASE, FAIL, FAST, KEY, MEGABYTE, PROGRAM, Case, Drom, body, header, route, seen, served, when
-from seams import check_seams, seam_routes
+from seams import Got, check_seams
 
 SEAWEED = bool(os.environ.get("DROM_PREFIX_S3"))
 # SeaweedFS stores keys as paths, so it cannot keep the last three.
@@ -153,7 +153,12 @@ class OnServer(Case):
         self.assertEqual(self.get("done")["Body"], b'{"n":2}')
 
     def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
-        check_seams(self, self.start(*seam_routes(self.uri(), self.source())))
+        def read():
+            for key in self.keys():
+                found = self.get(key)
+                self.boto.delete_object(Bucket=self.bucket, Key=key)
+                yield Got(found["Body"], found["Metadata"] | {"Content-Type": found["ContentType"]}, key)
+        check_seams(self, self.start, self.uri() + "&metadataHeaders=*", read)
 
     def test_no_default_key_is_the_folder_of_another(self):
         self.start(DATABASE, served("put", {"transacted": {"steps": [self.to(), self.to()]}})).post("put", "x")
