@@ -1,6 +1,7 @@
 #include "connectors/aws2_sqs/message.hpp"
 
 #include <algorithm>
+#include <cmath>
 
 #include "base/base64.hpp"
 #include "base/utf8.hpp"
@@ -8,6 +9,7 @@
 #include "drom/base/json.hpp"
 #include "net/aws/signer.hpp"
 #include "spi/call_id.hpp"
+#include "spi/header_types.hpp"
 
 namespace drom::sqs {
 namespace {
@@ -15,6 +17,7 @@ namespace {
 constexpr size_t kTokenMax = 128;
 constexpr size_t kAttributeNameMax = 256;
 constexpr size_t kShownNameMax = 60;
+constexpr const char* kBooleanType = "Number.Boolean";  // from Camel
 
 bool is_attribute_name(std::string_view name) {
   const auto allowed = [](unsigned char c) {
@@ -25,17 +28,49 @@ bool is_attribute_name(std::string_view name) {
          !iequals(name.substr(0, 4), "AWS.") && !iequals(name.substr(0, 7), "Amazon.");
 }
 
+// AWS refuses the whole message for a Number beyond these limits.
+bool fits_number(const Value& value) {
+  constexpr ptrdiff_t kDigitsMax = 38;
+  const std::optional<double> near = value.is_number() ? value.to_double() : std::nullopt;
+  if (!near || (*near != 0 && !(std::abs(*near) >= 1e-128 && std::abs(*near) <= 1e126)))
+    return false;
+  const std::string text = value.to_text();
+  return std::ranges::count_if(text.substr(0, text.find_first_of("eE")),
+                               [](char c) { return c >= '0' && c <= '9'; }) <= kDigitsMax;
+}
+
+bool is_flat_list(const Value& value) {
+  return value.is_list() && std::ranges::none_of(*value.as_list(), [](const Value& item) {
+           return item.is_list() || item.is_object();
+         });
+}
+
 Attribute to_attribute(std::string_view name, const Value& value) {
-  if (value.is_int()) return {std::string(name), "Number", value.to_text()};
+  if (fits_number(value)) return {std::string(name), "Number", value.to_text()};
   std::string data = value.is_bytes() ? std::string(value.raw()) : value.to_text();
   const bool binary =
       (value.is_bytes() && !value.is_readable()) || find_forbidden(data) != std::string_view::npos;
   return {std::string(name), binary ? "Binary" : "String", std::move(data)};
 }
 
+// `received` is the type that the attribute had at a source. The filter policies of SNS know arrays
+// and no other label, and some clients of SQS fail on a label that they do not expect.
+void add_label(Attribute& attribute, const Value& value, std::string_view received,
+               Service service) {
+  if (received.ends_with(".Array")) {
+    if (const Result<Value> list = parse_json(attribute.value); list && is_flat_list(*list))
+      attribute.type = received;
+  } else if (service == Service::sns) {
+    if (is_flat_list(value) && !attribute.is_binary()) attribute.type = "String.Array";
+  } else if (received == kBooleanType) {
+    if (value.is_bool()) attribute = {attribute.name, kBooleanType, *value.as_bool() ? "1" : "0"};
+  } else if (received.starts_with(attribute.type + ".")) {
+    attribute.type = received;
+  }
+}
+
 bool is_needed(const Attribute& attribute) {
-  constexpr std::string_view kNeeded[] = {kKeyAttribute, kEventId, kIdempotencyKey, "traceparent",
-                                          "Content-Type"};
+  constexpr std::string_view kNeeded[] = {kKeyAttribute, kEventId, kIdempotencyKey, "Content-Type"};
   return std::ranges::any_of(kNeeded,
                              [&](std::string_view name) { return iequals(name, attribute.name); });
 }
@@ -89,15 +124,18 @@ Result<std::string> to_body(const Value& body) {
   return out;
 }
 
-Result<std::vector<Attribute>> to_attributes(const Message& message, std::string_view key) {
+Result<std::vector<Attribute>> to_attributes(const Message& message, std::string_view key,
+                                             Service service) {
   const broker::WireForm form = broker::wire_form(message);
   std::vector<Attribute> out;
   std::vector<Attribute> others;
+  const HeaderTypes types(message.headers);
   if (!key.empty()) out.push_back(to_attribute(kKeyAttribute, key));
   if (!form.content_type.empty()) out.push_back(to_attribute("Content-Type", form.content_type));
   for (const Headers::Entry* const header : form.headers) {
     Attribute attribute = to_attribute(header->first, header->second);
     if (attribute.value.empty()) continue;  // AWS has no empty values
+    add_label(attribute, header->second, types.of(attribute.name), service);
     if (!is_attribute_name(attribute.name))
       return Error(
           ErrorKind::data,
@@ -152,7 +190,7 @@ std::vector<Attribute> attributes_from_json(const Value* json) {
 
 Value to_header(const Attribute& attribute) {
   if (attribute.is_binary()) return Bytes(attribute.value);
-  if (attribute.type == "Number.Boolean") return attribute.value == "1";  // from Camel
+  if (attribute.type == kBooleanType) return attribute.value == "1";
   if (attribute.type.starts_with("Number"))
     if (Result<Value> number = parse_json(attribute.value); number && number->is_number())
       return std::move(*number);

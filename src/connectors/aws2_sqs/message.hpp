@@ -2,6 +2,7 @@
 // functions; any thread.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -18,6 +19,8 @@ inline constexpr size_t kMessageBytesMax = size_t{1} << 20U;
 inline constexpr size_t kBatchBytesMax = size_t{256} << 10U;
 // Holds the key where the message group cannot.
 inline constexpr std::string_view kKeyAttribute = "drom.key";
+
+enum class Service : uint8_t { sqs, sns };
 
 struct Attribute {
   std::string name;
@@ -41,7 +44,8 @@ std::string to_token(std::string_view text);
 // Errors of these three: data.
 Result<std::string> to_body(const Value& body);
 // All headers that can leave the process, and `key`. Those that the engine needs come first.
-Result<std::vector<Attribute>> to_attributes(const Message& message, std::string_view key);
+Result<std::vector<Attribute>> to_attributes(const Message& message, std::string_view key,
+                                             Service service = Service::sqs);
 Result<void> check_size(const Content& content, size_t bytes_max);
 
 // The member MessageAttributes of the JSON protocol.

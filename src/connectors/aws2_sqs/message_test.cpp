@@ -52,6 +52,19 @@ TEST(SqsMessage, HeadersKeepTheirValuesAndSecretsStayBehind) {
   EXPECT_EQ(to_header({"flag", "Number.Boolean", "1"}), Value(true));
 }
 
+TEST(SqsMessage, NumbersAndFlatListsHaveTheTypesThatFilterPoliciesSelect) {
+  const auto type_of = [](const char* json) {
+    Message message;
+    message.headers.set("h", *parse_json(json));
+    return to_attributes(message, "", Service::sns)->at(0).type;
+  };
+  for (const char* const json : {"20", "19.99", "-0.5", "1e100", "12345678901234567890123"})
+    EXPECT_EQ(type_of(json), "Number") << json;
+  for (const char* const json : {"\"20\"", "1e200", "true", "[[1]]", "{\"a\":1}"})
+    EXPECT_EQ(type_of(json), "String") << json;
+  EXPECT_EQ(type_of("[\"a\", 1]"), "String.Array");
+}
+
 TEST(SqsMessage, OnlyANotificationIsUnwrapped) {
   for (const char* const body :
        {"text", "[]", R"({"Type": "Notification", "Message": "m"})",

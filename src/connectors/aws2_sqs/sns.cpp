@@ -281,6 +281,7 @@ class TopicEndpoint final : public AwsEndpoint {
         return arn.error();
     TargetSetup setup;
     setup.uri = uri();
+    setup.service = Service::sns;
     setup.header_prefix = "CamelAwsSns";
     setup.group_property = kTopicGroupProperty;
     setup.bytes_max = static_cast<size_t>(config_.integer("maximumMessageSize"));

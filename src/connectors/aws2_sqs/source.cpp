@@ -11,6 +11,8 @@
 #include "broker/source.hpp"
 #include "net/aws/long_poll.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/header_types.hpp"
+#include "spi/holders.hpp"
 
 namespace drom::sqs {
 namespace {
@@ -94,6 +96,8 @@ struct Site {
   Config config;
   Shard shard;
   std::shared_ptr<broker::SourceState> state;
+  const Holders& holders;
+  std::string route;
   Messages left = {};  // neither deleted nor released when their subscription ended
 };
 
@@ -122,6 +126,9 @@ class QueueSubscription final : public broker::Subscription {
     for (int tries = 1; !interrupted_; ++tries) {
       const Result<Value> answer = co_await queue_.client().call_json(request);
       if (answer) co_return take(*answer, asked);
+      if (answer.error().kind == ErrorKind::rejected && answer.error().status == 0)
+        warn("received messages stay hidden until their visibility timeout ends: " +
+             answer.error().message());
       // An error returns all held messages to the queue, which costs each a receive.
       const bool denied = answer.error().kind == ErrorKind::denied;
       if (tries == kTries || (denied && unsettled().empty())) co_return answer.error();
@@ -135,10 +142,15 @@ class QueueSubscription final : public broker::Subscription {
     const Content& content = message.notification ? message.notification->content : message.content;
     Headers& headers = exchange.message.headers;
     Object all;
+    HeaderTypes types;
     for (const Attribute& attribute : content.attributes) {
       all.append(attribute.name, to_header(attribute));
       broker::receive_header(headers, attribute.name, to_header(attribute));
+      const bool has_label = attribute.type.find('.') != std::string::npos;
+      if (has_label && attribute.type.find_first_of(" \r\n") == std::string::npos)
+        types.note(attribute.name, attribute.type);
     }
+    types.write(headers);
     exchange.message.body = content.body;
     headers.append(kMessageIdHeader, message.id);
     headers.append("CamelAwsSqsReceiptHandle", message.handle);
@@ -222,6 +234,13 @@ class QueueSubscription final : public broker::Subscription {
     measure_at_ = now() + kRenewPeriodMax;
   }
 
+  void warn_of_groups() const {
+    for (const HolderFacts& step : site_->holders.behind(site_->route, false))
+      warn("a FIFO queue gives out no further message of a group while one waits in " + step.name +
+           " of route '" + step.route + "', so messages of one group cannot be collected there (" +
+           (step.cure.empty() ? "" : std::string(step.cure) + ", or ") + "use a standard queue)");
+  }
+
   // nullopt: the queue's attributes cannot be read, so it can have a redrive policy.
   void adapt(const std::optional<QueueFacts>& facts) {
     broker::SourceState& state = *site_->state;
@@ -235,6 +254,7 @@ class QueueSubscription final : public broker::Subscription {
     if (const std::string risk = redrive_warning(facts.value_or(QueueFacts()));
         !risk.empty() && !state.was_open)
       warn(risk + " (" + kRedriveCure + ")");
+    if (queue_.address().is_fifo() && !state.was_open) warn_of_groups();
     if (site_->setup.dead_letters) return;
 
     const bool redrives = facts && facts->receives_max > 0;
@@ -426,7 +446,8 @@ std::unique_ptr<Consumer> make_source(SourceSetup setup, const Config& config,
   if (setup.dead_letters) parts.state->dead_letters = setup.dead_letters->address().name;
   parts.fetch_bytes = 4 * kMessageBytesMax;
   const auto site =
-      std::make_shared<Site>(Site{std::move(setup), config, context.shard(), parts.state});
+      std::make_shared<Site>(Site{std::move(setup), config, context.shard(), parts.state,
+                                  Holders::of(context), std::string(context.route_id())});
   parts.subscribe = [site] { return std::make_unique<QueueSubscription>(site); };
   return broker::make_source(std::move(parts), context);
 }

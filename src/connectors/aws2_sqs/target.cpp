@@ -4,6 +4,8 @@
 #include <set>
 
 #include "broker/publisher.hpp"
+#include "drom/base/json.hpp"
+#include "model/spare_headers.hpp"
 #include "spi/call_id.hpp"
 #include "spi/send_targets.hpp"
 #include "spi/step_support.hpp"
@@ -82,7 +84,17 @@ void note_failures(const std::vector<broker::OutgoingPtr>& batch) {
   }
 }
 
-Result<List> split_body(const Value& body, const std::string& separator) {
+// A list that has passed an outbox or a broker is JSON, whose commas separate no items.
+Value as_list_if_json(const Message& message) {
+  const Value& body = message.body;
+  if (!body.is_readable() || !message.headers.text("Content-Type").starts_with("application/json"))
+    return body;
+  Result<Value> list = parse_json(body.letters());
+  return list && list->is_list() ? std::move(*list) : body;
+}
+
+Result<List> split_body(const Message& message, const std::string& separator) {
+  const Value body = separator == "," ? as_list_if_json(message) : message.body;
   List out;
   if (body.is_list()) {
     out = *body.as_list();
@@ -113,8 +125,8 @@ class Sender final : public broker::Publisher {
     Result<Entry> model = entry_without_body(exchange, scope, identity);
     if (!model) return model.error();
     const Value& body = exchange.message.body;
-    const Result<List> items =
-        setup_.separator ? split_body(body, *setup_.separator) : Result<List>(List(1, body));
+    const Result<List> items = setup_.separator ? split_body(exchange.message, *setup_.separator)
+                                                : Result<List>(List(1, body));
     if (!items) return items.error();
     const auto out = std::make_shared<Sending>();
     out->header_prefix = setup_.header_prefix;
@@ -127,6 +139,8 @@ class Sender final : public broker::Publisher {
       entry.content.body = std::move(*text);
       if (is_fifo() && names_messages_) entry.deduplication = to_token(identity.id + suffix);
       if (setup_.separator) add_to_ids(entry.content, suffix);
+      shed_spare_headers(entry.content.attributes, &Attribute::name,
+                         [&] { return entry.content.bytes() <= setup_.bytes_max; });
       if (Result<void> fits = check_size(entry.content, setup_.bytes_max); !fits)
         return fits.error();
       out->bytes += entry.content.bytes();
@@ -183,7 +197,7 @@ class Sender final : public broker::Publisher {
     // A message without a key is a group of its own, so it holds up no other.
     if (is_fifo()) out.group = to_token(key->empty() ? identity.id : *key);
     Result<std::vector<Attribute>> attributes =
-        to_attributes(exchange.message, out.group == *key ? std::string() : *key);
+        to_attributes(exchange.message, out.group == *key ? std::string() : *key, setup_.service);
     if (!attributes) return attributes.error();
     out.content.attributes = std::move(*attributes);
     if (Result<void> few = limit(out.content.attributes, scope.log); !few) return few.error();
@@ -192,6 +206,8 @@ class Sender final : public broker::Publisher {
   }
 
   Result<void> limit(std::vector<Attribute>& attributes, Log& log) {
+    shed_spare_headers(attributes, &Attribute::name,
+                       [&] { return attributes.size() <= kAttributesMax; });
     if (attributes.size() <= kAttributesMax) return {};
     std::string what = "the message needs " + std::to_string(attributes.size()) +
                        " attributes for its headers and key, but AWS allows 10; the excess is ";
@@ -263,6 +279,7 @@ Result<std::unique_ptr<Producer>> make_target(TargetSetup setup, const Config& c
   parts.uri = parts.scope = setup.uri;
   parts.limits = {kBatchEntriesMax, kBatchBytesMax, own_groups ? 1 : kBatchesInFlight};
   parts.waits_for_commit = config.flag("transacted");
+  parts.sends_items = setup.separator.has_value();
   parts.publisher = std::make_shared<Sender>(std::move(setup), config);
   return broker::make_target(std::move(parts), context);
 }

@@ -10,6 +10,7 @@ namespace drom::sqs {
 
 struct TargetSetup {
   std::string uri;
+  Service service = Service::sqs;
   std::string header_prefix;   // of the result headers: "CamelAwsSqs"
   std::string group_property;  // for usePropertyValue
   size_t bytes_max = kMessageBytesMax;

@@ -10,7 +10,7 @@ import uuid
 from amqp_peer.case import PeerCase, route, throw
 from aws_clients import REGION, client, isolate
 from front import Front
-from seams import check_seams, seam_routes
+from seams import Got, check_seams
 
 cached_client = functools.cache(client)
 
@@ -89,24 +89,31 @@ class Emulated(PeerCase):
         self.post("/send", "a")
         self.assertLessEqual(set(names), set(self.take("dead", 1)[0]["MessageAttributes"]))
 
-    def expect_seams(self, target):
-        """`target` leads to the queue `q.fifo`."""
-        self.start(*seam_routes(uri_of(target), self.at("q.fifo", maxMessagesPerPoll=10, unwrapSns=True)))
-        check_seams(self, self.drom)
+    def expect_seams(self, target, items=None):
+        """`target` leads to the queue `q.fifo`, and `items` to `items.fifo`."""
+
+        def got(one):
+            values = {name: (float if value["DataType"] == "Number" else str)(value["StringValue"])
+                      for name, value in one["MessageAttributes"].items()}
+            return Got(one["Body"], values, one["Attributes"]["MessageDeduplicationId"])
+
+        def read():
+            return [got(one) for name in ("q.fifo", "items.fifo") if name in self.urls for one in self.receive(name)]
+
+        check_seams(self, self.start, uri_of(target), read, 19.99, items and uri_of(items))
+
+    def receive(self, name):
+        self.attributes(name)
+        names = {"AttributeNames": ["All"], "MessageAttributeNames": ["All"]}
+        out = self.sqs.receive_message(QueueUrl=self.urls[name], MaxNumberOfMessages=10, **names).get("Messages", [])
+        for one in out:
+            self.sqs.delete_message(QueueUrl=self.urls[name], ReceiptHandle=one["ReceiptHandle"])
+        return out
 
     def take(self, name, count):
         """Waits for exactly that many messages, and deletes them."""
         out = []
-
-        def receive():
-            self.attributes(name)
-            names = {"AttributeNames": ["All"], "MessageAttributeNames": ["All"]}
-            for one in self.sqs.receive_message(QueueUrl=self.urls[name], MaxNumberOfMessages=10, **names).get("Messages", []):
-                self.sqs.delete_message(QueueUrl=self.urls[name], ReceiptHandle=one["ReceiptHandle"])
-                out.append(one)
-            return len(out) >= count
-
-        self.until(receive)
+        self.until(lambda: out.extend(self.receive(name)) or len(out) >= count)
         self.assertEqual(len(out), count, out)
         return out
 

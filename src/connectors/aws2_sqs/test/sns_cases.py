@@ -6,6 +6,7 @@ import sys
 from amqp_peer.case import TRACE, body, route
 from doctor import doctor, sending
 from emulated import Emulated, cached_client, header, served, text
+from seams import traced
 
 FAILED = b"""<PublishBatchResponse><PublishBatchResult><Successful/><Failed><member><Id>0</Id><Code>%s</Code>
 <SenderFault>%s</SenderFault></member></Failed></PublishBatchResult></PublishBatchResponse>"""
@@ -37,10 +38,15 @@ class Publishing(Emulated):
         self.carry_quickstart(target, source, lambda: self.counts("q.fifo") != (0, 0))
 
     def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
-        self.expect_seams(self.publish(self.topic("t.fifo", q=False))["to"])
+        self.expect_seams(self.publish(self.topic("t.fifo", q=True))["to"])
 
     def test_a_dead_letter_without_room_for_its_reason_arrives_with_its_own_headers(self):
         self.expect_full_dead_letter(self.publish(self.topic("t", dead=True))["to"])
+
+    def test_tracing_yields_where_the_message_is_full(self):
+        traced(self.start, route("platform-http:/send", self.publish(self.topic("t", q=True), maximumMessageSize=1024)))
+        self.assertEqual(self.post("/send", "x" * 980)[0], 200)
+        self.assertEqual(set(self.take("q", 1)[0]["MessageAttributes"]), {"Content-Type"})
 
     def test_boto3_reads_what_is_published_raw_and_wrapped(self):
         self.topic("t", raw=True, wrapped=False)

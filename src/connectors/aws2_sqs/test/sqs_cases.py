@@ -12,6 +12,7 @@ from amqp_peer.case import GATE, TRACE, body, route, throw, when
 from doctor import doctor
 from emulated import Emulated, header, served, text
 from front import fault
+from seams import aggregate, traced
 from service import PATIENCE_S
 
 JSON = {"unmarshal": {"json": {}}}
@@ -57,7 +58,8 @@ class Sending(Case):
 
     def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
         self.queue("q.fifo")
-        self.expect_seams(self.at("q.fifo"))
+        self.queue("items.fifo")
+        self.expect_seams(self.at("q.fifo"), self.at("items.fifo", operation="sendBatchMessage"))
 
     def test_key_and_event_id_become_group_and_deduplication_id(self):
         self.queue("q.fifo")
@@ -208,12 +210,31 @@ class Sending(Case):
             self.assertIn(expected, self.post(path, content)[1])
         self.assertEqual(self.peer.calls["SendMessageBatch"], 0)
         self.post("/drop", traceparent=TRACE)
-        kept = {"drom.key", "eventId", "traceparent", "Content-Type", *(f"h{number}" for number in range(6))}
+        kept = {"drom.key", "eventId", "Content-Type", *(f"h{number}" for number in range(7))}
         self.assertEqual(set(self.take("q", 1)[0]["MessageAttributes"]), kept)
-        self.until_logged("h6, h7, h8, h9, which is dropped")
+        self.until_logged("is h7, h8, h9, which is dropped")
         self.post("/delay", "0")
         self.post("/delay", "600")
         self.assertEqual((self.bodies("q", 1), self.attributes("q")["ApproximateNumberOfMessagesDelayed"]), (["0"], "1"))
+
+    def test_headers_of_proxies_and_tracing_yield_their_place(self):
+        self.queue("q")
+        traced(self.start, route("platform-http:/send", self.to("q")))
+        proxied = {"X-Forwarded-For": "192.0.2.7", "X-Real-IP": "192.0.2.7"}
+        for count, spare in (6, {*proxied, "traceparent"}), (8, {"traceparent"}), (9, set()):
+            own = {f"h{number}": "v" for number in range(count)}
+            self.assertEqual(self.post("/send", **own, **proxied)[0], 200)
+            self.assertEqual(set(self.take("q", 1)[0]["MessageAttributes"]), {"Content-Type", *own, *spare})
+
+    def test_a_list_that_has_passed_an_outbox_is_not_cut_at_its_commas(self):
+        self.queue("q")
+        self.start(
+            {"beans": [{"name": "db", "type": "drom.sqlite", "properties": {"file": "{{data}}/db"}}]},
+            route("platform-http:/send", JSON, {"to": "outbox:e"}),
+            route("outbox:e", self.to("q", operation="sendBatchMessage")),
+        )
+        self.post("/send", '[{"a": 1, "b": 2}, "c,d"]')
+        self.assertCountEqual(self.bodies("q", 2), ['{"a":1,"b":2}', "c,d"])
 
     def test_a_url_in_an_answer_or_an_option_does_not_choose_the_server(self):
         self.queue("q")  # its URL names the emulator, past the front
@@ -281,7 +302,10 @@ class Receiving(Case):
         self.queue("q")
         self.queue("out")
         plain = {"n": {"DataType": "Number", "StringValue": "7"}, "raw": {"DataType": "Binary", "BinaryValue": b"\xff\0"},
-                 "traceparent": text(TRACE)}
+                 "traceparent": text(TRACE), "price": {"DataType": "Number.float", "StringValue": "19.99"},
+                 "tags": {"DataType": "String.Array", "StringValue": '["a", 1]'}, "ok": {"DataType": "Number.Boolean", "StringValue": "0"},
+                 "weight": {"DataType": "Number", "StringValue": "230.000000000000000001"},
+                 "color": {"DataType": "String.Color", "StringValue": "red"}}
         self.put("q", "grüße\r\n🐪", MessageAttributes=plain | {"CamelAwsSqsDelaySeconds": text("900"),
                                                                "CamelAwsSqsMessageId": text("forged")})
         show = {"log": "id ${header.CamelAwsSqsMessageId} ${header.CamelAwsSqsAttributes[ApproximateReceiveCount]}."}
@@ -291,6 +315,18 @@ class Receiving(Case):
         self.assertEqual({name: got["MessageAttributes"][name] for name in got["MessageAttributes"].keys() - {"eventId"}}, plain)
         self.assertRegex(self.drom.log(), r"id [-0-9a-f]{36} 1\.")
         self.until_empty("q")
+
+    def test_an_answer_above_ten_megabytes_is_read(self):
+        self.queue("q")
+        answers = [[{"MessageId": str(number), "ReceiptHandle": "r", "Body": "é" * 200_000} for number in range(10)]]
+        self.peer.hooks["ReceiveMessage"] = lambda *_: (200, json.dumps({"Messages": answers.pop() if answers else []}).encode())
+        self.start(route(self.at("q", maxMessagesPerPoll=10, deleteAfterRead=False), {"log": "got ${header.CamelAwsSqsMessageId}."}))
+        self.until_logged("got 0.")
+
+    def test_the_start_warns_that_a_fifo_group_cannot_be_collected(self):
+        self.queue("q.fifo")
+        self.start(route(self.at("q.fifo"), aggregate(BEGUN)))
+        self.until_logged("a FIFO queue gives out no further message of a group while one waits in aggregate")
 
     def test_a_busy_route_leaves_the_rest_in_the_queue(self):
         self.queue("q", VisibilityTimeout="4")
