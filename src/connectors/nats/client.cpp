@@ -5,6 +5,7 @@
 
 #include "base/to_number.hpp"
 #include "connectors/nats/wire.hpp"
+#include "model/spare_headers.hpp"
 #include "rt/outside.hpp"
 
 namespace drom::nats {
@@ -93,7 +94,13 @@ async<Result<void>> Client::connect_to(Address address) {
     const Result<credentials::Credential> who = co_await login.get();
     if (!who) co_return who.error();
     if (failure_) co_return *failure_;
-    const auto work = [&] { return wire_->connect(server_, address, *who); };
+    const auto work = [&] {
+      // A login can be right as it is written, with a % in it.
+      const credentials::Credential decoded = server_.decoded(*who);
+      Result<size_t> out = wire_->connect(server_, address, decoded);
+      if (out || out.error().kind != ErrorKind::denied || decoded.same_as(*who)) return out;
+      return wire_->connect(server_, address, *who);
+    };
     const Result<size_t> payload_max = co_await lane_->get().call(work);
     if (payload_max) {
       payload_max_ = *payload_max;
@@ -221,6 +228,8 @@ void Client::send(Answers answers) {
 
 // The server would end the connection over a message that is too large.
 bool Client::fits(Call& call) const {
+  shed_spare_headers(call.message.fields, &std::pair<std::string, std::string>::first,
+                     [&] { return call.message.size() <= payload_max_; });
   const size_t size = call.message.size();
   if (size <= payload_max_) return true;
   call.failure = Error(ErrorKind::data,

@@ -4,6 +4,7 @@
 
 #include "base/to_number.hpp"
 #include "connectors/nats/message.hpp"
+#include "net/http/wire/http_text.hpp"
 #include "spi/endpoint_support.hpp"
 
 namespace drom::nats {
@@ -195,6 +196,9 @@ Result<void> read_server(const Config& config, BuildContext& context, Server& ou
                               {.host = first.host, .port = first.port, .tls = out.secure});
   if (!login) return login.error();
   out.login = std::move(*login);
+  out.user_in_url = config.text("username").empty() && !out.login.has_provider();
+  out.secret_in_url =
+      config.text("password").empty() && config.text("token").empty() && !out.login.has_provider();
   return {};
 }
 
@@ -226,6 +230,13 @@ Result<void> refuse(const Config& config, std::initializer_list<const char*> nam
 }
 
 }  // namespace
+
+credentials::Credential ServerSettings::decoded(credentials::Credential login) const {
+  if (user_in_url) login.user = http::percent_decode(login.user, false).value_or(login.user);
+  if (secret_in_url)
+    login.secret = http::percent_decode(login.secret, false).value_or(login.secret);
+  return login;
+}
 
 std::string Server::name() const {
   std::string out;

@@ -27,6 +27,11 @@ struct ServerSettings {
   milliseconds timeout{};  // of a request
   milliseconds ping_interval{};
   int pings_max = 0;
+  bool user_in_url = false;
+  bool secret_in_url = false;
+
+  // Percent-decodes what comes from a URL.
+  credentials::Credential decoded(credentials::Credential login) const;
 };
 
 struct Server : ServerSettings {

@@ -193,6 +193,8 @@ Result<std::unique_ptr<Producer>> make_publisher(const Options& options, BuildCo
        .scope = "nats:" + options.subject,
        .limits = kLimits,
        .waits_for_commit = options.transacted,
+       .asks = !options.jetstream,
+       .id_header = kIdField,
        .publisher = std::make_shared<NatsPublisher>(options, context.shard(), link)},
       context);
 }

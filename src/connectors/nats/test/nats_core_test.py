@@ -7,6 +7,7 @@ import subprocess
 import unittest
 
 from nats_support import Case, Nats, core, fails, route, served, signing, stream, wait
+from seams import BEANS, check_replies, traced, transacted
 
 
 def send(subject="a", **options):
@@ -31,6 +32,24 @@ class Core(Case):
         self.assertEqual(drom.post("ask", "hi"), "HI by python")
         self.assertIn("answers 400", drom.post("own", "bad"))
         self.assertIn("nobody answers on 'nobody'", drom.post("nobody", "hi"))
+
+    def test_a_split_a_transaction_and_a_saga_get_their_replies(self):
+        self.nats.listen("upper", bytes.upper)
+        check_replies(self, self.start, core("upper"))
+
+    def test_a_send_whose_reply_no_step_reads_waits_for_the_commit(self):
+        seen = self.nats.listen("news.*")
+        sends = {"to": core("news.a")}, {"to": core("news.b")}, {"to": "sql:SELECT :#${header.fail}"}
+        rollback = {"filter": {"simple": "${header.fail} == 'yes'", "steps": [{"rollback": {}}]}}
+        drom = self.start(BEANS, served("send", transacted(*sends, rollback), {"log": "rows: ${body}"}))
+        drom.post("send", "undone", fail="yes")
+        drom.post("send", "done", fail="no")
+        self.until(lambda: [message.data for message in seen], [b"done", b"done"])
+
+    def test_tracing_yields_where_the_message_is_full(self):
+        seen = self.nats.listen("a")
+        traced(self.start, served("send", send())).post("send", "x" * (2**20 - 20))
+        self.until(lambda: [len(message.data) for message in seen], [2**20 - 20])
 
     def test_a_reply_never_goes_to_the_servers_api(self):
         self.nats.stream("kept")
@@ -115,6 +134,15 @@ class NKey:
 
 
 class Logins(Case):
+    def test_a_login_in_a_url_is_decoded_unless_it_is_right_as_written(self):
+        users = '{user: "a@b", password: "c/d^*#!+"}, {user: old, password: "e%41"}, {user: odd, password: "p%"}'
+        self.nats = Nats(self, f"authorization {{users: [{users}]}}")
+        logins = {"decoded": "a%40b:c%2Fd%5E%2A%23%21+", "written": "old:e%41", "invalid": "odd:p%"}
+        to = {path: {"uri": "nats:a", "pattern": "InOnly", "parameters": {"servers": f"nats://{login}@" + self.nats.address}}
+              for path, login in logins.items()}
+        drom = self.start(*(served(path, {"to": to[path]}) for path in logins))
+        self.assertEqual([drom.post(path, "x") for path in logins], ["x"] * 3)
+
     def test_a_changed_password_serves_the_next_connection_and_is_never_printed(self):
         users = 'authorization {users: [{user: ada, password: %s, permissions: {publish: [a], subscribe: ["_INBOX.>"]}}]}'
         self.nats = Nats(self, users % "first-word")

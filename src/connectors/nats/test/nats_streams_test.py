@@ -3,7 +3,7 @@
 import unittest
 
 from nats_support import PATIENCE_S, ROOT, Case, Nats, core, fails, route, served, source, stream, wait
-from seams import check_seams, seam_routes
+from seams import BEANS, Got, check_seams, saga, transacted
 
 OUT = {"to": stream("out")}
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -55,7 +55,20 @@ class Streams(Case):
         self.assertNotIn("secret", str(stored))
 
     def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
-        check_seams(self, self.start(*seam_routes(stream("in"), source())))
+        def read():
+            return [Got(one.data, one.headers, one.headers["Nats-Msg-Id"]) for one in self.nats.stored("in")]
+
+        check_seams(self, self.start, stream("in"), read)
+
+    def test_a_step_can_name_the_message_but_no_caller_and_not_for_a_saga(self):
+        name = {"setHeader": {"name": "Nats-Msg-Id", "simple": "${body}"}}
+        undone = saga("s", {"action": stream("out"), "compensation": stream("out")}, {"steps": [fails("undone", "data")]})
+        steps = {"plain": [name, OUT], "kept": [name, transacted(OUT)], "forged": [OUT], "undone": [name, undone]}
+        drom = self.start(BEANS, *(served(path, *own) for path, own in steps.items()))
+        for path in [*steps][:3] * 2 + ["undone"]:
+            drom.post(path, path, **{"Nats-Msg-Id": "same"})
+        drom.post("kept", "last")
+        self.until(lambda: sorted(self.nats.bodies("out")), ["forged", "forged", "kept", "last", "plain", "undone", "undone"])
 
     def test_a_repeated_id_is_dropped_once_for_each_subject_and_that_is_told(self):
         sends = [
