@@ -72,7 +72,8 @@ class AmqpEndpoint final : public Endpoint,
         context_, {"CamelJmsDestination",
                    "choose the destination at the step: `toD: jms:queue:${header.queue}`"});
     if (!plain) return plain.error();
-    return with_call_ids(jms::make_producer(options_, context_), context_, {.endpoint = uri()});
+    return with_call_ids(jms::make_producer(options_, context_), context_,
+                         {.endpoint = uri(), .id_header = "JMSMessageID"});
   }
 
  private:

@@ -5,6 +5,7 @@
 #include "base/to_number.hpp"
 #include "base/utf8.hpp"
 #include "model/attachment.hpp"
+#include "model/spare_headers.hpp"
 #include "model/typed_body.hpp"
 #include "net/amqp/type_names.hpp"
 #include "spi/header_types.hpp"
@@ -195,6 +196,7 @@ Result<void> write_body(const Value& body, MessageType type, std::string& conten
 Result<void> write_properties(const Headers& headers, const std::string& content_type,
                               const MappingOptions& options, const Typer& typed, WireMessage& out) {
   size_t bytes = out.subject.size() + out.group_id.size() + out.correlation_id.bytes.size();
+  size_t count = 0;
   for (const Headers::Entry& entry : headers) {
     const auto& [name, value] = entry;
     // AMQP allows only simple values here.
@@ -205,11 +207,13 @@ Result<void> write_properties(const Headers& headers, const std::string& content
     std::string key = valid_text(name);
     if (options.encode_names)
       key = replaced(replaced(std::move(key), ".", "_DOT_"), "-", "_HYPHEN_");
-    bytes += key.size() + value.raw().size();
+    if (!is_trace_header(name, value)) {
+      bytes += key.size() + value.raw().size();
+      ++count;
+    }
     out.properties.add(Data::string(std::move(key)),
                        is_type ? jms_value(content_type) : typed(name, value));
   }
-  const size_t count = out.properties.items.size() / 2;
   if (bytes <= kPropertyBytesMax && count <= kPropertiesMax) return {};
   return Error(ErrorKind::data,
                "the message has " + std::to_string(count) + " headers of " + std::to_string(bytes) +
@@ -308,7 +312,9 @@ Result<WireMessage> to_wire(const Exchange& exchange, const Destination& to,
 
   WireMessage out;
   const std::string call = message_id(message.headers);
-  out.message_id = Data::string("ID:" + (call.empty() ? shard.rng.uuid() : call));
+  out.message_id = Data::string(call.starts_with("ID:") && call == text("JMSMessageID")
+                                    ? call
+                                    : "ID:" + (call.empty() ? shard.rng.uuid() : call));
   if (const std::string id = text("JMSCorrelationID"); !id.empty())
     out.correlation_id = id_data(id, peer);
   out.to = address_of(to, peer);

@@ -121,6 +121,7 @@ Result<void> read_reply(const Config& config, ReplyOptions& out) {
   out.by_message_id = config.flag("useMessageIDAsCorrelationID");
   out.persistent = config.flag("replyToDeliveryPersistent");
   out.timeout = config.duration("requestTimeout");
+  out.names_timeout = config.given("requestTimeout");
   return {};
 }
 

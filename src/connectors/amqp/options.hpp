@@ -54,6 +54,7 @@ struct ReplyOptions {
   bool by_message_id = false;
   bool persistent = true;
   milliseconds timeout{20'000};
+  bool names_timeout = false;
 };
 
 struct SourceOptions {

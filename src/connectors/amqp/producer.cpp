@@ -4,6 +4,7 @@
 #include "net/amqp/requests.hpp"
 #include "rt/outside.hpp"
 #include "rt/run_all.hpp"
+#include "spi/asking.hpp"
 #include "spi/capabilities.hpp"
 
 namespace drom::jms {
@@ -21,7 +22,7 @@ std::string selector_for(const std::string& id) {
   return out + "'";
 }
 
-class AmqpProducer final : public Producer, public KeptForm {
+class AmqpProducer final : public Producer, public KeptForm, public Asking {
  public:
   AmqpProducer(const EndpointOptions& options, BuildContext& context)
       : options_(options),
@@ -32,6 +33,10 @@ class AmqpProducer final : public Producer, public KeptForm {
 
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return options_.joins; }
+  Asks asks() const override {
+    if (options_.reply.disabled) return Asks::no;
+    return options_.reply.names_timeout ? Asks::yes : Asks::unsure;
+  }
   void prepare_to_keep(Message& message) const override { to_kept_form(message); }
 
   async<Result<void>> open() override {

@@ -3,6 +3,7 @@
 #include "base/moment.hpp"
 #include "base/utf8.hpp"
 #include "drom/base/json.hpp"
+#include "model/spare_headers.hpp"
 #include "model/typed_body.hpp"
 #include "net/amqp/type_names.hpp"
 #include "spi/header_types.hpp"
@@ -78,9 +79,18 @@ Data application_properties(Settings& settings) {
                     "remove it, or put it into the body");
     out.add(Data::string(name), std::move(data));
   };
-  for (const Headers::Entry& entry : headers)
-    if (!stays_behind(entry) && !iequals(entry.first, "Content-Type"))
+  const auto add_if_room = [&](const std::string& name, const Value& value) {
+    if (!out.find(name) && total + name.size() + value.raw().size() <= kPropertiesBytesMax)
+      add(name, value);
+  };
+  std::vector<const Headers::Entry*> trace_headers;
+  for (const Headers::Entry& entry : headers) {
+    if (stays_behind(entry) || iequals(entry.first, "Content-Type")) continue;
+    if (is_trace_header(entry.first, entry.second))
+      trace_headers.push_back(&entry);
+    else
       add(iequals(entry.first, "traceparent") ? "traceparent" : entry.first, entry.second);
+  }
   if (const Value* const more = headers.find(kPropertiesHeader); more && !more->is_null()) {
     const Result<Value> map =
         more->is_object() ? Result<Value>(*more) : parse_json(more->letters());
@@ -89,12 +99,12 @@ Data application_properties(Settings& settings) {
                     "set plain headers instead");
     else
       for (const auto& [name, value] : *map->as_object())
-        if (!out.find(name)) add(name, value);
+        if (!out.find(name) && !(is_trace_header(name, value) && headers.find(name)))
+          add(name, value);
   }
+  for (const Headers::Entry* const entry : trace_headers) add_if_room(entry->first, entry->second);
   // Microsoft's clients read the trace context under this name.
-  if (const std::string_view trace = headers.text("traceparent");
-      out.find("traceparent") && !out.find("Diagnostic-Id"))
-    add("Diagnostic-Id", trace);
+  if (out.find("traceparent")) add_if_room("Diagnostic-Id", headers.text("traceparent"));
   return out;
 }
 

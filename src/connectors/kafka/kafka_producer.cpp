@@ -25,7 +25,7 @@ class KafkaProducer final : public Producer, public KeptForm {
   bool pipelines() const override { return true; }
   bool defers_in_transaction() const override { return options_.defers; }
   void prepare_to_keep(Message& message) const override {
-    if (options_.serde) preserve_body(message);
+    if (options_.serde || message.body.is_list()) preserve_body(message);
   }
 
   async<> run(Batch& batch, Scope& scope) override {
@@ -57,7 +57,7 @@ class TransactionalProducer final : public Producer, public KeptForm {
 
   bool defers_in_transaction() const override { return target_->options.defers; }
   void prepare_to_keep(Message& message) const override {
-    if (target_->options.serde) preserve_body(message);
+    if (target_->options.serde || message.body.is_list()) preserve_body(message);
   }
   // All effects are in the transaction of the exchanges, unless a database transaction is open and
   // would not undo them.

@@ -151,7 +151,13 @@ async<> Sender::put(Records& records, const Options& target) {
 bool Sender::try_put(const rd_kafka_message_t& record, HeadersPtr& headers, const Options& target) {
   if (refuse_when_closed(*static_cast<Part*>(record._private), target)) return true;
   Topic& to = topic(target.topics.front());
-  return took(to, record, produce(to, record, headers));
+  rd_kafka_resp_err_t answer = produce(to, record, headers);
+  // Tracing must not make a record too large.
+  for (const char* const name : {"tracestate", "traceparent"})
+    if (answer == RD_KAFKA_RESP_ERR_MSG_SIZE_TOO_LARGE &&
+        !rd_kafka_header_remove(headers.get(), name))
+      answer = produce(to, record, headers);
+  return took(to, record, answer);
 }
 
 // librdkafka owns the headers once it accepts the record.

@@ -5,6 +5,7 @@
 #include "base/moment.hpp"
 #include "connectors/rabbitmq/field.hpp"
 #include "drom/base/json.hpp"
+#include "model/spare_headers.hpp"
 #include "model/typed_body.hpp"
 #include "spi/header_types.hpp"
 #include "spi/with_call_ids.hpp"
@@ -86,7 +87,8 @@ Result<void> take_headers(const Headers& from, Headers& out) {
     if (!size)
       return Error(ErrorKind::data, "the header '" + entry.first + "' cannot be sent",
                    "it is nested too deeply, or holds a name of more than 255 bytes");
-    total += *size + entry.first.size();
+    // A frame has room for them beside the limit.
+    if (!is_trace_header(entry.first, entry.second)) total += *size + entry.first.size();
     if (total > kHeadersMax)
       return Error(ErrorKind::data, "the headers take more than 100 KB",
                    "remove the large ones, or put them into the body");

@@ -222,6 +222,7 @@ Result<void> read_producer(const Config& config, const Languages& languages, Pro
   to.allow_null_body = config.flag("allowNullBody");
   to.confirm_timeout = config.duration("confirmTimeout");
   to.reply_timeout = config.duration("replyTimeout");
+  to.names_reply = config.given("replyTimeout");
   to.transacted = config.flag("transacted");
   return {};
 }

@@ -125,6 +125,7 @@ struct ProducerOptions {
   bool allow_null_body = true;
   milliseconds confirm_timeout{30000};
   milliseconds reply_timeout{30000};
+  bool names_reply = false;  // replyTimeout is written
   bool transacted = true;
 };
 

@@ -1,4 +1,5 @@
 """amqp: in the real program against Artemis, ActiveMQ Classic and RabbitMQ. Last argument: the program `drom`."""
+import contextlib
 import json
 import os
 import re
@@ -10,8 +11,10 @@ import unittest
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from amqp_case import FAIL, POISON, ROOT, Case, body, door, header, route, when
+from amqp_case import FAIL, POISON, ROOT, AsQueue, Case, body, door, header, route, when
 from doctor import Report
+from proton import Timeout
+from seams import Got, check_replies, check_seams, traced
 from service import free_port
 
 TRACE = "00-0af7651916cd43dd8448eb211c80319c-b7ad6b7169203331-01"
@@ -237,6 +240,35 @@ class JmsBroker(AnyBroker):
 class Artemis(JmsBroker, Case):
     variable = "DROM_TEST_AMQP"
     dead_letters = "DLQ"
+
+    def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
+        receiver = self.peer.create_receiver(self.name + "out", credit=100, options=AsQueue())
+
+        def read():
+            with contextlib.suppress(Timeout):
+                one = receiver.receive(0.1)
+                receiver.accept()
+                fields = {name.replace("_HYPHEN_", "-"): value for name, value in one.properties.items()}
+                yield Got(one.body if isinstance(one.body, str) else bytes(one.body), fields, one.id)
+        check_seams(self, self.start, "amqp:@out?jmsMessageType=Bytes", read, 19.99)
+
+    def test_a_split_a_transaction_and_a_saga_get_their_replies(self):
+        service = route("amqp:@in", body("${uppercase()}"))
+        check_replies(self, lambda *items: self.start(service, *items), "amqp:@in?requestTimeout=1m")
+
+    def test_tracing_counts_against_no_limit(self):
+        traced(self.start, door("send", header("h", "${body}"), "amqp:@out", {"removeHeader": "h"}))
+        self.post("send", "x" * (128 * 1024 - 1))
+        self.assertIn("traceparent", self.get("out").properties)
+
+    def test_a_step_can_name_the_message(self):
+        self.start(door("send", header("JMSMessageID", "${body}"), "amqp:@in"), route("amqp:@in", "amqp:@copy"),
+                   door("direct", header("JMSMessageID", "${body}"), "amqp:@out"))
+        for name in ("order-7", "ID:order-7"):
+            self.post("direct", name)
+            self.assertEqual(self.get("out").id, "ID:order-7")
+        self.post("send", "order-7")
+        self.assertNotIn("order-7", self.get("copy").id)
 
     def test_one_refused_send_rolls_the_transaction_back(self):
         self.start(door("fill", "amqp:small.@q"),

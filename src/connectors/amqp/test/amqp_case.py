@@ -73,6 +73,7 @@ class Case(unittest.TestCase):
         self.addCleanup(self.service.kill)
         if ready:
             self.service.until(lambda: self.page("health/ready")[0] == 200, "ready")
+        return self.service
 
     def stop(self):
         self.assertEqual(self.service.terminate(), 0, self.service.log())

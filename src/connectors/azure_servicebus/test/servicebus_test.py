@@ -14,6 +14,7 @@ from amqp_peer.case import GATE, TRACE, PeerCase, body, main, route, throw, when
 from amqp_peer.wire import Described, Float, Int, Short, Symbol, Timestamp, UInt, encode
 from doctor import doctor
 from jwt_issuer import Issuer
+from seams import Got, check_seams, traced
 from servicebus_mock import BUSY, KEY, SCHEDULED, ServiceBus
 
 JSON = {"unmarshal": {"json": {}}}
@@ -54,6 +55,18 @@ class Sending(Case):
         self.carry_quickstart(self.at(sessionEnabled=True), self.at(sessionEnabled=True, maxConcurrentCalls=20), queue.all)
         self.assertGreater(self.peer.counts["duplicate"], 0)
         self.assertEqual(len(queue.ids), 30)
+
+    def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
+        def read():
+            return [Got(one.body, one.application | {"Content-Type": one.content_type}, one.id) for one in self.out.all()]
+
+        target = f"azure-servicebus:out?connectionString=RAW({self.peer.connection_string()})"
+        check_seams(self, self.start, target, read, 19.99, target)
+
+    def test_tracing_yields_where_the_properties_are_full(self):
+        large = [{"setHeader": {"name": name, "constant": "x" * 32_750}} for name in "ab"]
+        traced(self.start, route("platform-http:/send", *large, self.to()))
+        self.assertEqual((self.post("/send")[0], set(self.out.all()[0].application)), (200, {"a", "b"}))
 
     def test_the_doctor_checks_key_and_entities_and_locks_nothing(self):
         self.filled(["a"])
