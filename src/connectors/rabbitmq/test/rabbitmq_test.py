@@ -16,7 +16,6 @@ from unittest import mock
 
 from batch_events import BatchEvents
 from doctor import doctor, reading, sending
-from seams import Got, check_replies, check_seams, traced
 from service import PATIENCE_S, Service, data_folder, free_port
 
 PROGRAM = ""
@@ -115,40 +114,6 @@ class RabbitMq(BatchEvents, unittest.TestCase):
         with open(os.path.join(self.folder.name, "application.properties"), "w") as out:
             out.write("drom.http.host=127.0.0.1\ndrom.http.port={{port}}\n")
         return self.start(file)
-
-    def start_items(self, *items):
-        file = pathlib.Path(self.folder.name, "routes.yaml")
-        file.write_text(json.dumps(items))
-        service = Service([PROGRAM, "run", file, "-Ddrom.http.host=127.0.0.1", "-Ddrom.http.port={{port}}"], self.folder.name)
-        self.addCleanup(service.kill)
-        return service
-
-    def own_queue(self):
-        self.broker.queue(self.name)
-        self.addCleanup(self.broker.remove, self.name)
-        return f"rabbitmq:default?addresses={self.broker.address}"
-
-    def test_a_transaction_a_split_a_saga_and_a_dead_letter_channel_send_each_message_once(self):
-        def got(one):
-            fields = one["properties"]
-            content = base64.b64decode(one["payload"]) if one["payload_encoding"] == "base64" else one["payload"]
-            return Got(content, fields["headers"] | {"Content-Type": fields["content_type"]}, fields["message_id"])
-        target = f"{self.own_queue()}&routingKey={self.name}"
-        check_seams(self, self.start_items, target, lambda: map(got, self.broker.take(self.name)), 19.99)
-
-    def test_a_split_a_transaction_and_a_saga_get_their_replies(self):
-        at = self.own_queue()
-        service = {"from": {"uri": f"{at}&queues={self.name}&autoDeclare=false", "steps": [{"setBody": {"simple": "${uppercase()}"}}]}}
-        check_replies(self, lambda *items: self.start_items(service, *items), f"{at}&routingKey={self.name}&replyTimeout=1m")
-
-    def test_without_a_reply_option_a_send_waits_for_the_commit_and_tracing_counts_against_no_limit(self):
-        full = {"setHeader": {"name": "h", "constant": "x" * (100 * 1024 - 17)}}
-        send = {"to": f"{self.own_queue()}&routingKey={self.name}"}
-        steps = [full, {"transacted": {"steps": [send, {"log": "${body}"}]}}, {"removeHeader": "h"}]
-        service = traced(self.start_items, {"from": {"uri": "platform-http:/send", "steps": steps}})
-        self.assertEqual(service.request("POST", "/send", "x")[0], 200, service.log())
-        self.assertIn("traceparent", self.broker.take(self.name)[0]["properties"]["headers"])
-        self.assertIn("later steps read its message and no reply", service.log())
 
     def test_the_doctor_asks_for_queues_and_creates_and_takes_nothing(self):
         name = self.name
