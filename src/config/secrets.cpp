@@ -181,6 +181,16 @@ bool is_secret_parameter(std::string_view name) { return name == "key" || is_sec
 
 std::string mask_secrets(std::string_view text) { return mask_secrets(text, {}); }
 
+std::string mask_path_token(std::string url) {
+  constexpr size_t kTokenMin = 20, kShown = 4;  // enough to tell receivers apart
+  const size_t begin = url.rfind('/') + 1;
+  const std::string_view last = std::string_view(url).substr(begin);
+  const bool in_path = begin > url.find("//") + 2;
+  if (in_path && last.size() >= kTokenMin && last.find_first_of("0123456789") != last.npos)
+    mask(url, begin + kShown, url.size());
+  return url;
+}
+
 std::string mask_hint(std::string_view hint) {
   std::string out(hint);
   mask_userinfo(out);

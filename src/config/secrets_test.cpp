@@ -37,6 +37,13 @@ TEST(Secrets, AreMaskedInSignedWebAddresses) {
             "see https://h/x: kafka:orders?key=customer");
 }
 
+TEST(Secrets, AreMaskedAtTheEndOfAReceiversPath) {
+  EXPECT_EQ(mask_path_token("https://h/T0/B0/aB3dE6gH9jK2mN5pQ8sT"),
+            "https://h/T0/B0/aB3d****************");
+  for (const char* plain : {"https://h/customers/17", "https://hooks-1.eu-west-1.example.com"})
+    EXPECT_EQ(mask_path_token(plain), plain);
+}
+
 TEST(Secrets, AreMaskedInYamlAndJson) {
   EXPECT_EQ(mask_secrets("  password: my, secret"), "  password: **********");
   EXPECT_EQ(mask_secrets("{\"token\": \"abc\"}"), "{\"token\": ******");

@@ -86,6 +86,7 @@ Address address_of(const Endpoint& endpoint, Producer& producer, const std::stri
   out.server = out.shown.substr(slashes + 3, out.shown.find('/', slashes + 3) - slashes - 3);
   out.url = split_uri(uri).target;
   out.url_is_receiver = receiver && receiver->is_third_party();
+  if (out.url_is_receiver) out.shown = mask_path_token(out.shown);
   return out;
 }
 

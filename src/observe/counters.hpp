@@ -29,11 +29,11 @@ struct RouteCounters {
   uint64_t released = 0;            // returned to the source unprocessed
   uint64_t redelivered = 0;         // attempts after the first
   uint64_t dead_letter_failed = 0;  // the dead letter endpoint did not take one; it is kept
-  uint64_t destinations_down = 0;
-  std::set<std::string> set_aside{};  // messages that kill the process, and stay in the source
   RouteState state = RouteState::off;
   std::string trouble{};  // why the source cannot be opened or polled now; "" when it can
   Durations took{};       // exchanges, from the first step to their end, with redeliveries
+  uint64_t destinations_down = 0;
+  std::set<std::string> set_aside{};  // messages that kill the process, and stay in the source
 };
 
 class Counters {

@@ -12,6 +12,7 @@
 #include "connectors/aws2_s3/metadata.hpp"
 #include "machines/backoff.hpp"
 #include "rt/run_all.hpp"
+#include "spi/redelivering.hpp"
 #include "spi/reports_reads.hpp"
 #include "spi/source_failures.hpp"
 
@@ -52,7 +53,7 @@ struct Handled {
   std::optional<Error> failure = {};
 };
 
-class Source final : public Consumer, public ReportsReads {
+class Source final : public Consumer, public ReportsReads, public Redelivering {
  public:
   Source(SourceOptions options, const Shard& shard)
       : o_(std::move(options)),
@@ -62,7 +63,13 @@ class Source final : public Consumer, public ReportsReads {
 
   ConsumerTraits traits() const override {
     if (!o_.polling.scheduled) return {};
-    return {.poll_max = kBatchMax, .unsettled_max = kUnsettledMax};
+    return {.poll_max = kBatchMax, .unsettled_max = kUnsettledMax, .overtakes = true};
+  }
+  std::string name_of(const Exchange& exchange) const override {
+    const auto taken = taken_.find(exchange.delivery);
+    if (taken == taken_.end()) return {};
+    const Listed& object = taken->second.listed;
+    return "the object '" + shown_key(object.key) + "' with the ETag " + object.etag;
   }
   async<Result<void>> open() override {
     schedule_.open();

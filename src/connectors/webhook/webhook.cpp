@@ -2,6 +2,7 @@
 // describes it: signed, with a stable id, and never into the internal network.
 #include <algorithm>
 
+#include "config/secrets.hpp"
 #include "credentials/login.hpp"
 #include "drom/spi/build_context.hpp"
 #include "login/webhook_signature.hpp"
@@ -93,7 +94,8 @@ class WebhookProducer final : public Producer, public Receiver, public Foreseein
     const WireRequest request = write(exchange, *id, scope);
     Result<Response> response = co_await client_->send(options_.client, request);
     if (!response) {
-      response.error().what = "POST " + options_.uri + ": " + response.error().what;
+      response.error().what =
+          "POST " + mask_path_token(options_.uri) + ": " + response.error().what;
       co_return std::move(response.error());
     }
     if (span) span->status = response->status;
@@ -168,7 +170,7 @@ class WebhookProducer final : public Producer, public Receiver, public Foreseein
           iequals(entry.first, kEventId) ? event_id(exchange, scope, *this) : std::string();
       if (!append_header(head, entry.first, event.empty() ? entry.second : Value(event)))
         scope.log.warn(scope.route, "the header '" + entry.first + "' cannot be sent to " +
-                                        options_.uri +
+                                        mask_path_token(options_.uri) +
                                         ": its name or value does not fit on the wire");
     }
     head.append("Content-Length: ").append(std::to_string(out.body.raw().size()));
@@ -181,7 +183,7 @@ class WebhookProducer final : public Producer, public Receiver, public Foreseein
   Result<void> judge(const Response& response, const Scope& scope) const {
     const int status = response.status;
     if (status >= 200 && status <= 299) return {};
-    Error error = status_error(options_.uri, response, scope.clock.wall());
+    Error error = status_error(mask_path_token(options_.uri), response, scope.clock.wall());
     error.status = static_cast<uint16_t>(status);
     if (const std::string cure = cure_of_setting(status); !cure.empty()) {
       error.kind = ErrorKind::denied;

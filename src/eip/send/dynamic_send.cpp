@@ -81,7 +81,7 @@ class DynamicSend final : public AsyncProcessor {
   }
 
   void warn_of_empty(std::string_view option, const std::string& uri, const Scope& scope) {
-    const std::string target = mask_secrets(uri.substr(0, uri.find('?')));
+    const std::string target = mask_path_token(mask_secrets(uri.substr(0, uri.find('?'))));
     if (told_.size() < kToldMax && told_.insert(target).second)
       scope.log.warn(scope.route, "the value for '" + std::string(option) + "' is empty, so " +
                                       target + " gets messages without that signature or login");
