@@ -15,35 +15,36 @@ constexpr size_t kEntriesKept = 16'384;
 // A send that holds a place, or waits for one. It leaves also when it is cancelled.
 class Destinations::Visit {
  public:
-  Visit(Destinations& all, EntryPtr at) : all_(all), at_(std::move(at)) {
-    all_.change(*at_, 0, 1, at_->slow);
+  Visit(Destinations& all, EntryPtr at) : all_(all.shared_from_this()), at_(std::move(at)) {
+    all_->change(*at_, 0, 1, at_->slow);
   }
   Visit(const Visit&) = delete;
   ~Visit() {
-    if (young_) all_.young_.erase(*young_);
+    if (young_) all_->young_.erase(*young_);
+    at_->line.ring_all();
+    if (all_->closed()) return;
     bool slow = at_->slow;
-    if (const SteadyTime now = all_.clock_.steady(); began_ && now < *began_ + kSlow) {
+    if (const SteadyTime now = all_->clock_.steady(); began_ && now < *began_ + kSlow) {
       at_->quick_at = now;
       slow = false;
     } else if (began_) {
       slow = slow || at_->quick_at + kSlow <= now;
     }
-    all_.change(*at_, began_ ? -1 : 0, began_ ? 0 : -1, slow);
-    at_->line.ring_all();
+    all_->change(*at_, began_ ? -1 : 0, began_ ? 0 : -1, slow);
   }
 
   void begin() {
-    began_ = all_.clock_.steady();
-    all_.change(*at_, 1, -1, at_->slow);
+    began_ = all_->clock_.steady();
+    all_->change(*at_, 1, -1, at_->slow);
     watch(*began_);
   }
   // One send that hangs among quick ones does not make the destination slow.
   bool review(SteadyTime now) {
     if (now < review_at_) return false;
-    all_.young_.erase(*young_);
+    all_->young_.erase(*young_);
     young_.reset();
     if (at_->quick_at + kSlow <= now)
-      all_.change(*at_, 0, 0, true);
+      all_->change(*at_, 0, 0, true);
     else
       watch(now);
     return true;
@@ -52,10 +53,10 @@ class Destinations::Visit {
  private:
   void watch(SteadyTime now) {
     review_at_ = now + kSlow;
-    young_ = all_.young_.insert(all_.young_.end(), this);
+    young_ = all_->young_.insert(all_->young_.end(), this);
   }
 
-  Destinations& all_;
+  std::shared_ptr<Destinations> all_;
   EntryPtr at_;
   std::optional<SteadyTime> began_;
   SteadyTime review_at_{};
@@ -73,7 +74,7 @@ void Destinations::change(Entry& entry, int running, int queued, bool slow) {
   if (entry.slow && entry.load() > 0) {
     ++slow_count_;
     slow_load_ += entry.load();
-    freed_.ring();
+    if (freed_) freed_->ring();
   }
   const size_t share = std::max(kStalledMax / 2, o_.places) / std::max<size_t>(slow_count_, 1);
   entry.places = entry.slow ? std::clamp<size_t>(share, 1, o_.places) : SIZE_MAX;
@@ -84,6 +85,12 @@ size_t Destinations::stalled() {
   while (!young_.empty() && young_.front()->review(now)) continue;
   // The sends that began before their destination was known to be slow exceed its share.
   return std::min(slow_load_, std::max(kStalledMax, 2 * o_.places) + o_.places);
+}
+
+std::shared_ptr<void> Destinations::stall() {
+  ++slow_load_;
+  if (freed_) freed_->ring();
+  return {nullptr, [self = shared_from_this()](void*) { --self->slow_load_; }};
 }
 
 Destinations::EntryPtr Destinations::find(const std::string& key) const {
@@ -144,7 +151,8 @@ async<> Destinations::send(const Address& to, SendWay way, Producer& producer, B
     if (host->room() == 0 && way.repeats_nothing && o_.turns_back)
       co_return turn_back(batch.front(), host, "is slow");
     visit.emplace(*this, host);
-    while (host->running >= host->places) co_await host->line.wait(clock_, milliseconds::max());
+    while (host->running >= host->places && !closed())
+      co_await host->line.wait(clock_, milliseconds::max());
   }
   // Once one is turned back, so are all behind it.
   size_t admitted = 0;

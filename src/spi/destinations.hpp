@@ -30,7 +30,7 @@ inline bool was_turned_back(const Error& error) {
   return error.kind == ErrorKind::cancelled && error.destination;
 }
 
-class Destinations {
+class Destinations : public std::enable_shared_from_this<Destinations> {
  public:
   struct Options {
     std::string route;
@@ -39,14 +39,17 @@ class Destinations {
   };
   // `freed` is rung when stalled() may have grown.
   Destinations(Options options, RouteCounters& counters, Clock& clock, Log& log, Alarm& freed)
-      : o_(std::move(options)), counters_(counters), clock_(clock), log_(log), freed_(freed) {}
-  Destinations(const Destinations&) = delete;
-  ~Destinations() { counters_.destinations_down = 0; }
+      : o_(std::move(options)), counters_(counters), clock_(clock), log_(log), freed_(&freed) {}
+  // The loop ends. Copies of its exchanges can live longer, and send unchecked.
+  void close() { freed_ = nullptr; }
+  bool closed() const { return freed_ == nullptr; }
 
   // Runs `producer`, and names the destination in the errors.
   async<> send(const Address& to, SendWay way, Producer& producer, Batch& batch, Scope& scope);
   // The sends that take no place of the source. It changes with time.
   size_t stalled();
+  // While the result lives, an exchange that sleeps before its redelivery counts among them.
+  std::shared_ptr<void> stall();
   // Call when the source has judged this failure. Logs the begin of an outage.
   void judged(const Error& error);
 
@@ -77,7 +80,7 @@ class Destinations {
   RouteCounters& counters_;
   Clock& clock_;
   Log& log_;
-  Alarm& freed_;
+  Alarm* freed_;  // null after close()
   std::unordered_map<std::string, EntryPtr> entries_;
   size_t sweep_at_ = 0;
   std::list<Visit*> young_;  // running sends, by the time at which they become slow

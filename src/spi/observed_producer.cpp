@@ -20,8 +20,8 @@ std::unique_ptr<ObservedProducer> ObservedProducer::at(Probe& probe,
 async<> ObservedProducer::send(Batch& batch, Scope& scope) {
   const bool chosen = options_.way && options_.way->chooses_url && !batch.empty();
   const auto all = chosen ? attached<Destinations>(batch.front()) : nullptr;
-  return all ? all->send(options_.address, *options_.way, *inner_, batch, scope)
-             : inner_->run(batch, scope);
+  return all && !all->closed() ? all->send(options_.address, *options_.way, *inner_, batch, scope)
+                               : inner_->run(batch, scope);
 }
 
 async<> ObservedProducer::run_in_spans(Batch& batch, Scope& scope) {

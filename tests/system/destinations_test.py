@@ -14,6 +14,17 @@ WEBHOOK = '- toD: "webhook:http://127.0.0.1:%(port)s/${body.substring(0, 3)}?all
 CHOICE = """- choice:
     when: [ { simple: "${body} startsWith 'bad'", steps: [ { to: "http://127.0.0.1:%(other)s/bad?resilience=none" } ] } ]
     otherwise: { steps: [ { to: "http://127.0.0.1:%(port)s/fit" } ] }"""
+CAPTURED = """- transacted: {}
+- choice:
+    when:
+      - simple: "${body} startsWith 'bad'"
+        steps: [ { to: "webhook:http://127.0.0.1:%(other)s/bad?allowPrivateAddresses=true" } ]
+    otherwise: { steps: [ { to: "webhook:http://127.0.0.1:%(port)s/fit?allowPrivateAddresses=true" } ] }"""
+HANDLER = """
+- errorHandler:
+    deadLetterChannel:
+      deadLetterUri: log:dead
+      redeliveryPolicy: { maximumRedeliveries: 1, redeliveryDelay: 10m, maximumRedeliveryDelay: 10m }"""
 BAD = [f"bad{key}-{number}" for number in range(3) for key in range(40)]
 FIT = [f"fit{key}-{number}" for number in range(3) for key in range(10)]
 
@@ -48,11 +59,11 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Destinations(unittest.TestCase):
-    def start(self, name, steps, trouble, options=""):
+    def start(self, name, steps, trouble, options="", before=""):
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="drom-system-"))
         self.receiver, self.other = Receiver(self, trouble), free_port()
         steps = "- log: RUN ${body}\n" + steps % {"port": self.receiver.server_port, "other": self.other}
-        self.service = Service(self, name, folder, steps, options)
+        self.service = Service(self, name, folder, steps, options, before)
         self.log = self.service.engine.log
 
     def others_pass(self, noticed):
@@ -110,6 +121,14 @@ class Local(Destinations):
         self.start("outbox", '- split: { tokenize: "-", steps: [ { ' + WEBHOOK[2:] + " } ] }", 503)
         self.service.send(f"bad{key}-fit{key}" for key in range(100))
         until(lambda: len(set(self.receiver.got)) == 100, "the second part of each message")
+
+    def test_the_redeliveries_of_an_error_handler_take_no_place(self):
+        self.start("outbox", WEBHOOK, 503, "&maxInFlight=4", HANDLER)
+        self.others_pass(lambda: self.receiver.refused)
+
+    def test_captured_sends(self):
+        self.start("outbox", CAPTURED, None)
+        self.others_pass(lambda: "wait, others go on" in self.log())
 
     def test_a_slow_receiver_repeats_no_earlier_effect(self):
         self.start("outbox", "- to: \"sql:INSERT INTO work (text) VALUES ('once')\"\n" + WEBHOOK, None, "&maxInFlight=2")

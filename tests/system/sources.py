@@ -12,7 +12,7 @@ SERVER = os.environ.get("DROM_TEST_POSTGRES")
 TABLE = "CREATE TABLE IF NOT EXISTS work (id INTEGER PRIMARY KEY, text TEXT, state TEXT)"
 ROUTES = """
 - beans:
-    - { name: db, type: drom.sqlite, properties: { file: "%(folder)s/state.db", init: "%(table)s" } }
+    - { name: db, type: drom.sqlite, properties: { file: "%(folder)s/state.db", init: "%(table)s", outbox: sends } }
 - from:
     uri: platform-http:/in
     steps:
@@ -63,13 +63,13 @@ def uris(name, folder):
 class Service:
     """A process whose route `take` reads the source `name`, and runs `steps` on the text of each message."""
 
-    def __init__(self, test, name, folder, steps, options=""):
+    def __init__(self, test, name, folder, steps, options="", before=""):
         if not (found := uris(name, folder)):
             test.assertFalse(os.environ.get("DROM_CI"), f"no server for {name}")
             test.skipTest(f"no server for {name}")
         source, sink, text = found
         self.port = free_port()
-        routes = ROUTES % {"folder": folder, "table": TABLE, "sink": sink, "source": source + options, "text": text}
+        routes = before + ROUTES % {"folder": folder, "table": TABLE, "sink": sink, "source": source + options, "text": text}
         if name == "postgres":
             routes = routes.replace("- beans:\n", f"- beans:\n    - {{ name: server, type: drom.postgres, properties: {{ url: \"{SERVER}\" }} }}\n")
         routes += "".join(f"        {line}\n" for line in steps.strip().splitlines())

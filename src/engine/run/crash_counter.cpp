@@ -6,7 +6,7 @@ namespace drom {
 namespace {
 
 // After so many messages the process counts as sound, and notes nothing more.
-constexpr size_t kNotesMax = 1'000'000;
+constexpr size_t kNotesMax = 100'000;
 // A suspect can be gone, or with another process. Messages run alone for so long to find it.
 constexpr milliseconds kSeekFor{10'000};
 // An error handler can kill the process too. After these crashes it does not get the message.
@@ -134,12 +134,14 @@ void CrashCounter::end(uint64_t delivery, Outcome outcome) {
                                notes_->path());
 }
 
-void CrashCounter::save() const {
+void CrashCounter::save() {
+  if (seek_until_ && s_.clock.steady() >= *seek_until_) {
+    std::erase_if(found_, [](const auto& one) { return one.second < kCrashesToSetAside; });
+    suspects_ = 0;
+  }
   if (found_.empty()) return notes_->write(counts_);
   file::CrashNotes::Counts all = counts_;
-  const bool sought = !seek_until_ || s_.clock.steady() < *seek_until_;
-  for (const auto& [message, crashes] : found_)
-    if (sought || judge_crashes(crashes) == AfterCrashes::set_aside) all.emplace(message, crashes);
+  all.insert(found_.begin(), found_.end());
   notes_->write(all);
 }
 

@@ -49,7 +49,7 @@ class CrashCounter final : public ForwardingConsumer, public HoldAware {
   async<CrashGate::Held> await_turn(int64_t crashes);
   void set_aside(Exchange& exchange, const std::string& name, int64_t crashes);
   void end(uint64_t delivery, Outcome outcome);
-  void save() const;
+  void save();
   void end_in_order();
   bool seeks() const;
 

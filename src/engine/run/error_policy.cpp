@@ -10,6 +10,7 @@
 #include "spi/caller.hpp"
 #include "spi/dead_letter.hpp"
 #include "spi/deliveries.hpp"
+#include "spi/destinations.hpp"
 #include "spi/exception_match.hpp"
 #include "spi/handling.hpp"
 #include "spi/probe.hpp"
@@ -248,7 +249,10 @@ async<RoutePolicy::Tried> RoutePolicy::redeliver(Exchange& exchange, const Excha
           ->write(policy.retry_level, scope.route,
                   "redelivery " + std::to_string(attempts) + " of step " + step.id + " in " +
                       to_string(wait) + ": " + exchange.error->message());
+    const auto all = exchange.error->destination ? attached<Destinations>(exchange) : nullptr;
+    std::shared_ptr<void> stalled = all ? all->stall() : nullptr;
     const bool slept = co_await stop_.sleep(scope.clock, wait, policy.while_stopping);
+    stalled.reset();
     if (!slept) {
       exchange.fail(Error(ErrorKind::cancelled,
                           "stopped while waiting for a redelivery: " + exchange.error->what));

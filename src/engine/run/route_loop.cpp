@@ -107,6 +107,7 @@ async<> RouteLoop::run() {
     if (!stopping_) co_await backoff();
   }
   closing_ = true;
+  runner_.counters().destinations_down = 0;
   if (held_) held_->wake();
   for (const auto& worker : workers_) worker->alarm->ring();
   while (workers_running_ > 0) co_await changed_->wait(milliseconds::max());

@@ -39,6 +39,11 @@ class RouteLoop {
   RouteLoop(LoopServices services, RouteRunner& runner, std::unique_ptr<Consumer> consumer,
             std::string uri, std::unique_ptr<HeldMessages> held = nullptr);
 
+  RouteLoop(const RouteLoop&) = delete;
+  ~RouteLoop() {
+    if (destinations_) destinations_->close();
+  }
+
   // Until stop() and everything in flight is settled; then the consumer is closed.
   async<> run();
   void stop();

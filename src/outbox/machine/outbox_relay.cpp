@@ -241,7 +241,10 @@ void OutboxRelay::add_mark(FailedMark mark, SteadyTime now) {
 // outcome could share a statement with this mark.
 void OutboxRelay::call_waiting(SteadyTime now) {
   for (FailedMark& mark : room_.call(now)) {
-    if (stopping_ || !lease_.owns(mark.bucket, mark.token) || !lease_.serves(mark.bucket)) continue;
+    if (stopping_ || !lease_.owns(mark.bucket, mark.token) || !lease_.serves(mark.bucket)) {
+      mark.awaits->arrived();  // another row is called in its place
+      continue;
+    }
     mark.delay = {};
     ++load_[static_cast<size_t>(mark.bucket)];
     add_mark(std::move(mark), now);
