@@ -72,6 +72,14 @@ TEST(Json, RefusesTextAfterTheValueButNotWhiteSpace) {
   EXPECT_EQ(*read_json(" 7 \t\r\n\n"), Value(7));
 }
 
+TEST(Json, IgnoresTheEndMarksOfCAndOfOldExports) {
+  using namespace std::string_view_literals;
+  for (const std::string_view text : {"[7]\0"sv, "[7]\r\n\x1A"sv, "[7]\0\0\n"sv})
+    EXPECT_EQ(*read_json(text), Value(List{Value(7)}));
+  for (const std::string_view text : {"[7]\0[8]"sv, "[7\0"sv, "\0"sv})
+    EXPECT_FALSE(read_json(text).ok());
+}
+
 TEST(Json, ReadsHalfASurrogatePairAsTheReplacementCharacter) {
   EXPECT_EQ(*read_json(R"("cut \ud83d")"), Value("cut \uFFFD"));
   EXPECT_EQ(*read_json(R"("\uDE00\ud83d\ud83d\ude00\ud83d\n\\ud83d")"),
