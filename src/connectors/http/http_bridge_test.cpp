@@ -40,6 +40,12 @@ TEST_F(HttpBridge, SendsOnMethodPathAndQuery) {
   EXPECT_EQ(first_line(server.requests[3]), "GET /v1 HTTP/1.1") << "nobody has said bridgeEndpoint";
 }
 
+TEST_F(HttpBridge, SendsCredentialsProviderAsAParameterWhileNoBeanGivesCredentials) {
+  ScriptedServer& server = serve({answer(200)});
+  send(open(url(server, "/users"), {{"credentialsProvider", "ldap"}}), Message());
+  EXPECT_EQ(first_line(server.requests[0]), "GET /users?credentialsProvider=ldap HTTP/1.1");
+}
+
 TEST_F(HttpBridge, NamesOnceTheKeyThatItLeavesBehind) {
   ScriptedServer& server = serve({answer(200), answer(200), answer(200)});
   Message keyed = request("GET", "/shop");

@@ -35,10 +35,24 @@ Result<std::vector<std::pair<int, int>>> read_statuses(std::string_view text) {
   return out;
 }
 
+// A service can have a parameter of this name.
+bool names_provider(const Config& config, BuildContext& context) {
+  return config.has(credentials::kOption) && !context.registry().names<credentials::Bean>().empty();
+}
+
 // Free parameters are the query of the request. Any value can be a secret, so `shown` omits all
 // values.
-void add_query(const Config& config, std::string& path, std::string& shown) {
-  for (const auto& [name, value] : config.extra()) {
+void add_query(const Config& config, BuildContext& context, std::string& path, std::string& shown) {
+  auto parameters = config.extra();
+  if (config.has(credentials::kOption) && !names_provider(config, context)) {
+    parameters.emplace_back(credentials::kOption, config.text(credentials::kOption));
+    if (!config.is_data(credentials::kOption))
+      context.diagnostics().warning(
+          "E0511", config.where(credentials::kOption),
+          "no bean gives credentials, so `credentialsProvider` is sent as a parameter of the query",
+          "if a login is meant, declare it under `beans`; see `drom doc drom.oauth2`");
+  }
+  for (const auto& [name, value] : parameters) {
     path += path.find('?') == std::string::npos ? '?' : '&';
     path += encode_query(name) + "=" + encode_query(value);
     shown += shown.find('?') == std::string::npos ? '?' : '&';
@@ -105,7 +119,7 @@ Result<void> read_login(const Config& config, BuildContext& context, ProducerOpt
   const std::string& method = config.text("authMethod");
   const std::string& user = config.text("authUsername");
   const std::string& token = config.text("authBearerToken");
-  const bool provided = config.has(credentials::kOption);
+  const bool provided = names_provider(config, context);
   const bool bearer = method == "Bearer" || (method.empty() && !token.empty());
   const bool oauth = config.given("oauth2TokenEndpoint");
   out.basic = method == "Basic" || (method.empty() && !user.empty());
@@ -124,6 +138,7 @@ Result<void> read_login(const Config& config, BuildContext& context, ProducerOpt
   if (!oauth && !out.basic && !bearer && !provided) return {};
   credentials::LoginOptions names{.password = "authBearerToken"};
   if (out.basic) names = {.user = "authUsername", .password = "authPassword"};
+  if (!provided) names.provider = nullptr;
   Result<credentials::Login> login =
       oauth ? read_oauth(config, out.client, context)
             : credentials::read_login(config, context, names, login_target(out.client));
@@ -214,7 +229,7 @@ Result<ProducerOptions> read_producer_options(const Config& config, BuildContext
   out.client.target = out.url.target;
   out.uri = (out.url.target.tls ? "https://" : "http://") + out.url.target.authority() +
             out.url.path.substr(0, out.url.path.find('?'));
-  add_query(config, out.url.path, out.uri);
+  add_query(config, context, out.url.path, out.uri);
   Result<std::vector<std::pair<int, int>>> statuses =
       read_statuses(config.text("okStatusCodeRange"));
   if (!statuses) return std::move(statuses.error());
