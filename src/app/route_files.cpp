@@ -6,6 +6,7 @@
 #include <set>
 #include <utility>
 
+#include "app/route_claims.hpp"
 #include "app/yaml_kind.hpp"
 #include "config/option_value.hpp"
 #include "config/yaml_tree.hpp"
@@ -114,6 +115,7 @@ class FileFinder {
 
   // The folders above the files count less than their own.
   void finish() {
+    review_test_names();
     for (auto folder = outer_.rbegin(); folder != outer_.rend(); ++folder) add_folder(*folder);
   }
 
@@ -139,8 +141,41 @@ class FileFinder {
     if (kind == YamlKind::empty) return note(file, "it is empty");
     if (kind == YamlKind::other) return note(file, "it has no key of a route file");
     if (kind == YamlKind::settings) return note_settings(file, *text);
-    if (text) note_copy(file, *text);
+    if (named_test && !taken_.contains(identity(file))) named_as_tests_.push_back(file);
+    if (text && !named_test) note_copy(file, *text);
     return true;
+  }
+
+  // Routes under the name of a test can be a stand-in or a load generator that is started by hand.
+  void review_test_names() {
+    std::erase_if(named_as_tests_, [this](const fs::path& file) {
+      return named_.contains(identity(file)) || std::ranges::count(out_.files, file.string()) == 0;
+    });
+    if (named_as_tests_.empty()) return;
+    const auto claims = [](const fs::path& file) {
+      return claims_of(head_of(file, kYamlBytesMax).value_or(""));
+    };
+    std::map<std::string, std::string> owners;
+    for (const std::string& file : out_.files)
+      if (std::ranges::count(named_as_tests_, fs::path(file)) == 0)
+        for (const std::string& claim : claims(file).value_or(std::set<std::string>()))
+          owners.emplace(claim, file);
+    for (const fs::path& file : named_as_tests_) {
+      const std::optional<std::set<std::string>> own = claims(file);
+      std::string why = own ? "" : "it is no well-formed YAML";
+      for (const std::string& claim : own.value_or(std::set<std::string>()))
+        if (why.empty() && owners.contains(claim)) why = owners[claim] + " has " + claim + " too";
+      if (!why.empty()) {
+        std::erase(out_.files, file.string());
+        note(file, "it is named as a test, and " + why, true);
+        continue;
+      }
+      for (const std::string& claim : *own) owners.emplace(claim, file.string());
+      out_.notes.push_back(
+          {file.string() +
+               " is named as a test, but has routes, and they are loaded; rename it, or move it out of the folder",
+           true});
+    }
   }
 
   bool note_other(const fs::path& file) {
@@ -189,7 +224,7 @@ class FileFinder {
   std::map<fs::path, fs::path> taken_;
   std::map<std::string, fs::path> contents_;
   std::set<fs::path> named_, folders_;
-  std::vector<fs::path> outer_;
+  std::vector<fs::path> outer_, named_as_tests_;
 };
 
 }  // namespace

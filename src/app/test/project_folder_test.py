@@ -99,6 +99,17 @@ class Files(Project):
         self.assertEqual(code, 0, said)
         self.assertIn("t/a.test.yaml is skipped", said)
 
+    def test_routes_named_as_a_test_yield_to_others_and_are_announced(self):
+        real = "- beans: [{name: m, type: drom.useLatest}]\n- route: {id: a, from: {uri: 'direct:a', steps: [log: real]}}\n"
+        self.write({"z.yaml": real, "id_test.yaml": route("a"), "uri_test.yaml": "- from: {uri: 'direct:a', steps: [log: x]}\n",
+                    "bean_test.yaml": "- beans: [{name: m, type: drom.useOriginal}]\n", "torn_test.yaml": "- from: [\n",
+                    "load_test.yaml": route("load")})
+        code, said = self.drom("validate", ".")
+        self.assertEqual(code, 0, said)
+        for name in ("id", "uri", "bean", "torn"):
+            self.assertIn(f"warning: ./{name}_test.yaml is skipped: it is named as a test", said)
+        self.assertIn("warning: ./load_test.yaml is named as a test, but has routes, and they are loaded", said)
+
 
 class Settings(Project):
     def validate(self, settings, **variables):
