@@ -32,6 +32,12 @@ struct Findings {
   std::vector<std::string> good, skipped;
   std::vector<Diagnostic> problems;  // without a place
   bool server_failed = false;
+  struct Address {
+    std::string host;
+    uint16_t port = 0;
+  };
+  Address listens;  // where the process would, and nobody does yet
+  Address missed;   // where the check has found no server
 };
 
 struct DoctorCheck {

@@ -1,6 +1,7 @@
 #include "app/doctor/doctor.hpp"
 
 #include "config/secrets.hpp"
+#include "credentials/login.hpp"
 #include "engine/engine_properties.hpp"
 #include "net/http/server/server_checkup.hpp"
 #include "otel/otel.hpp"
@@ -74,6 +75,28 @@ std::string short_subject(std::string text) {
   return text.substr(0, end) + "...";
 }
 
+bool reaches(const Findings::Address& client, const Findings::Address& server) {
+  const auto number = [](const std::string& host) {
+    return host == "localhost" ? "127.0.0.1" : host;
+  };
+  const bool any_address = server.host == "0.0.0.0" || server.host == "::";
+  return client.port != 0 && client.port == server.port &&
+         (number(client.host) == number(server.host) ||
+          (any_address && credentials::is_this_machine(client.host)));
+}
+
+// A route can call a port that the same process opens at its start.
+void excuse_own_ports(std::vector<CheckRun>& runs) {
+  for (CheckRun& run : runs) {
+    const auto serves = [&](const CheckRun& other) {
+      return reaches(run.found.missed, other.found.listens);
+    };
+    if (std::ranges::none_of(runs, serves)) continue;
+    run.found.problems.erase(run.found.problems.begin());
+    run.found.skip("these routes open that port themselves");
+  }
+}
+
 void add_own_checks(Engine& engine) {
   BuildContext& context = engine.context();
   const auto management = http::read_management_settings(context.properties());
@@ -88,6 +111,7 @@ Report examine(Engine& engine, Checkup& checkup, milliseconds limit) {
   std::vector<CheckRun> runs;
   for (DoctorCheck& check : checkup.take()) runs.push_back({std::move(check)});
   engine.run_now(run_all(by_server(engine, runs, limit)));
+  excuse_own_ports(runs);
 
   const auto& properties = dynamic_cast<const EngineProperties&>(engine.context().properties());
   const auto shown = [&](const std::string& text) {

@@ -27,6 +27,7 @@ async<> examine_transport(Shard shard, Options options, EndpointUse use, Finding
   constexpr unsigned char kHttp2[] = {2, 'h', '2'};
   if (*tls) SSL_CTX_set_alpn_protos((*tls)->native_handle(), kHttp2, sizeof kHttp2);
   const Result<void> reached = co_await net::try_server(shard, target, *tls, out);
+  if (!reached) out.missed = {target.host, target.port};
   if (reached)
     out.ok(*tls ? "accepts TLS connections; no request was sent"
                 : "accepts connections; no request was sent");

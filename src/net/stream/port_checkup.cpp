@@ -57,6 +57,7 @@ void check_port(const std::string& host, uint16_t port, const std::string& setti
   if (!ec) socket.open(wanted.protocol(), ec);
   if (!ec) socket.set_option(tcp::acceptor::reuse_address(true), ec);
   if (!ec) socket.bind(wanted, ec);
+  if (!ec) out.listens = {host, port};
   if (!ec) return out.ok("can listen on " + place);
   const std::string refusal = "cannot listen on " + place + ": " + ec.message();
   if (ec == boost::asio::error::access_denied)

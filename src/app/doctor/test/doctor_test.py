@@ -74,6 +74,12 @@ class Machine(Case):
         with server.accept()[0] as client:
             self.assertEqual(client.recv(100), b"")
 
+    def test_a_port_that_the_routes_open_themselves_is_no_error(self):
+        own, other = free_port(), free_port()
+        routes = [reading("platform-http:/in"), sending(f"http://localhost:{own}/in")]
+        self.examine(routes, "-D", f"port={own}").expect()
+        self.examine(routes, "-D", f"port={other}").expect("E0701")
+
     def test_a_silent_server_ends_at_the_timeout(self):
         port = self.listener().getsockname()[1]
         report = self.examine([sending(f"https://127.0.0.1:{port}/", "file:out")], timeout=1)

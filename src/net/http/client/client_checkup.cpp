@@ -15,6 +15,8 @@ async<> examine_service(HttpClient& client, ClientOptions options,
     out.ok(options.target.tls ? "accepts TLS connections; no request was sent"
                               : "accepts connections; no request was sent");
   } else {
+    if (connection.error().kind == ErrorKind::not_connected && !options.asks_proxy())
+      out.missed = {options.target.host, options.target.port};
     out.cannot_connect(connection.error());
   }
   if (options.target.tls && options.tls.trust_all)
