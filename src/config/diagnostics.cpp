@@ -2,6 +2,7 @@
 #include <tuple>
 
 #include "base/utf8.hpp"
+#include "config/first_mistakes.hpp"
 #include "config/secrets.hpp"
 #include "config/source_text.hpp"
 #include "drom/config/location.hpp"
@@ -99,6 +100,8 @@ std::string Location::text() const {
 
 void Diagnostics::add(Diagnostic problem) {
   if (problem.severity == Severity::error) ++errors_;
+  if (std::string hint = hint_for_curly_quotes(problem.what); !hint.empty())
+    problem.hint = std::move(hint);
   problem.what = mask_secrets(problem.what);
   problem.hint = mask_hint(problem.hint);
   items_.push_back(std::move(problem));

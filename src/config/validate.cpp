@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <set>
 
+#include "config/first_mistakes.hpp"
 #include "config/option_value.hpp"
 #include "config/properties.hpp"
 #include "config/renewal.hpp"
@@ -101,6 +102,9 @@ class ConfigBuilder {
     entry.present = entry.given;
     if (entry.given && written.is_expression && written.expression.language == "simple")
       check_json(written.expression);
+    if (entry.given && written.is_expression && !written.data &&
+        option->type == OptionType::expression)
+      check_value_expression(written.expression, diagnostics_);
     // An unset {{?optional}} counts as not given, so the default applies.
     if (!entry.given && diagnostics_.items().size() == before) written_.erase(written.name);
   }
@@ -350,9 +354,11 @@ class ConfigBuilder {
     }
     std::vector<std::string> names;
     for (const OptionSpec& option : spec_.options) names.push_back(option.name);
-    diagnostics_.error(
-        "E0201", place_of_name(written), "unknown option '" + written.name + "' for " + spec_.name,
-        names.empty() ? spec_.name + " has no options" : did_you_mean(written.name, names));
+    std::string hint = hint_for_option(spec_.name, written.name);
+    if (hint.empty())
+      hint = names.empty() ? spec_.name + " has no options" : did_you_mean(written.name, names);
+    diagnostics_.error("E0201", place_of_name(written),
+                       "unknown option '" + written.name + "' for " + spec_.name, std::move(hint));
   }
 
   // With free parameters, a misspelt option would be accepted and silently have no effect.

@@ -11,6 +11,7 @@
 
 #include "base/utf8.hpp"
 #include "config/false_space.hpp"
+#include "config/first_mistakes.hpp"
 #include "config/scalar_text.hpp"
 #include "config/source_text.hpp"
 #include "config/yaml_text.hpp"
@@ -127,6 +128,9 @@ class TreeBuilder final : public YAML::EventHandler {
     node.where = locate(mark);
     node.text = corrected(mark, value);
     node.plain = tag == "?";
+    if (node.plain && !copies_)
+      check_plain_scalar(value, text_.substr(std::min(byte(mark), text_.size())), node.where,
+                         diagnostics_);
     keep(node, anchor);
     add(std::move(node));
   }

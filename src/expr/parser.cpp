@@ -26,6 +26,16 @@ const std::vector<std::string_view> kChainWords = {"~>", "?~>"};
 const std::vector<std::string_view> kTernaryWords = {"?", ":"};
 const std::vector<std::string_view> kElvisWords = {"?:"};
 
+// `rest` follows a function.
+const char* hint_for_operator(std::string_view rest) {
+  const std::string_view word = rest.substr(0, rest.find(' '));
+  if (word == "=" || word == "===") return "compare with ==";
+  if (word == "<>" || word == "!==") return "compare with !=";
+  if (word.size() == 1 && std::string_view("%*+-/").find(word) != std::string_view::npos)
+    return "`simple` has no arithmetic operators: calculate with `jq` or `lua`";
+  return "operators have spaces on both sides; texts stand in quotes";
+}
+
 }  // namespace
 
 std::nullptr_t Parser::fail(size_t offset, std::string what, std::string hint, LoadCause cause) {
@@ -203,7 +213,7 @@ NodePtr Parser::parse_operand(Piece piece, Place place) {
     if (!function || size == piece.text.size()) return function;
     const Piece rest = piece.sub(size).trimmed();
     return fail(rest.offset, "'" + std::string(rest.text.substr(0, 20)) + "' is not expected here",
-                "operators have spaces on both sides; texts stand in quotes");
+                hint_for_operator(rest.text));
   }
   if (place == Place::inside) return parse_function(piece);
   if (piece.text[0] == '\'' || piece.text[0] == '"')

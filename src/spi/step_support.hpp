@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "drom/spi/build_context.hpp"
+#include "spi/failed_beans.hpp"
 
 namespace drom {
 
@@ -44,6 +45,8 @@ Result<T*> named_or_only(const Registry& registry, std::string_view reference,
                          std::string_view what, std::string_view option) {
   const std::vector<std::string> names = registry.names<T>();
   Result<std::string> name = choose_bean(names, reference, what, option);
+  if (!name && !reference.empty())
+    return FailedBeans::instead_of(registry, bean_name(reference), what).value_or(name.error());
   if (!name) return name.error();
   return registry.find<T>(*name);
 }

@@ -777,6 +777,15 @@ constexpr std::string_view kOthers = R"(
   receiveEndpoint MassTransit
 > use [choice]
   contentBasedRouter the EIP book
+> use [filter], or [choice] with `when` and `otherwise`
+  if programming languages
+  else programming languages
+  switch programming languages
+> use [split] for the items of a list, or [loop] for a number of rounds
+  for programming languages
+  forEach programming languages
+> use [loop] with `doWhile`
+  while programming languages
 > use [split]
   splitter the EIP book
 > use [aggregate]

@@ -1,7 +1,9 @@
 #include "engine/prepare/beans.hpp"
 
 #include <algorithm>
+#include <ranges>
 
+#include "config/first_mistakes.hpp"
 #include "config/option_value.hpp"
 #include "credentials/login.hpp"
 #include "drom/sql/database.hpp"
@@ -10,6 +12,7 @@
 #include "engine/prepare/java_classes.hpp"
 #include "engine/prepare/walk.hpp"
 #include "engine/stand_ins.hpp"
+#include "spi/failed_beans.hpp"
 #include "spi/named_format.hpp"
 #include "spi/placement.hpp"
 
@@ -125,6 +128,7 @@ class BeanMaker {
   void try_make(const BeanSpec& bean) {
     const EngineContext::Visit visit(context_, {.bean = true});
     const Placement::Building building(context_, Placement::Kind::bean, bean.name, bean.where);
+    const size_t before = context_.diagnostics().items().size();
     Trial trial(registry_, context_.diagnostics());
     if (const auto [first, added] = places_.emplace(bean.name, bean.where); !added)
       context_.diagnostics().warning("E0313", bean.where,
@@ -144,6 +148,9 @@ class BeanMaker {
                                    report.what, report.hint, report.cause);
     }
     trial.excuse(StandIn::nothing);
+    if (std::ranges::count(context_.diagnostics().items() | std::views::drop(before),
+                           Severity::error, &Diagnostic::severity) > 0)
+      FailedBeans::add(registry_, bean.name);
   }
 
   // A C++ function under the name of a Java bean replaces it.
@@ -169,11 +176,12 @@ class BeanMaker {
     modernize_names(bean.properties, spec);
     const Config config = Config::validate(spec, bean.properties, bean.where, properties_, problems,
                                            registry_.languages());
-    if (problems.items().size() > before && problems.has_errors()) return;
-    const Result<void> made = info.make(bean.name, config, context_);
+    const bool invalid = problems.items().size() > before && problems.has_errors();
+    const Result<void> made = invalid ? Result<void>() : info.make(bean.name, config, context_);
+    const std::string cure = check_shell_variables(spec, bean.properties, problems);
     if (!made)
       problems.error("E0409", bean.where, "bean '" + bean.name + "': " + made.error().what,
-                     made.error().hint, made.error().cause);
+                     cure.empty() ? made.error().hint : cure, made.error().cause);
   }
 
   void name_format(BeanSpec bean, const FormatInfo& format) {

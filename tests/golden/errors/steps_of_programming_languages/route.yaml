@@ -1,0 +1,5 @@
+- from:
+    uri: direct:a
+    steps:
+      - if: {}
+      - forEach: {}
