@@ -25,6 +25,10 @@ std::string complaint(const Value& value) {
 TEST(TimeUntil, DurationsAreDurations) {
   EXPECT_EQ(wait_s("30m"), 1800);
   EXPECT_EQ(wait_s("1m30s"), 90);
+  EXPECT_EQ(wait_s("PT2H"), 7200);
+  EXPECT_EQ(*time_until("P1DT1M1.5S", kNow), milliseconds(86'461'500));
+  for (const char* text : {"P", "PT", "P1M", "P1H", "PT1.5H", "PT5"})
+    EXPECT_NE(complaint(text), "");
   EXPECT_EQ(wait_s(5000), 5);
   EXPECT_EQ(wait_s("5000"), 5);
   EXPECT_EQ(wait_s(Bytes::received(Bytes(std::string("5s")))), 5);

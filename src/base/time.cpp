@@ -108,10 +108,40 @@ Result<WallTime> parse_iso8601(std::string_view text) {
          std::chrono::seconds(second) + microseconds(micros) - offset;
 }
 
+namespace {
+
+// Writes "P1DT2H0.5S" of ISO 8601 as "1d2h0s500ms". Empty for months and years, whose length varies.
+std::string with_own_units(std::string_view text) {
+  std::string out;
+  bool in_time = false;
+  while (!text.empty()) {
+    if (!in_time && text[0] == 'T') {
+      in_time = true;
+      text.remove_prefix(1);
+    }
+    const size_t size = text.find_first_not_of("0123456789.");
+    if (size == 0 || size == std::string_view::npos) return {};
+    const char unit = text[size];
+    const size_t point = std::min(text.find('.'), size);
+    if (std::string_view(in_time ? "HMS" : "D").find(unit) == std::string_view::npos ||
+        (point < size && unit != 'S'))
+      return {};
+    out.append(text.substr(0, point)).push_back(static_cast<char>(unit | ' '));
+    if (point < size)
+      out += (std::string(text.substr(point + 1, size - point - 1)) + "000").substr(0, 3) + "ms";
+    text.remove_prefix(size + 1);
+  }
+  return out;
+}
+
+}  // namespace
+
 Result<milliseconds> parse_duration(std::string_view text) {
   const Error bad(ErrorKind::data, "'" + std::string(text) + "' is no duration",
                   "write it like 500ms, 5s, 1m30s, 2h, or a number of milliseconds");
-  std::string_view rest = text;
+  const bool is_iso = text.starts_with('P');
+  const std::string translated = is_iso ? with_own_units(text.substr(1)) : "";
+  std::string_view rest = is_iso ? translated : text;
   int64_t total = 0;
   if (rest.empty()) return bad;
   const bool bare = rest.find_first_not_of("0123456789") == std::string_view::npos;
