@@ -326,7 +326,18 @@ TEST(Cause, DropsWhatDiffersBetweenMessages) {
   EXPECT_EQ(cause_of("shipping/to3: E0412 for ada, who doesn't pay 12", "ada"),
             "shipping/to3: E0412 for #, who doesn't pay #");
   EXPECT_EQ(cause_of("", ""), "no reason is stored");
-  EXPECT_EQ(cause_of(std::string(239, 'x') + "é", ""), std::string(239, 'x'));
+  EXPECT_EQ(cause_of(std::string(639, 'x') + "é", ""), std::string(639, 'x'));
+}
+
+TEST(Cause, KeepsTheWordsAndCodesOfAReceiver) {
+  EXPECT_EQ(cause_of(R"({"error":"customer 17 is blocked","at":"2026-01-02 10:00"})", ""),
+            R"({"error":"customer # is blocked","at":"#"})");
+  EXPECT_EQ(cause_of(R"({"errors":["ada@example.com is unknown."]})", ""),
+            R"({"errors":["# is unknown."]})");
+  EXPECT_EQ(cause_of(R"({"message":"Card 4 Expired"})", ""), R"({"message":"Card # Expired"})");
+  for (const char* same : {R"({"errorCode":"B17"})", R"({"error":"card_3ds_failed"})"})
+    EXPECT_EQ(cause_of(same, ""), same);
+  EXPECT_EQ(cause_of("no street '12 Main Street'", ""), "no street '#'");
 }
 
 }  // namespace

@@ -7,7 +7,7 @@
 namespace drom::admin {
 
 // The first line of `error`, with # for what differs from message to message: its `key`, numbers,
-// ids and quoted data. Hosts, statuses and error codes stay. Never empty.
+// ids and quoted data. Hosts, statuses, error codes and the words of a quoted reason stay. Never empty.
 std::string cause_of(std::string_view error, std::string_view key);
 
 }  // namespace drom::admin

@@ -1,5 +1,6 @@
 #include "history/moment.hpp"
 
+#include "base/answer.hpp"
 #include "base/hex.hpp"
 #include "base/utf8.hpp"
 #include "config/secrets.hpp"
@@ -74,7 +75,7 @@ Moment moment_of(const StepPlace& place, const Exchange& exchange, const Span& s
   out.what = what_of(place, span);
   out.outcome = span.outcome;
   out.attempt = span.attempt;
-  if (span.error) out.error = shown_error(span.error->what);
+  if (span.error) out.error = shown_error(with_answer(*span.error));
   out.key = exchange.key.empty() ? group_key_of(exchange) : exchange.key;
   out.event_id = event_id_of(exchange);
   if (span.context.trace != TraceId{}) out.trace_id = to_hex(span.context.trace);

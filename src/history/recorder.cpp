@@ -2,6 +2,7 @@
 
 #include <bit>
 
+#include "base/answer.hpp"
 #include "base/value_wire.hpp"
 #include "spi/saga_service.hpp"
 
@@ -97,7 +98,7 @@ void Recorder::ended(const StepPlace& place, const Exchange& exchange, const Spa
   add_keys(exchange, span);
   if (is_repetition(place)) return;
   std::string error, body, headers;
-  if (span.error) error = shown_error(masked_(span.error->what));
+  if (span.error) error = shown_error(masked_(with_answer(*span.error)));
   // When the writer falls behind, the messages go first.
   if (settings_.bodies && (place.level != SpanLevel::step || span.error) &&
       !tray_->is_half_full()) {

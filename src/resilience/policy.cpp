@@ -1,5 +1,6 @@
 #include "resilience/policy.hpp"
 
+#include "base/answer.hpp"
 #include "base/refusal.hpp"
 #include "drom/rt/body_stream.hpp"
 #include "model/header_nature.hpp"
@@ -241,7 +242,7 @@ async<bool> Policy::wait_for_retry(Exchange& exchange, const Attempt& attempt, S
   if (log_.enabled(LogLevel::debug))
     log_about(exchange, log_)
         ->write(LogLevel::debug, scope.route,
-                title() + " retries in " + to_string(*wait) + ": " + error.what);
+                title() + " retries in " + to_string(*wait) + ": " + with_answer(error));
   co_await clock_.sleep(*wait);
   co_return !Recall::reason_for(exchange);
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "base/answer.hpp"
 #include "base/utf8.hpp"
 #include "config/secrets.hpp"
 
@@ -32,7 +33,7 @@ std::string note_value(std::string_view text, size_t bytes_max = kNameBytesMax) 
 // The names have letters only, because JMS and IBM MQ allow neither dots nor hyphens.
 DeadLetterNote::DeadLetterNote(const Error& why, std::string_view route, std::string_view origin,
                                std::string_view id)
-    : fields_{{{"deadLetterReason", note_value(why.what, kReasonBytesMax)},
+    : fields_{{{"deadLetterReason", note_value(with_answer(why), kReasonBytesMax)},
                {"deadLetterKind", std::string(to_string(why.kind))},
                {"deadLetterRoute", note_value(route)},
                {"deadLetterStep", note_value(why.where)},

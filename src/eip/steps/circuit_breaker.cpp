@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 
+#include "base/answer.hpp"
 #include "base/refusal.hpp"
 #include "eip/step_samples.hpp"
 #include "eip/steps/circuit_breaker/breaker_options.hpp"
@@ -94,7 +95,7 @@ class CircuitBreaker final : public AsyncProcessor {
         if (verdict == Verdict::unrecorded)
           log_about(exchange, scope.log)
               ->warn(scope.route, title() + " drops an error that recordException does not name: " +
-                                      exchange.error->what);
+                                      with_answer(*exchange.error));
         exchange.error = nullptr;
         exchange.error_exhausted = false;
         exchange.flow = Flow::running;

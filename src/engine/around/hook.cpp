@@ -1,5 +1,6 @@
 #include "engine/around/hook.hpp"
 
+#include "base/answer.hpp"
 #include "spi/recall.hpp"
 #include "spi/trace_context.hpp"
 
@@ -33,7 +34,8 @@ async<> Hook::run_regardless(Exchange& exchange, Scope& scope) {
   if (flow == Flow::running || (exchange.failed() && !error)) co_return;
   if (exchange.failed() && !exchange.error_exhausted)
     log_about(exchange, scope.log)
-        ->warn(route, "also failed at " + exchange.error->where + ": " + exchange.error->what);
+        ->warn(route,
+               "also failed at " + exchange.error->where + ": " + with_answer(*exchange.error));
   exchange.error = std::move(error);
   exchange.flow = flow;
   exchange.handled = handled;

@@ -1,5 +1,6 @@
 #include "net/http/client/status_error.hpp"
 
+#include "base/answer.hpp"
 #include "base/utf8.hpp"
 #include "config/secrets.hpp"
 #include "net/http/wire/http_text.hpp"
@@ -27,10 +28,28 @@ bool has_moved(int status) {
   return status == 301 || status == 302 || status == 307 || status == 308;
 }
 
-constexpr size_t kSaidMax = 200;
+constexpr size_t kSaidMax = 400;
+
+// The reason in a fault of SOAP 1.1 or 1.2, or in a similar document; empty if there is none.
+std::string_view reason_in_xml(std::string_view body) {
+  if (body.find("<html") != std::string_view::npos) return {};
+  for (size_t at = 0; (at = body.find('<', at)) != std::string_view::npos;) {
+    const size_t close = body.find('>', ++at);
+    if (close == std::string_view::npos) break;
+    std::string_view name = body.substr(at, body.find_first_of(" >", at) - at);
+    if (name.starts_with('/')) continue;
+    name.remove_prefix(name.find(':') + 1);
+    if (name == "faultstring" || name == "Text" || iequals(name, "message"))
+      return body.substr(close + 1, body.find('<', close) - close - 1);
+  }
+  return {};
+}
 
 // A one-line excerpt of the response body. Omits HTML pages and binary data.
 std::string said(std::string_view body) {
+  if (const size_t first = body.find_first_not_of(" \t\r\n");
+      first != std::string_view::npos && body[first] == '<')
+    body = reason_in_xml(body.substr(first, 10 * kSaidMax));
   std::string out;
   for (const char c : body.substr(0, 4 * kSaidMax)) {
     const bool blank = static_cast<unsigned char>(c) <= ' ' || c == '\x7f';
@@ -39,7 +58,6 @@ std::string said(std::string_view body) {
     else if (!out.empty() && out.back() != ' ')
       out += ' ';
   }
-  if (out.starts_with('<')) return {};
   size_t end = std::min(out.size(), kSaidMax);
   while (end < out.size() && end > 0 && is_utf8_tail(out[end])) --end;
   const bool cut = end < out.size() || body.size() > 4 * kSaidMax;
@@ -63,7 +81,8 @@ Error status_error(const std::string& uri, const Response& response, WallTime no
   Error out(kind_of(status),
             uri + " answered " + std::to_string(status) + " " + std::string(reason_phrase(status)));
   if (has_moved(status) || (status >= 500 && !is_outage(status))) out.blame = Blame::suspect;
-  if (std::string text = said(response.body); !text.empty()) out.hint = "it said: " + text;
+  if (std::string text = said(response.body); !text.empty())
+    out.hint = std::string(kAnswerPrefix) + text;
   if (out.kind != ErrorKind::rejected) out.retry_after = retry_after_of(response, now);
   return out;
 }

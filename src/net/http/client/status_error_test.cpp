@@ -41,8 +41,12 @@ TEST(StatusError, QuotesWhatTheServerSaid) {
   };
   EXPECT_EQ(hint("{\"error\":\n  \"no customer\"}\r\n"), R"(it said: {"error": "no customer"})");
   EXPECT_EQ(hint("password=tea"), "it said: password=***");
-  EXPECT_EQ(hint(std::string(199, 'x') + "ä and more"),
-            "it said: " + std::string(199, 'x') + "...");
+  EXPECT_EQ(hint(std::string(399, 'x') + "ä and more"),
+            "it said: " + std::string(399, 'x') + "...");
+  EXPECT_EQ(hint("<s:Fault><faultcode>1</faultcode><faultstring>no stock</faultstring></s:Fault>"),
+            "it said: no stock");
+  EXPECT_EQ(hint("<e:Reason><e:Text xml:lang='en'>too late</e:Text></e:Reason>"),
+            "it said: too late");
   for (const char* nothing : {"", " \n", "<html>no</html>", "\xff\xfe"})
     EXPECT_EQ(hint(nothing), "");
 }
