@@ -134,6 +134,10 @@ export interface Item {
   eventId: string;
   traceId: string;
   wait: { text: string; until: number | null; item: string; target: string } | null;
+  /** The actions that it refuses, also in their phases. */
+  barred: string[];
+  /** Those that a saga can still take. */
+  signals: string[];
 }
 
 /** `text` is an id, a key or an event id. */
@@ -204,8 +208,9 @@ export interface JobOrder extends Signed {
   ids?: string[];
   /** In place of `ids`; `{}` selects all that the action applies to. */
   filter?: Filter;
-  /** Without `headers` they stay. */
+  /** For `edit`, where the headers stay unless they are given, and as the body of a `signal`. */
   replacement?: { body: string; encoding?: "text" | "base64"; headers?: Record<string, string> };
+  /** The subscriber of a `replay`, or the name of a `signal`. */
   target?: string;
   dryRun?: boolean;
 }

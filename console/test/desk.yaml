@@ -71,6 +71,29 @@
               - sagaStep: { name: book, action: "log:booked" }
 
 - route:
+    id: visa
+    from:
+      uri: platform-http:/visa
+      steps:
+        - saga:
+            name: visa
+            correlation: { header: key }
+            steps:
+              - sagaStep:
+                  name: fee
+                  action: "log:paid"
+                  compensation: "direct:refund-fee"
+              - sagaWait: { name: answer }
+              - sagaReject: "the consul says ${variable.answer}"
+
+- route:
+    id: refund-fee
+    from:
+      uri: direct:refund-fee
+      steps:
+        - validate: { simple: "${body} == 'mended'" }
+
+- route:
     id: stamps
     errorHandler:
       deadLetterChannel: { deadLetterUri: "dead-letters:stamps" }

@@ -9,6 +9,19 @@ from desk import READER, TOKEN, DeskCase
 
 
 class Pages(DeskCase):
+    def test_a_saga_offers_what_it_can_take(self):
+        self.start()
+        self.send("/visa?key=v1", "torn")
+        self.open(f"item?store=saga:sagas&id={self.sql('SELECT id FROM drom_saga')[0][0]}")
+        actions = self.page.locator(".actions button")
+        expect(actions).to_have_text(["Signal", "Compensate", "Abandon"])
+        self.button("Signal").click()
+        self.dialog.get_by_label("Body").fill("no")
+        self.confirm("Send the signal")
+        self.finish("1")
+        expect(actions).to_have_text(["Retry", "Edit", "Abandon"])
+        self.assertEqual(self.sql("SELECT status, last_error FROM drom_saga"), [("compensating", "rejected because: the consul says no")])
+
     def test_from_the_login_to_a_process_that_is_gone_and_back(self):
         self.start()
         self.bury(1)

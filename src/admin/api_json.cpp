@@ -70,7 +70,9 @@ Value Presenter::item(const std::string& store, const work::Item& item) const {
                {"created", json_time(item.created)},
                {"eventId", valid_utf8(item.event_id)},
                {"traceId", valid_utf8(item.trace_id)},
-               {"wait", wait}});
+               {"wait", wait},
+               {"barred", texts(item.barred)},
+               {"signals", texts(item.signals)}});
 }
 
 Value Presenter::message(const work::StoredMessage& stored, size_t bytes_max) const {

@@ -48,7 +48,7 @@ constexpr Shape kShapes[] = {
     {"Items", "items:[Item], next"},
     {"Item",
      "store, id, key, type, state, phase:Phase, error, cause, attempts:int, created:time, "
-     "eventId, traceId, wait:Wait?"},
+     "eventId, traceId, wait:Wait?, barred:[text], signals:[text]"},
     {"Wait", "text, until:time, item, target"},
     {"Detail",
      "item:Item, messages:[StoredMessage], originals:[StoredMessage], events:[Event], "

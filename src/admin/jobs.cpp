@@ -36,10 +36,13 @@ Result<work::Action> checked_action(const Arguments& given, const NamedStore& st
   const size_t ids = given.has("ids") ? given.fields().find("ids")->as_list()->size() : 0;
   if (ids > Jobs::kItemsMax)
     return bad_order("a job takes at most " + std::to_string(Jobs::kItemsMax) + " ids");
-  if (name == "edit" ? ids != 1 || !given.has("replacement") : given.has("replacement"))
-    return bad_order("edit, and only edit, takes one id and a replacement");
   const std::string target = given.text("target");
-  if (name != "replay" && !target.empty()) return bad_order("only replay takes a target");
+  if (name == "signal" && target.empty())
+    return bad_order("signal needs a target", "give one of the signals of the saga");
+  if (name == "signal") return *action;
+  if (name == "edit" ? ids != 1 || !given.has("replacement") : given.has("replacement"))
+    return bad_order("edit takes one id and a replacement, and only signal takes one too");
+  if (name != "replay" && !target.empty()) return bad_order("only replay and signal take a target");
   const bool known =
       info.targets.empty() ? target.empty() : std::ranges::count(info.targets, target) > 0;
   if (name == "replay" && !known && !target.empty())
@@ -77,7 +80,15 @@ struct Jobs::Job {
 
   bool busy() const { return state == State::counting || state == State::running; }
   bool open() const { return busy() || state == State::planned; }
-  bool takes(work::Phase phase) const { return std::ranges::count(phases, phase) > 0; }
+  bool takes(const work::Item& item) const {
+    return std::ranges::count(phases, item.phase) > 0 && order.suits(item);
+  }
+  std::string why_not(const work::Item& item) const {
+    if (order.action != "signal" || item.signals.empty())
+      return "is " + item.state + ", so " + order.action + " does not apply";
+    return "has no open wait '" + order.target + "'; it takes '" + item.signals.front() + "'" +
+           (item.signals.size() > 1 ? " and others" : "");
+  }
   // A discard of dead items must spare one that somebody has retried since the count.
   void saw(const work::Item& item, work::Phase phase) {
     order.seen_as[item.id] = work::Order::identity_of(item);
@@ -157,6 +168,10 @@ async<Result<void>> Jobs::prepare_edit(Job& job, Arguments replacement) const {
   std::optional<std::string> body = replacement.text("body");
   if (replacement.text("encoding") == "base64") body = decode_base64(*body);
   if (!body) co_return bad_order("replacement.body is no base64");
+  if (job.order.action == "signal") {
+    job.order.replacement = work::StoredMessage{std::move(*body)};
+    co_return Result<void>();
+  }
   const Result<work::Detail> stored = co_await job.store.work->show(job.order.ids.front());
   if (!stored) co_return stored.error();
   if (stored->messages.size() != 1)
@@ -204,6 +219,7 @@ async<Result<void>> Jobs::collect(Job& job, Filter filter) const {
       const Result<work::Page> page = co_await pages_.page(*job.store.work, filter);
       if (!page) co_return page.error();
       for (const work::Item& item : page->items) {
+        if (!job.order.suits(item)) continue;
         job.more = job.total == kItemsMax;
         if (job.more) break;
         if (!seen.insert(item.id).second) continue;
@@ -223,14 +239,12 @@ async<Result<void>> Jobs::preview(Job& job) const {
   size_t looked = 0;
   for (std::string& id : std::exchange(job.order.ids, {})) {
     if (job.cancelled) break;
-    if (++looked <= kExamples || job.destroys) {
+    if (++looked <= work::kPageMax || job.destroys) {
       const Result<work::Detail> found = co_await job.store.work->show(id);
       if (!found && !found.error().type.empty()) co_return found.error();
       if (!found && found.error().retryable()) co_return found.error();
-      if (!found || !job.takes(found->item.phase)) {
-        job.refuse(found ? id + " is " + found->item.state + ", so " + job.order.action +
-                               " does not apply"
-                         : found.error().message());
+      if (!found || !job.takes(found->item)) {
+        job.refuse(found ? id + " " + job.why_not(found->item) : found.error().message());
         continue;
       }
       if (job.sample.size() < kExamples)

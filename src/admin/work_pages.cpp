@@ -18,6 +18,7 @@ Value store_json(const NamedStore& store, const work::Counts& counts, std::strin
   const work::Info& info = store.work->info();
   List actions;
   for (const work::Action& action : info.actions) {
+    if (!action.offered) continue;
     List phases;
     for (const work::Phase phase : action.phases) phases.emplace_back(to_string(phase));
     actions.push_back(

@@ -106,7 +106,7 @@ Result<std::string> store_message(const Exchange& exchange) {
   properties.erase(kCaught);
   properties.erase(kClaims);
   properties.erase(kTrace);
-  for (const std::string_view name : kSagaProperties) properties.erase(name);
+  erase_saga_properties(exchange, properties);
   if (std::string trace = stored_trace(exchange); !trace.empty())
     properties.set(kTrace, std::move(trace));
   if (exchange.caught) properties.set(kCaught, store_error(*exchange.caught));

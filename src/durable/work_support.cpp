@@ -46,7 +46,8 @@ std::string refusal_of(const work::Info& store, const work::Order& order, const 
   if (!order.means(item))
     return "cannot " + order.action + " " + item.id + ", whose id another item has got meanwhile";
   const work::Action* const known = find_action(store, order.action);
-  if (known && std::ranges::count(known->phases, item.phase) > 0 && order.expects(item.phase))
+  if (known && std::ranges::count(known->phases, item.phase) > 0 && order.expects(item.phase) &&
+      order.suits(item))
     return {};
   return "cannot " + order.action + " " + item.id + ", which is " + item.state;
 }

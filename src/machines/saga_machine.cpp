@@ -250,6 +250,22 @@ bool Machine::retry() {
   return true;
 }
 
+bool Machine::hurry() {
+  if (claimed_ || parked(s_.status)) return false;
+  const Call call = s_.status == Status::compensating ? Call::compensation : Call::completion;
+  bool any = false;
+  for (const size_t step : s_.open) {
+    const Entry& entry = s_.entries[step];
+    const bool pauses = rule_of(step).kind == Kind::step && entry.alarm > now_;
+    const int64_t tried = entry.tries.at(static_cast<size_t>(forward() ? Call::action : call));
+    if (!entry.alarm || !(pauses || tried > 0 || entry.attempts > 0)) continue;
+    edit(step).alarm = kAtOnce;
+    any = true;
+  }
+  if (any) settle();
+  return any;
+}
+
 bool Machine::abandon() {
   if (ended(s_.status)) return false;
   rest(Status::abandoned);

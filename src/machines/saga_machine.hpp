@@ -79,6 +79,7 @@ class Machine {
   // These return false, and change nothing, if the status does not allow them.
   bool cancel();
   bool retry();
+  bool hurry();  // ends the pauses of the calls that have failed
   bool abandon();
 
  private:

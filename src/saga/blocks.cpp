@@ -1,5 +1,6 @@
 #include "saga/blocks.hpp"
 
+#include "base/answer.hpp"
 #include "saga/run.hpp"
 
 namespace drom::saga {
@@ -85,7 +86,7 @@ class BlockSaga final : public Saga {
     const Decision decision = [&](Record& record) {
       if (!undecided(record.state.status)) return false;
       if (node_.time_out(record)) return true;
-      if (back && by.failed()) record.error = by.error->what;
+      if (back && by.failed()) record.error = with_answer(*by.error);
       if (back) return record.machine(node_.options.policy).cancel();
       record.machine(node_.options.policy).complete();
       return true;

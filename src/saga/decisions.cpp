@@ -22,6 +22,19 @@ Result<void> check_items(const Value& items, const Record& record) {
                "start a saga for each part of the list");
 }
 
+// As milliseconds, the seconds since 1970 of these years are about three weeks. Whole hours indicate
+// such a duration.
+Value as_moment_if_seconds(const Value& deadline, WallTime now) {
+  constexpr std::chrono::seconds kNear = std::chrono::years(10);
+  const int64_t number = deadline.to_int().value_or(0);
+  const auto today = std::chrono::floor<std::chrono::seconds>(now.time_since_epoch());
+  if (number % 3'600'000 == 0 ||
+      number < std::max((today - kNear).count(), int64_t{1'000'000'000}) ||
+      number > (today + kNear).count())
+    return deadline;
+  return WallTime(std::chrono::seconds(number));
+}
+
 // An error has changed nothing.
 Result<Messages::Output> decide_one(Node& node, Record& record, Messages& messages, size_t step) {
   const Result<Exchange> input = messages.input(step);
@@ -88,7 +101,7 @@ Result<milliseconds> time_left(const Value& deadline, std::optional<milliseconds
   if (missing)
     return Error(ErrorKind::data, "the deadline has no value",
                  "add a `timeout` for the messages that have none");
-  Result<milliseconds> left = time_until(deadline, now);
+  Result<milliseconds> left = time_until(as_moment_if_seconds(deadline, now), now);
   if (!left) left.error().what = "the deadline cannot be read: " + left.error().what;
   if (!left) return left;
   return std::clamp(*left, milliseconds(0), timeout.value_or(kTimeoutMax));

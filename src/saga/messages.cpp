@@ -224,6 +224,30 @@ Result<Value> Messages::from_split(size_t from, size_t step) {
   return pack(step, out);
 }
 
+// A join drops what the branches have done to the message, but the signals belong to the saga.
+Result<Value> Messages::with_signals(size_t fork, Value input) {
+  const Definition& definition = *record_.definition;
+  const size_t outer = record_.state.entries[fork].rule;
+  Object signals;
+  for (size_t i = outer + 1; is_inside(definition.rules, i, outer); ++i) {
+    if (definition.rules[i].signals == 0) continue;
+    if (const Result<void> read = cache_.read ? Result<void>() : read_all(); !read)
+      return read.error();
+    const std::string& name = definition.steps[i].name;
+    if (const Value* const signal = results_of(item_of(fork)).find(name))
+      signals.set(name, *signal);
+  }
+  if (signals.empty()) return input;
+  Result<Exchange> message = unpack(fork, input);
+  if (!message) return message.error();
+  for (auto& [name, value] : signals) message->variables.set(name, std::move(value));
+  Result<Value> out = pack(fork, *message);
+  if (out) return out;
+  record_.news =
+      "only SagaResults has the signals of '" + record_.name(fork) + "': " + out.error().what;
+  return input;
+}
+
 Result<void> Messages::hand_on(const Output& output) {
   record_.inputs.resize(record_.state.entries.size());
   if (!output.own.is_null()) {
@@ -235,6 +259,10 @@ Result<void> Messages::hand_on(const Output& output) {
     Result<Value> input = output.next;
     if (from != output.step || (from != kNone && input->is_null())) input = record_.inputs[from];
     if (from != kNone && record_.rule(from).kind == Kind::split) input = from_split(from, step);
+    const Kind kind = from == kNone ? Kind::step : record_.rule(from).kind;
+    const bool is_item = step != kNone && record_.state.entries[step].parent == from;
+    if (input && (kind == Kind::parallel || (kind == Kind::split && !is_item)))
+      input = with_signals(from, std::move(*input));
     if (!input) return input.error();
     if (step == kNone)
       cache_.last = std::move(*input);
@@ -305,9 +333,11 @@ Result<Exchange> Messages::input(size_t step) {
   for (const Item& item : items)
     for (const auto& [name, value] : results_of(item))
       if (!results.find(name)) results.append(name, value);
-  out->properties.set(kSagaInput, cache_.first_body);
-  out->properties.set(kSagaInputHeaders, cache_.first_headers);
-  out->properties.set(kSagaResults, std::move(results));
+  Object lent;
+  lent.set(kSagaInput, cache_.first_body);
+  lent.set(kSagaInputHeaders, cache_.first_headers);
+  lent.set(kSagaResults, std::move(results));
+  lend_saga_properties(*out, std::move(lent));
   if (!has_result(record_.state.entries[step])) return out;
   const Result<Value> own = result_of(step);
   if (!own) return own.error();

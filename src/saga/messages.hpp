@@ -58,6 +58,7 @@ class Messages {
   Result<Value> with_result(size_t step, Value result);
   Result<Split*> split(size_t step);
   Result<Value> from_split(size_t from, size_t step);
+  Result<Value> with_signals(size_t fork, Value input);
   Result<Value> result_of(size_t step) const;
   Item item_of(size_t step) const;
   void note(size_t step, Value result);

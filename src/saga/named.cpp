@@ -75,11 +75,11 @@ class NamedSaga final : public AsyncProcessor {
     const Result<std::shared_ptr<Run>> first = first_run(exchange, scope);
     if (!first) co_return first.error();
     Run& run = **first;
+    const std::string correlation = run.record.address.correlation;
     const Result<bool> fresh = co_await node_.store.save(run.record, exchange.unit);
     if (!fresh) co_return fresh.error();
     if (!*fresh) {
-      const Result<Standing> known =
-          co_await standing_of(node_, name_, run.record.address.correlation, exchange.unit);
+      const Result<Standing> known = co_await standing_of(node_, name_, correlation, exchange.unit);
       if (!known) co_return known.error();
       if (known->id.empty())
         co_return Error(ErrorKind::transient, "another process is starting the same saga");
@@ -94,8 +94,13 @@ class NamedSaga final : public AsyncProcessor {
       for (auto& [name, value] : result->properties)
         exchange.properties.set(name, std::move(value));
     }
-    const Standing saga{run.record.id, std::string(name_of(run.committed.status)),
-                        run.committed.step, run.committed.error, run.committed.rejection};
+    Standing saga{run.record.id, std::string(name_of(run.committed.status)), run.committed.step,
+                  run.committed.error, run.committed.rejection};
+    if (!exchange.unit && run.is_behind()) {
+      // The message must not fail once its saga is stored, so an error leaves the older status.
+      Result<Standing> now = co_await standing_of(node_, name_, correlation, nullptr);
+      if (now && now->id == saga.id) saga = std::move(*now);
+    }
     report(exchange, saga);
     co_return tell_outer(exchange, saga);
   }
@@ -166,6 +171,8 @@ Result<Node*> durable_service(const Config& config, BuildContext& context) {
   Result<Node*> node = named_or_only<Node>(context.registry(), config.text("sagaService"),
                                            "durable saga service", "sagaService");
   if (!node || *node) return node;
+  if (auto failed = FailedBeans::instead_of(context.registry(), "", "durable saga service"))
+    return *failed;
   return Error(ErrorKind::config, "a saga with a name needs a durable saga service",
                "declare a bean of type drom.sqlSagaService; without `name` and `correlation` the "
                "sagaSteps run in memory");

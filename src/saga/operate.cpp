@@ -1,6 +1,9 @@
 #include "saga/operate.hpp"
 
+#include "durable/bucket_owner.hpp"
+#include "saga/node.hpp"
 #include "saga/path.hpp"
+#include "saga/signals.hpp"
 #include "sql/storable_error.hpp"
 
 namespace drom::saga {
@@ -44,11 +47,24 @@ Record stand_in(const Object& head) {
   return out;
 }
 
+async<Result<void>> remember(Store& store, UnitOfWork& unit, std::string id, int64_t seq,
+                             std::string verb, std::string note) {
+  const sql::Command insert = store.command(
+      "INSERT INTO drom_saga_step (saga_id, seq, step, state, error, changed_at) "
+      "VALUES ($1{text}, $2{bigint}, $3{text}, 'operator', $4{text}, {now})",
+      {id, seq, verb, sql::storable_error(note)});
+  const Result<sql::Rows> noted = co_await store.query(insert, &unit);
+  if (!noted) co_return noted.error();
+  co_return Result<void>();
+}
+
 bool abandons(const std::string& verb) { return verb == "abandon" || verb == "discard"; }
 
 Error not_allowed(const std::string& verb, const Record& record) {
   const char* hint =
-      verb == "retry" ? "only a parked saga can be retried" : "its outcome is decided";
+      verb == "retry" || verb == "edit"
+          ? "only a parked saga can be retried, or one that waits for another attempt"
+          : "its outcome is decided";
   if (verb == "compensate" && undecided(record.state.status))
     hint = "it has reached a forwardOnly step";
   return {ErrorKind::rejected,
@@ -99,7 +115,7 @@ async<Result<Value>> show(Store& store, std::string which) {
        "USING (name, correlation, service) WHERE s.id = $1{text} ORDER BY e.created_at"},
       {"operator",
        "SELECT step AS verb, error AS note, changed_at FROM drom_saga_step "
-       "WHERE saga_id = $1{text} AND seq < 0 ORDER BY seq DESC"}};
+       "WHERE saga_id = $1{text} AND seq < 0 ORDER BY changed_at, seq DESC"}};
   for (const auto& part : kParts) {
     const sql::Command command = store.command(part.second, {record->id});
     const Result<sql::Rows> found = co_await select(store, command);
@@ -142,10 +158,13 @@ async<Result<Record>> lock_for_repair(Store& store, UnitOfWork& unit, std::strin
 Result<void> decide_repair(Record& record, const std::string& verb, const std::string& note) {
   const Policy policy;
   Machine machine = record.machine(policy);
-  const bool allowed = ((verb == "retry" || verb == "edit") && machine.retry()) ||
+  const bool retries = verb == "retry" || verb == "edit";
+  const bool was_parked = parked(record.state.status);
+  const bool allowed = (retries && (machine.retry() || machine.hurry())) ||
                        (verb == "compensate" && machine.cancel()) ||
                        (abandons(verb) && machine.abandon());
   if (!allowed) return not_allowed(verb, record);
+  if (retries && was_parked) record.error = std::exchange(record.reason, "");
   if (verb == "compensate") record.error = "compensated " + note;
   record.runner.clear();
   return {};
@@ -156,13 +175,22 @@ async<Result<void>> save_repair(Store& store, UnitOfWork& unit, Record& record, 
   const Result<bool> saved = co_await store.save(record, &unit);
   if (!saved) co_return saved.error();
   if (!*saved) co_return Error(ErrorKind::transient, "the saga has changed meanwhile", "try again");
-  const sql::Command remember = store.command(
-      "INSERT INTO drom_saga_step (saga_id, seq, step, state, error, changed_at) "
-      "VALUES ($1{text}, $2{bigint}, $3{text}, 'operator', $4{text}, {now})",
-      {record.id, -record.version, verb, sql::storable_error(note)});
-  const Result<sql::Rows> noted = co_await store.query(remember, &unit);
-  if (!noted) co_return noted.error();
-  co_return Result<void>();
+  co_return co_await remember(store, unit, record.id, -record.version, verb, note);
+}
+
+// The saga is not saved, because a new version would end a call that is under way. So the row of the
+// history cannot have the version as its number.
+async<Result<void>> send_signal(Store& store, UnitOfWork& unit, const Record& record,
+                                std::string event, Value body, std::string note) {
+  constexpr int64_t kBelowVersions = -(int64_t{1} << 48);
+  Result<void> stored = co_await store_signal(store, unit, record, event, std::move(body));
+  if (!stored) co_return stored;
+  const sql::Command select =
+      store.command("SELECT min(seq) FROM drom_saga_step WHERE saga_id = $1{text}", {record.id});
+  const Result<sql::Rows> lowest = co_await store.query(select, &unit);
+  if (!lowest) co_return lowest.error();
+  const int64_t seq = std::min(durable::integer(lowest->rows.at(0).at(0)), kBelowVersions) - 1;
+  co_return co_await remember(store, unit, record.id, seq, "signal " + event, note);
 }
 
 async<Result<Status>> repair(Store& store, std::string which, std::string verb, std::string note) {
@@ -175,6 +203,7 @@ async<Result<Status>> repair(Store& store, std::string which, std::string verb, 
   if (done) done = co_await save_repair(store, unit, *record, verb, note);
   if (done) done = co_await unit.commit();
   if (!done) co_return done.error();
+  durable::announce(store.database(), resource_of(record->address.service));
   co_return record->state.status;
 }
 

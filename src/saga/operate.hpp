@@ -27,5 +27,8 @@ async<Result<Record>> lock_for_repair(Store& store, UnitOfWork& unit, std::strin
 Result<void> decide_repair(Record& record, const std::string& verb, const std::string& note);
 async<Result<void>> save_repair(Store& store, UnitOfWork& unit, Record& record, std::string verb,
                                 std::string note);
+// For a saga that is locked in `unit`. Fails with `rejected` if the signal is of no use to it.
+async<Result<void>> send_signal(Store& store, UnitOfWork& unit, const Record& record,
+                                std::string event, Value body, std::string note);
 
 }  // namespace drom::saga

@@ -1,6 +1,7 @@
 #include "saga/record.hpp"
 
 #include "drom/base/json.hpp"
+#include "sql/storable_error.hpp"
 
 namespace drom::saga {
 namespace {
@@ -26,7 +27,23 @@ std::array<int64_t, 3> usual_tries(const Entry& entry, const Rule& rule) {
   return {rule.acts ? 1 : 0, completes ? 0 : later, completes ? later : 0};
 }
 
+// No object if they are damaged.
+Value notes_in(const Value& column) {
+  const Result<Value> parsed = parse_json(column.raw());
+  const List* const list = parsed ? parsed->as_list() : nullptr;
+  const Value* const inner = list && list->size() == 1 && list->front().is_object()
+                                 ? list->front().as_object()->find("name")
+                                 : nullptr;
+  return inner ? *inner : Value();
+}
+
 }  // namespace
+
+Value tries_in_notes(const Value& column) {
+  const Value notes = column.is_null() ? Value() : notes_in(column);
+  const Value* const tries = notes.is_object() ? notes.as_object()->find("tries") : nullptr;
+  return tries ? *tries : Value();
+}
 
 const Machine Record::view() const {  // NOLINT(readability-const-return-type)
   static const Policy policy;
@@ -94,6 +111,26 @@ std::string Record::step() const {
   return rules.size() == 1 ? name(steps.front()) : out;
 }
 
+size_t Record::given_up() const {
+  return static_cast<size_t>(std::ranges::count_if(state.entries, [](const Entry& entry) {
+    return entry.mark == Mark::undo_failed || entry.mark == Mark::failed;
+  }));
+}
+
+std::vector<std::string> Record::open_signals() const {
+  constexpr size_t kMost = 100;
+  std::vector<std::string> out;
+  if (!undecided(state.status) && state.status != Status::completion_failed) return out;
+  for (const size_t step : state.open)
+    if (rule(step).signals > 0 && out.size() < kMost) out.push_back(name(step));
+  std::vector<bool> begun(definition->rules.size());
+  for (const Entry& entry : state.entries) begun[entry.rule] = true;
+  for (size_t i = 0; i < begun.size() && out.size() < kMost; ++i)
+    if (!begun[i] && definition->rules[i].signals > 0 && definition->splits_around(i) == 0)
+      out.push_back(definition->steps[i].name);
+  return out;
+}
+
 std::string Record::title() const {
   return is_block() ? id : id + " (" + address.name + "/" + address.correlation + ")";
 }
@@ -119,6 +156,8 @@ Value Record::notes(size_t step) const {
     out.set("tries", List(entry.tries.begin(), entry.tries.end()));
   if (const auto found = signals.find(step); found != signals.end())
     out.set("signals", found->second);
+  if (entry.mark == Mark::undo_failed && !reason.empty())
+    out.set("reason", sql::storable_error(reason));
   return out.empty() ? Value() : Value(R"([{"name":)" + to_json(out) + "}]");
 }
 
@@ -126,15 +165,8 @@ bool Record::read_notes(const Value& column) {
   const size_t step = state.entries.size() - 1;
   Entry& entry = state.entries[step];
   Value notes = Object();
-  if (!column.is_null() && !is_block()) {
-    const Result<Value> parsed = parse_json(column.raw());
-    const List* const list = parsed ? parsed->as_list() : nullptr;
-    const Value* const inner = list && list->size() == 1 && list->front().is_object()
-                                   ? list->front().as_object()->find("name")
-                                   : nullptr;
-    if (!inner || !inner->is_object()) return false;
-    notes = *inner;
-  }
+  if (!column.is_null() && !is_block()) notes = notes_in(column);
+  if (!notes.is_object()) return false;
   const auto field = [&notes](const char* name) {
     const Value* const value = notes.as_object()->find(name);
     return value ? *value : Value();
@@ -155,6 +187,7 @@ bool Record::read_notes(const Value& column) {
   const Value tries = field("tries");
   for (size_t i = 0; tries.is_list() && i < std::min<size_t>(tries.as_list()->size(), 3); ++i)
     entry.tries.at(i) = (*tries.as_list())[i].to_int().value_or(0);
+  if (const Value why = field("reason"); !why.is_null()) reason = why.to_text();
   if (const Value taken = field("signals"); taken.is_list()) signals[step] = *taken.as_list();
   return true;
 }

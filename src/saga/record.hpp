@@ -35,6 +35,9 @@ struct Record {
   std::vector<size_t> current() const;
   // The name of that entry; for several rules, their names with commas.
   std::string step() const;
+  size_t given_up() const;  // compensations and completions
+  // The signals that it waits for, and those of later waits outside of splits; at most 100.
+  std::vector<std::string> open_signals() const;
   // For the log: the id, and what an operator knows the saga by.
   std::string title() const;
 
@@ -59,10 +62,14 @@ struct Record {
   std::string runner;  // the process that makes the next call; empty: none
   std::optional<SteadyTime> deadline;
   std::string error;
+  std::string reason;  // why it has turned back, while `error` is that of a compensation
   std::map<size_t, std::string> step_errors;  // to be saved
   std::set<size_t> new_inputs;                // of stored entries, to be saved
   std::string news;                           // to be logged after the commit
 };
+
+// Entry::tries as a list, from the notes of a row; null if they are the usual ones.
+Value tries_in_notes(const Value& column);
 
 // The name of a step without its items.
 inline std::string_view rule_name(std::string_view step) { return step.substr(0, step.find('[')); }

@@ -57,8 +57,7 @@ void Run::remember() {
 std::optional<Exchange> Run::take_result() {
   if (committed.status != Status::completed) return std::nullopt;
   if (!record.definition->straight) return messages_.last();
-  for (const std::string_view name : kSagaProperties)
-    if (last_action_) last_action_->properties.erase(name);
+  if (last_action_) erase_saga_properties(*last_action_, last_action_->properties);
   return std::exchange(last_action_, std::nullopt);
 }
 

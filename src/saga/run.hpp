@@ -25,6 +25,8 @@ class Run : public std::enable_shared_from_this<Run> {
   static async<> follow(std::shared_ptr<Run> run, const Exchange& by);
   // A loaded saga is taken from its runner only if it still has the version `orphaned`.
   async<Result<void>> drive(int64_t orphaned);
+  // True if another run can have changed the saga since `committed`.
+  bool is_behind() const { return outdated_ || hold_; }
   // The message with which the saga has completed in this run.
   std::optional<Exchange> take_result();
 

@@ -1,6 +1,7 @@
 // How a run makes one call, and what its result means for the saga.
 #include <boost/asio/io_context.hpp>
 
+#include "base/answer.hpp"
 #include "base/refusal.hpp"
 #include "drom/rt/body_stream.hpp"
 #include "rt/completions.hpp"
@@ -193,6 +194,8 @@ Result<void> Run::pass_on(Due due, const Messages::Output& output) {
     return step != due.step && (entry.tries[0] > 0 || (entry.pending && !entry.alarm));
   });
   if (undecided(record.state.status) && !troubled) record.error.clear();
+  if (due.call == Call::completion && !record.error.empty() && record.given_up() == 0)
+    record.error.clear();
   machine().succeeded(due);
   if (record.state.status == Status::completed) record.error.clear();
   return messages_.hand_on(output);
@@ -201,7 +204,7 @@ Result<void> Run::pass_on(Due due, const Messages::Output& output) {
 async<Result<bool>> Run::fail(Due due, const Error& error, const CallRecord& calls) {
   tick();
   calls_.erase(due);
-  record.step_errors[due.step] = error.what;
+  record.step_errors[due.step] = with_answer(error);
   if (!time_out()) note_failure(due, error, calls);
   return commit(nullptr);
 }
@@ -225,7 +228,7 @@ void Run::note_failure(Due due, const Error& error, const CallRecord& calls) {
       std::ranges::count(node_.options.undone_codes, std::to_string(error.status)) > 0) {
     log_about(trace_, node_.shard.log)
         ->info(record.address.name,
-               "saga " + record.key(due) + " has nothing to undo: " + error.what);
+               "saga " + record.key(due) + " has nothing to undo: " + with_answer(error));
     node_.site_of(record, due).succeeded(node_.shard.clock.steady());
     return machine().succeeded(due);
   }
@@ -234,8 +237,9 @@ void Run::note_failure(Due due, const Error& error, const CallRecord& calls) {
   machine().failed(due, failure, node_.shard.rng.next());
   const Entry& entry = record.state.entries[due.step];
   // The reason for a compensation stays while that compensation is repeated.
+  if (entry.mark == Mark::undo_failed && record.given_up() == 1) record.reason = record.error;
   if (!back || entry.mark == Mark::undo_failed)
-    record.error = record.name(due.step) + ": " + error.what;
+    record.error = record.name(due.step) + ": " + with_answer(error);
   const bool again = record.state.open.contains(due.step) && entry.alarm > record.now;
   if (again) ++node_.counts.retries;
   const SteadyTime now = node_.shard.clock.steady();

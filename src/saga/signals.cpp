@@ -207,6 +207,35 @@ async<Result<void>> signal(Node& node, Signal signal, Exchange& exchange) {
   co_return Result<void>();
 }
 
+async<Result<void>> store_signal(Store& store, UnitOfWork& unit, const Record& record,
+                                 std::string event, Value body) {
+  const Error useless(ErrorKind::rejected, "the saga " + record.id + " does not take the signal '" +
+                                               event + "' any more");
+  if (std::ranges::count(record.open_signals(), event) == 0) co_return useless;
+  Exchange carrier;
+  carrier.message.body = std::move(body);
+  Result<std::string> bytes = durable::store_message(carrier);
+  if (!bytes) co_return bytes.error();
+  const Signal signal{.name = {}, .correlation = {}, .event = event, .message_id = store.new_id()};
+  std::vector<sql::Command> commands =
+      signal_commands(store, record.address, record.id, record.definition.get(), signal,
+                      durable::blob(std::move(*bytes)));
+  const Result<std::vector<sql::Rows>> done = co_await store.run(std::move(commands), &unit);
+  if (!done) co_return done.error();
+  if (outcome_of_signal(done->back().rows.at(0), (*done)[1].affected > 0, false) != kAccepted)
+    co_return useless;
+  // The alarm of a straight saga is its timeout, which must not ring while signals are missing.
+  const size_t last = record.state.entries.size() - 1;
+  if (record.definition->straight && (record.name(last) != event || record.rule(last).signals != 1))
+    co_return Result<void>();
+  const sql::Command ring = store.command(
+      "UPDATE drom_saga SET wake_at = {now} WHERE id = $1{text} AND runner IS NULL AND signals > 0",
+      {record.id});
+  const Result<sql::Rows> rung = co_await store.query(ring, &unit);
+  if (!rung) co_return rung.error();
+  co_return Result<void>();
+}
+
 async<Result<void>> compensate(Node& node, Signal signal, Exchange& exchange) {
   const Address at{node.options.service, signal.name, signal.correlation};
   const Result<Store::Summary> saga = co_await node.store.find(at, exchange.unit);

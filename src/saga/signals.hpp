@@ -8,6 +8,8 @@
 namespace drom::saga {
 
 struct Node;
+struct Record;
+class Store;
 
 // The signal that ends a saga with completionMode MANUAL.
 inline constexpr const char* kCompleteEvent = "complete";
@@ -19,6 +21,9 @@ struct Signal {
 // These join the transaction of the exchange. The header SagaSignal says what became of a signal.
 async<Result<void>> signal(Node& node, Signal signal, Exchange& exchange);
 async<Result<void>> compensate(Node& node, Signal signal, Exchange& exchange);
+// An operator's signal, which needs no node. See send_signal().
+async<Result<void>> store_signal(Store& store, UnitOfWork& unit, const Record& record,
+                                 std::string event, Value body);
 // Sets the headers of report(), and as the body the result of a completed saga, else null.
 async<Result<void>> ask_status(Node& node, Signal signal, Exchange& exchange);
 

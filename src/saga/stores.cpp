@@ -26,14 +26,17 @@ class SagaWork final : public work::StoredWork {
         view_(store_, service, std::move(targets)) {
     const std::vector<Phase> open{Phase::open, Phase::due, Phase::running, Phase::retrying,
                                   Phase::parked};
+    const std::vector<Phase> failed{Phase::due, Phase::retrying, Phase::parked};
     info_ = {.kind = "saga",
              .name = service,
              .source = database.name(),
-             .actions = {{"retry", {Phase::parked}},
-                         {"edit", {Phase::parked}},
-                         {"discard", {Phase::parked}, true},
-                         {"compensate", open},
-                         {"abandon", open, true}}};
+             .actions = {
+                 {"retry", failed},
+                 {"edit", failed},
+                 {"signal", open},
+                 {.name = "discard", .phases = {Phase::parked}, .destroys = true, .offered = false},
+                 {"compensate", open},
+                 {"abandon", open, true}}};
   }
 
   const work::Info& info() const override { return info_; }
@@ -147,16 +150,29 @@ class SagaWork final : public work::StoredWork {
     // After a failed statement the unit is lost.
     if (!record && unit.rollback_only()) co_return record.error();
     if (!record) co_return "cannot " + verb + " " + saga.item.id + ": " + record.error().message();
-    const bool moved = !parked(record->state.status) || record->step() != step_of(saga);
+    const bool moved =
+        name_of(record->state.status) != saga.item.state || record->step() != step_of(saga);
     if ((verb == "discard" || verb == "edit") && !record->inputs.empty() && moved)
       co_return "cannot " + verb + " " + saga.item.id + ", which has moved on meanwhile";
     const std::string note = note_of(order);
+    if (verb == "signal") {
+      const Result<void> sent =
+          co_await send_signal(store_, unit, *record, order.target, signal_body(order), note);
+      if (!sent && unit.rollback_only()) co_return sent.error();
+      co_return sent ? "" : sent.error().message();
+    }
     Result<void> done = decide_repair(*record, verb, note);
     if (!done) co_return done.error().message();
     if (verb == "edit") done = co_await replace_input(saga, order, unit);
     if (done) done = co_await save_repair(store_, unit, *record, verb, note);
     if (!done) co_return done.error();
     co_return std::string();
+  }
+
+  static Value signal_body(const work::Order& order) {
+    if (!order.replacement) return {};
+    const std::string& body = order.replacement->body;
+    return durable::is_storable_text(body) ? Value(body) : durable::blob(body);
   }
 
   static std::string step_of(const Saga& saga) {

@@ -199,6 +199,49 @@ TEST_F(RunningSaga, SaysWhenAFailedCallComesAgain) {
   EXPECT_EQ(history(), "place done, charge failed!, ");
 }
 
+TEST_F(RunningSaga, IsRetriedEditedAndSignalledBetweenItsAttempts) {
+  begin(
+      "filter: {simple: \"${body} == 'bad'\", steps: [throwException: {exceptionType: transient, message: no}]}",
+      "stop: {}", "bad");
+  const std::string id = order().id;
+  EXPECT_EQ(order().barred, std::vector<std::string>());
+  EXPECT_EQ(value(store("saga").act({"retry", {id}, "ann"})).count, 1);
+  pass(milliseconds(100));
+  EXPECT_EQ(order().attempts, 2);
+  EXPECT_EQ(value(store("saga").act({"signal", {id}, "ann", "", {}, "unpacked"})).count, 0);
+  EXPECT_EQ(value(store("saga").act({"signal", {id}, "ann", "", {}, "packed"})).count, 1);
+  const work::StoredMessage mended{"good"};
+  EXPECT_EQ(value(store("saga").act({"edit", {id}, "ann", "", mended})).count, 1);
+  pass(milliseconds(100));
+  EXPECT_EQ(order().state + order().error, "completed");
+  EXPECT_NE(history().find(" signal packedann, "), std::string::npos) << history();
+}
+
+TEST_F(RunningSaga, OffersOnlyWhatCanWork) {
+  begin("stop: {}", "throwException: {exceptionType: rejected, message: no}");
+  const auto barred = [this] {
+    const std::vector<std::string> names = order().barred;
+    return std::set(names.begin(), names.end());
+  };
+  EXPECT_EQ(barred(), (std::set<std::string>{"edit", "retry"}));
+  EXPECT_EQ(value(store("saga").act({"compensate", {order().id}, "ann"})).count, 1);
+  pass(milliseconds(100));
+  EXPECT_EQ(order().phase, Phase::retrying);
+  EXPECT_EQ(barred(), (std::set<std::string>{"compensate", "signal"}));
+}
+
+TEST_F(RunningSaga, TellsItsCallerOfATimeoutThatAnotherRunHasFound) {
+  database("SELECT 1", "{name: sagas, type: drom.sqlSagaService}");
+  route(
+      "order", "seda:order",
+      "saga: {name: order, correlation: {constant: '42'}, timeout: 1s, steps: [sagaStep: {name: slow, "
+      "steps: [delay: {constant: '3000'}]}]}, setBody: {header: SagaStatus}, to: 'mock:told'");
+  start();
+  send("seda:order", "");
+  pass(milliseconds(5000));
+  EXPECT_EQ(bodies("told"), "compensated");
+}
+
 TEST_F(RunningSaga, GoesOnWithTheEditedInputOfItsParkedStep) {
   begin("throwException: {exceptionType: rejected, message: no}",
         "validate: {simple: \"${body} == 'good'\"}, to: 'mock:refunded'", "bad");
@@ -210,6 +253,7 @@ TEST_F(RunningSaga, GoesOnWithTheEditedInputOfItsParkedStep) {
   pass(milliseconds(2000));
   EXPECT_EQ(bodies("refunded"), "good");
   EXPECT_EQ(order().phase, Phase::done);
+  EXPECT_EQ(order().error, "charge: no") << "why it went back, not why the refund was parked";
   EXPECT_EQ(value(store("saga").show(order().id)).originals.at(0).body, "bad");
 }
 

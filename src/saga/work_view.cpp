@@ -44,8 +44,15 @@ struct SagaRow {
         now(integer(row[15])),
         alive(integer(row[16]) != 0),
         mark(row[18].raw()),
-        attempts(integer(row[19])),
-        step_error(row[20].raw()) {}
+        counted(integer(row[19])),
+        attempts(counted),
+        step_error(row[20].raw()) {
+    if (row[3].raw().empty()) return;
+    const Value tries = tries_in_notes(row[21]);
+    if (const auto index = static_cast<size_t>(call());
+        tries.is_list() && index < tries.as_list()->size())
+      attempts = std::max(attempts, integer((*tries.as_list())[index]));
+  }
 
   Call call() const {
     if (status.starts_with("compensat")) return Call::compensation;
@@ -66,7 +73,8 @@ struct SagaRow {
   int64_t signals, now;
   bool alive;
   std::string mark;
-  int64_t attempts;
+  int64_t counted;   // the failed attempts of its call that count towards the limit
+  int64_t attempts;  // all that have ended
   std::string step_error;
 };
 
@@ -88,8 +96,8 @@ work::Wait wait_of(const SagaRow& row, Phase phase, bool block) {
   if (phase == Phase::parked) return {.text = "an operator: " + row.call_text() + " was given up"};
   if (row.status == "waiting") return {.text = "a process that ends its wait '" + row.step + "'"};
   work::Wait out{.until = row.deadline()};
-  // A call to a target that is down uses no attempt.
-  const bool uncounted = row.attempts == 0 && !row.step_error.empty();
+  // The rows of blocks have only the attempts that count, and an outage uses none.
+  const bool uncounted = block && row.attempts == 0 && !row.step_error.empty();
   const std::string attempt =
       uncounted ? "another attempt" : "attempt " + std::to_string(row.attempts + 1);
   const bool in_block = block && row.status == "running";
@@ -116,8 +124,9 @@ work::Wait wait_of(const SagaRow& row, Phase phase, bool block) {
 
 // The saga's own error stays the reason for a compensation while that compensation fails.
 std::string error_of(const SagaRow& row, Phase phase) {
-  const bool has_failed = phase == Phase::retrying || row.attempts > 0;
-  if (phase == Phase::parked || !has_failed || row.step_error.empty()) return row.error;
+  const bool has_failed = phase == Phase::retrying || row.counted > 0;
+  if (phase == Phase::parked || phase == Phase::done || !has_failed || row.step_error.empty())
+    return row.error;
   return row.step + ": " + row.step_error;
 }
 
@@ -140,7 +149,6 @@ work::Event step_event(const List& row) {
                (mark == "intended" && !out.detail.empty());
   if (out.detail.empty()) return out;
   if (mark == "intended") out.what = "failed";
-  if (integer(row[3]) > 1) out.detail = row[3].to_text() + " failed attempts: " + out.detail;
   if (!out.failed && mark != "rejected") out.detail = "earlier: " + out.detail;
   return out;
 }
@@ -240,6 +248,23 @@ async<Result<WorkView::Saga>> WorkView::describe(const List& row) {
   if (phase == Phase::running) out.more.set("process", head.runner);
   if (const auto deadline = head.deadline()) out.more.set("deadline", Value(*deadline).to_text());
   if (phase == Phase::done) out.more.set("ended", Value(moment_of(row[10])).to_text());
+  if (phase == Phase::done) co_return out;
+  std::vector<std::string>& barred = out.item.barred = {"signal"};
+  const auto bar = [&barred](const char* action, bool is_barred) {
+    std::erase(barred, action);
+    if (is_barred) barred.emplace_back(action);
+  };
+  const auto bar_retries = [&] {
+    const bool repeats =
+        phase == Phase::parked ||
+        (head.runner.empty() && (out.item.attempts > 0 || phase == Phase::retrying));
+    bar("retry", !repeats);
+    bar("edit", !repeats || !out.step);
+  };
+  const bool may_turn =
+      head.status == "running" || head.status == "waiting" || head.status == "completion_failed";
+  bar("compensate", !may_turn);
+  bar_retries();
   const bool several = head.step.find(", ") != std::string::npos && !out.hash.empty();
   if (!out.step && !several) co_return out;
 
@@ -248,44 +273,56 @@ async<Result<WorkView::Saga>> WorkView::describe(const List& row) {
   if (!out.hash.empty()) steps = co_await store_.definition(out.hash, nullptr);
   // A saga whose definition cannot be read is listed all the same, so that it can be abandoned.
   if (!steps && steps.error().kind != ErrorKind::config) co_return steps.error();
+  if (!steps) barred = {"retry", "edit", "signal", "compensate"};
   if (!steps || (out.hash.empty() && !block->read(row[21].raw()))) co_return out;
   const size_t index = out.hash.empty() ? 0 : (*steps)->find(rule_name(head.step));
   if (index < (*steps)->steps.size())
     out.item.wait.target = targets_((*steps)->steps[index].target(head.call()));
-  if ((*steps)->straight || (!several && phase != Phase::open)) co_return out;
-  const Result<void> added = co_await add_branches(out, head.deadline());
-  if (!added) co_return added.error();
+  if (!may_turn) co_return out;
+  const Definition& definition = **steps;
+  if (definition.straight && phase != Phase::parked &&
+      std::ranges::none_of(definition.rules, &Rule::forward_only)) {
+    for (size_t i = index; i < definition.rules.size(); ++i)
+      if (definition.rules[i].signals > 0) out.item.signals.push_back(definition.steps[i].name);
+  } else {
+    const Result<Record> record = co_await store_.load(out.item.id, nullptr, false);
+    if (!record && record.error().retryable()) co_return record.error();
+    if (!record) co_return out;
+    if (!definition.straight && undecided(record->state.status) &&
+        (several || phase == Phase::open))
+      add_branches(out, *record, head.deadline());
+    out.item.signals = record->open_signals();
+    bar("compensate", !record->view().can_cancel());
+    bar_retries();
+  }
+  bar("signal", out.item.signals.empty());
   co_return out;
 }
 
 // The row of a saga does not say for which events it waits, nor which of its branches is in trouble.
-async<Result<void>> WorkView::add_branches(Saga& saga, std::optional<WallTime> deadline) {
-  const Result<Record> record = co_await store_.load(saga.item.id, nullptr, false);
-  if (!record && record.error().retryable()) co_return record.error();
-  if (!record || !undecided(record->state.status)) co_return Result<void>();
-  const std::vector<size_t> steps = record->current();
+void WorkView::add_branches(Saga& saga, const Record& record, std::optional<WallTime> deadline) {
+  const std::vector<size_t> steps = record.current();
   const size_t first = *std::ranges::max_element(
-      steps, {}, [&](size_t step) { return record->state.entries[step].tries[0]; });
+      steps, {}, [&](size_t step) { return record.state.entries[step].tries[0]; });
   saga.step = static_cast<int64_t>(first);
-  saga.item.attempts = record->state.entries[first].attempts;
+  saga.item.attempts = record.state.entries[first].tries[0];
   work::Wait& wait = saga.item.wait;
-  wait.target = targets_(record->text(first).target(Call::action));
+  wait.target = targets_(record.text(first).target(Call::action));
   std::string calls;
   for (const size_t step : steps | std::views::take(5))
-    if (record->rule(step).acts)
-      calls += (calls.empty() ? "" : ", ") + ("step '" + record->name(step) + "'");
-  const std::string signals = signals_awaited(*record);
+    if (record.rule(step).acts)
+      calls += (calls.empty() ? "" : ", ") + ("step '" + record.name(step) + "'");
+  const std::string signals = signals_awaited(record);
   wait.text = calls + (calls.empty() || signals.empty() ? "" : ", and ") + signals;
-  if (saga.item.phase != Phase::open || !calls.empty()) co_return Result<void>();
+  if (saga.item.phase != Phase::open || !calls.empty()) return;
   // The alarm of the row can be that of a reminder.
   wait.until = deadline;
   for (const size_t step : steps)
-    if (const auto& alarm = record->state.entries[step].alarm) {
+    if (const auto& alarm = record.state.entries[step].alarm) {
       const WallTime end = *saga.item.created + *alarm;
       wait.until = std::min(end, wait.until.value_or(end));
     }
   if (wait.until) wait.text += ", or its timeout";
-  co_return Result<void>();
 }
 
 async<Result<Value>> WorkView::input(const Saga& saga, UnitOfWork* unit) {

@@ -30,7 +30,7 @@ class WorkView {
 
  private:
   async<Result<Saga>> describe(const List& row);
-  async<Result<void>> add_branches(Saga& saga, std::optional<WallTime> deadline);
+  void add_branches(Saga& saga, const Record& record, std::optional<WallTime> deadline);
   async<Result<void>> add_steps(const Saga& saga, work::Detail& detail);
 
   Store& store_;

@@ -10,7 +10,29 @@ namespace {
 // Detached copies lose the attachment and keep this property. No source fills it from a message.
 constexpr std::string_view kSagaProperty = "CamelLongRunningAction";
 
+struct LentProperties {
+  Object values;
+};
+
 }  // namespace
+
+void lend_saga_properties(Exchange& exchange, Object values) {
+  const auto lent = std::make_shared<LentProperties>();
+  for (auto& [name, value] : values) {
+    if (exchange.properties.find(name)) continue;
+    exchange.properties.set(name, value);
+    lent->values.append(name, std::move(value));
+  }
+  attach_lasting(exchange, typeid(LentProperties), lent);
+}
+
+void erase_saga_properties(const Exchange& exchange, Properties& properties) {
+  const std::shared_ptr<LentProperties> lent = attached<LentProperties>(exchange);
+  if (!lent) return;
+  for (const auto& [name, value] : std::as_const(lent->values))
+    if (const Value* const own = properties.find(name); own && *own == value)
+      properties.erase(name);
+}
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): overriders keep it
 async<Result<void>> Saga::enlist_with(const SagaStep& /*step*/,

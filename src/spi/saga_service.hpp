@@ -13,7 +13,10 @@ inline constexpr std::string_view kSagaHeader = "Long-Running-Action";
 // Properties in the steps of a named saga. The saga has these values, so no store keeps a copy.
 inline constexpr std::string_view kSagaInput = "SagaInput", kSagaInputHeaders = "SagaInputHeaders",
                                   kSagaResults = "SagaResults";
-inline constexpr std::string_view kSagaProperties[] = {kSagaInput, kSagaInputHeaders, kSagaResults};
+// Sets those of `values` that the route has not set itself.
+void lend_saga_properties(Exchange& exchange, Object values);
+// Erases from `properties` what still has the value that was lent to `exchange`.
+void erase_saga_properties(const Exchange& exchange, Properties& properties);
 
 // One saga step of a route. Owned by the plan.
 struct SagaStep {

@@ -36,6 +36,7 @@ struct Action {
   std::string name;           // retry, edit, discard, replay, or one of the store's own
   std::vector<Phase> phases;  // in which it applies
   bool destroys = false;
+  bool offered = true;  // false: only a second name of another action
 };
 
 struct Info {
@@ -75,6 +76,8 @@ struct Item {
   std::string event_id{};
   std::string trace_id{};  // 32 hex digits
   Wait wait{};
+  std::vector<std::string> barred{};   // the actions that it refuses, also in their phases
+  std::vector<std::string> signals{};  // those that a saga can still take
 };
 
 // Empty fields select everything.
@@ -128,9 +131,9 @@ struct Order {
   std::vector<std::string> ids;
   std::string actor;
   std::string reason{};
-  // edit: one id. Keeps the original, replaces body and headers, and retries.
+  // edit: one id. Keeps the original, replaces body and headers, and retries. signal: its body.
   std::optional<StoredMessage> replacement{};
-  std::string target{};  // replay: one of Info::targets
+  std::string target{};  // replay: one of Info::targets; signal: one of Item::signals
   // The phases in which the operator has seen the items; empty: any. One that has left them stays.
   std::vector<Phase> seen_in{};
   // identity_of() the items that the operator has seen, by id. A database that goes back in time
@@ -144,6 +147,10 @@ struct Order {
   bool means(const Item& item) const {
     const auto seen = seen_as.find(item.id);
     return seen == seen_as.end() || seen->second == identity_of(item);
+  }
+  bool suits(const Item& item) const {
+    return std::ranges::count(item.barred, action) == 0 &&
+           (action != "signal" || std::ranges::count(item.signals, target) > 0);
   }
   bool expects(Phase phase) const {
     return seen_in.empty() || std::ranges::count(seen_in, phase) > 0;

@@ -138,7 +138,8 @@ class WorkConformance : WorkClient {
       for (const work::Phase phase : s_.phases) {
         SCOPED_TRACE(action.name + " of " + std::string(to_string(phase)));
         const work::Item one = item(add(phase));
-        const bool applies = std::ranges::count(action.phases, phase) > 0;
+        const bool applies = std::ranges::count(action.phases, phase) > 0 &&
+                             std::ranges::count(one.barred, action.name) == 0;
         const work::Phase other = phase == work::Phase::dead ? work::Phase::due : work::Phase::dead;
         EXPECT_EQ(act({action.name, {one.id}, "ann", "", {}, "", {other}}).count, 0);
         const work::Changed changed = act({action.name, {one.id, "987654321"}, "ann", "a reason"});

@@ -1,26 +1,36 @@
 // The buttons for what a store says that it can do.
-import type { Filter, Item, Phase, Store } from "../api_types";
+import type { Filter, Item, Store } from "../api_types";
 import { capital } from "../core/format";
 import { openDialog } from "../ui/dialog";
 import { Act } from "../ui/parts";
 import { EditDialog } from "./edit_dialog";
 import { JobDialog, type Which } from "./job_dialog";
+import { SignalDialog } from "./signal_dialog";
 
-const possible = (store: Store, phases: Phase[]) =>
-  store.actions.filter((action) => phases.some((phase) => action.phases.includes(phase)));
+const possible = (store: Store, items: Item[]) =>
+  store.actions.filter(({ name, phases }) =>
+    items.some(({ phase, barred }) => phases.includes(phase) && !barred.includes(name)),
+  );
+
+/** The actions that ask for a message, and so take one item. */
+const DIALOGS = new Map([
+  ["edit", EditDialog],
+  ["signal", SignalDialog],
+]);
 
 const plan = (store: Store, action: string, which: Which) =>
   openDialog(<JobDialog store={store} action={action} which={which} />);
 
 export const ItemActions = ({ store, item }: { store: Store; item: Item }) => (
   <div class="row actions">
-    {possible(store, [item.phase]).map(({ name, destroys }) => (
+    {possible(store, [item]).map(({ name, destroys }) => (
       <Act
         key={name}
         kind={destroys ? "destroys" : ""}
-        onClick={() =>
-          name === "edit" ? openDialog(<EditDialog item={item} />) : plan(store, name, { ids: [item.id] })
-        }
+        onClick={() => {
+          const Own = DIALOGS.get(name);
+          return Own ? openDialog(<Own item={item} />) : plan(store, name, { ids: [item.id] });
+        }}
       >
         {capital(name)}
       </Act>
@@ -33,11 +43,10 @@ export function BulkActions(props: { store: Store; filter: Filter; shown: Item[]
   const { store, filter, shown, ticked = [] } = props;
   const which = ticked.length ? { ids: ticked.map(({ id }) => id) } : { filter };
   if (filter.cause === "" && !ticked.length) return null;
-  const phases = filter.phase ? [filter.phase] : (ticked.length ? ticked : shown).map(({ phase }) => phase);
   return (
     <div class="row actions">
-      {possible(store, phases)
-        .filter(({ name }) => name !== "edit")
+      {possible(store, ticked.length ? ticked : shown)
+        .filter(({ name }) => !DIALOGS.has(name))
         .map(({ name, destroys }) => (
           <Act key={name} kind={destroys ? "destroys" : ""} onClick={() => plan(store, name, which)}>
             {capital(name)} {ticked.length ? "selected" : "all"}

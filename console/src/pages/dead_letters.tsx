@@ -32,7 +32,7 @@ function Cause({ group, params }: { group: Group; params: Params }) {
             </small>
           </span>
         </a>
-        {store && !open && <BulkActions store={store} filter={filter} shown={[]} />}
+        {store && !open && <BulkActions store={store} filter={filter} shown={[group.example]} />}
       </div>
       {open && !group.cause && (
         <p class="aside">No filter selects these alone, so all that are {group.phase} follow. Tick those you mean.</p>

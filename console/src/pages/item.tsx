@@ -36,7 +36,7 @@ function Body({ detail, params }: { detail: Detail; params: Params }) {
                 </span>,
               ],
               ["Type", item.type],
-              ["Attempts", item.attempts > 0 && String(item.attempts)],
+              ["Attempts so far", item.attempts > 0 && String(item.attempts)],
               ["Created", item.created !== null && dateTime(item.created)],
               ["Event id", toTimeline(item.eventId)],
               ["Trace id", toTimeline(item.traceId)],

@@ -88,6 +88,6 @@ void add_breaker(CLI::App& app, int& exit_code);
 void add_schema(CLI::App& app, int& exit_code);
 void add_saga(CLI::App& app, int& exit_code);
 void add_outbox(CLI::App& app, int& exit_code);
-void add_operating(CLI::App& app, int& exit_code);  // after add_outbox()
+void add_operating(CLI::App& app, int& exit_code);  // after add_outbox() and add_saga()
 
 }  // namespace drom::cli

@@ -198,7 +198,7 @@ void add_saga(CLI::App& app, int& exit_code) {
       ->capture_default_str();
 
   add_for_one("show", "Shows a saga with its path, steps, signals and history, as JSON", show_saga);
-  verb = add("retry", "Takes up a parked saga again, or all that fit a filter",
+  verb = add("retry", "Retries a saga now, or all parked ones that fit a filter",
              "--step charge --error 503", retry_sagas);
   CLI::Option* const one = verb->add_option("saga", given->id, "Its id, or NAME/CORRELATION");
   verb->add_flag("--all", given->all, "All parked sagas")->excludes(one);

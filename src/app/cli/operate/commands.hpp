@@ -38,6 +38,9 @@ struct Options {
   std::vector<std::string> removed_headers;
   std::string outbox;  // outbox replay
   std::string subscriber;
+  bool sagas = false;  // the names are those of sagas, in any phase
+  std::string event;   // saga signal
+  std::optional<std::string> signal_body;
 };
 
 int show_processes(const Options& options);
@@ -52,6 +55,7 @@ int show_dead(Client& client, const Options& options);
 int retry_dead(Client& client, const Options& options);
 int discard_dead(Client& client, const Options& options);
 int edit_dead(Client& client, const Options& options);
+int signal_saga(Client& client, const Options& options);
 int replay_sent(Client& client, const Options& options);
 
 }  // namespace drom::cli::operate

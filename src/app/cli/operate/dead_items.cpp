@@ -45,6 +45,7 @@ Result<DeadItems> DeadItems::open(Client& client, const Options& options) {
   out.complete_ = out.stores_["problems"].items().empty();
   std::string known;
   for (const Answer& store : out.stores_["stores"].items()) {
+    if (options.sagas && store["kind"].text() != "saga") continue;
     known += (known.empty() ? "" : ", ") + store["id"].text();
     if (options.store.empty() || options.store == store["id"].text() ||
         options.store == store["name"].text())
@@ -65,7 +66,7 @@ Result<std::vector<Answer>> DeadItems::find(const std::string& name, bool by_id,
   Object filter = filter_;
   filter.set("text", name);
   std::vector<std::string> phases{"dead", "parked"};
-  if (any_phase) phases = {""};
+  if (any_phase || options_.sagas) phases = {""};
   for (const Answer& store : selected_) {
     for (const std::string& phase : phases) {
       if (!phase.empty()) filter.set("phase", phase);
@@ -88,6 +89,11 @@ Error DeadItems::not_found(const std::string& name, bool by_id) {
                 " '" + name + "'" + (has_filter() ? " and matches the other options" : ""),
             "`drom dlq list" + client_.flags + "` shows what is there");
   out.status = 404;
+  if (options_.sagas) {
+    out.what = "there is no saga " + name;
+    out.hint = "give NAME/CORRELATION, or an id as `drom saga list` shows it";
+    return out;
+  }
   const Result<std::vector<Answer>> others = find(name, by_id, true);
   if (others && !others->empty())
     out.hint = label_of(others->back()) + " is " + others->back()["state"].text() +

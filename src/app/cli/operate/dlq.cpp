@@ -1,4 +1,4 @@
-// The verbs of `drom dlq`.
+// The verbs of `drom dlq`, and those of `drom saga` that ask the admin API.
 #include <unistd.h>
 
 #include <cstdio>
@@ -68,16 +68,17 @@ Result<Answer> read_detail(Client& client, const Answer& item) {
   return client.get("item", {{"store", item["store"].text()}, {"id", item["id"].text()}});
 }
 
-Error not_just_one(const std::vector<Answer>& items, const char* verb) {
+Error not_just_one(const std::vector<Answer>& items, const char* verb, const Options& options) {
   return {ErrorKind::config,
           std::string(verb) + " takes one item, and " + std::to_string(items.size()) + " match",
-          "choose with --store and --id, such as --store " +
-              shell_word(items.front()["store"].text()) + " --id " +
-              shell_word(items.front()["id"].text())};
+          options.sagas ? "give NAME/CORRELATION, or an id"
+                        : "choose with --store and --id, such as --store " +
+                              shell_word(items.front()["store"].text()) + " --id " +
+                              shell_word(items.front()["id"].text())};
 }
 
-int print_body(Client& client, const std::vector<Answer>& items) {
-  if (items.size() > 1) return fail(not_just_one(items, "--body"));
+int print_body(Client& client, const Options& options, const std::vector<Answer>& items) {
+  if (items.size() > 1) return fail(not_just_one(items, "--body", options));
   const Result<Answer> detail = read_detail(client, items.front());
   if (!detail) return fail(detail.error());
   const Result<std::string> body = whole_body(*detail);
@@ -155,7 +156,7 @@ int show_dead(Client& client, const Options& options) {
   if (items && items->empty()) items = dead->named(false, true);
   if (items && items->empty()) items = dead->named(true);
   if (!items) return fail(items.error());
-  if (options.body) return print_body(client, *items);
+  if (options.body) return print_body(client, options, *items);
   for (const Answer& item : *items) {
     const Result<Answer> detail = read_detail(client, item);
     if (!detail) return fail(detail.error());
@@ -184,7 +185,7 @@ int edit_dead(Client& client, const Options& options) {
     return fail(Error(ErrorKind::config, "say which item", "give its id, event id or key"));
   const Result<std::vector<Answer>> items = dead->named(true);
   if (!items) return fail(items.error());
-  if (items->size() > 1) return fail(not_just_one(*items, "edit"));
+  if (items->size() > 1) return fail(not_just_one(*items, "edit", options));
   const Result<Answer> detail = read_detail(client, items->front());
   if (!detail) return fail(detail.error());
   Draft draft;
@@ -193,10 +194,31 @@ int edit_dead(Client& client, const Options& options) {
   Change change{.action = "edit", .done = "edited, and will be tried again; its original is kept"};
   change.orders = orders_by_store(*items);
   change.orders.front().set("replacement", std::move(*replacement));
-  change.nothing = "the item has changed meanwhile";
+  change.nothing = options.sagas
+                       ? "only a step that is parked or waits for another attempt can be edited"
+                       : "the item has changed meanwhile";
   const int code = carry_out(client, options, change);
   if (code != kOk || options.dry_run) draft.keep();
   return code;
+}
+
+int signal_saga(Client& client, const Options& options) {
+  Result<DeadItems> sagas = DeadItems::open(client, options);
+  if (!sagas) return fail(sagas.error());
+  const Result<std::vector<Answer>> items = sagas->named(true);
+  if (!items) return fail(items.error());
+  if (items->size() > 1) return fail(not_just_one(*items, "signal", options));
+  Change change{.action = "signal",
+                .done = "signalled",
+                .orders = orders_by_store(*items),
+                .nothing = "the saga does not take this signal"};
+  change.orders.front().set("target", options.event);
+  if (options.signal_body) {
+    Object message;
+    message.set("body", *options.signal_body);
+    change.orders.front().set("replacement", std::move(message));
+  }
+  return carry_out(client, options, change);
 }
 
 }  // namespace drom::cli::operate

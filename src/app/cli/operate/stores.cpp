@@ -33,8 +33,11 @@ void print_events(const Answer& detail) {
     line += event["what"].text();
     for (const char* const fact : {"decision", "signal"})
       if (!event[fact].text().empty()) line += " (" + event[fact].text() + ")";
-    if (event["attempts"].number() > 1)
-      line += " (" + counted(event["attempts"].number(), "attempt") + ")";
+    for (const auto& [field, of] :
+         {std::pair("attempts", ""), std::pair("compensationAttempts", " to compensate"),
+          std::pair("completionAttempts", " to complete")})
+      if (event[field].number() > 1)
+        line += " (" + counted(event[field].number(), "attempt") + of + ")";
     if (!event["actor"].text().empty()) line += " by " + event["actor"].text();
     if (!event["detail"].text().empty()) line += ": " + event["detail"].text();
     say("  " + line);

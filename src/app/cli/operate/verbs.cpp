@@ -1,4 +1,4 @@
-// The command lines of `drom ps`, `status`, `top`, `trace`, `dlq` and `outbox replay`.
+// The command lines of `drom ps`, `status`, `top`, `trace`, `dlq`, `outbox replay`, `saga edit` and `saga signal`.
 #include <CLI/CLI.hpp>
 
 #include "app/cli/operate/commands.hpp"
@@ -92,6 +92,16 @@ class Verb {
           "Those of this cause: its id, or a part of its text");
     filters();
     app->add_flag("--all", options->all, doc_of_all);
+  }
+  void one_saga() {
+    options->sagas = true;
+    const auto take = [given = options](const std::string& name) { given->texts = {name}; };
+    app->add_option_function<std::string>("saga", take, "Its id, or NAME/CORRELATION")->required();
+  }
+  void edits() {
+    value("--file", options->file, "FILE", "The new body; - is standard input");
+    value("--header", options->headers, "NAME=VALUE", "Sets a header");
+    value("--remove-header", options->removed_headers, "NAME", "Removes a header");
   }
   void changes() {
     app->add_flag("--dry-run", options->dry_run, "Shows what would be changed");
@@ -219,9 +229,7 @@ void add_dlq(CLI::App& app, int& exit_code) {
                         "terminal opens $EDITOR.\n") +
                 kChangeCodes);
   edit.names();
-  edit.value("--file", edit.options->file, "FILE", "The new body; - is standard input");
-  edit.value("--header", edit.options->headers, "NAME=VALUE", "Sets a header");
-  edit.value("--remove-header", edit.options->removed_headers, "NAME", "Removes a header");
+  edit.edits();
   edit.changes();
   edit.asks(edit_dead, exit_code);
 
@@ -233,6 +241,32 @@ void add_dlq(CLI::App& app, int& exit_code) {
   discard.changes();
   discard.app->add_flag("--yes", discard.options->yes, "Do not ask; needed without a terminal");
   discard.asks(discard_dead, exit_code);
+}
+
+void add_saga_orders(CLI::App& saga, int& exit_code) {
+  Verb edit(saga, "edit", "Replaces the input of a step that has failed, and retries it",
+            std::string("Examples:\n  drom saga edit order/42 --file order.json --url shop.db\n\n"
+                        "Without --file or a header option it reads standard input, or on a "
+                        "terminal opens $EDITOR.") +
+                kWhom + kChangeCodes);
+  edit.one_saga();
+  edit.edits();
+  edit.changes();
+  edit.asks(edit_dead, exit_code);
+
+  Verb signal(
+      saga, "signal", "Sends a signal that a saga waits for, or will wait for",
+      std::string("Examples:\n  drom saga signal order/42 approved --body yes --url shop.db") +
+          kWhom + kChangeCodes);
+  signal.one_saga();
+  signal
+      .value("event", signal.options->event, "EVENT",
+             "The name of the wait or its event; in a split with the item: seat[2]")
+      ->required();
+  signal.app->add_option("--body", signal.options->signal_body, "The body of the signal")
+      ->type_name("TEXT");
+  signal.changes();
+  signal.asks(signal_saga, exit_code);
 }
 
 void add_replay(CLI::App& outbox, int& exit_code) {
@@ -258,6 +292,7 @@ void add_replay(CLI::App& outbox, int& exit_code) {
 void add_operating(CLI::App& app, int& exit_code) {
   operate::add_overviews(app, exit_code);
   operate::add_dlq(app, exit_code);
+  operate::add_saga_orders(*app.get_subcommand("saga"), exit_code);
   operate::add_replay(*app.get_subcommand("outbox"), exit_code);
 }
 

@@ -260,6 +260,21 @@ class Sqlite(unittest.TestCase):
         self.assertIn("by phone", history[0]["note"])
         self.assertEqual(self.cli("status", "--watch", "0.1", "--times", "2").count("abandoned"), 2)
 
+    def test_an_operator_sees_the_answer_and_edits_a_saga_that_retries(self):
+        node = self.node(A, WAIT, B, settings="lease: 600ms, maxRetryAttempts: 1000")
+        self.post(node, "/start?n=1")
+        self.answers |= {"b": 422, "una": 400}
+        self.assertIn("has no open wait 'stop'", self.cli("signal", "order/1", "stop", code=3))
+        self.cli("signal", "order/1", "go", "--body", "now", "--reason", "by phone")
+        until(lambda: "answered 400 Bad Request (it said: from una)" in self.cli("show", "order/1"), node.log)
+        self.assertIn("(it said: from b)", json.loads(self.cli("list", "--json"))["last_error"])
+        edit = [DROM, "saga", "edit", "order/1", "--url", self.db.url]
+        until(lambda: subprocess.run(edit, input=b"mended", capture_output=True, check=False).returncode == 0)
+        until(lambda: self.calls[-1][1]["body"] == "mended")
+        self.answers.clear()
+        self.reaches("compensated")
+        self.assertEqual([entry["verb"] for entry in json.loads(self.cli("show", "order/1"))["operator"]], ["signal go", "edit"])
+
     def test_an_upgrade_finishes_old_sagas_or_does_not_start(self):
         gift = '\n- from: {uri: "direct:gift", steps: [to: URL/gift]}\n'
         old = self.node(A, WAIT, 'sagaStep: {name: gift, action: "direct:gift"}', more=SIGNAL + gift)
