@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 
+#include "base/answer.hpp"
 #include "machines/retry_backlog.hpp"
 #include "rt/outside.hpp"
 #include "rt/task_failures.hpp"
@@ -232,7 +233,7 @@ void Session::failed(uint64_t number, Item& item, const Error& error) {
 
 void Session::give_up(uint64_t number, DeadLetter letter, const std::string& place) {
   warn(letter.delivery->name() + " moves to '" + place + (letter.crashed ? "', " : "': ") +
-       letter.why.what);
+       with_answer(letter.why));
   dead_.push_back(std::move(letter));
   dead_numbers_.push_back(number);
   work_->ring();

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/answer.hpp"
 #include "base/hex.hpp"
 #include "base/utf8.hpp"
 #include "broker/message.hpp"
@@ -72,7 +73,7 @@ ReceivedPtr read_message(const Value& json, bool fifo, bool unwraps) {
 // The reason is added only where there is room, so the copy loses nothing.
 Entry dead_letter_of(const Received& message, const Error& why, bool fifo) {
   Entry out{message.content};
-  const std::string reason = valid_utf8(why.what.substr(0, kReasonMax));
+  const std::string reason = valid_utf8(with_answer(why).substr(0, kReasonMax));
   std::vector<Attribute>& attributes = out.content.attributes;
   std::erase_if(attributes, [](const Attribute& one) { return one.name == "drom.error"; });
   if (!fifo && !message.key.empty() && out.content.attribute(kKeyAttribute).empty() &&

@@ -340,12 +340,13 @@ TEST_F(HttpProducer, SkipsHeadersAndBodiesWhenToldSo) {
 
 // The HTTP part of case C58.
 TEST_F(HttpProducer, MasksSecretsInItsNameAndErrors) {
-  ScriptedServer& server = serve({answer(401)});
+  ScriptedServer& server = serve({answer(401, "", "expired")});
   const Exchange out = send_to(server, {{"api-key", "K1SECRET"},
                                         {"x-access_token", "K2SECRET:with:colons"},
                                         {"authUsername", "svc"},
                                         {"authPassword", "p:a@SECRET"}});
   ASSERT_TRUE(out.failed());
+  EXPECT_TRUE(out.error->hint.starts_with("it said: expired; check the")) << out.error->hint;
   EXPECT_NE(server.requests.at(0).find("api-key=K1SECRET"), std::string::npos);
   EXPECT_EQ(header(server.requests.at(0), "Authorization"), "Basic c3ZjOnA6YUBTRUNSRVQ=");
   EXPECT_EQ(out.error->message().find("SECRET"), std::string::npos) << out.error->message();
