@@ -208,10 +208,6 @@ bool json_fits(std::string_view text, size_t bytes_max) {
 }
 
 Result<Value> read_json(std::string_view text, const JsonRules& rules) {
-  // Senders in C end a text with NUL, and old exports with Ctrl-Z.
-  constexpr std::string_view kFiller("\0\x1A \t\r\n", 6);
-  const size_t end = text.find_last_not_of(kFiller) + 1;
-  text = text.substr(0, text.find_first_of(kFiller.substr(0, 2), end));
   if (!json_fits(text, rules.bytes_max))
     return Error(ErrorKind::data,
                  "the JSON needs more than " + std::to_string(rules.bytes_max) + " bytes of memory",
@@ -221,6 +217,10 @@ Result<Value> read_json(std::string_view text, const JsonRules& rules) {
 }
 
 Result<Value> read_json_thoroughly(std::string_view text, const JsonRules& rules) {
+  // Senders in C end a text with NUL, and old exports with Ctrl-Z.
+  constexpr std::string_view kFiller("\0\x1A \t\r\n", 6);
+  const size_t end = text.find_last_not_of(kFiller) + 1;
+  text = text.substr(0, text.find_first_of(kFiller.substr(0, 2), end));
   Result<Value> out = parse(text, rules);
   if (out) return out;
   const std::string mended = without_lone_surrogates(text);

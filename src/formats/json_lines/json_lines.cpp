@@ -23,7 +23,7 @@ class JsonLinesCutter final : public TextCutter {
       if (end == text.size() && !window.last) break;
       // Files that were joined have a byte order mark at the start of each.
       const std::string_view line = without_byte_order_mark(text.substr(at, end - at));
-      if (line.find_first_not_of(" \t\r") != std::string_view::npos) {
+      if (line.find_first_not_of(std::string_view(" \t\r\x1A\0", 5)) != std::string_view::npos) {
         Result<Value> record = read_record(line);
         if (!record) return window.error(at, record.error().what, record.error().hint);
         out.push_back(std::move(*record));

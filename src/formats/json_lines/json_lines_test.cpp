@@ -19,6 +19,7 @@ std::string records_of(std::string text, const std::string& options = "") {
 }
 
 TEST(JsonLines, ReadsWhatToolsWrite) {
+  EXPECT_EQ(records_of("1\r\n\x1A"), "[1]");
   EXPECT_EQ(records_of("\uFEFF{\"a\":1.10}\r\n\r\n \t\n[2]\n\uFEFFnull\n\"x\u2028\u0085\""),
             "[{\"a\":1.10},[2],null,\"x\u2028\u0085\"]");
   EXPECT_EQ(records_of(std::string("\xFF\xFE"
