@@ -8,7 +8,7 @@ namespace {
 TEST(SagaDeadline, SecondsSince1970AreAMoment) {
   using std::chrono::days;
   constexpr int64_t kNow = 1'798'000'000, kDay = 86'400;
-  const auto left = [](const Value& deadline) {
+  const auto left = [&](const Value& deadline) {
     return *time_left(deadline, std::nullopt, WallTime(std::chrono::seconds(kNow)));
   };
   EXPECT_EQ(left(kNow - 2 * kDay), days(0));

@@ -58,13 +58,13 @@ async<Result<void>> remember(Store& store, UnitOfWork& unit, std::string id, int
   co_return Result<void>();
 }
 
+bool retries(const std::string& verb) { return verb == "retry" || verb == "edit"; }
 bool abandons(const std::string& verb) { return verb == "abandon" || verb == "discard"; }
 
 Error not_allowed(const std::string& verb, const Record& record) {
   const char* hint =
-      verb == "retry" || verb == "edit"
-          ? "only a parked saga can be retried, or one that waits for another attempt"
-          : "its outcome is decided";
+      retries(verb) ? "only a parked saga can be retried, or one that waits for another attempt"
+                    : "its outcome is decided";
   if (verb == "compensate" && undecided(record.state.status))
     hint = "it has reached a forwardOnly step";
   return {ErrorKind::rejected,
@@ -158,13 +158,12 @@ async<Result<Record>> lock_for_repair(Store& store, UnitOfWork& unit, std::strin
 Result<void> decide_repair(Record& record, const std::string& verb, const std::string& note) {
   const Policy policy;
   Machine machine = record.machine(policy);
-  const bool retries = verb == "retry" || verb == "edit";
   const bool was_parked = parked(record.state.status);
-  const bool allowed = (retries && (machine.retry() || machine.hurry())) ||
+  const bool allowed = (retries(verb) && (machine.retry() || machine.hurry())) ||
                        (verb == "compensate" && machine.cancel()) ||
                        (abandons(verb) && machine.abandon());
   if (!allowed) return not_allowed(verb, record);
-  if (retries && was_parked) record.error = std::exchange(record.reason, "");
+  if (retries(verb) && was_parked) record.error = std::exchange(record.reason, "");
   if (verb == "compensate") record.error = "compensated " + note;
   record.runner.clear();
   return {};
@@ -175,6 +174,13 @@ async<Result<void>> save_repair(Store& store, UnitOfWork& unit, Record& record, 
   const Result<bool> saved = co_await store.save(record, &unit);
   if (!saved) co_return saved.error();
   if (!*saved) co_return Error(ErrorKind::transient, "the saga has changed meanwhile", "try again");
+  if (retries(verb)) {
+    const sql::Command mark =
+        store.command("UPDATE drom_saga SET signals = $2{bigint} WHERE id = $1{text}",
+                      {record.id, kRetryOrdered});
+    const Result<sql::Rows> marked = co_await store.query(mark, &unit);
+    if (!marked) co_return marked.error();
+  }
   co_return co_await remember(store, unit, record.id, -record.version, verb, note);
 }
 

@@ -13,6 +13,9 @@ struct Address {
 // Begins the error of a saga that sagaReject has turned back. No step's name has a blank.
 inline constexpr std::string_view kRejected = "rejected because: ";
 
+// Stands in the column `signals` from an operator's retry until a run saves the saga.
+inline constexpr int64_t kRetryOrdered = -1;
+
 struct Record {
   Machine machine(const Policy& policy) {
     return {definition->rules, policy, state, now, !runner.empty()};

@@ -17,14 +17,16 @@ constexpr size_t kClosedSitesMax = 200;  // in one statement
 
 // Any process takes the sagas of a dead runner, without waiting for its buckets. So it does with
 // long overdue alarms, because the owner of their bucket can be an older program.
-constexpr const char* kDue = R"(SELECT id, version, runner, deadline_at - {now}, name, step, status
+constexpr const char* kDue =
+    R"(SELECT id, version, runner, deadline_at - {now}, name, step, status, signals
 FROM drom_saga AS s WHERE service = $1{text} AND wake_at <= {now} AND (runner = $2{text} OR
   CASE WHEN runner IS NULL THEN {mine} OR wake_at < {now} - $4{bigint} ELSE NOT {alive} END)
 AND (deadline_at <= {now} OR NOT ({closed})) AND {owned}{not_left} ORDER BY wake_at LIMIT $6{bigint})";
 constexpr const char* kNext =
     "SELECT wake_at - {now} FROM drom_saga WHERE service = $1{text} AND wake_at > {now} "
     "ORDER BY wake_at LIMIT 1";
-constexpr const char* kSignalled = R"(SELECT s.id, s.version, NULL, NULL, s.name, s.step, s.status
+constexpr const char* kSignalled =
+    R"(SELECT s.id, s.version, NULL, NULL, s.name, s.step, s.status, 0
 FROM (SELECT * FROM drom_saga_event WHERE {owned}) AS e
 JOIN drom_saga AS s ON s.name = e.name AND s.correlation = e.correlation AND s.service = e.service
 JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.step = e.event AND t.state = 'intended'
@@ -218,6 +220,7 @@ int64_t Recovery::limit() const {
 }
 
 // Leaves out the sagas whose site is full or paused. They wait in the table, unread and unwritten.
+// A pause does not hold back those with kRetryOrdered.
 sql::Command Recovery::select_due() const {
   const sql::Syntax& syntax = node_.store.syntax();
   const SteadyTime now = node_.shard.clock.steady();
@@ -235,6 +238,7 @@ sql::Command Recovery::select_due() const {
     closed += " AND (coalesce(step, '') = " + bind_text(syntax, key[1], params);
     closed += " OR substr(coalesce(step, ''), 1, " + std::to_string(key[1].size() + 1) + ") = ";
     closed += bind_text(syntax, key[1] + "[", params) + ")";
+    if (!site.full(node_.options.recoveries_max)) closed += " AND signals >= 0";
     closed += " AND status = " + bind_text(syntax, key[2], params) + ")";
     look_when_open(node_, site);
   }
@@ -282,7 +286,9 @@ bool Recovery::resume(const List& row) {
       node_.sites[timed_out ? SiteKey()
                             : SiteKey{row[4].to_text(), std::string(rule_name(row[5].raw())),
                                       row[6].to_text()}];
-  if (!site.admits(node_.options.recoveries_max, now)) {
+  const bool ordered = integer(row[7]) == kRetryOrdered;
+  if (ordered ? site.full(node_.options.recoveries_max)
+              : !site.admits(node_.options.recoveries_max, now)) {
     look_when_open(node_, site);
     return false;
   }

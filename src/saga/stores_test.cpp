@@ -127,7 +127,9 @@ INSTANTIATE_TEST_SUITE_P(All, SagaStores, ::testing::ValuesIn(testing::all_diale
 
 class RunningSaga : public testing::OperatedTest {
  protected:
-  void begin(const std::string& charge, const std::string& refund, const std::string& body = "42") {
+  void begin(
+      const std::string& charge, const std::string& refund, const std::string& body = "42",
+      const std::function<void()>& prepare = [] {}) {
     database("SELECT 1",
              "{name: sagas, type: drom.sqlSagaService, properties: {maxRetryAttempts: 2}}");
     route("order", "seda:order",
@@ -138,6 +140,7 @@ class RunningSaga : public testing::OperatedTest {
     route("charge", "direct:charge", charge);
     route("refund", "direct:refund", refund);
     start();
+    prepare();
     send("seda:order", body);
     pass(milliseconds(100));
   }
@@ -228,6 +231,23 @@ TEST_F(RunningSaga, OffersOnlyWhatCanWork) {
   pass(milliseconds(100));
   EXPECT_EQ(order().phase, Phase::retrying);
   EXPECT_EQ(barred(), (std::set<std::string>{"compensate", "signal"}));
+  EXPECT_NE(history().find("charge compensation failed!"), std::string::npos) << history();
+}
+
+TEST_F(RunningSaga, IsRetriedNowAlthoughItsTargetIsPaused) {
+  begin("throwException: {exceptionType: rejected, message: no}", "to: 'mock:refund'", "42",
+        [this] {
+          Error down(ErrorKind::not_connected, "down");
+          down.retry_after = std::chrono::seconds(50);
+          mock("refund").fail_next(3, down);
+        });
+  for (int attempts = 1; attempts <= 3; ++attempts) {
+    EXPECT_EQ(order().attempts, attempts);
+    EXPECT_EQ(order().error, "charge: down");
+    EXPECT_EQ(value(store("saga").act({"retry", {order().id}, "ann"})).count, 1);
+    pass(milliseconds(100));
+  }
+  EXPECT_EQ(order().state + ", " + order().error, "compensated, charge: no");
 }
 
 TEST_F(RunningSaga, TellsItsCallerOfATimeoutThatAnotherRunHasFound) {

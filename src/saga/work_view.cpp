@@ -124,7 +124,9 @@ work::Wait wait_of(const SagaRow& row, Phase phase, bool block) {
 
 // The saga's own error stays the reason for a compensation while that compensation fails.
 std::string error_of(const SagaRow& row, Phase phase) {
-  const bool has_failed = phase == Phase::retrying || row.counted > 0;
+  // A parked saga that is retried begins anew, and an outage uses no attempt.
+  const bool in_outage = phase == Phase::due && row.attempts > 0 && row.signals != kRetryOrdered;
+  const bool has_failed = phase == Phase::retrying || row.counted > 0 || in_outage;
   if (phase == Phase::parked || phase == Phase::done || !has_failed || row.step_error.empty())
     return row.error;
   return row.step + ": " + row.step_error;
@@ -160,6 +162,14 @@ void add_path(const Record& record, size_t step, work::Event& event) {
   if (record.state.open.contains(step) && undecided(record.state.status) && event.what == "begun") {
     if (kind == Kind::wait || kind == Kind::event) event.what = "waits";
     if (kind == Kind::reminder && event.attempts[0] == 0) event.what = "planned";
+  }
+  const bool back = record.state.status == Status::compensating;
+  if (constexpr std::string_view kEarlier = "earlier: ";
+      record.state.open.contains(step) && event.detail.starts_with(kEarlier) &&
+      record.state.entries[step].tries.at(back ? 1 : 2) > 0) {
+    event.what = back ? "compensation failed" : "completion failed";
+    event.detail.erase(0, kEarlier.size());
+    event.failed = true;
   }
   const List signals = signals_of(record, step);
   if (signals.size() > 1) event.signal = std::to_string(signals.size()) + " signals";

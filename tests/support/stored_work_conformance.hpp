@@ -171,7 +171,8 @@ class WorkConformance : WorkClient {
       ASSERT_EQ(before.messages.size(), 1U);
       EXPECT_EQ(before.messages[0].body, kBody);
       if (!phases) continue;
-      const bool applies = std::ranges::count(*phases, phase) > 0;
+      const bool applies =
+          std::ranges::count(*phases, phase) > 0 && std::ranges::count(one.barred, "edit") == 0;
       const work::StoredMessage edited{kEdited, before.messages[0].headers};
       EXPECT_EQ(act({"edit", {one.id}, "ann", "a typo", edited}).count, applies ? 1 : 0);
       const work::Detail after = show(one.id);

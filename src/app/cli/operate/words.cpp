@@ -49,7 +49,7 @@ int fail(const Error& error) {
 }
 
 void print_columns(Table rows) {
-  constexpr size_t kLastCellMax = 240;
+  constexpr size_t kLastCellMax = 640;
   const size_t columns = rows.front().size();
   for (size_t column = columns; column-- > 0;) {
     const bool used = std::any_of(rows.begin() + 1, rows.end(),

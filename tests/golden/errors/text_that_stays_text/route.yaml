@@ -8,3 +8,4 @@
       - setBody: { simple: "${header.n} % 3" }
       - setBody: { simple: "${header.from} - ${header.to}" }
       - to: http://localhost/users?credentialsProvider=ldap
+      - to: direct-vm:b
