@@ -100,7 +100,8 @@ export interface Store {
   kind: string;
   name: string;
   source: string;
-  actions: { name: string; phases: Phase[]; destroys: boolean }[];
+  /** One that is not `offered` is a second name of another. */
+  actions: { name: string; phases: Phase[]; destroys: boolean; offered: boolean }[];
   targets: string[];
   /** Of the database. */
   counts: Record<Phase, number>;

@@ -21,6 +21,9 @@ class Pages(DeskCase):
         self.finish("1")
         expect(actions).to_have_text(["Retry", "Edit", "Abandon"])
         self.assertEqual(self.sql("SELECT status, last_error FROM drom_saga"), [("compensating", "rejected because: the consul says no")])
+        self.sql("UPDATE drom_saga SET status = 'compensation_failed', wake_at = NULL, runner = NULL, version = version + 1")
+        expect(self.page.get_by_text("compensation_failed")).to_be_visible()
+        expect(actions).to_have_text(["Retry", "Edit", "Abandon"])
 
     def test_from_the_login_to_a_process_that_is_gone_and_back(self):
         self.start()

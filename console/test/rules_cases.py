@@ -124,7 +124,7 @@ class Rules(DeskCase):
         self.assertEqual([self.probe(path) for path in ("/health/live", "/metrics")], [200, 200])
         self.send("/slow")
         self.open("routes")
-        expect(self.page.locator("tbody td:nth-child(5)")).to_have_text(["0"] * 7 + ["1", "0"])
+        expect(self.page.locator("tbody td:nth-child(5)")).to_have_text(["0"] * 9 + ["1", "0"])
 
     def test_long_lists_come_by_pages_with_capped_counts(self):
         self.start()

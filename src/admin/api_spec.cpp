@@ -42,7 +42,7 @@ constexpr Shape kShapes[] = {
     {"Store",
      "id, kind, name, source, actions:[Action], targets:[text], counts:Counts, "
      "atLeast:[Phase], oldest:time, trouble"},
-    {"Action", "name, phases:[Phase], destroys:bool"},
+    {"Action", "name, phases:[Phase], destroys:bool, offered:bool"},
     {"Counts",
      "open:int, scheduled:int, due:int, running:int, retrying:int, parked:int, dead:int, done:int"},
     {"Items", "items:[Item], next"},

@@ -18,11 +18,12 @@ Value store_json(const NamedStore& store, const work::Counts& counts, std::strin
   const work::Info& info = store.work->info();
   List actions;
   for (const work::Action& action : info.actions) {
-    if (!action.offered) continue;
     List phases;
     for (const work::Phase phase : action.phases) phases.emplace_back(to_string(phase));
-    actions.push_back(
-        json({{"name", action.name}, {"phases", phases}, {"destroys", action.destroys}}));
+    actions.push_back(json({{"name", action.name},
+                            {"phases", phases},
+                            {"destroys", action.destroys},
+                            {"offered", action.offered}}));
   }
   Object by_phase;
   List at_least;

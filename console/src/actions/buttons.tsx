@@ -8,8 +8,9 @@ import { JobDialog, type Which } from "./job_dialog";
 import { SignalDialog } from "./signal_dialog";
 
 const possible = (store: Store, items: Item[]) =>
-  store.actions.filter(({ name, phases }) =>
-    items.some(({ phase, barred }) => phases.includes(phase) && !barred.includes(name)),
+  store.actions.filter(
+    ({ name, phases, offered }) =>
+      offered && items.some(({ phase, barred }) => phases.includes(phase) && !barred.includes(name)),
   );
 
 /** The actions that ask for a message, and so take one item. */

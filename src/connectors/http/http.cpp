@@ -383,8 +383,7 @@ class HttpProducer final : public Producer,
       error.retry_after = retry_after_of(response, scope.clock.wall());
     if (status == 409 && error.retry_after) error.kind = ErrorKind::transient;
     if (!error.hint.empty() && (status == 401 || status == 407)) error.hint += "; ";
-    if (status == 401)
-      error.hint += "check the credentials: authUsername, authBearerToken, oauth2*";
+    if (status == 401) error.hint += "check authUsername, authBearerToken or oauth2*";
     if (status == 407) error.hint += "check proxyAuthUsername and proxyAuthPassword";
     response.body.resize(std::min(response.body.size(), kErrorBodyMax));
     exchange.properties.set("CamelHttpResponseCode", Value(status));

@@ -346,7 +346,7 @@ TEST_F(HttpProducer, MasksSecretsInItsNameAndErrors) {
                                         {"authUsername", "svc"},
                                         {"authPassword", "p:a@SECRET"}});
   ASSERT_TRUE(out.failed());
-  EXPECT_TRUE(out.error->hint.starts_with("it said: expired; check the")) << out.error->hint;
+  EXPECT_TRUE(out.error->hint.starts_with("it said: expired; check ")) << out.error->hint;
   EXPECT_NE(server.requests.at(0).find("api-key=K1SECRET"), std::string::npos);
   EXPECT_EQ(header(server.requests.at(0), "Authorization"), "Basic c3ZjOnA6YUBTRUNSRVQ=");
   EXPECT_EQ(out.error->message().find("SECRET"), std::string::npos) << out.error->message();

@@ -261,7 +261,7 @@ class Sqlite(unittest.TestCase):
         self.assertEqual(self.cli("status", "--watch", "0.1", "--times", "2").count("abandoned"), 2)
 
     def test_an_operator_sees_the_answer_and_edits_a_saga_that_retries(self):
-        node = self.node(A, WAIT, B, settings="lease: 600ms, maxRetryAttempts: 1000")
+        node = self.node(A, WAIT, B, settings="lease: 600ms", rename=("maxRetryAttempts: 2", "maxRetryAttempts: 1000"))
         self.post(node, "/start?n=1")
         self.answers |= {"b": 422, "una": 400}
         self.assertIn("has no open wait 'stop'", self.cli("signal", "order/1", "stop", code=3))
