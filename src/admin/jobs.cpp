@@ -85,7 +85,9 @@ struct Jobs::Job {
   }
   std::string why_not(const work::Item& item) const {
     if (order.action != "signal" || item.signals.empty())
-      return "is " + item.state + ", so " + order.action + " does not apply";
+      return "is " + item.state + ", so " + order.action + " does not apply" +
+             (order.suits(item) || item.wait.text.empty() ? ""
+                                                          : "; it waits for " + item.wait.text);
     return "has no open wait '" + order.target + "'; it takes '" + item.signals.front() + "'" +
            (item.signals.size() > 1 ? " and others" : "");
   }

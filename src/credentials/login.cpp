@@ -8,6 +8,7 @@
 #include "config/suggest.hpp"
 #include "rt/lane.hpp"
 #include "spi/checkup.hpp"
+#include "spi/failed_beans.hpp"
 
 namespace drom::credentials {
 namespace {
@@ -60,6 +61,7 @@ class FollowedOptions final : public Provider {
 Result<Bean> find_bean(const std::string& name, bool keys, BuildContext& context) {
   const Bean* const bean = context.registry().find<Bean>(name);
   if (!bean) {
+    if (auto failed = FailedBeans::instead_of(context.registry(), name, "login")) return *failed;
     const std::vector<std::string> names = context.registry().names<Bean>();
     return Error(ErrorKind::config,
                  std::string(kOption) + ": no bean '" + name + "' gives credentials",

@@ -153,6 +153,7 @@ WorkRows::Row WorkRows::row_of(const List& columns) const {
     item.type = item.wait.target = label.route;
     if (label.route.empty()) {
       item.wait.text = "an operator; no route has received it in this form, so none can retry it";
+      item.barred = {"retry", "edit"};
     } else if (has_route_ && label.route.size() < LetterLabel::kPartMax &&
                !has_route_(label.route)) {
       item.wait.text = "its route '" + label.route + "', which no longer exists";

@@ -33,6 +33,8 @@ sql::Driver* history_database(const Settings& settings, BuildContext& context) {
                                 "declare one under beans, for example with the type drom.sqlite",
                                 LoadCause::absent)
                         : found.error();
+  if (found)
+    problem = FailedBeans::instead_of(context.registry(), "", "data source").value_or(problem);
   problem.what = "the history is on, but " + problem.what;
   const char* const setting = !settings.data_source.empty() ? "dataSource"
                               : settings.all                ? "enabled"

@@ -176,6 +176,7 @@ TEST_F(DeadLetters, AGroupIsKeptWholeAndNeverRunsThroughTheFirstSteps) {
   deliver("a");
   deliver("b");
   EXPECT_EQ(shown().messages.at(0).body, R"(["a!","b!"])");
+  EXPECT_EQ(shown().item.barred, (std::vector<std::string>{"retry", "edit"}));
   EXPECT_EQ(order("retry").refused,
             std::vector<std::string>{"cannot retry 1: no route has received it in this form"});
 }

@@ -6,6 +6,7 @@
 #include "credentials/oauth.hpp"
 #include "drom/model/headers.hpp"
 #include "net/http/wire/http_text.hpp"
+#include "spi/failed_beans.hpp"
 
 namespace drom::http {
 namespace {
@@ -37,7 +38,9 @@ Result<std::vector<std::pair<int, int>>> read_statuses(std::string_view text) {
 
 // A service can have a parameter of this name.
 bool names_provider(const Config& config, BuildContext& context) {
-  return config.has(credentials::kOption) && !context.registry().names<credentials::Bean>().empty();
+  return config.has(credentials::kOption) &&
+         (!context.registry().names<credentials::Bean>().empty() ||
+          FailedBeans::instead_of(context.registry(), config.text(credentials::kOption), "login"));
 }
 
 // Free parameters are the query of the request. Any value can be a secret, so `shown` omits all
