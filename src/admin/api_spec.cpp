@@ -42,13 +42,13 @@ constexpr Shape kShapes[] = {
     {"Store",
      "id, kind, name, source, actions:[Action], targets:[text], counts:Counts, "
      "atLeast:[Phase], oldest:time, trouble"},
-    {"Action", "name, phases:[Phase], destroys:bool"},
+    {"Action", "name, phases:[Phase], destroys:bool, offered:bool"},
     {"Counts",
      "open:int, scheduled:int, due:int, running:int, retrying:int, parked:int, dead:int, done:int"},
     {"Items", "items:[Item], next"},
     {"Item",
      "store, id, key, type, state, phase:Phase, error, cause, attempts:int, created:time, "
-     "eventId, traceId, wait:Wait?"},
+     "eventId, traceId, wait:Wait?, barred:[text], signals:[text]"},
     {"Wait", "text, until:time, item, target"},
     {"Detail",
      "item:Item, messages:[StoredMessage], originals:[StoredMessage], events:[Event], "

@@ -20,8 +20,10 @@ Value store_json(const NamedStore& store, const work::Counts& counts, std::strin
   for (const work::Action& action : info.actions) {
     List phases;
     for (const work::Phase phase : action.phases) phases.emplace_back(to_string(phase));
-    actions.push_back(
-        json({{"name", action.name}, {"phases", phases}, {"destroys", action.destroys}}));
+    actions.push_back(json({{"name", action.name},
+                            {"phases", phases},
+                            {"destroys", action.destroys},
+                            {"offered", action.offered}}));
   }
   Object by_phase;
   List at_least;

@@ -127,7 +127,9 @@ INSTANTIATE_TEST_SUITE_P(All, SagaStores, ::testing::ValuesIn(testing::all_diale
 
 class RunningSaga : public testing::OperatedTest {
  protected:
-  void begin(const std::string& charge, const std::string& refund, const std::string& body = "42") {
+  void begin(
+      const std::string& charge, const std::string& refund, const std::string& body = "42",
+      const std::function<void()>& prepare = [] {}) {
     database("SELECT 1",
              "{name: sagas, type: drom.sqlSagaService, properties: {maxRetryAttempts: 2}}");
     route("order", "seda:order",
@@ -138,6 +140,7 @@ class RunningSaga : public testing::OperatedTest {
     route("charge", "direct:charge", charge);
     route("refund", "direct:refund", refund);
     start();
+    prepare();
     send("seda:order", body);
     pass(milliseconds(100));
   }
@@ -199,6 +202,66 @@ TEST_F(RunningSaga, SaysWhenAFailedCallComesAgain) {
   EXPECT_EQ(history(), "place done, charge failed!, ");
 }
 
+TEST_F(RunningSaga, IsRetriedEditedAndSignalledBetweenItsAttempts) {
+  begin(
+      "filter: {simple: \"${body} == 'bad'\", steps: [throwException: {exceptionType: transient, message: no}]}",
+      "stop: {}", "bad");
+  const std::string id = order().id;
+  EXPECT_EQ(order().barred, std::vector<std::string>());
+  EXPECT_EQ(value(store("saga").act({"retry", {id}, "ann"})).count, 1);
+  pass(milliseconds(100));
+  EXPECT_EQ(order().attempts, 2);
+  EXPECT_EQ(value(store("saga").act({"signal", {id}, "ann", "", {}, "unpacked"})).count, 0);
+  EXPECT_EQ(value(store("saga").act({"signal", {id}, "ann", "", {}, "packed"})).count, 1);
+  const work::StoredMessage mended{"good"};
+  EXPECT_EQ(value(store("saga").act({"edit", {id}, "ann", "", mended})).count, 1);
+  pass(milliseconds(100));
+  EXPECT_EQ(order().state + order().error, "completed");
+  EXPECT_NE(history().find(" signal packedann, "), std::string::npos) << history();
+}
+
+TEST_F(RunningSaga, OffersOnlyWhatCanWork) {
+  begin("stop: {}", "throwException: {exceptionType: rejected, message: no}");
+  const auto barred = [this] {
+    const std::vector<std::string> names = order().barred;
+    return std::set(names.begin(), names.end());
+  };
+  EXPECT_EQ(barred(), (std::set<std::string>{"edit", "retry"}));
+  EXPECT_EQ(value(store("saga").act({"compensate", {order().id}, "ann"})).count, 1);
+  pass(milliseconds(100));
+  EXPECT_EQ(order().phase, Phase::retrying);
+  EXPECT_EQ(barred(), (std::set<std::string>{"compensate", "signal"}));
+  EXPECT_NE(history().find("charge compensation failed!"), std::string::npos) << history();
+}
+
+TEST_F(RunningSaga, IsRetriedNowAlthoughItsTargetIsPaused) {
+  begin("throwException: {exceptionType: rejected, message: no}", "to: 'mock:refund'", "42",
+        [this] {
+          Error down(ErrorKind::not_connected, "down");
+          down.retry_after = std::chrono::seconds(50);
+          mock("refund").fail_next(3, down);
+        });
+  for (int attempts = 1; attempts <= 3; ++attempts) {
+    EXPECT_EQ(order().attempts, attempts);
+    EXPECT_EQ(order().error, "charge: down");
+    EXPECT_EQ(value(store("saga").act({"retry", {order().id}, "ann"})).count, 1);
+    pass(milliseconds(100));
+  }
+  EXPECT_EQ(order().state + ", " + order().error, "compensated, charge: no");
+}
+
+TEST_F(RunningSaga, TellsItsCallerOfATimeoutThatAnotherRunHasFound) {
+  database("SELECT 1", "{name: sagas, type: drom.sqlSagaService}");
+  route(
+      "order", "seda:order",
+      "saga: {name: order, correlation: {constant: '42'}, timeout: 1s, steps: [sagaStep: {name: slow, "
+      "steps: [delay: {constant: '3000'}]}]}, setBody: {header: SagaStatus}, to: 'mock:told'");
+  start();
+  send("seda:order", "");
+  pass(milliseconds(5000));
+  EXPECT_EQ(bodies("told"), "compensated");
+}
+
 TEST_F(RunningSaga, GoesOnWithTheEditedInputOfItsParkedStep) {
   begin("throwException: {exceptionType: rejected, message: no}",
         "validate: {simple: \"${body} == 'good'\"}, to: 'mock:refunded'", "bad");
@@ -210,6 +273,7 @@ TEST_F(RunningSaga, GoesOnWithTheEditedInputOfItsParkedStep) {
   pass(milliseconds(2000));
   EXPECT_EQ(bodies("refunded"), "good");
   EXPECT_EQ(order().phase, Phase::done);
+  EXPECT_EQ(order().error, "charge: no") << "why it went back, not why the refund was parked";
   EXPECT_EQ(value(store("saga").show(order().id)).originals.at(0).body, "bad");
 }
 

@@ -138,7 +138,8 @@ class WorkConformance : WorkClient {
       for (const work::Phase phase : s_.phases) {
         SCOPED_TRACE(action.name + " of " + std::string(to_string(phase)));
         const work::Item one = item(add(phase));
-        const bool applies = std::ranges::count(action.phases, phase) > 0;
+        const bool applies = std::ranges::count(action.phases, phase) > 0 &&
+                             std::ranges::count(one.barred, action.name) == 0;
         const work::Phase other = phase == work::Phase::dead ? work::Phase::due : work::Phase::dead;
         EXPECT_EQ(act({action.name, {one.id}, "ann", "", {}, "", {other}}).count, 0);
         const work::Changed changed = act({action.name, {one.id, "987654321"}, "ann", "a reason"});
@@ -170,7 +171,8 @@ class WorkConformance : WorkClient {
       ASSERT_EQ(before.messages.size(), 1U);
       EXPECT_EQ(before.messages[0].body, kBody);
       if (!phases) continue;
-      const bool applies = std::ranges::count(*phases, phase) > 0;
+      const bool applies =
+          std::ranges::count(*phases, phase) > 0 && std::ranges::count(one.barred, "edit") == 0;
       const work::StoredMessage edited{kEdited, before.messages[0].headers};
       EXPECT_EQ(act({"edit", {one.id}, "ann", "a typo", edited}).count, applies ? 1 : 0);
       const work::Detail after = show(one.id);
