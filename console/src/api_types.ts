@@ -50,6 +50,8 @@ export interface Route extends Figures {
   from: string;
   /** Why its source cannot be read; "" if it can. */
   trouble: string;
+  /** Messages that kill the process, and stay in its source. */
+  setAside: string[];
   redelivered: number;
   /** The routes that it sends to. */
   calls: string[];
