@@ -94,7 +94,7 @@ class Dispatching : public testing::EngineTest {
 
   void restart() {
     queue.held.clear();
-    dispatcher.emplace(queue, Recovery{.interval = 300ms, .redeliveries_max = 1}, turn,
+    dispatcher.emplace(queue, Recovery{.interval = 300ms, .redeliveries_max = 1}, turn.emplace(),
                        engine.context().shard(), true);
   }
   template <class T>
@@ -146,7 +146,7 @@ class Dispatching : public testing::EngineTest {
   }
 
   FakeQueue queue{engine.clock()};
-  CrashGate turn;
+  std::optional<CrashGate> turn;  // of the process
   std::optional<Dispatcher> dispatcher;
   std::function<std::optional<Error>(const std::string&)> target = [](const std::string&) {
     return std::nullopt;
@@ -240,7 +240,7 @@ TEST_F(Dispatching, ASuspectWaitsForThatOfAnotherSourceWhileOthersRun) {
   queue.add("suspect");
   queue.rows.back().owned = true;
   queue.rows.back().noted = kCrashesToRunAlone;
-  CrashGate::Held other = turn.admit(0, SteadyTime()).turn;
+  CrashGate::Held other = turn->admit(0, SteadyTime()).turn;
   run_for(5s);
   queue.add("new");
   run_for(5s);

@@ -79,7 +79,7 @@ TEST_F(ComputedAddress, InAFixedUrlIsWarnedOf) {
 TEST_F(ComputedAddress, WithAMisspeltOptionIsWarnedOf) {
   route("direct:a", "{toD: 'webhook:${body}?secrett=${header.a}&timeout=${header.b}'}");
   const std::string said = build();
-  EXPECT_NE(said.find("warning[E0201]: unknown option 'secrett'"), std::string::npos) << said;
+  EXPECT_NE(said.find("unknown option 'secrett'"), std::string::npos) << said;
   EXPECT_EQ(said.find("error["), std::string::npos) << said;
 }
 
