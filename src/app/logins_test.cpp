@@ -14,11 +14,12 @@ constexpr const char* kLogin = "s3cr3tOfTheShop";
 // The values that an option can hide a login in.
 std::vector<std::string> forms_of(const OptionSpec& option) {
   const std::string login = kLogin;
-  if (option.secret) return {login, "RAW(a&" + login + ")"};
+  if (option.name == "environment") return {"API_TOKEN=" + login};
   const std::string name = ascii_lower(option.name);
   const auto is = [&](const char* word) { return name.find(word) != std::string::npos; };
   const bool address = std::ranges::any_of(
       std::array{"url", "uri", "server", "broker", "address", "host", "endpoint"}, is);
+  if (option.secret && !address) return {login, "RAW(a&" + login + ")"};
   if (!address || (option.type != OptionType::text && option.type != OptionType::list)) return {};
   return {"tcp://" + login + "@127.0.0.1:1",
           "http://app:" + login + "@127.0.0.1:1",

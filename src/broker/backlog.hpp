@@ -23,8 +23,8 @@ class Backlog {
   void bring_forward(uint64_t number) {
     if (const auto at = waiting_.find(number); at != waiting_.end()) at->second.due = {};
   }
-  // The entries that the last take() has passed over: they are not due, or behind one that is not.
-  size_t delayed() const { return delayed_; }
+  // The entries that the last take() has passed over: they are not due, or their key is busy.
+  size_t passed_over() const { return passed_over_; }
 
   struct Taken {
     std::vector<uint64_t> numbers;
@@ -35,7 +35,7 @@ class Backlog {
     Taken out;
     std::unordered_set<std::string_view> delayed;
     ++poll_;
-    delayed_ = 0;
+    passed_over_ = 0;
     for (auto at = waiting_.begin(); at != waiting_.end() && out.numbers.size() < max;) {
       const auto& [key, due] = at->second;
       if (due > now) {
@@ -46,7 +46,7 @@ class Backlog {
         at = waiting_.erase(at);
         continue;
       }
-      if (delayed.contains(key)) ++delayed_;
+      ++passed_over_;
       ++at;
     }
     return out;
@@ -102,7 +102,7 @@ class Backlog {
   std::map<uint64_t, Waiting> waiting_;
   std::unordered_map<std::string, Running> running_;
   uint64_t poll_ = 0;
-  size_t delayed_ = 0;
+  size_t passed_over_ = 0;
 };
 
 }  // namespace drom::broker

@@ -309,7 +309,8 @@ async<> Session::read() {
   size_t count = 1;
   while (!stopped_ && !failure_) {
     const size_t limit =
-        prefetch + (waiting_.size() > 0 ? std::min(backlog_.delayed(), kWaitingMax) : 0);
+        prefetch +
+        (waiting_.size() > 0 ? std::min(backlog_.passed_over() + running_, kWaitingMax) : 0);
     if (items_.size() >= limit || bytes_ >= kBufferBytesMax) {
       co_await room_->wait(milliseconds::max());
       continue;

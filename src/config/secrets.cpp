@@ -120,6 +120,10 @@ void mask_named(std::string& text, Text kind) {
   }
 }
 
+// These keep the time for a long text linear.
+constexpr size_t kLoginMax = 8192;
+constexpr size_t kBareLoginMax = 256;
+
 // The first or last of `sign` or its escaped form within text[begin, end); npos if there is none.
 size_t find_sign(std::string_view text, size_t begin, size_t end, char sign,
                  std::string_view escaped, bool last) {
@@ -130,20 +134,29 @@ size_t find_sign(std::string_view text, size_t begin, size_t end, char sign,
 }
 
 // svc:p:a@ss@host: the password reaches from the first colon to the last @ of the authority.
-// Without a colon, all before the @ can be a token. Without a scheme, a port must tell the address
-// from one for mail.
+// Without a colon, all before the @ can be a token. Without a scheme too, it can be for mail.
 void mask_login(std::string& text, size_t begin, bool has_scheme) {
   const char* const ends = has_scheme ? "/?# \t\n\"'" : "/?#& \t\n\"'";
-  const size_t end = std::min(text.find_first_of(ends, begin), text.size());
+  const std::string_view rest =
+      std::string_view(text).substr(begin, has_scheme ? kLoginMax : kBareLoginMax);
+  const size_t end = begin + std::min(rest.find_first_of(ends), rest.size());
   const size_t sign = find_sign(text, begin, end, '@', "%40", true);
   if (sign == std::string::npos) return;
   const size_t colon = find_sign(text, begin, sign, ':', "%3A", false);
-  const size_t port = text.find(':', sign);
-  if (!has_scheme && colon == std::string::npos &&
-      (port + 1 >= end || port >= end ||
-       std::isdigit(static_cast<unsigned char>(text[port + 1])) == 0))
-    return;
+  if (!has_scheme && colon == std::string::npos) return;
   const size_t from = colon == std::string::npos ? begin : colon + (text[colon] == ':' ? 1 : 3);
+  if (!is_placeholder(std::string_view(text).substr(from))) mask(text, from, sign);
+}
+
+// TOKEN@host:4222 and scheme:user:password@host:4222, which the port tells from an address for mail.
+void mask_before_port(std::string& text, size_t sign) {
+  size_t port = sign + 1;
+  while (port < text.size() && is_name_char(text[port])) ++port;
+  if (port == sign + 1 || text[port] != ':' || text[port + 1] < '0' || text[port + 1] > '9') return;
+  size_t from = sign - std::min(sign, kBareLoginMax);
+  from += std::string_view(text).substr(from, sign - from).find_last_of("/=,& \t\n\"'") + 1;
+  for (int names = 0; names < 2 && text.find(':', from) < sign; ++names)
+    from = text.find(':', from) + 1;
   if (!is_placeholder(std::string_view(text).substr(from))) mask(text, from, sign);
 }
 
@@ -154,6 +167,8 @@ void mask_userinfo(std::string& text) {
       mask_login(text, at + before.size(), true);
   for (size_t at = text.find('='); at != std::string::npos; at = text.find('=', at + 1))
     mask_login(text, at + 1, false);
+  for (size_t at = text.find('@'); at != std::string::npos; at = text.find('@', at + 1))
+    mask_before_port(text, at);
 }
 
 }  // namespace
@@ -172,7 +187,7 @@ bool is_secret_name(std::string_view name) {
   for (const std::string_view word :
        {"authorization", "connectionstring", "cookie", "password", "passwd", "pwd", "passphrase",
         "token", "secret", "apikey", "credential", "privatekey", "accesskey", "signature", "keypem",
-        "oauthbearerconfig", "authuserinfo"})
+        "oauthbearerconfig", "authuserinfo", "jaasconfig"})
     if (text.find(word) != std::string::npos) return true;
   return false;
 }

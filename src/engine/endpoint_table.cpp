@@ -260,6 +260,7 @@ void EndpointTable::warn_of_unknown_options(const OptionText& uri,
     ConfigSpec spec = info->spec();
     std::vector<OptionText> options =
         endpoint_options(parts, parameters, *info, spec, context_.properties(), uri.where);
+    std::erase_if(options, [](const OptionText& option) { return option.name == "1"; });
     for (OptionText& option : options) option.text = with_sample_data(option.text);
     const CommonEndpointOptions common(options, spec, context_);
     add_foreign_options(context_.registry(), info->scheme, options, spec);
@@ -267,7 +268,7 @@ void EndpointTable::warn_of_unknown_options(const OptionText& uri,
                      context_.registry().languages());
   }
   for (const auto& one : found.items())
-    if ((one.code == "E0201" || one.code == "E0215") && one.what.find("'1'") == std::string::npos)
+    if (one.code == "E0201" || one.code == "E0215")
       context_.diagnostics().warning(one.code, one.where, one.what, one.hint);
 }
 

@@ -26,7 +26,6 @@
 #include "spi/history_choices.hpp"
 #include "spi/placement.hpp"
 #include "spi/places.hpp"
-#include "spi/rehearsal.hpp"
 #include "spi/route_graph.hpp"
 #include "spi/scripts_loaded.hpp"
 #include "spi/specs/block_handler_spec.hpp"
@@ -89,17 +88,6 @@ void place_source(const BuiltRoute& route, BuildContext& context) {
     return placement.pin("its source " + route.uri.substr(0, route.uri.find(':')));
   const size_t at_once = route.consumer->traits().in_flight_max;
   placement.limit(at_once, "its source (" + std::to_string(at_once) + " at a time)");
-}
-
-void count_crashes(BuiltRoute& route, const Endpoint& source, RouteCounters& counters,
-                   BuildContext& context) {
-  if (!interface_of<Redelivering>(*route.consumer) || Rehearsal::of(context)) return;
-  const std::string& id = route.runner->id();
-  route.consumer = std::make_unique<CrashCounter>(
-      std::move(route.consumer),
-      CrashCounter::Services{context.clock(), context.log(),
-                             context.shared<CrashGate>(std::make_shared<CrashGate>), counters, id,
-                             id + " " + source.uri()});
 }
 
 }  // namespace
@@ -189,7 +177,7 @@ BuiltRoute Planner::build_route(const RouteSpec& spec, const ContextSpec& contex
     if (consumer) {
       out.consumer = std::move(*consumer);
       place_source(out, context_);
-      count_crashes(out, *source, counters, context_);
+      out.consumer = count_crashes(std::move(out.consumer), id, spec.from, context_);
       add_check(context_, *source, EndpointUse::source, from.where("uri"));
     } else {
       problems.error("E0403", from.where("uri"), consumer.error().what,

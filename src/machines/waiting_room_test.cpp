@@ -16,7 +16,7 @@ class WaitingRoomTest : public ::testing::Test {
     if (verdict.awaits) room.add(verdict.awaits, id, id, now);
     return verdict;
   }
-  std::vector<int> next_call() { return room.call(now = room.next_call()); }
+  std::vector<int> next_call() { return room.call(now = std::max(now, room.next_call())); }
 
   WaitingRoom<int> room;
   TargetWatch source;

@@ -110,7 +110,7 @@ Destinations::EntryPtr Destinations::entry(const std::string& key, const std::st
 void Destinations::sweep() {
   std::erase_if(entries_, [this](const auto& one) {
     if (one.second.use_count() > 1) return false;
-    if (one.second->told) --counters_.destinations_down;
+    if (one.second->told) --down_;
     return true;
   });
   sweep_at_ = 2 * entries_.size();
@@ -197,14 +197,14 @@ void Destinations::note(Exchange& exchange, const Address& to, const EntryPtr& s
 void Destinations::works(Entry& entry) {
   entry.watch.sent(clock_.steady());
   if (entry.down() || !std::exchange(entry.told, false)) return;
-  --counters_.destinations_down;
+  --down_;
   log_.info(o_.route, entry.shown + " works again");
 }
 
 void Destinations::judged(const Error& error) {
   auto& entry = static_cast<Entry&>(*error.destination);
   if (!entry.down() || std::exchange(entry.told, true)) return;
-  ++counters_.destinations_down;
+  ++down_;
   log_.warn(o_.route, "messages for " + entry.shown + " wait, others go on: " + error.message());
 }
 

@@ -9,7 +9,6 @@
 
 #include "drom/spi/endpoint.hpp"
 #include "machines/destination.hpp"
-#include "observe/counters.hpp"
 #include "rt/wait_list.hpp"
 #include "spi/deliveries.hpp"
 
@@ -37,9 +36,9 @@ class Destinations : public std::enable_shared_from_this<Destinations> {
     size_t places = 1;        // of the source, and so of each destination
     bool turns_back = false;  // a run that ends at its first send leaves no trace
   };
-  // `freed` is rung when stalled() may have grown.
-  Destinations(Options options, RouteCounters& counters, Clock& clock, Log& log, Alarm& freed)
-      : o_(std::move(options)), counters_(counters), clock_(clock), log_(log), freed_(&freed) {}
+  // `down` counts the destinations in an outage. `freed` is rung when stalled() may have grown.
+  Destinations(Options options, uint64_t& down, Clock& clock, Log& log, Alarm& freed)
+      : o_(std::move(options)), down_(down), clock_(clock), log_(log), freed_(&freed) {}
   // The loop ends. Copies of its exchanges can live longer, and send unchecked.
   void close() { freed_ = nullptr; }
   bool closed() const { return freed_ == nullptr; }
@@ -77,7 +76,7 @@ class Destinations : public std::enable_shared_from_this<Destinations> {
   void change(Entry& entry, int running, int queued, bool slow);
 
   Options o_;
-  RouteCounters& counters_;
+  uint64_t& down_;
   Clock& clock_;
   Log& log_;
   Alarm* freed_;  // null after close()

@@ -273,8 +273,7 @@ void Campaign::strike(Slot& slot) {
 // some time. The rest of the round would else kill relays that do not send.
 void Campaign::await_delivery() {
   const auto stands = [this] { return now_ns() - delivered_ns_ > ns(kStandstill); };
-  const int64_t limit =
-      in(CrashGate().calm_left(kCrashesToSetAside - 1, SteadyTime()) + kStandstill);
+  const int64_t limit = in(CrashGate().calm_left(kCrashesToSetAside - 1, {}) + kStandstill);
   while (stands() && now_ns() < limit) wait_a_little();
   if (stands()) delivered_ns_ = now_ns();
 }

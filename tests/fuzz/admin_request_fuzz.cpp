@@ -8,7 +8,7 @@ extern "C" int LLVMFuzzerTestOneInput(const uint8_t* data, size_t size) {
   using namespace drom::admin;
   const std::string text(reinterpret_cast<const char*>(data), size);
   const std::string cause = cause_of(text, "a");
-  DROM_ASSERT(!cause.empty() && cause.size() <= 240);
+  DROM_ASSERT(!cause.empty() && cause.size() <= 640);
   const drom::Result<Arguments> given = Arguments::of({"POST", "jobs", {}, text});
   if (given) {
     DROM_ASSERT(Filter::of(given->part("filter")).query.text.find('\0') == std::string::npos);

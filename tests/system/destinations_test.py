@@ -15,6 +15,7 @@ CHOICE = """- choice:
     when: [ { simple: "${body} startsWith 'bad'", steps: [ { to: "http://127.0.0.1:%(other)s/bad?resilience=none" } ] } ]
     otherwise: { steps: [ { to: "http://127.0.0.1:%(port)s/fit" } ] }"""
 CAPTURED = """- transacted: {}
+- to: "sql:INSERT INTO work (text) VALUES ('sent')"
 - choice:
     when:
       - simple: "${body} startsWith 'bad'"

@@ -49,7 +49,7 @@ def uris(name, folder):
     served = {
         "postgres": (f"outbox:{queue}?dataSource=#server&lease=1s", f"outbox:{queue}?dataSource=#server&key=${{header.key}}", body),
         "s3": (s3 + "&autoCreateBucket=true&initialDelay=0&delay=50&maxMessagesPerPoll=0", f"{s3}&autoCreateBucket=true&keyName={body}", body),
-        "kafka": (f"kafka:{queue}?brokers={server}&groupId={queue}&groupInstanceId=one&autoOffsetReset=earliest",
+        "kafka": (f"kafka:{queue}?brokers={server}&groupId={queue}&groupInstanceId=one&autoOffsetReset=earliest&breakOnFirstError=false",
                   f"kafka:{queue}?brokers={server}&key=${{header.key}}&lingerMs=0ms", body),
         "nats": (f"{nats}&durableName=take&ackWait=1s&poolSize=8&pullBatchSize=20&deadLetterSubject=dead.{queue}",
                  nats + "&messageKey=${header.key}", body),

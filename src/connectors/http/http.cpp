@@ -457,23 +457,6 @@ class HttpEndpoint final : public Endpoint, public Examined, public EndpointSpan
   ProducerOptions options_;
 };
 
-// Every option that is not one of http's, or of every endpoint, is a query parameter.
-bool leaves_body_with(const std::vector<std::string>& names) {
-  const ConfigSpec spec = producer_spec();
-  bool query = false;
-  for (const std::string& name : names) {
-    for (const char* const decides :
-         {"httpMethod", "getWithBody", "bridgeEndpoint", "multipartUpload", "uploadDirectory"})
-      if (iequals(name, decides)) return false;
-    query = query ||
-            (name != "resilience" && name != "exchangePattern" && name != "lazyStartProducer" &&
-             std::ranges::none_of(spec.options, [&](const OptionSpec& option) {
-               return iequals(option.name, name);
-             }));
-  }
-  return query;
-}
-
 Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& context) {
   for (const char* const limit : {"connectionsPerRoute", "maxTotalConnections"})
     if (config.given(limit)) Placement::of(context).pin(limit);

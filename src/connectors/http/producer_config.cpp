@@ -1,5 +1,6 @@
 #include "connectors/http/producer_config.hpp"
 
+#include <algorithm>
 #include <charconv>
 
 #include "base/base64.hpp"
@@ -256,6 +257,23 @@ Result<ProducerOptions> read_producer_options(const Config& config, BuildContext
     return Error(ErrorKind::config, "uploadDirectory needs fileName, and no multipartUpload");
   read_answer(config, out);
   return out;
+}
+
+// Every option that is not one of http's, or of every endpoint, is a query parameter.
+bool leaves_body_with(const std::vector<std::string>& names) {
+  const ConfigSpec spec = producer_spec();
+  bool query = false;
+  for (const std::string& name : names) {
+    for (const char* const decides :
+         {"httpMethod", "getWithBody", "bridgeEndpoint", "multipartUpload", "uploadDirectory"})
+      if (iequals(name, decides)) return false;
+    query = query ||
+            (name != "resilience" && name != "exchangePattern" && name != "lazyStartProducer" &&
+             std::ranges::none_of(spec.options, [&](const OptionSpec& option) {
+               return iequals(option.name, name);
+             }));
+  }
+  return query;
 }
 
 }  // namespace drom::http

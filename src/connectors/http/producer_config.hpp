@@ -62,6 +62,8 @@ struct ProducerOptions {
 
 ConfigSpec producer_spec();
 Result<ProducerOptions> read_producer_options(const Config& config, BuildContext& context);
+// True if a URI with options of these names has a query, and so sends no body.
+bool leaves_body_with(const std::vector<std::string>& names);
 // The value of the header Authorization. Errors: denied.
 Result<std::string> authorization_of(const credentials::Credential& credential, bool basic);
 

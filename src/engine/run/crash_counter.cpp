@@ -1,5 +1,7 @@
 #include "engine/run/crash_counter.hpp"
 
+#include "config/secrets.hpp"
+#include "spi/rehearsal.hpp"
 #include "spi/unreadable.hpp"
 
 namespace drom {
@@ -22,6 +24,22 @@ uint64_t lasting_number(std::string_view text) {
 bool runs_alone(int64_t crashes) { return judge_crashes(crashes) == AfterCrashes::run_alone; }
 
 }  // namespace
+
+std::unique_ptr<Consumer> count_crashes(std::unique_ptr<Consumer> consumer,
+                                        const std::string& route, const StepSpec& from,
+                                        BuildContext& context) {
+  if (!interface_of<Redelivering>(*consumer) || Rehearsal::of(context)) return consumer;
+  // The endpoint's own URI can lack the server.
+  std::string written(from.text("uri"));
+  for (const OptionText& one : from.parameters) written += "&" + one.name + "=" + one.text;
+  Diagnostics ignored;
+  written = resolve_placeholders(written, context.properties(), {}, ignored).value_or(written);
+  return std::make_unique<CrashCounter>(
+      std::move(consumer),
+      CrashCounter::Services{
+          context.clock(), context.log(), context.shared<CrashGate>(std::make_shared<CrashGate>),
+          Counters::of(context).route(route), route, route + " " + mask_secrets(written)});
+}
 
 CrashCounter::CrashCounter(std::unique_ptr<Consumer> consumer, Services services)
     : ForwardingConsumer(std::move(consumer)),

@@ -6,6 +6,7 @@
 
 #include <unordered_map>
 
+#include "drom/spi/build_context.hpp"
 #include "machines/crash_verdict.hpp"
 #include "observe/counters.hpp"
 #include "rt/files/crash_notes.hpp"
@@ -68,5 +69,10 @@ class CrashCounter final : public ForwardingConsumer, public HoldAware {
   bool stopped_ = false;
   bool warned_ = false;
 };
+
+// Wraps the consumer of a route if it is Redelivering.
+std::unique_ptr<Consumer> count_crashes(std::unique_ptr<Consumer> consumer,
+                                        const std::string& route, const StepSpec& from,
+                                        BuildContext& context);
 
 }  // namespace drom

@@ -91,7 +91,7 @@ async<> RouteLoop::run() {
   if (traits_.overtakes && runner_.chooses_destinations() && !pipelined && !sends_in_transactions())
     destinations_ = std::make_shared<Destinations>(
         Destinations::Options{runner_.id(), traits_.in_flight_max, !runner_.has_completions()},
-        runner_.counters(), s_.clock, s_.log, *changed_);
+        runner_.counters().destinations_down, s_.clock, s_.log, *changed_);
   if (held_) {
     ++workers_running_;
     s_.tasks.spawn(runner_.id(), settle_held());

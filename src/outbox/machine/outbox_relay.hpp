@@ -188,6 +188,8 @@ class OutboxRelay {
   bool serves_first() const { return lease_.serves(0); }
 
  private:
+  static constexpr milliseconds kStall{100};  // a key that is busy for so long counts as stuck
+
   struct InFlight {
     int bucket;
     int64_t token;

@@ -5,6 +5,7 @@ import subprocess
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
+from unittest import mock
 
 from amqp_peer.case import GATE, PeerCase, body, main, route, throw, when
 from amqp_peer.wire import Short, Timestamp, UInt
@@ -92,6 +93,7 @@ class IbmMq(PeerCase):
             self.peer.put("IN", text)
         for message in self.peer.queues["IN"].values():
             message.deliveries = 10
+        self.enterContext(mock.patch.dict(os.environ, TMPDIR=str(self.folder)))  # without the notes of earlier processes
         backout = f"ibmmq:BACKOUT?host=127.0.0.1&port={self.peer.port}"
         self.start({"errorHandler": {"deadLetterChannel": {"deadLetterUri": backout}}}, route(self.at(), self.to()))
         self.until(lambda: not self.peer.texts("IN"))
