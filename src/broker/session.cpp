@@ -15,8 +15,6 @@ namespace {
 constexpr milliseconds kRetryDelayMax{30'000};
 constexpr milliseconds kCloseTimeout{5'000};
 constexpr milliseconds kLastFetchTimeout{2'500};
-// Messages that wait for their destination leave room for this many others to be fetched.
-constexpr size_t kWaitingMax = 2000;
 
 bool is_suspect(const Delivery& delivery) {
   return judge_crashes(delivery.crashes) != AfterCrashes::run;
@@ -310,7 +308,7 @@ async<> Session::read() {
   while (!stopped_ && !failure_) {
     const size_t limit =
         prefetch +
-        (waiting_.size() > 0 ? std::min(backlog_.passed_over() + running_, kWaitingMax) : 0);
+        (waiting_.size() > 0 ? std::min(backlog_.passed_over() + running_, kFetchedPastMax) : 0);
     if (items_.size() >= limit || bytes_ >= kBufferBytesMax) {
       co_await room_->wait(milliseconds::max());
       continue;

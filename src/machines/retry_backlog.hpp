@@ -74,6 +74,11 @@ class RetryBacklog {
   size_t failing() const { return failing_.size(); }
   // The messages that were taken back, except those that wait behind another.
   size_t waiting() const { return ready_.size() + due_.size(); }
+  // How many of the held messages do not count against the prefetch.
+  size_t beside_prefetch() const {
+    return room_.size() == 0 ? 0
+                             : std::min(std::max(room_.size(), undone_.size()), kFetchedPastMax);
+  }
 
  private:
   struct Failing {

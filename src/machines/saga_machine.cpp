@@ -258,7 +258,7 @@ bool Machine::hurry() {
     const Entry& entry = s_.entries[step];
     const bool pauses = rule_of(step).kind == Kind::step && entry.alarm > now_;
     const int64_t tried = entry.tries.at(static_cast<size_t>(forward() ? Call::action : call));
-    if (!entry.alarm || !(pauses || tried > 0 || entry.attempts > 0)) continue;
+    if (!entry.alarm || (!pauses && tried == 0 && entry.attempts == 0)) continue;
     edit(step).alarm = kAtOnce;
     any = true;
   }

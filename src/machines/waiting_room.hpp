@@ -13,6 +13,9 @@
 
 namespace drom {
 
+// A broker's source fetches up to so many messages more while some wait for their destination.
+inline constexpr size_t kFetchedPastMax = 2000;
+
 // A Ticket has what the source needs to bring a message forward.
 template <class Id, class Ticket = Id>
 class WaitingRoom {

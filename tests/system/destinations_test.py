@@ -146,6 +146,11 @@ class Nats(Destinations):
         self.slow("nats")
 
 
+class Amqp(Destinations):
+    def test_queue(self):
+        self.down("amqp", ordered=False)
+
+
 class SharedServers(Destinations):
     def test_outbox_on_postgres(self):
         for mode in "claim", "log":
@@ -155,6 +160,7 @@ class SharedServers(Destinations):
     def test_rabbitmq(self):
         self.down("rabbitmq", ordered=False)
         self.slow("rabbitmq", ordered=False)
+        self.down("rabbitmq", ordered=False, options="&arg.queue.x-queue-type=quorum")
 
 
 if __name__ == "__main__":

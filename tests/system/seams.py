@@ -94,7 +94,8 @@ def check_seams(case, start, target, read, amount="19.99", items=None):
         charset = "ISO-8859-1" if path == "latin" else "utf-8"
         kind = "application/json" if path in ("map", "list") else "text/plain; charset=" + charset
         drom.request("POST", "/" + path, content.encode(charset), {"Content-Type": kind, "traceparent": TRACE, "eventId": path})
-        drom.until(lambda count=before + len(expected): has(count), f"the messages of {path}")
+        count = before + len(expected)
+        drom.until(lambda count=count: has(count), f"the messages of {path}")
         new = list(arrived.values())[before:]
         case.assertCountEqual([got.text() for got in new], expected, path)
         for got in new:

@@ -37,7 +37,7 @@ def uris(name, folder):
     address = urllib.parse.urlsplit(server).netloc.rpartition("@")[2] or server
     s3 = f"aws2-s3:{queue}?region=us-east-1&accessKey=test&secretKey=secret&overrideEndpoint=true&uriEndpointOverride={server}"
     nats = f"nats:{queue}?jetstreamEnabled=true&jetstreamName={queue}&servers={server}"
-    rabbit = f"rabbitmq:default?queues={queue}&addresses={address}&arg.queue.x-queue-type=classic"
+    rabbit = f"rabbitmq:default?queues={queue}&addresses={address}"
     local = {
         "outbox": ("outbox:work?lease=1s", "outbox:work?key=${header.key}", body),
         "seda": ("seda:work?durable=true&lease=1s&concurrentConsumers=8", "seda:work?durable=true&lease=1s&key=${header.key}", body),
@@ -48,12 +48,14 @@ def uris(name, folder):
     }
     served = {
         "postgres": (f"outbox:{queue}?dataSource=#server&lease=1s", f"outbox:{queue}?dataSource=#server&key=${{header.key}}", body),
-        "s3": (s3 + "&autoCreateBucket=true&initialDelay=0&delay=50&maxMessagesPerPoll=0", f"{s3}&autoCreateBucket=true&keyName={body}", body),
+        "s3": (s3 + "&autoCreateBucket=true&initialDelay=0&delay=50&maxMessagesPerPoll=0",
+               f"{s3}&autoCreateBucket=true&keyName={body}", body),
         "kafka": (f"kafka:{queue}?brokers={server}&groupId={queue}&groupInstanceId=one&autoOffsetReset=earliest&breakOnFirstError=false",
                   f"kafka:{queue}?brokers={server}&key=${{header.key}}&lingerMs=0ms", body),
         "nats": (f"{nats}&durableName=take&ackWait=1s&poolSize=8&pullBatchSize=20&deadLetterSubject=dead.{queue}",
                  nats + "&messageKey=${header.key}", body),
-        "rabbitmq": (rabbit + "&concurrentConsumers=8", f"{rabbit}&autoDeclareProducer=true&routingKey={queue}", body),
+        "amqp": (f"amqp:{queue}?brokerUrl={server}&concurrentConsumers=8&prefetch=20", f"amqp:{queue}?brokerUrl={server}", body),
+        "rabbitmq": (rabbit + "&concurrentConsumers=8&prefetchCount=20", f"{rabbit}&autoDeclareProducer=true&routingKey={queue}", body),
     }
     if name == "kafka" and server:
         make_topic(queue)
@@ -71,7 +73,7 @@ class Service:
         self.port = free_port()
         routes = before + ROUTES % {"folder": folder, "table": TABLE, "sink": sink, "source": source + options, "text": text}
         if name == "postgres":
-            routes = routes.replace("- beans:\n", f"- beans:\n    - {{ name: server, type: drom.postgres, properties: {{ url: \"{SERVER}\" }} }}\n")
+            routes = f'- beans: [ {{ name: server, type: drom.postgres, properties: {{ url: "{SERVER}" }} }} ]' + routes
         routes += "".join(f"        {line}\n" for line in steps.strip().splitlines())
         self.engine = Engine(folder, name, routes, "-D", f"drom.http.port={self.port}", "--shutdown-timeout", "1",
                              env={"TMPDIR": folder, "DROM_MANAGEMENT_TOKEN": "0123456789abcdef0123"})

@@ -204,7 +204,7 @@ class AmqpConsumer final : public Consumer, public HoldAware, public Redeliverin
     if (stopped_ || !link_ || held_bytes_ > kUnsettledBytesMax) return;
     if (backlog_.allowed(shard_.clock.steady()) == 0) return;
     if (cautious_) return link_->flow(suspect_ == 0 && link_->credit() == 0 ? 1 : 0);
-    const size_t prefetch = options_.broker.prefetch;
+    const size_t prefetch = options_.broker.prefetch + backlog_.beside_prefetch();
     const size_t room =
         std::min(prefetch - std::min(prefetch, held_.size()), kPrefetchBytes / recent_bytes_ + 1);
     if (link_->credit() <= room / 2) link_->flow(room - link_->credit());

@@ -32,7 +32,8 @@ bool is_attribute_name(std::string_view name) {
 bool fits_number(const Value& value) {
   constexpr ptrdiff_t kDigitsMax = 38;
   const std::optional<double> near = value.is_number() ? value.to_double() : std::nullopt;
-  if (!near || (*near != 0 && !(std::abs(*near) >= 1e-128 && std::abs(*near) <= 1e126)))
+  if (!near ||
+      (*near != 0 && (std::isnan(*near) || std::abs(*near) < 1e-128 || std::abs(*near) > 1e126)))
     return false;
   const std::string text = value.to_text();
   return std::ranges::count_if(text.substr(0, text.find_first_of("eE")),

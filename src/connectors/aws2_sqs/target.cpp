@@ -89,8 +89,8 @@ Value as_list_if_json(const Message& message) {
   const Value& body = message.body;
   if (!body.is_readable() || !message.headers.text("Content-Type").starts_with("application/json"))
     return body;
-  Result<Value> list = parse_json(body.letters());
-  return list && list->is_list() ? std::move(*list) : body;
+  const Result<Value> list = parse_json(body.letters());
+  return list && list->is_list() ? *list : body;
 }
 
 Result<List> split_body(const Message& message, const std::string& separator) {

@@ -338,7 +338,9 @@ class ServiceBusConsumer final : public Consumer, public HoldAware {
 
   void give_credit(size_t asked) {
     const size_t parked = locks_->settling() + backlog_.waiting();
-    if (!options_.sessions && parked >= kSettlingMax + options_.prefetch) return;
+    if (!options_.sessions &&
+        parked >= kSettlingMax + options_.prefetch + backlog_.beside_prefetch())
+      return;
     for (const std::shared_ptr<Feed>& feed : locks_->feeds) {
       const size_t wanted =
           options_.prefetch + (feed->session ? 1 : std::min(asked, options_.concurrent));

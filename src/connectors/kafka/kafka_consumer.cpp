@@ -301,8 +301,7 @@ class KafkaConsumer final : public Consumer,
     const bool asked = fate == Fate::failed && error && error->retry_after;
     if (asked) failures_.failed(id, error);
     if (fate == Fate::done && !failures_.empty()) failures_.succeeded(id);
-    subscription_.settle(handle, fate,
-                         logs ? error : nullptr,
+    subscription_.settle(handle, fate, logs ? error : nullptr,
                          asked ? failures_.due(id) : SteadyTime::min());
   }
 

@@ -334,6 +334,31 @@ Result<void> Connection::consume(const Topology& topology, const ConsumerOptions
   return {};
 }
 
+// The prefetch of a subscription cannot change, so further ones are added, each at least as large as
+// all before it. Their messages stay ours when they are cancelled.
+Result<void> Connection::widen(const Topology& topology, size_t more) {
+  const auto answer = [this] {
+    return check(amqp_get_rpc_reply(state_), uri_ + ": changing the prefetch");
+  };
+  for (; more == 0 && !added_tags_.empty(); added_tags_.pop_back()) {
+    added_prefetch_ = 0;
+    amqp_basic_cancel(state_, kChannel, bytes(added_tags_.back()));
+    if (Result<void> done = answer(); !done) return done;
+  }
+  if (more <= added_prefetch_) return {};
+  const size_t step = std::max(more - added_prefetch_, added_prefetch_);
+  added_prefetch_ += step;
+  amqp_basic_qos(state_, kChannel, 0, static_cast<uint16_t>(step), 0);
+  if (Result<void> done = answer(); !done) return done;
+  Table arguments(topology.consumer_arguments);
+  for (const std::string& queue : topology.queues) {
+    const std::string& tag = added_tags_.emplace_back("drom-more-" + std::to_string(++tags_made_));
+    amqp_basic_consume(state_, kChannel, bytes(queue), bytes(tag), 0, 0, 0, *arguments.get());
+    if (Result<void> done = answer(); !done) return done;
+  }
+  return {};
+}
+
 Result<void> Connection::open_reply_channel() {
   amqp_channel_open(state_, kReplyChannel);
   Result<void> opened = check(amqp_get_rpc_reply(state_), uri_ + ": opening a channel for replies");

@@ -63,6 +63,8 @@ class Connection {
   // Subscribes to `queue` without acknowledgements.
   Result<void> consume_replies(std::string_view queue);
   Result<void> consume(const Topology& topology, const ConsumerOptions& options);
+  // See ConsumerLink::widen().
+  Result<void> widen(const Topology& topology, size_t more);
   Result<void> open_reply_channel();
   // "" if the user lacks permission to find out.
   Result<std::string> exchange_type(const std::string& name);
@@ -125,6 +127,9 @@ class Connection {
   std::optional<amqp_frame_t> set_aside_;  // for the next read()
   uint64_t frames_ = 0;
   uint16_t prefetch_ = 0;
+  size_t added_prefetch_ = 0;
+  std::vector<std::string> added_tags_;
+  uint64_t tags_made_ = 0;
   bool aside_open_ = false;
   bool aside_late_ = false;
   bool binds_aside_ = false;

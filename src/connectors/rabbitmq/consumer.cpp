@@ -114,6 +114,7 @@ class RabbitConsumer final : public Consumer, public HoldAware, public Redeliver
       }
     }
     link_.settle(std::move(out));
+    link_.widen(backlog_.beside_prefetch());
     alarm_->ring();
     co_return Result<void>();
   }

@@ -29,6 +29,7 @@ ConsumerLink::~ConsumerLink() {
 async<Result<void>> ConsumerLink::open() {
   stopping_ = false;
   over_ = false;
+  more_ = 0;
   cut_.allow();
   settlements_.clear();
   ready_.clear();
@@ -102,6 +103,19 @@ void ConsumerLink::settle(std::vector<Settlement> settlements) {
   wake_.ring();
 }
 
+void ConsumerLink::widen(size_t more) {
+  const std::lock_guard lock(mutex_);
+  if (std::exchange(more_, more) != more) wake_.ring();
+}
+
+void ConsumerLink::adapt_prefetch() {
+  std::unique_lock lock(mutex_);
+  const size_t more = more_;
+  lock.unlock();
+  const Result<void> done = connection_->widen(options_.topology, more);
+  if (!done) broken_ = done.error();
+}
+
 bool ConsumerLink::over() const {
   const std::lock_guard lock(mutex_);
   return over_;
@@ -138,6 +152,7 @@ void ConsumerLink::loop() {
       if (stopping_) return;
     }
     if (!apply(settled())) broken_ = connection_->error();
+    if (!broken_ && !options_.consumer.exclusive) adapt_prefetch();
     if (!broken_) read_all();
     if (!broken_) watch();
     more = !fresh_.empty();

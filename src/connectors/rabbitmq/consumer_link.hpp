@@ -48,6 +48,8 @@ class ConsumerLink {
   // Returns received deliveries. An error is returned once, after all earlier deliveries.
   Result<std::vector<Delivery>> take(size_t max);
   void settle(std::vector<Settlement> settlements);
+  // Lets the broker deliver at least `more` messages beside the prefetch, until it is called with 0.
+  void widen(size_t more);
   // True if the link has ended. Unsettled messages are redelivered after the next open().
   bool over() const;
   // Sends pending settlements, releases the other deliveries and stops consuming.
@@ -58,6 +60,7 @@ class ConsumerLink {
   void warn_of_order();
   void loop();
   void watch();
+  void adapt_prefetch();
   std::vector<Settlement> settled();
   bool apply(const std::vector<Settlement>& settlements);
   void send_reply(const Outgoing& reply);
@@ -80,6 +83,7 @@ class ConsumerLink {
   std::vector<Settlement> settlements_;
   std::vector<Delivery> ready_;
   std::optional<Error> failure_;
+  size_t more_ = 0;
   bool over_ = false;
   bool stopping_ = false;
 

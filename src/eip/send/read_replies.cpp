@@ -29,7 +29,8 @@ bool names_body(std::string_view text) {
                                            "${prettybody", "${tojsonbody", "${jq(",
                                            "${jsonpath(",  "${xpath("};
   const std::string lower = ascii_lower(text);
-  return std::ranges::any_of(kReaders, [&](auto one) { return lower.find(one) != lower.npos; });
+  return std::ranges::any_of(kReaders,
+                             [&](auto one) { return lower.find(one) != std::string::npos; });
 }
 
 bool option_reads_body(const OptionText& option) {
@@ -183,8 +184,9 @@ class ReplyWalk {
     const std::string text = ascii_lower(spec.text("uri"));
     for (size_t at = text.find('#'); at < text.find('?'); at = text.find('#', at + 1))
       if (text[at - 1] != ':') return true;
-    const bool gives_rows = text.find("select ") == 4 || text.find(" returning ") != text.npos;
-    return read && (!gives_rows || text.find("outputheader=") != text.npos);
+    const bool gives_rows =
+        text.find("select ") == 4 || text.find(" returning ") != std::string::npos;
+    return read && (!gives_rows || text.find("outputheader=") != std::string::npos);
   }
 
   BuildContext& context_;
