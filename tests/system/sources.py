@@ -55,7 +55,7 @@ def uris(name, folder):
         "nats": (f"{nats}&durableName=take&ackWait=1s&poolSize=8&pullBatchSize=20&deadLetterSubject=dead.{queue}",
                  nats + "&messageKey=${header.key}", body),
         "amqp": (f"amqp:{queue}?brokerUrl={server}&concurrentConsumers=8&prefetch=20", f"amqp:{queue}?brokerUrl={server}", body),
-        "rabbitmq": (rabbit + "&concurrentConsumers=8&prefetchCount=20", f"{rabbit}&autoDeclareProducer=true&routingKey={queue}", body),
+        "rabbitmq": (rabbit + "&concurrentConsumers=8&prefetchCount=20", f"rabbitmq:default?addresses={address}&routingKey={queue}", body),
     }
     if name == "kafka" and server:
         make_topic(queue)
