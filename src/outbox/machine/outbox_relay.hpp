@@ -263,7 +263,8 @@ class OutboxRelay {
   Trip trip_ = Trip::none;
   DataTrip under_way_;        // marks being written, kept in case the write fails
   bool read_around_ = false;  // the last read excluded keys in flight
-  bool untried_ = false;      // it left out rows that have failed
+  bool stuck_ = false;        // one of them had been in flight for kStall
+  bool untried_ = false;      // the read left out rows that have failed
   bool news_ = false;         // woken during a read
   int database_failures_ = 0;
   SteadyTime database_retry_at_ = SteadyTime::min();

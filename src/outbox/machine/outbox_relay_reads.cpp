@@ -9,7 +9,9 @@ SteadyTime OutboxRelay::read_due() const {
     return SteadyTime::max();
   SteadyTime at = std::max(std::min(next_read_at_, retry_at_), target_.paused_until());
   // A read must skip all rows of the keys in flight, so let those finish first if they are quick.
-  if (!in_flight_.empty()) at = std::max(at, emptied_at_ + policy_.mark_delay);
+  // Beside destinations that are slow or down, some always are in flight.
+  if (!in_flight_.empty() && !stuck_ && room_.size() == 0)
+    at = std::max(at, emptied_at_ + policy_.mark_delay);
   if (target_.room(in_flight_.size()) == 0) return SteadyTime::max();
   // A read would return the next row, which would overtake the one in flight if that fails.
   if (policy_.ordering == Ordering::total && !in_flight_.empty()) return SteadyTime::max();
@@ -51,10 +53,15 @@ ReadRequest OutboxRelay::read_ahead(SteadyTime now) {
 ReadRequest OutboxRelay::read_request(SteadyTime now) {
   ReadRequest read = read_of_served();
   read.untried = untried_ = !untried_ && target_.denied_lately(now);
-  read.max = std::max(policy_.read_max, std::min(key_max_, policy_.read_more));
+  // Each read passes over the rows that wait for a destination, so there are fewer and larger ones.
+  read.max =
+      std::max(policy_.read_max, std::min(std::max(key_max_, room_.size()), policy_.read_more));
   const bool by_key = policy_.ordering == Ordering::key;
-  if (by_key)
-    for (const auto& [key, busy] : keys_in_flight_) read.busy_keys.push_back(key);
+  stuck_ = false;
+  for (const auto& [key, busy] : keys_in_flight_) {
+    if (by_key) read.busy_keys.push_back(key);
+    stuck_ = stuck_ || now >= busy.since + kStall;
+  }
   for (const auto& [id, row] : in_flight_)
     if (!by_key || row.key.empty()) read.busy_ids.push_back(id);
   return read;

@@ -44,8 +44,9 @@ void ConnectionPool::release(Host& host, uint64_t caller) {
   --host.busy_;
   --busy_;
   for (Waiter* waiter : waiting_) {
-    if (waiter->granted || (!has_room(*waiter->host, waiter->limits) &&
-                            !has_spare(*waiter->host, waiter->limits, waiter->caller)))
+    if (waiter->granted ||
+        (!has_room(*waiter->host, waiter->limits) &&
+         (waiter->caller != caller || !has_spare(*waiter->host, waiter->limits, caller))))
       continue;
     occupy(*waiter->host, waiter->caller);
     waiter->granted = true;
