@@ -142,7 +142,9 @@ TEST_P(DatabaseConformance, CancelsTheQueryOfALateBranch) {
   const std::string running =
       database->dialect() == Dialect::postgres
           ? "pg_stat_activity WHERE state = 'active' AND query LIKE '%" + mark + "'"
-          : "information_schema.processlist WHERE info LIKE '%" + mark + "'";
+          : "/*M! information_schema.processlist */ /*!80022 performance_schema.processlist */"
+            " WHERE info LIKE '%" +
+                mark + "'";
   EXPECT_EQ(count(running), 0);
 }
 

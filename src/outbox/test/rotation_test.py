@@ -248,7 +248,8 @@ class MariaDb(Database):
         self.sql(f"ALTER USER {self.name} IDENTIFIED BY '{password}'")
 
     def end_sessions(self):
-        for session in self.sql(f"SELECT id FROM information_schema.processlist WHERE user = '{self.name}'").split():
+        sessions = "/*M! information_schema.processlist */ /*!80022 performance_schema.processlist */"
+        for session in self.sql(f"SELECT id FROM {sessions} WHERE user = '{self.name}'").split():
             self.sql(f"KILL {session}")
 
     def test_a_relay_gets_a_new_token(self):

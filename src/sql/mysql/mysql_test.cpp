@@ -17,6 +17,14 @@ namespace {
 
 namespace asio = boost::asio;
 
+// MySQL's information_schema.processlist fails while any session runs a statement with binary data.
+std::string sessions(const std::string& what, const std::string& where) {
+  return "SELECT " + what +
+         " FROM /*M! information_schema.processlist */ /*!80022 performance_schema.processlist */"
+         " WHERE " +
+         where;
+}
+
 const char* const kNoMariadb =
     "DROM_TEST_MARIADB (a mysql:// url) is not set: MariaDB is not tested";
 
@@ -237,8 +245,7 @@ TEST_F(MysqlTest, ComesBackAfterItsSessionsWereKilledAtRest) {
     const int64_t id = *one("SELECT connection_id()").as_int();
     schema->admin("KILL " + std::to_string(id));
     // KILL returns before the session is gone: wait until the server has hung up.
-    const std::string left =
-        "SELECT count(*) FROM information_schema.processlist WHERE id = " + std::to_string(id);
+    const std::string left = sessions("count(*)", "id = " + std::to_string(id));
     auto watcher = open(schema->options());
     while (harness.run(watcher->execute(left, {}))->rows.at(0)[0] != Value(0)) {
     }
@@ -283,14 +290,13 @@ async<> execute_into(Database& database, std::string sql, std::optional<Result<R
   out.emplace(std::move(rows));
 }
 
-const char* const kSleeper =
-    "SELECT max(id) FROM information_schema.processlist WHERE info LIKE 'SELECT sleep(500)%'";
+std::string sleeper() { return sessions("max(id)", "info LIKE 'SELECT sleep(500)%'"); }
 
 TEST_F(MysqlTest, ReportsASessionThatIsKilledInAStatement) {
   std::optional<Result<Rows>> out;
   harness.spawn(execute_into(*database, "SELECT sleep(500)", out));
   Value id;
-  while (id.is_null()) id = one(kSleeper);
+  while (id.is_null()) id = one(sleeper());
   schema->admin("KILL " + id.to_text());
   while (!out) one("SELECT 1");
   ASSERT_FALSE(*out);

@@ -63,7 +63,9 @@ class Database(contextlib.AbstractContextManager):
         if self.store == "postgres":
             self.rows(f"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = '{self.name}'", False)
         if self.store == "mysql":
-            found = self.rows(f"SELECT id FROM information_schema.processlist WHERE db = '{self.name}'", False)
+            # MySQL's information_schema.processlist fails while any session runs a statement with binary data.
+            found = self.rows("SELECT id FROM /*M! information_schema.processlist */ /*!80022 performance_schema.processlist */"
+                              f" WHERE db = '{self.name}'", False)
             with contextlib.suppress(subprocess.CalledProcessError):  # a session has ended by itself
                 self.rows("DO 0" + "".join(f"; KILL {session}" for [session] in found), False)
 
