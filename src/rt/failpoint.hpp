@@ -12,8 +12,8 @@
 namespace drom {
 
 // True: behave as if the next action had failed. Might not return. `subject` is null, or the
-// UnitOfWork of a point uow.*, the StepPlace of saga.*, the std::string that names what `reach_out`
-// is about to contact or start.
+// UnitOfWork of a point uow.*, the StepPlace of saga.*, the Database of sql.*, the std::string that
+// names what `reach_out` is about to contact or start.
 using FailpointHook = bool (*)(const char* name, const void* subject);
 
 // The process's one hook; null means that failpoints do nothing. Set it before threads start.

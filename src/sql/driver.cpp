@@ -1,10 +1,35 @@
 #include "sql/driver.hpp"
 
+#include "rt/failpoint.hpp"
 #include "rt/gate.hpp"
 
 namespace drom::sql {
+namespace {
+
+// The failure that a failpoint asks for in place of the next call.
+std::optional<Error> planted_failure(const Database* source) {
+  if (failpoint("sql.away", source))
+    return Error(ErrorKind::not_connected, "data source '" + source->name() + "' is away");
+  if (!failpoint("sql.deadlock", source)) return std::nullopt;
+  Error out(ErrorKind::transient, "data source '" + source->name() + "' has broken a deadlock");
+  out.type = "40001";
+  return out;
+}
+
+template <class T>
+async<Result<T>> failed_call(Error error) {
+  co_return error;
+}
+
+}  // namespace
 
 DriverTransaction::DriverTransaction(Clock& clock) : calls_(std::make_shared<Gate>(clock)) {}
+
+bool DriverTransaction::fails_on_purpose() {
+  if (failed_ || !source_) return false;
+  failed_ = planted_failure(source_);
+  return failed_.has_value();
+}
 
 async<Result<std::vector<Rows>>> DriverTransaction::execute_for(std::vector<Command> commands,
                                                                 Cancellation* cancellation) {
@@ -14,6 +39,7 @@ async<Result<std::vector<Rows>>> DriverTransaction::execute_for(std::vector<Comm
     const Result<void> sent = co_await send_last(*std::exchange(last_, std::nullopt));
     if (!sent) co_return sent.error();
   }
+  if (fails_on_purpose()) co_await send_rollback();
   if (failed_) co_return *failed_;
   Result<std::vector<Rows>> rows = co_await send(std::move(commands), cancellation);
   if (!rows) {
@@ -26,6 +52,7 @@ async<Result<std::vector<Rows>>> DriverTransaction::execute_for(std::vector<Comm
 async<Result<void>> DriverTransaction::commit() {
   const Gate::Permit call = co_await calls_->acquire();
   finished_ = true;
+  if (fails_on_purpose()) co_await send_rollback();
   if (failed_) co_return *failed_;
   if (last_) co_return co_await send_commit_with(*std::exchange(last_, std::nullopt));
   co_return co_await send_commit();
@@ -53,6 +80,24 @@ async<> DriverTransaction::rollback() {
   const Gate::Permit call = co_await calls_->acquire();
   finished_ = true;
   co_await send_rollback();
+}
+
+async<Result<Rows>> Driver::run_for(Caller caller, Command command, Cancellation* cancellation) {
+  if (std::optional<Error> error = planted_failure(this)) return failed_call<Rows>(*error);
+  return send_one(std::move(caller), std::move(command), cancellation);
+}
+
+async<Result<std::vector<Rows>>> Driver::execute_for(Caller caller, std::vector<Command> commands,
+                                                     Cancellation* cancellation) {
+  if (std::optional<Error> error = planted_failure(this))
+    return failed_call<std::vector<Rows>>(*error);
+  return send_all(std::move(caller), std::move(commands), cancellation);
+}
+
+Result<std::unique_ptr<Transaction>> Driver::begin_for(Caller caller, Isolation level) {
+  Result<std::unique_ptr<Transaction>> out = make_transaction(std::move(caller), level);
+  if (out) static_cast<DriverTransaction&>(**out).source_ = this;
+  return out;
 }
 
 async<Result<Rows>> Driver::execute(std::string sql, List params) {

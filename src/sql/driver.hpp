@@ -57,6 +57,7 @@ class DriverTransaction : public Transaction {
   void postpone(Last last) { last_ = std::move(last); }
 
  private:
+  friend class Driver;
   // The first call takes a connection and begins. The other two do nothing without a connection.
   virtual async<Result<std::vector<Rows>>> send(std::vector<Command> commands,
                                                 Cancellation* cancellation) = 0;
@@ -64,8 +65,10 @@ class DriverTransaction : public Transaction {
   virtual async<> send_rollback() = 0;
   virtual async<Result<void>> send_commit_with(Last last);
   async<Result<void>> send_last(Last last);
+  bool fails_on_purpose();
 
   std::shared_ptr<Gate> calls_;  // without a timeout: the running call has its own deadline
+  const Database* source_ = nullptr;
   bool finished_ = false;
   std::optional<Error> failed_;
   std::optional<Last> last_;
@@ -73,12 +76,11 @@ class DriverTransaction : public Transaction {
 
 class Driver : public Database {
  public:
-  virtual async<Result<Rows>> run_for(Caller caller, Command command,
-                                      Cancellation* cancellation) = 0;
-  virtual async<Result<std::vector<Rows>>> execute_for(Caller caller, std::vector<Command> commands,
-                                                       Cancellation* cancellation) = 0;
+  async<Result<Rows>> run_for(Caller caller, Command command, Cancellation* cancellation);
+  async<Result<std::vector<Rows>>> execute_for(Caller caller, std::vector<Command> commands,
+                                               Cancellation* cancellation);
   // Takes no connection before the first statement.
-  virtual Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation level) = 0;
+  Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation level);
   virtual boost::asio::execution_context& shard() const = 0;
   virtual bool behind_pooler() const { return false; }  // known after open()
   // Before open(), if several shards use the data source: each takes a part of the pool.
@@ -89,6 +91,14 @@ class Driver : public Database {
   async<Result<std::vector<Rows>>> execute_all(std::vector<Command> commands) final;
   async<Result<std::unique_ptr<Transaction>>> begin() final;
   async<Result<std::unique_ptr<Transaction>>> begin_isolated(Isolation level) final;
+
+ private:
+  virtual async<Result<Rows>> send_one(Caller caller, Command command,
+                                       Cancellation* cancellation) = 0;
+  virtual async<Result<std::vector<Rows>>> send_all(Caller caller, std::vector<Command> commands,
+                                                    Cancellation* cancellation) = 0;
+  // The transaction is a DriverTransaction.
+  virtual Result<std::unique_ptr<Transaction>> make_transaction(Caller caller, Isolation level) = 0;
 };
 
 Error not_open(const std::string& data_source);

@@ -35,7 +35,8 @@ class MysqlDatabase final : public PooledDriver<MysqlCore> {
 
   Dialect dialect() const override { return Dialect::mysql; }
 
-  async<Result<Rows>> run_for(Caller caller, Command command, Cancellation* cancellation) override {
+  async<Result<Rows>> send_one(Caller caller, Command command,
+                               Cancellation* cancellation) override {
     const std::shared_ptr<MysqlCore> core = core_;
     MysqlTrip trip(std::move(command));
     Result<std::vector<Rows>> rows =
@@ -44,8 +45,8 @@ class MysqlDatabase final : public PooledDriver<MysqlCore> {
     co_return std::move(rows->front());
   }
 
-  async<Result<std::vector<Rows>>> execute_for(Caller caller, std::vector<Command> commands,
-                                               Cancellation* cancellation) override {
+  async<Result<std::vector<Rows>>> send_all(Caller caller, std::vector<Command> commands,
+                                            Cancellation* cancellation) override {
     const std::shared_ptr<MysqlCore> core = core_;
     if (commands.empty()) co_return std::vector<Rows>();
     MysqlTrip trip(std::move(commands), true, true);
@@ -78,7 +79,7 @@ class MysqlDatabase final : public PooledDriver<MysqlCore> {
     }
   }
 
-  Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation level) override {
+  Result<std::unique_ptr<Transaction>> make_transaction(Caller caller, Isolation level) override {
     if (!core_->opened) return not_open(name());
     return make_mysql_transaction(core_, std::move(caller), level);
   }

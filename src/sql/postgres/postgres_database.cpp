@@ -18,7 +18,8 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
     co_await stop_background(core);
   }
 
-  async<Result<Rows>> run_for(Caller caller, Command command, Cancellation* cancellation) override {
+  async<Result<Rows>> send_one(Caller caller, Command command,
+                               Cancellation* cancellation) override {
     const std::shared_ptr<PgCore> core = core_;
     std::vector<Command> commands;
     commands.push_back(std::move(command));
@@ -36,8 +37,8 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
     co_return std::move(rows->front());
   }
 
-  async<Result<std::vector<Rows>>> execute_for(Caller caller, std::vector<Command> commands,
-                                               Cancellation* cancellation) override {
+  async<Result<std::vector<Rows>>> send_all(Caller caller, std::vector<Command> commands,
+                                            Cancellation* cancellation) override {
     const std::shared_ptr<PgCore> core = core_;
     if (commands.empty()) co_return std::vector<Rows>();
     const PgTrip trip(std::move(commands), true, true);
@@ -55,7 +56,7 @@ class PostgresDatabase final : public PooledDriver<PgCore> {
     return run_pg_script(core_, std::move(text), PgScript::own);
   }
 
-  Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation level) override {
+  Result<std::unique_ptr<Transaction>> make_transaction(Caller caller, Isolation level) override {
     if (!core_->opened) return not_open(name());
     return make_pg_transaction(core_, std::move(caller), level);
   }

@@ -87,7 +87,8 @@ class SqliteDatabase final : public Driver {
     co_await close_worker(*core->writer);
   }
 
-  async<Result<Rows>> run_for(Caller caller, Command command, Cancellation* cancellation) override {
+  async<Result<Rows>> send_one(Caller caller, Command command,
+                               Cancellation* cancellation) override {
     const std::shared_ptr<SqliteCore> core = core_;
     if (!core->opened) co_return not_open(name());
     if (!core->readers.empty() && may_be_query(command.sql)) {
@@ -119,8 +120,8 @@ class SqliteDatabase final : public Driver {
     co_return rows;
   }
 
-  async<Result<std::vector<Rows>>> execute_for(Caller caller, std::vector<Command> commands,
-                                               Cancellation* cancellation) override {
+  async<Result<std::vector<Rows>>> send_all(Caller caller, std::vector<Command> commands,
+                                            Cancellation* cancellation) override {
     const std::shared_ptr<SqliteCore> core = core_;
     if (!core->opened) co_return not_open(name());
     if (has_company(*core))
@@ -151,7 +152,7 @@ class SqliteDatabase final : public Driver {
   }
 
   // With one writer at a time, every transaction is serializable.
-  Result<std::unique_ptr<Transaction>> begin_for(Caller caller, Isolation) override {
+  Result<std::unique_ptr<Transaction>> make_transaction(Caller caller, Isolation) override {
     if (!core_->opened) return not_open(name());
     const bool shares = caller.plan && caller.plan->only_sql;
     return std::unique_ptr<Transaction>(make_sqlite_transaction(core_, std::move(caller), shares));
