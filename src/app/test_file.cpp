@@ -43,9 +43,10 @@ Error error_of_status(const std::string& uri, int status, const Object& headers)
 
 }  // namespace
 
-TestFolder::TestFolder() {
+TestFolder::TestFolder(const std::string& parent) {
   std::error_code missing;
-  const std::filesystem::path all = std::filesystem::temp_directory_path(missing);
+  const std::filesystem::path all = parent.empty() ? std::filesystem::temp_directory_path(missing)
+                                                   : std::filesystem::path(parent);
   std::string pattern = (all / "drom-test-XXXXXX").string();
   if (!missing && mkdtemp(pattern.data())) path_ = pattern;
 }

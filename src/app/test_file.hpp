@@ -13,7 +13,8 @@ namespace drom {
 // A temporary folder, removed with this object.
 class TestFolder {
  public:
-  TestFolder();
+  // `parent` is by default the temporary folder.
+  explicit TestFolder(const std::string& parent = {});
   ~TestFolder();
   TestFolder(const TestFolder&) = delete;
   TestFolder& operator=(const TestFolder&) = delete;

@@ -33,16 +33,21 @@ constexpr milliseconds kQueryPauseMin{10}, kQueryPauseMax{2000};
 // One test: its engine, its steps, its expectations.
 class TestRun {
  public:
-  TestRun(TestFile& file, const YamlNode& test, Diagnostics& problems, RouteTestResult& result)
-      : file_(file), test_(test), problems_(problems), result_(result) {}
+  TestRun(TestFile& file, const YamlNode& test, Diagnostics& problems, RouteTestResult& result,
+          const TestSetting& setting)
+      : file_(file),
+        test_(test),
+        problems_(problems),
+        result_(result),
+        setting_(setting),
+        folder_(setting.folder) {}
 
-  void run(const std::string& fail_once, const std::function<void(Engine&)>& prepare,
-           text_test::Coverage& coverage) {
+  void run(text_test::Coverage& coverage) {
     result_.name = test_.find("name")->text;
     const YamlNode* const point = test_.find("failOnce");
-    if (!build(point ? point->text : fail_once)) return;
+    if (!build(point ? point->text : setting_.fail_once)) return;
     Engine& engine = app_->engine();
-    if (prepare) prepare(engine);
+    if (setting_.prepare) setting_.prepare(engine);
     ObserverBoard& board = ObserverBoard::of(engine.context());
     board.add(story_);
     result_.problems = mocks_->dangers();
@@ -96,6 +101,7 @@ class TestRun {
                                                                 {"drom.http.port", "0"}};
     for (const YamlEntry& entry : entries(file_.root().find("properties")))
       defines.emplace_back(entry.name, entry.value.text);
+    defines.insert(defines.end(), setting_.defines.begin(), setting_.defines.end());
     if (!fail_once.empty()) defines.emplace_back(outbox::FailOnce::kProperty, fail_once);
     const fs::path folder = fs::path(file_.name()).parent_path();
     EngineOptions options;
@@ -104,9 +110,11 @@ class TestRun {
     options.manual_time = true;
     options.seed = 1;
     options.stub_schemes = texts(file_.root().find("stub"));
+    std::ranges::copy(setting_.stubs, std::back_inserter(options.stub_schemes));
     app_ = std::make_unique<App>(std::move(options));
     mocks_ =
         std::make_shared<text_test::TestMocks>(file_, test_, app_->engine().context(), mock_names);
+    mocks_->outside = setting_.outside;
     app_->registry().bind<Rehearsal>(Rehearsal::kName, mocks_);
     bool fine = true;
     for (const std::string& name : texts(file_.root().find("routes"))) {
@@ -265,6 +273,7 @@ class TestRun {
   const YamlNode& test_;
   Diagnostics& problems_;
   RouteTestResult& result_;
+  const TestSetting& setting_;
   TestFolder folder_;
   std::shared_ptr<text_test::KeptLog> log_ = std::make_shared<text_test::KeptLog>();
   text_test::Story story_;
@@ -285,12 +294,23 @@ RouteTestReport run_route_tests(const std::string& file, const std::string& filt
       if (test.find("name")->text.find(filter) == std::string::npos) continue;
       RouteTestResult& result = report.results.emplace_back();
       const double began = real_seconds();
-      TestRun(tests, test, problems, result).run(fail_once, prepare, report.coverage);
+      TestRun(tests, test, problems, result, {fail_once, prepare}).run(report.coverage);
       result.seconds = real_seconds() - began;
     }
   }
   report.errors = problems.render();
   return report;
+}
+
+RouteTestResult run_route_test(const std::string& file, size_t number, const TestSetting& setting) {
+  RouteTestResult result;
+  Diagnostics problems;
+  TestFile tests(file, problems);
+  text_test::Coverage coverage;
+  if (tests.read() && number < tests.tests().size())
+    TestRun(tests, tests.tests()[number], problems, result, setting).run(coverage);
+  if (problems.has_errors()) result.problems.push_back(problems.render());
+  return result;
 }
 
 }  // namespace drom

@@ -12,6 +12,7 @@
 namespace drom {
 
 class Engine;
+class Rehearsal;
 
 struct RouteTestResult {
   std::string name;
@@ -32,5 +33,16 @@ struct RouteTestReport {
 RouteTestReport run_route_tests(const std::string& file, const std::string& filter,
                                 const std::string& fail_once = {},
                                 const std::function<void(Engine&)>& prepare = {});
+
+struct TestSetting {
+  std::string fail_once = {};
+  std::function<void(Engine&)> prepare = {};
+  std::vector<std::pair<std::string, std::string>> defines = {};  // they win over the file's
+  std::vector<std::string> stubs = {};
+  Rehearsal* outside = nullptr;  // for the endpoints that the test does not mock, files and servers
+  std::string folder = {};       // in which {{test.dir}} is made; empty: the temporary one
+};
+// The test with this number, from 0. Mistakes in the file are among its problems.
+RouteTestResult run_route_test(const std::string& file, size_t number, const TestSetting& setting);
 
 }  // namespace drom

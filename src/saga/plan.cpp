@@ -40,6 +40,7 @@ class Reader {
 
   Plan read(const StepSpec& saga, const Config& config) {
     check(config);
+    undoes_all_ = config.has("compensation");
     if (config.has("compensation") || config.has("completion"))
       add_calls("saga", saga, config, {}, {});
     read_steps(saga.steps, {});
@@ -123,7 +124,10 @@ class Reader {
       if (forward_.all && config.has(unused))
         refuse(config.where(unused), "'" + unused + "' has no effect from a forwardOnly step on",
                "remove it, or move the step before the forwardOnly step");
-    add_calls(config.text("name"), spec, config, action(spec, config, rule), rule);
+    uncompensated_ = !forward_.all && !undoes_all_ && !config.has("compensation");
+    std::string call = action(spec, config, rule);
+    uncompensated_ = false;
+    add_calls(config.text("name"), spec, config, std::move(call), rule);
   }
 
   std::string action(const StepSpec& spec, const Config& config, const Rule& rule) {
@@ -400,8 +404,13 @@ class Reader {
     const size_t first_call = RouteGraph::of(context_).next_call();
     const std::string role = place.substr(place.rfind('/') + 1);
     const Places::Branch branch(context_, role == "action" ? "" : role);
-    const Places::Inside inside(
-        context_, {.id = place, .name = "sagaStep", .label = place, .where = where, .apart = true});
+    const Places::Inside inside(context_, {.id = place,
+                                           .name = "sagaStep",
+                                           .label = place,
+                                           .where = where,
+                                           .apart = true,
+                                           .traits = {.role = StepRole::saga_step},
+                                           .uncompensated = uncompensated_});
     inside.probe().owns_unit = rule.local;
     plan_.calls.push_back(build());
     node_.targets.add_probe(name_ + "/" + place, inside.probe());
@@ -420,6 +429,8 @@ class Reader {
   Plan plan_;
   Forward forward_;
   bool parallel_ = false;
+  bool undoes_all_ = false;           // the saga has a compensation of its own
+  bool uncompensated_ = false;        // of the action that is being built
   std::vector<Location> turns_back_;  // the steps that can compensate the saga by themselves
   std::map<std::string, int64_t> numbers_;
 };

@@ -161,8 +161,10 @@ ConfigSpec reject_spec() {
 }
 
 void register_plan_steps(Registry& registry) {
-  registry.add(
-      StepInfo{"sagaStep", step_spec, make_saga_step, {.has_span = true, .in_history = true}});
+  registry.add(StepInfo{"sagaStep",
+                        step_spec,
+                        make_saga_step,
+                        {.has_span = true, .in_history = true, .role = StepRole::saga_step}});
   registry.add(StepInfo{"sagaWait", wait_spec, misplaced});
   registry.add(StepInfo{"sagaReject", reject_spec, misplaced});
 }

@@ -12,6 +12,7 @@ constexpr std::string_view kSagaKey = "SagaKey";
 
 struct UnnamedDepth {
   size_t sagas = 0;
+  bool undoes_all = false;  // the innermost has a compensation of its own
 
   static UnnamedDepth& of(BuildContext& context) {
     return context.shared<UnnamedDepth>(std::make_shared<UnnamedDepth>);
@@ -161,7 +162,9 @@ bool has_saga_steps(const StepSpec& saga) {
 std::unique_ptr<Pipeline> build_unnamed_steps(const StepSpec& saga, BuildContext& context) {
   UnnamedDepth& depth = UnnamedDepth::of(context);
   ++depth.sagas;
+  const bool outer = std::exchange(depth.undoes_all, saga.find("compensation") != nullptr);
   std::unique_ptr<Pipeline> steps = context.build_pipeline(saga.steps);
+  depth.undoes_all = outer;
   --depth.sagas;
   return steps;
 }
@@ -174,6 +177,8 @@ Step make_unnamed_step(const StepSpec& spec, const Config& config, BuildContext&
     const Places::Branch branch(context, std::string(role == "action" ? "" : role));
     return config.has(role) ? build_call(spec, config, role, context) : nullptr;
   };
+  if (Probe* const own = Places::of(context).innermost())
+    own->place.uncompensated = !config.has("compensation") && !UnnamedDepth::of(context).undoes_all;
   UnnamedStep::Calls calls;
   calls.action = config.has("action") ? call("action") : context.build_pipeline(spec.steps);
   context.begin_unit(BuildContext::Unit::none);

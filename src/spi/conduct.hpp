@@ -48,6 +48,15 @@ struct Conduct {
   ExpressionPtr key = {};
   // Further headers of a source's messages; those of message_id_headers are numbered otherwise.
   std::vector<std::pair<std::string, Value>> headers = {};
+
+  // The HTTP status that a caller gets. Null: a success is 200, and it repeats after any error.
+  int (*status_of)(const Exchange& ended) = nullptr;
+  bool answers_with_status = false;  // a proxy before the target can answer 503 or 429
+  bool keeps_sends = true;           // false: a message that nobody awaits is gone
+  // The key of a send without the option `key`; null: that of the exchange.
+  Value (*inherited_key)(const Exchange& exchange) = nullptr;
+  // The beginnings of headers that a send obeys, although they are not sent.
+  std::vector<std::string> obeyed_headers = {};
 };
 
 // An optional interface of an Endpoint.
@@ -62,6 +71,7 @@ struct Foreseen {
   SendEffect effect = SendEffect::each_time;
   std::vector<std::string> ids = {};
   std::string operation = {};  // "POST /charges"
+  std::string content_type = {};
 };
 
 // An optional interface of a Producer whose ids are not those of call_id().

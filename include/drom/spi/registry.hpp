@@ -41,6 +41,15 @@ enum class InProcess : uint8_t {
   drops_options,  // options from message data are dropped, not refused: none affects routing
 };
 
+// What `drom prove` needs to write a cure for a route with this component.
+struct CureHints {
+  std::string id_option = {};  // gives a send its id; empty: the header eventId does
+  // In Simple: what names a message of a source in each delivery. Empty: its message_id_headers.
+  std::string message_id = {};
+  // Without these options it loses no message, keeps the order, and adds nothing at a repeat.
+  std::vector<std::string> risky_options = {};
+};
+
 struct ComponentInfo {
   std::string scheme;
   ConfigSpec (*spec)() = nullptr;
@@ -60,8 +69,22 @@ struct ComponentInfo {
   // `--stub '*'` replaces it although it exists. Earlier releases lacked it, so a dry run that
   // relies on its stub would start to reach real servers, or to trigger routes that do.
   bool stubbed_by_star = false;
+  CureHints cure = {};
 
   bool stays_in_process() const { return calls_route || stands_in || in_process != InProcess::no; }
+};
+
+// How `drom prove` can blame a step for a finding.
+enum class StepRole : uint8_t {
+  other,
+  sets_value,  // a header, property or variable, which can become an id
+  catches,     // the errors of its children
+  splits,      // its children run for each part, with CamelSplitIndex
+  taps,        // it sends a copy, for which nothing waits
+  holds,       // its children can run after the source was acknowledged
+  groups,      // its children run for a group of messages
+  saga,
+  saga_step,
 };
 
 struct StepTraits {
@@ -86,6 +109,9 @@ struct StepTraits {
   bool in_history = false;        // the history records it also if it went well at once
   bool marks_duplicates = false;  // it sets CamelDuplicateMessage, which the history records
   bool chooses = false;           // only some messages reach its children
+
+  StepRole role = StepRole::other;
+  std::string_view store_option = {};  // without it, the step keeps its state in memory
 };
 
 struct StepInfo {

@@ -5,6 +5,16 @@
 namespace drom::prove {
 namespace {
 
+// The bean that an option of this step names; null if the files declare none.
+YamlNode* bean_of(RouteTrees& trees, const YamlNode& step, std::string_view option) {
+  const YamlNode* const reference = step.find(option);
+  if (!reference) return nullptr;
+  const std::string name = reference->text.substr(reference->text.find_last_of("#:") + 1);
+  for (YamlNode* const bean : trees.beans())
+    if (bean->find("name")->text == name) return bean;
+  return nullptr;
+}
+
 class Doctor {
  public:
   Doctor(const Reference& reference, RouteTrees& trees, const Difference& difference,
@@ -13,27 +23,43 @@ class Doctor {
         trees_(trees),
         difference_(difference),
         fault_(fault),
-        own_(same_delivery(reference, difference.place)) {}
+        own_(reference.same_delivery(difference.place)) {}
 
   Diagnosis run() {
+    switch (difference_.left) {
+      case Difference::Left::dropped: return here(Cause::handler_drops);
+      case Difference::Left::told_success: return here(Cause::told_success);
+      case Difference::Left::told_refusal: return here(Cause::told_refusal);
+      case Difference::Left::not_undone: return here(Cause::not_undone);
+      case Difference::Left::no: break;
+    }
     if (difference_.shared_id) return here(Cause::shared_id);
     if (difference_.before_commit) return here(Cause::sent_before_commit);
     switch (difference_.harm) {
       case Harm::lost: return lost();
       case Harm::reordered: return reordered();
       case Harm::stuck: return here(own_.empty() ? Cause::unknown : Cause::unrepeatable);
-      default: return doubled();
+      default: break;
     }
+    // The faults that come earlier in a proof have found the other causes.
+    Diagnosis out = doubled();
+    if (fault_ == FaultKind::midnight) out.cause = Cause::clock_id;
+    if (fault_ == FaultKind::freeze &&
+        (out.cause == Cause::no_inbox || out.cause == Cause::no_request_key))
+      out.cause = Cause::race;
+    return out;
   }
 
  private:
   const Place& at(int64_t place) const { return reference_.place(place); }
   Diagnosis here(Cause cause) const { return {cause, difference_.place}; }
 
-  int64_t around(std::string_view step) const {
-    const auto found =
-        std::ranges::find_if(own_, [&](int64_t one) { return at(one).name == step; });
+  int64_t around(const std::function<bool(const Place&)>& fits) const {
+    const auto found = std::ranges::find_if(own_, [&](int64_t one) { return fits(at(one)); });
     return found == own_.end() ? -1 : *found;
+  }
+  int64_t around(StepRole role) const {
+    return around([&](const Place& step) { return step.role == role; });
   }
 
   bool is_send() const {
@@ -45,15 +71,12 @@ class Doctor {
            reference_.steps.at(difference_.place).flag;
   }
 
-  bool has_option(int64_t place, std::string_view option) {
+  bool keeps_in_memory(int64_t place) {
     const std::optional<RouteTrees::Step> step = trees_.step_at(at(place));
-    return step && step->options().find(option);
-  }
-
-  bool keeps_in_memory(int64_t place, std::string_view option) {
-    const std::optional<RouteTrees::Step> step = trees_.step_at(at(place));
-    const YamlNode* const bean = step ? bean_of(trees_, step->options(), option) : nullptr;
-    return step && (!bean || bean->find("type")->text.find("emory") != std::string::npos);
+    if (!step) return false;
+    const YamlNode* const bean = bean_of(trees_, step->options(), at(place).store_option);
+    return bean ? bean->find("type")->text.find("emory") != std::string::npos
+                : !step->options().find(at(place).store_option);
   }
 
   // The source is acknowledged while this step still has the message.
@@ -61,13 +84,13 @@ class Doctor {
     for (const int64_t place : reference_.upstream(difference_.place)) {
       const Place& step = at(place);
       if (step.forgets) return {{Cause::forgetful_source, place}};
-      if (step.name == "wireTap") return {{Cause::memory_tap, place}};
+      if (step.role == StepRole::taps) return {{Cause::memory_tap, place}};
       const bool queues = step.endpoint.starts_with("seda:") && !reference_.counts.contains(place);
       if (queues && (step.is_send || !reference_.feeders.contains(step.route)))
         return {{Cause::memory_queue, place}};
-      if (step.name == "aggregate" && keeps_in_memory(place, "aggregationRepository"))
+      if (step.role == StepRole::groups && keeps_in_memory(place))
         return {{Cause::memory_group, place}};
-      if (step.name == "resequence" || step.name == "onCompletion")
+      if (step.role == StepRole::holds || step.branch.starts_with("onCompletion"))
         return {{Cause::memory_step, place}};
     }
     return std::nullopt;
@@ -75,22 +98,24 @@ class Doctor {
 
   // A failure or a crash can part the id from the work.
   bool has_inbox_outside() const {
-    const auto inbox = std::ranges::find(own_, around("idempotentConsumer"));
+    const auto inbox = std::ranges::find(own_, inbox_);
     return inbox != own_.end() && std::none_of(inbox, own_.end(), [&](int64_t place) {
-             return at(place).name == "transacted" || at(place).takes_keys;
+             return at(place).opens_unit || at(place).takes_keys;
            });
   }
 
   Diagnosis lost() {
     if (const std::optional<Diagnosis> found = in_memory()) return *found;
-    if (has_inbox_outside()) return {Cause::inbox_outside, around("idempotentConsumer")};
+    if (has_inbox_outside()) return {Cause::inbox_outside, inbox_};
     const bool writes = std::ranges::any_of(reference_.steps, [&](const auto& step) {
       return step.second.kind == Event::Kind::wrote && !step.second.flag && !own_.empty() &&
-             same_delivery(reference_, step.first).back() == own_.back();
+             reference_.same_delivery(step.first).back() == own_.back();
     });
-    const bool by_error = fault_ != FaultKind::kill;
-    const bool guarded = around("idempotentConsumer") >= 0;
-    if (by_error && (around("doTry") >= 0 || (!writes && !guarded)))
+    if (fault_ == FaultKind::unavailable || fault_ == FaultKind::throttled)
+      return here(Cause::ignored_status);
+    const bool of_database = fault_ == FaultKind::database_away || fault_ == FaultKind::deadlock;
+    if (!kills(fault_) &&
+        (of_database || around(StepRole::catches) >= 0 || (!writes && inbox_ < 0)))
       return here(Cause::swallowed_error);
     return here(is_send() || is_file() ? Cause::send_outside : Cause::unknown);
   }
@@ -101,42 +126,40 @@ class Doctor {
       const Place& step = at(place);
       const bool of_delivery =
           std::ranges::any_of(own_, [&](int64_t one) { return at(one).route == step.route; });
-      if (!of_delivery || (place != up_to && !step.name.starts_with("set"))) continue;
+      if (!of_delivery || (place != up_to && step.role != StepRole::sets_value)) continue;
       std::optional<RouteTrees::Step> node = trees_.step_at(step);
       if (!node) continue;
       YamlNode options = node->options();
       drop(options, "steps");
       bool random = false;
       visit(options, [&](YamlNode& one) { random = replace_random(one.text, "") || random; });
-      if (random && step.name != "setBody") return place;
+      if (random) return place;
     }
     return -1;
   }
 
   Diagnosis doubled() {
     if (own_.empty()) return here(Cause::unknown);
-    const int64_t inbox = around("idempotentConsumer");
     if (const int64_t random =
-            is_send() && difference_.has_ids ? random_step(difference_.place) : random_step(inbox);
+            is_send() && difference_.has_ids ? random_step(difference_.place) : random_step(inbox_);
         random >= 0)
       return {Cause::random_id, random};
     if (is_file()) return here(Cause::file_name);
-    if (inbox >= 0 && keeps_in_memory(inbox, "idempotentRepository"))
-      return {Cause::memory_inbox, inbox};
-    if (const int64_t saga = around("saga"); saga >= 0) {
-      if (!has_option(saga, "name")) return {Cause::memory_saga, saga};
+    if (inbox_ >= 0 && keeps_in_memory(inbox_)) return {Cause::memory_inbox, inbox_};
+    if (const int64_t saga = around(StepRole::saga); saga >= 0) {
+      if (keeps_in_memory(saga)) return {Cause::memory_saga, saga};
       if (const int64_t random = random_step(saga); random >= 0) return {Cause::random_id, random};
-      if (!is_send() && around("sagaStep") >= 0) return here(Cause::saga_step);
+      if (!is_send() && around(StepRole::saga_step) >= 0) return here(Cause::saga_step);
     }
     const Place& entry = at(own_.back());
     // A member has joined its group twice, or the receiver got something else.
     const bool repeats_send = is_send() && !difference_.changed;
     if (repeats_send && reference_.steps.at(difference_.place).number < 0)
       return here(Cause::takes_no_id);
-    if (entry.has_caller && !entry.takes_keys && inbox < 0)
+    if (entry.has_caller && !entry.takes_keys && inbox_ < 0)
       return here(repeats_send && !difference_.has_ids ? Cause::no_id : Cause::no_request_key);
     if (repeats_send) return here(Cause::no_id);
-    return has_inbox_outside() ? Diagnosis{Cause::inbox_outside, inbox} : here(Cause::no_inbox);
+    return has_inbox_outside() ? Diagnosis{Cause::inbox_outside, inbox_} : here(Cause::no_inbox);
   }
 
   Diagnosis reordered() {
@@ -152,8 +175,7 @@ class Doctor {
         if (text.find(form) != std::string::npos) return {Cause::other_key, place};
     }
     for (const int64_t place : reference_.upstream(difference_.place))
-      if (at(place).is_route && !at(place).endpoint.starts_with("direct:"))
-        return {Cause::unordered, place};
+      if (at(place).is_route && !at(place).is_called) return {Cause::unordered, place};
     return here(Cause::unordered);
   }
 
@@ -162,6 +184,7 @@ class Doctor {
   const Difference& difference_;
   FaultKind fault_;
   std::vector<int64_t> own_;
+  int64_t inbox_ = around(&Place::is_inbox);
 };
 
 }  // namespace
@@ -217,19 +240,23 @@ std::string_view advice(Cause cause) {
       return "This source goes on with later messages of a key. Let it take one at a time, and stop at a failure.";
     case Cause::unrepeatable:
       return "The first attempt has left something that makes each further one fail. Put the work behind an inbox.";
+    case Cause::ignored_status:
+      return "The route goes on as if this answer were a success. Let it fail, so that the message comes again.";
+    case Cause::clock_id:
+      return "The id or key depends on the clock, so a later repeat has another. Take it from the message.";
+    case Cause::race:
+      return "Both processes look before either has acted. Let a unique key decide: put the work behind an inbox, in a `transacted` block.";
+    case Cause::handler_drops:
+      return "The handler ends the message, and keeps too little to do its work later. Let it store the message, or leave the error unhandled.";
+    case Cause::told_success:
+      return "The caller takes this answer for a success. Answer with an error or the outcome, or with 202 if the message is kept.";
+    case Cause::told_refusal:
+      return "A 4xx tells the caller that nothing has happened. Answer 503 so that it repeats the request, and give a repeat the first answer.";
+    case Cause::not_undone:
+      return "The compensation ends without undoing the action. Let it change what the action has changed, and let its errors reach the saga.";
     case Cause::unknown: break;
   }
   return "Put the changes of one message into one `transacted` block, behind an inbox.";
-}
-
-std::vector<int64_t> same_delivery(const Reference& reference, int64_t place) {
-  std::vector<int64_t> out;
-  for (const int64_t one : reference.upstream(place)) {
-    out.push_back(one);
-    const Place& at = reference.place(one);
-    if (at.is_route && !at.endpoint.starts_with("direct:")) break;
-  }
-  return out;
 }
 
 bool replace_random(std::string& text, std::string_view with) {
@@ -242,15 +269,6 @@ bool replace_random(std::string& text, std::string_view with) {
       found = true;
     }
   return found;
-}
-
-YamlNode* bean_of(RouteTrees& trees, const YamlNode& step, std::string_view option) {
-  const YamlNode* const reference = step.find(option);
-  if (!reference) return nullptr;
-  const std::string name = reference->text.substr(reference->text.find_last_of("#:") + 1);
-  for (YamlNode* const bean : trees.beans())
-    if (bean->find("name")->text == name) return bean;
-  return nullptr;
 }
 
 }  // namespace drom::prove

@@ -29,6 +29,13 @@ enum class Cause : uint8_t {
   saga_step,
   unordered,
   unrepeatable,
+  ignored_status,
+  clock_id,
+  race,
+  handler_drops,
+  told_success,
+  told_refusal,
+  not_undone,
   unknown,
 };
 
@@ -42,11 +49,7 @@ Diagnosis diagnose(const Reference& reference, RouteTrees& trees, const Differen
 // Why it happens, and what to do.
 std::string_view advice(Cause cause);
 
-// Reference::upstream() as far as it runs within one delivery of one message.
-std::vector<int64_t> same_delivery(const Reference& reference, int64_t place);
 // Replaces each ${...} whose value differs from delivery to delivery. False if there is none.
 bool replace_random(std::string& text, std::string_view with);
-// The bean that an option of this step names; null if the files declare none.
-YamlNode* bean_of(RouteTrees& trees, const YamlNode& step, std::string_view option);
 
 }  // namespace drom::prove

@@ -17,26 +17,47 @@ constexpr size_t kShownBytesMax = 160;
 constexpr size_t kNear = 100;  // two runs without a fault have nearly the same order
 constexpr char kValueFollows = '\n';
 
-void add_fields(const Value& value, const std::string& path, std::vector<std::string>& out) {
+void add_fields(const Value& value, const std::string& path, size_t item, Effect& out) {
   if (const Object* const object = value.as_object()) {
-    for (const auto& [name, member] : *object) add_fields(member, path + "." + name, out);
+    for (const auto& [name, member] : *object) add_fields(member, path + "." + name, item, out);
     return;
   }
   if (const List* const list = value.as_list()) {
-    for (const Value& item : *list) add_fields(item, path + "[]", out);
+    for (const Value& one : *list)
+      add_fields(one, path + "[]", item > 0 ? item : out.fields.size() + 1, out);
     return;
   }
   const std::string text = value.to_text();
   if (text.starts_with('{') || text.starts_with('['))
-    if (const Result<Value> parsed = parse_json(text)) return add_fields(*parsed, path, out);
+    if (const Result<Value> parsed = parse_json(text)) return add_fields(*parsed, path, item, out);
   constexpr std::string_view kBetween = " \t\r\n,;<>=\"";
   size_t at = text.find_first_not_of(kBetween);
-  if (at == std::string::npos) out.push_back(path + kValueFollows);
+  if (at == std::string::npos) out.fields.push_back(path + kValueFollows);
   while (at != std::string::npos) {
     const size_t end = text.find_first_of(kBetween, at);
-    out.push_back(path + kValueFollows + text.substr(at, end - at));
+    out.fields.push_back(path + kValueFollows + text.substr(at, end - at));
     at = text.find_first_not_of(kBetween, end);
   }
+  out.items.resize(out.fields.size(), item);
+}
+
+std::string_view path_of(const Effect& effect, size_t field) {
+  return std::string_view(effect.fields[field])
+      .substr(0, effect.fields[field].rfind(kValueFollows));
+}
+
+// Empty for a row without one.
+std::string_view serial_of(const Effect& row) {
+  for (size_t i = 0; i < row.fields.size() && !row.is_send() && !row.event.ids.empty(); ++i)
+    if (path_of(row, i) == "." + row.event.ids[0]) return row.value(i);
+  return {};
+}
+
+std::set<std::string_view> serials_of(const std::vector<Effect>& rows,
+                                      const std::vector<size_t>& positions) {
+  std::set<std::string_view> out;
+  for (const size_t i : positions) out.insert(serial_of(rows[i]));
+  return out;
 }
 
 // For each target, the positions of its effects.
@@ -79,7 +100,79 @@ Balance balance_of(const std::vector<const Effect*>& missing,
   return out;
 }
 
+// Each item of a list and each word of a longer text, together with the other values of its effect.
+std::multiset<std::string> members_of(const std::vector<const Effect*>& effects,
+                                      const std::set<std::string_view>& masked,
+                                      const std::set<std::string_view>& texts) {
+  std::multiset<std::string> out;
+  for (const Effect* const effect : effects) {
+    std::string rest;
+    std::map<size_t, std::string> members;
+    for (size_t i = 0; i < effect->fields.size(); ++i) {
+      const size_t member = effect->items[i] > 0                  ? effect->items[i]
+                            : texts.contains(path_of(*effect, i)) ? i + 1
+                                                                  : 0;
+      (member > 0 ? members[member] : rest) +=
+          masked.contains(path_of(*effect, i)) ? "" : effect->fields[i];
+    }
+    if (members.empty()) out.insert(rest);
+    for (const auto& [position, member] : members) out.insert(rest + member);
+  }
+  return out;
+}
+
+bool are_regrouped(const std::vector<const Effect*>& missing,
+                   const std::vector<const Effect*>& extra) {
+  std::set<std::string_view> masked, texts;
+  for (const auto* const side : {&missing, &extra})
+    for (const Effect* const effect : *side)
+      for (size_t i = 0; i < effect->fields.size(); ++i) {
+        if (effect->masked[i]) masked.insert(path_of(*effect, i));
+        if (i > 0 && path_of(*effect, i - 1) == path_of(*effect, i))
+          texts.insert(path_of(*effect, i));
+      }
+  const Balance balance = balance_of(missing, extra);
+  return balance.lacking == 0 && balance.surplus == 0 &&
+         members_of(missing, masked, texts) == members_of(extra, masked, texts);
+}
+
 }  // namespace
+
+bool has_word(std::string_view text, std::string_view word) {
+  const auto in_word = [&](size_t at) {
+    return at < text.size() &&
+           (std::isalnum(static_cast<unsigned char>(text[at])) || text[at] == '_');
+  };
+  for (size_t at = 0; at + word.size() <= text.size(); ++at)
+    if (iequals(text.substr(at, word.size()), word) && !in_word(at - 1) &&
+        !in_word(at + word.size()))
+      return true;
+  return false;
+}
+
+Effect Effect::of(const Event& event) {
+  Effect out{event, {}};
+  const bool is_row = event.kind == Event::Kind::fact;
+  if (!is_row && !event.what.empty()) add_fields(event.what, "", 0, out);
+  add_fields(is_row ? event.data : Value(event.body), "", 0, out);
+  out.masked.resize(out.fields.size());
+  for (size_t i = 0; i < out.fields.size() && is_row && !event.ids.empty(); ++i)
+    out.masked[i] = path_of(out, i) == "." + event.ids[0];
+  return out;
+}
+
+std::vector<Effect> answers_of(const std::vector<Event>& events) {
+  std::map<int64_t, Event> last;
+  for (const Event& event : events)
+    if (event.kind == Event::Kind::answered) last[event.number] = event;
+  std::vector<Effect> out;
+  for (auto& [number, event] : last) {
+    event.target = "the answer to message " + std::to_string(number + 1);
+    event.what = event.data.to_text();
+    out.push_back(Effect::of(event));
+  }
+  return out;
+}
 
 std::string_view Effect::value(size_t field) const {
   return std::string_view(fields[field]).substr(fields[field].rfind(kValueFollows) + 1);
@@ -133,12 +226,7 @@ std::vector<Effect> effects_of(const std::vector<Event>& events, size_t& repeats
       repeated = !seen.insert({event.target, id, event.what + event.body}).second || repeated;
     repeats += repeated ? 1 : 0;
     if (repeated) continue;
-    Effect effect{event, {}};
-    if (sent && !event.what.empty()) add_fields(event.what, "", effect.fields);
-    add_fields(sent ? Value(event.body) : event.data, "", effect.fields);
-    effect.masked.resize(effect.fields.size());
-    for (size_t i = 0; i < effect.fields.size() && !sent && !event.ids.empty(); ++i)
-      effect.masked[i] = effect.fields[i].starts_with("." + event.ids[0] + kValueFollows);
+    Effect effect = Effect::of(event);
     effect.input = inputs;
     effect.input_key = input_key;
     effect.key = event.key.empty() ? input_key : event.key;
@@ -178,10 +266,12 @@ std::optional<std::string> mask(std::vector<Effect>& effects, const std::vector<
 int change_of_values(const std::vector<const Effect*>& missing,
                      const std::vector<const Effect*>& extra) {
   const Balance balance = balance_of(missing, extra);
+  if (balance.lacking == 0 && balance.surplus == 0) return 0;
   return balance.lacking == 0 ? (balance.surplus > 0 ? 1 : -1) : balance.surplus <= 0 ? -1 : 0;
 }
 
-Comparison compare(const std::vector<Effect>& expected, const std::vector<Effect>& found) {
+Comparison compare(const std::vector<Effect>& expected, const std::vector<Effect>& found,
+                   const Strictness& strictness) {
   Comparison out;
   auto wanted = by_target(expected), left = by_target(found);
   for (const auto& [target, positions] : left) wanted[target];
@@ -192,9 +282,13 @@ Comparison compare(const std::vector<Effect>& expected, const std::vector<Effect
       return std::pair(std::ranges::count(expected[i].masked, true), i);
     });
     std::vector<const Effect*> missing, extra;
+    const bool keyed = strictness.keyed.contains(target) &&
+                       serials_of(expected, positions) == serials_of(found, left[target]);
     for (const size_t i : positions) {
-      const std::optional<size_t> match =
-          take_first(left[target], [&](size_t k) { return expected[i].matches(found[k]); });
+      const std::optional<size_t> match = take_first(left[target], [&](size_t k) {
+        return expected[i].matches(found[k]) &&
+               (!keyed || serial_of(expected[i]) == serial_of(found[k]));
+      });
       if (!match) missing.push_back(&expected[i]);
       if (match && expected[i].is_send()) arrived[*match] = &expected[i];
     }
@@ -206,8 +300,7 @@ Comparison compare(const std::vector<Effect>& expected, const std::vector<Effect
       else
         extra.push_back(&found[k]);
     }
-    const Balance balance = balance_of(missing, extra);
-    if (!missing.empty() && !extra.empty() && balance.lacking == 0 && balance.surplus == 0)
+    if (strictness.regroups && !missing.empty() && !extra.empty() && are_regrouped(missing, extra))
       continue;
     out.missing.insert(out.missing.end(), missing.begin(), missing.end());
     out.extra.insert(out.extra.end(), extra.begin(), extra.end());

@@ -14,20 +14,6 @@ size_t occurrence_of(const Event& point) {
   return to_number(std::string_view(point.body).substr(point.body.rfind('#') + 1), out) ? out : 0;
 }
 
-// Another value of the same form, unless it is one of the keys.
-Value varied(const Value& value, const std::set<std::string>& keys, bool texts) {
-  Value out = value;
-  if (value.is_object())
-    for (auto& [name, member] : out.object()) member = varied(member, keys, texts);
-  if (value.is_list())
-    for (Value& item : out.list()) item = varied(item, keys, texts);
-  if (keys.contains(value.to_text())) return out;
-  if (const int64_t* const number = value.as_int()) return *number < INT64_MAX ? *number + 1 : 0;
-  if (!value.is_text()) return out;
-  const Result<Value> document = parse_json(value.raw());
-  return document ? to_json(varied(*document, keys, texts)) : value.to_text() + (texts ? "2" : "");
-}
-
 std::string short_place(const Place& place) {
   return std::filesystem::path(place.file).filename().string() + ":" + std::to_string(place.line);
 }
@@ -41,29 +27,67 @@ std::string moment_of(const Reference& reference, const Event& point) {
   if (name == kBeforeSend || name == kAfterSend) return when + "the send" + at;
   if (name == kBeforeAck || name == kAfterAck)
     return when + "it acknowledges the message of " + place.endpoint;
+  if (name == kBeforeRoute) return when + "the route" + at;
+  if (name == kBeforeRead) return when + "the query" + at;
   if (name == kBeforeWrite) return when + "the first statement" + at;
   if (name == kBeforeStep || name == kAfterStep)
     return when + "the saga's step " + place.label + at;
   return when + (at.empty() ? "a commit of the engine's own tables" : "the commit" + at);
 }
 
+std::vector<FaultKind> faults_at(const Event& point, bool has_database) {
+  using enum FaultKind;
+  const std::string_view name = point.what;
+  const auto failing = static_cast<Failing>(point.number);
+  // The commit of a transaction has no target; that of a single statement has one.
+  const bool acts = name == kBeforeSend || name == kBeforeWrite ||
+                    (name == kBeforeCommit && !point.target.empty());
+  const bool uses_database =
+      name == kBeforeRoute || name == kBeforeRead || name == kBeforeWrite || name == kBeforeCommit;
+  const bool of_route = has_database && point.place >= 0;
+  std::vector<FaultKind> out;
+  for (const auto& [kind, applies] :
+       {std::pair(kill, name != kBeforeRoute && name != kBeforeRead),
+        {lost_answer, name == kAfterSend || name == kAfterCommit},
+        {down, name == kBeforeSend},
+        {twice, name == kBeforeAck},
+        {unavailable, name == kBeforeSend && failing == Failing::timeout_or_status},
+        {throttled, name == kBeforeSend && failing == Failing::timeout_or_status},
+        {timeout, name == kBeforeSend && failing != Failing::no_further},
+        {database_away, of_route && (uses_database || name == kAfterSend)},
+        {deadlock, of_route && uses_database},
+        {freeze, acts && !point.flag},
+        {midnight, (name == kAfterSend || name == kBeforeAck) && occurrence_of(point) == 1}})
+    if (applies) out.push_back(kind);
+  return out;
+}
+
 }  // namespace
 
+Value varied(const Value& value, const std::set<std::string>& keys, bool texts) {
+  Value out = value;
+  if (value.is_object())
+    for (auto& [name, member] : out.object()) member = varied(member, keys, texts);
+  if (value.is_list())
+    for (Value& item : out.list()) item = varied(item, keys, texts);
+  if (keys.contains(value.to_text())) return out;
+  if (const int64_t* const number = value.as_int()) return *number < INT64_MAX ? *number + 1 : 0;
+  if (!value.is_text() && !value.is_bytes()) return out;
+  const Result<Value> document = parse_json(value.raw());
+  return document ? to_json(varied(*document, keys, texts)) : value.to_text() + (texts ? "2" : "");
+}
+
 std::vector<Fault> faults_of(const Reference& reference, size_t& skipped) {
-  std::vector<Fault> out;
-  std::vector<Fault> others;
+  std::multimap<FaultKind, Fault> sorted;
   for (const Event& point : reference.points) {
-    if (occurrence_of(point) > kOccurrencesMax) {
-      ++skipped;
-      continue;
-    }
-    out.push_back({FaultKind::kill, point.body});
-    if (point.what == kAfterSend || point.what == kAfterCommit)
-      others.push_back({FaultKind::lost_answer, point.body});
-    if (point.what == kBeforeSend) others.push_back({FaultKind::down, point.body});
-    if (point.what == kBeforeAck) others.push_back({FaultKind::twice, point.body});
+    const std::vector<FaultKind> kinds = faults_at(point, !reference.data_sources.empty());
+    if (occurrence_of(point) > kOccurrencesMax)
+      skipped += kinds.empty() ? 0U : 1U;
+    else
+      for (const FaultKind kind : kinds) sorted.emplace(kind, Fault{kind, point.body, point.at});
   }
-  out.insert(out.end(), others.begin(), others.end());
+  std::vector<Fault> out;
+  for (auto& [kind, fault] : sorted) out.push_back(std::move(fault));
   return out;
 }
 
@@ -136,6 +160,23 @@ std::string story_of(const Reference& reference, FaultKind fault,
     case FaultKind::lost_answer:
       return "The answer to " + act + " is lost, although it has worked.";
     case FaultKind::down: return point->target + " is down for " + seconds(kOutage) + ".";
+    case FaultKind::unavailable:
+    case FaultKind::throttled:
+      return point->target + " answers " + (fault == FaultKind::throttled ? "429" : "503") +
+             " for " + seconds(kOutage) + ".";
+    case FaultKind::timeout:
+      return point->target + " does not answer for " + seconds(kOutage) + ".";
+    case FaultKind::database_away:
+      return (point->key.empty() ? "The database" : "The data source " + point->key) +
+             " is away for " + seconds(kOutage) + ", from just " + moment + ".";
+    case FaultKind::deadlock:
+      return "The database refuses the next statement with a deadlock, " + moment + ".";
+    case FaultKind::freeze:
+      return "The process freezes " + moment + ". A second one gets the same message, and after " +
+             seconds(kOutage) + " the first goes on.";
+    case FaultKind::midnight:
+      return "The process is killed " + moment +
+             ", at midnight. After the restart the second, the minute and the day are others.";
     case FaultKind::twice:
       return reference.place(point->place).endpoint +
              " misses the acknowledgement, and delivers again.";
@@ -157,6 +198,10 @@ std::vector<std::string> timeline_of(const Reference& reference, const std::vect
       case Event::Kind::queued: line = message + " waits at its source"; break;
       case Event::Kind::acknowledged: line = message + " is acknowledged"; break;
       case Event::Kind::failed: line = message + " fails: " + event.what; break;
+      case Event::Kind::answered:
+        line = message + " is answered with " + event.data.to_text();
+        break;
+      case Event::Kind::saga_call: line = event.flag ? step + " compensates" : ""; break;
       case Event::Kind::wrote: line = step + " has written to " + event.target; break;
       case Event::Kind::sent:
         line = step + " sends " + Effect{event, {}}.shown() + " to " + event.target +

@@ -13,6 +13,8 @@ std::vector<Fault> faults_of(const Reference& reference, size_t& skipped);
 // Those that let a later message overtake.
 std::vector<Fault> faults_of_order(const Reference& reference);
 
+// Another value of the same form, unless it is one of the keys. With `texts`, texts change too.
+Value varied(const Value& value, const std::set<std::string>& keys, bool texts);
 // The scenario with two messages of one key; nullopt if nothing in it has an order. If it has only
 // one, the second has other headers and numbers, and with `other_texts` other texts.
 std::optional<Scenario> with_two_messages(const Scenario& scenario, const Reference& reference,

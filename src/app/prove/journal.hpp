@@ -7,30 +7,39 @@
 
 #include "drom/base/time.hpp"
 #include "drom/base/value.hpp"
+#include "drom/spi/registry.hpp"
 
 namespace drom::prove {
 
 struct Event {
   enum class Kind : uint8_t {
-    place,    // data: a Place
-    reached,  // place
-    point,    // what: a boundary; place, target; body: its name
-    fault,    // the same, where the fault has struck
+    place,        // data: a Place
+    reached,      // place
+    data_source,  // what
+    point,        // what: a boundary; place, target; body: its name; number: a Failing;
+                  // key: the data source; flag: no other process can write now
+    fault,        // the same, where the fault has struck
     restart,
     start_failed,  // after the restart; the next process does not run `init`
     step,          // number: the step of the test that has ended
     queued,        // number: the input; target: its route; key, body; data: headers and bytes
     acknowledged,  // number
     failed,        // number; what: the error; flag: the source has given it up
+    answered,      // number: the input; place; body; data: the status, 0 for a failed call of the
+                   // test; flag: an error was handled
+    step_failed,   // place, body
+    saga_call,     // place: that of the action or, with flag, of the compensation
     sent,          // place, target, body, key, ids; what: the operation; flag: it is judged;
     // number: 1 if the receiver goes by ids, -1 if it takes none; data: the routes that read it
     refused,   // by the failNext of the mock `key`: target, body
-    wrote,     // place, target, key; what: the statement; flag: to a file. It is committed
+    wrote,     // place, target, key; what: the statement; flag: to a file; number: the rows, or -1.
+               // It is committed
     folder,    // body: one that a route writes to
     fact,      // at the end. target: a table, store or folder; data; key: the kind of store;
                // flag: it needs an operator, or keeps failing; number: 1 if it is due;
                // ids: the column that SQLite fills with a serial number
     assumed,   // what
+    unmet,     // what: an expectation of the test
     logged,    // what: a warning or an error
     database,  // what: one that was created on the scratch server `target`
     trouble,   // what: why the trial cannot go on
@@ -47,8 +56,16 @@ struct Event {
   bool flag = false;
   bool of_duplicate = false;  // of a send or write: an inbox has known the message
   Value data = {};
-  milliseconds at{0};  // virtual time, over all processes of the trial
+  milliseconds at{0};     // virtual time, over all processes of the trial
+  std::string call = {};  // the key of the saga's call that it belongs to
+  bool lasts = true;      // of a send: its target keeps it
+  Value detail = {};      // of a send while probing: its request_of()
 };
+
+// How a call can fail beyond a refused connection.
+enum class Failing : uint8_t { no_further, timeout, timeout_or_status };
+
+inline constexpr std::string_view kCompensation = "compensation";  // a Place::branch
 
 // A StepPlace, for the process that judges.
 struct Place {
@@ -56,11 +73,18 @@ struct Place {
   int64_t line = 0;
   int64_t parent = -1;
   std::vector<std::string> calls = {};  // the routes that get what it sends
-  bool is_route = false, is_send = false;
+  std::string branch = {}, store_option = {};
+  StepRole role = StepRole::other;
+  bool is_route = false, is_send = false, opens_unit = false, is_inbox = false;
+  bool uncompensated = false;
   bool is_countable = false;  // among the steps that a proof can reach
   // Of a route:
   bool forgets = false, has_caller = false, takes_keys = false, has_keys = false;
-  std::vector<std::string> id_headers = {};
+  bool is_called = false;  // it runs in the delivery of its caller
+  bool sender_sets_id = false;
+  // Of a route or a send, from its CureHints:
+  std::string id_option = {}, message_id = {};
+  std::vector<std::string> risky_options = {};
 
   Value to_value() const;
   static Place of(const Value& value);

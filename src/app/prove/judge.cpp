@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "app/prove/aftermath.hpp"
 #include "app/prove/model.hpp"
 
 namespace drom::prove {
@@ -10,62 +11,6 @@ namespace {
 using Counts = std::map<int64_t, size_t>;
 
 constexpr double kAlike = 0.5;
-
-bool is_effect(const Event& event) {
-  return (event.kind == Event::Kind::sent || event.kind == Event::Kind::wrote) && event.place >= 0;
-}
-
-Counts counts_of(const std::vector<Event>& events) {
-  Counts out;
-  for (const Event& event : events)
-    if (is_effect(event)) ++out[event.place];
-  return out;
-}
-
-// How the inputs have ended.
-struct Settlement {
-  explicit Settlement(const std::vector<Event>& events) {
-    for (const Event& event : events) {
-      if (event.kind == Event::Kind::queued) open.insert(event.number);
-      if (event.kind == Event::Kind::failed) {
-        error = event.what;
-        place = event.place;
-      }
-      const bool ends = event.kind == Event::Kind::failed && event.flag;
-      if (ends || event.kind == Event::Kind::acknowledged) open.erase(event.number);
-      given_up += ends ? 1 : 0;
-    }
-  }
-  std::set<int64_t> open;
-  size_t given_up = 0;
-  std::string error;   // the last
-  int64_t place = -1;  // of that
-};
-
-std::map<std::pair<std::string, std::string>, size_t> refusals_of(
-    const std::vector<Event>& events) {
-  std::map<std::pair<std::string, std::string>, size_t> out;
-  std::set<std::pair<std::string, std::string>> taken;
-  for (const Event& event : events) {
-    if (event.kind == Event::Kind::refused) ++out[{event.target, event.body}];
-    if (event.kind == Event::Kind::sent) taken.insert({event.target, event.body});
-  }
-  for (auto& [call, count] : out)
-    if (!taken.contains(call)) count = SIZE_MAX;
-  return out;
-}
-
-bool has_word(std::string_view text, std::string_view word) {
-  const auto in_word = [&](size_t at) {
-    return at < text.size() &&
-           (std::isalnum(static_cast<unsigned char>(text[at])) || text[at] == '_');
-  };
-  for (size_t at = 0; at + word.size() <= text.size(); ++at)
-    if (iequals(text.substr(at, word.size()), word) && !in_word(at - 1) &&
-        !in_word(at + word.size()))
-      return true;
-  return false;
-}
 
 std::optional<std::pair<size_t, size_t>> disorder(const std::vector<const Effect*>& sends) {
   std::vector<FirstArrival> arrivals;
@@ -111,11 +56,14 @@ class Judge {
         events_(events),
         counts_(counts_of(events)),
         effects_(effects_of(events, out_.repeats)),
-        comparison_(compare(reference.effects, effects_)) {}
+        comparison_(compare(reference.effects, effects_, {reference.groups, keyed_tables()})),
+        aftermath_(reference, events, effects_, comparison_) {}
 
   Judgement run() {
     out_.repeats += comparison_.repeats;
-    out_.diverted = is_diverted();
+    const Refusals refusals = aftermath_.refusals();
+    out_.diverted = !refusals.inputs.empty() || is_diverted();
+    out_.differences = refusals.differences;
     std::map<std::string, std::pair<Effects, Effects>> targets;
     for (const Effect* const effect : comparison_.missing)
       targets[effect->event.target].first.push_back(effect);
@@ -131,19 +79,64 @@ class Judge {
             {Harm::stuck,
              place_of(**waiting),
              {target + " keeps " + (*waiting)->shown() + ": " + (*waiting)->event.body}});
-      else if (!out_.diverted)
+      else if (!out_.diverted || is_repeated(sides.first, sides.second))
         judge_target(target, sides.first, sides.second);
     }
+    if (out_.differences.empty()) out_.differences = aftermath_.not_undone();
+    if (out_.differences.empty() && out_.diverted && refusals.inputs.empty() &&
+        !comparison_.missing.empty())
+      out_.differences =
+          aftermath_.dropped(place_of(*comparison_.missing.front()), has_compensated());
     // What waits in a store is not lost.
     if (!stuck.empty()) out_.differences = std::move(stuck);
-    judge_inputs();
+    judge_inputs(refusals.inputs);
     if (out_.differences.empty() && !out_.diverted) judge_generated_ids();
     if (out_.differences.empty() && !out_.diverted) judge_order();
+    // The date itself can rightly change rows and names.
+    std::erase_if(out_.differences, [&](const Difference& one) {
+      return fault_ == FaultKind::midnight &&
+             (one.harm != Harm::doubled || surplus(one.place) <= 0);
+    });
     return std::move(out_);
   }
 
  private:
   using Effects = std::vector<const Effect*>;
+
+  // SQLite numbers rows in the order of their inserts, which a fault can change.
+  std::set<std::string> keyed_tables() const {
+    std::set<std::string> out;
+    for (const Effect& row : reference_.effects) {
+      if (row.is_send() || row.event.ids.empty()) continue;
+      bool updates = false, repeats = false, inserts = false;
+      for (const auto& [place, write] : reference_.steps) {
+        if (write.kind != Event::Kind::wrote || !has_word(write.what, row.event.what)) continue;
+        const bool changes = has_word(write.what, "update");
+        updates = updates || changes;
+        repeats = repeats || (changes && surplus(place) != 0);
+        inserts = inserts || has_word(write.what, "into");
+      }
+      if (repeats || (updates && !inserts)) out.insert(row.event.target);
+    }
+    return out;
+  }
+
+  // Whatever a handler has done, a usual step has had its effect once more.
+  bool is_repeated(const Effects& missing, const Effects& extra) const {
+    if (extra.empty() || aftermath_.has_undone()) return false;
+    const Effect& first = *extra.front();
+    const int64_t place = place_of(first);
+    const auto same = [&](const Effect& usual) {
+      return usual.event.target == first.event.target && usual.matches(first);
+    };
+    return reference_.counts.contains(place) && surplus(place) > 0 &&
+           harm_of(place, missing, extra) == Harm::doubled &&
+           (!first.is_send() || std::ranges::any_of(reference_.effects, same));
+  }
+
+  bool has_compensated() const {
+    return compensations(effects_).size() > compensations(reference_.effects).size();
+  }
 
   static bool is_letter(const Effect* effect) {
     return !effect->is_send() && effect->event.key == "dead-letters";
@@ -163,12 +156,12 @@ class Judge {
     const auto causes = compensations(effects_), expected = compensations(reference_.effects);
     const bool takes_other_steps = std::ranges::any_of(
         counts_, [&](const auto& entry) { return !reference_.counts.contains(entry.first); });
-    if (causes.size() > expected.size()) return true;
+    if (has_compensated()) return true;
     // A saga that compensates anyway does so from another step, or also for a call in doubt.
     if (!causes.empty() && causes.size() == expected.size() && fault_ != FaultKind::twice &&
         (causes != expected || takes_other_steps))
       return true;
-    if (fault_ == FaultKind::kill || fault_ == FaultKind::twice) return false;
+    if (kills(fault_) || fault_ == FaultKind::twice) return false;
     // As by a failover to a target that other messages take without the fault.
     const std::string& failed =
         std::ranges::find(events_, Event::Kind::fault, &Event::kind)->target;
@@ -206,8 +199,8 @@ class Judge {
     for (const auto& [place, write] : reference_.steps) consider(write);
     for (const Event& write : events_) consider(write);
     if (effect.event.key != "saga" && effect.event.key != "group") return best;
-    const std::string_view step = effect.event.key == "saga" ? "saga" : "aggregate";
-    const auto owner = std::ranges::find(reference_.places, step, &Place::name);
+    const StepRole role = effect.event.key == "saga" ? StepRole::saga : StepRole::groups;
+    const auto owner = std::ranges::find(reference_.places, role, &Place::role);
     return owner == reference_.places.end() ? best : owner - reference_.places.begin();
   }
 
@@ -300,10 +293,12 @@ class Judge {
     return !ids.empty() && ids.size() <= reference_.counts.at(place);
   }
 
-  void judge_inputs() {
-    const Settlement settlement(events_);
+  void judge_inputs(const std::set<int64_t>& refused) {
+    Settlement settlement(events_);
+    for (const int64_t input : refused) settlement.given_up.erase(input);
     const bool rests = events_.back().flag;
-    if (rests && settlement.open.empty() && settlement.given_up <= reference_.given_up) return;
+    if (rests && settlement.open.empty() && settlement.given_up.size() <= reference_.given_up)
+      return;
     std::string line = !rests ? "the routes never come to rest" : "the message never succeeds";
     if (!settlement.error.empty()) line += ": " + settlement.error;
     if (!out_.differences.empty()) return out_.differences.front().lines.push_back(line);
@@ -333,92 +328,10 @@ class Judge {
   Counts counts_;
   std::vector<Effect> effects_;
   Comparison comparison_;
+  Aftermath aftermath_;
 };
 
-// A receiver that honours ids drops the second of these.
-std::vector<Difference> shared_ids(const std::vector<Effect>& effects) {
-  std::vector<Difference> out;
-  std::map<std::pair<std::string, std::string>, const Effect*> first;
-  for (const Effect& effect : effects) {
-    if (!effect.is_send() || effect.event.number <= 0 || effect.event.ids.empty()) continue;
-    const auto [known, is_new] =
-        first.try_emplace({effect.event.target, effect.event.ids[0]}, &effect);
-    if (is_new || known->second->matches(effect) || !out.empty()) continue;
-    out.push_back({.place = effect.event.place,
-                   .lines = {effect.event.target + " gets " + effect.shown() + " with the id of " +
-                             known->second->shown()},
-                   .shared_id = true});
-  }
-  return out;
-}
-
 }  // namespace
-
-Result<Reference> Reference::of(const std::vector<Event>& first, const std::vector<Event>& second) {
-  Reference out;
-  std::set<std::string> points;
-  for (const Event& event : second)
-    if (event.kind == Event::Kind::point) points.insert(event.body);
-  for (const Event& event : first) {
-    if (event.kind == Event::Kind::place) out.places.push_back(Place::of(event.data));
-    if (event.kind == Event::Kind::point && points.contains(event.body))
-      out.points.push_back(event);
-    if (event.kind == Event::Kind::queued && event.flag) out.bodies.push_back(event.body);
-    if (event.kind == Event::Kind::reached)
-      for (const std::string& route : out.place(event.place).calls)
-        out.feeders.emplace(route, event.place);
-    if (!is_effect(event)) continue;
-    out.steps.emplace(event.place, event);
-    if (const List* const readers = event.data.as_list())
-      for (const Value& route : *readers) out.feeders.emplace(route.to_text(), event.place);
-    out.baseline.last_effect = event.at;
-    ++out.baseline.effects;
-  }
-  out.counts = counts_of(first);
-  if (auto refusals = refusals_of(first); refusals == refusals_of(second))
-    out.baseline.refusals = std::move(refusals);
-  const Settlement settlement(first);
-  out.given_up = settlement.given_up;
-  if (!settlement.open.empty())
-    return Error(ErrorKind::config, "without any fault, a message is never acknowledged" +
-                                        (settlement.error.empty() ? "" : ": " + settlement.error));
-  if (!first.back().flag)
-    return Error(ErrorKind::config, "without any fault, the routes never come to rest");
-  size_t repeats = 0;
-  out.effects = effects_of(first, repeats);
-  if (const std::optional<std::string> target = mask(out.effects, effects_of(second, repeats)))
-    return Error(ErrorKind::config,
-                 "two runs without a fault differ in how much " + *target + " gets",
-                 "what the routes do must not depend on chance or on the date");
-  // The key of the message counts if a send's is random, or if the test gives it and has one send.
-  std::map<std::string, size_t> sends;
-  for (const Effect& effect : out.effects) ++sends[effect.event.target];
-  std::set<std::string> lasting_keys;
-  for (const Event& event : second) lasting_keys.insert(event.key);
-  for (Effect& effect : out.effects) {
-    const bool given =
-        effect.input_key != kMadeUpKey && sends[effect.event.target] == out.bodies.size();
-    if (!effect.input_key.empty() && (given || !lasting_keys.contains(effect.key)))
-      effect.key = effect.input_key;
-  }
-  out.differences = shared_ids(out.effects);
-  return out;
-}
-
-const Place& Reference::place(int64_t index) const {
-  static const Place kNowhere;
-  return index < 0 ? kNowhere : places.at(static_cast<size_t>(index));
-}
-
-std::vector<int64_t> Reference::upstream(int64_t index) const {
-  std::vector<int64_t> out;
-  while (index >= 0 && std::ranges::count(out, index) == 0) {
-    out.push_back(index);
-    const Place& at = place(index);
-    index = at.is_route && feeders.contains(at.route) ? feeders.at(at.route) : at.parent;
-  }
-  return out;
-}
 
 Judgement judge_trial(const Reference& reference, FaultKind fault,
                       const std::vector<Event>& events) {

@@ -4,6 +4,7 @@
 
 #include <thread>
 
+#include "app/prove/expectations.hpp"
 #include "app/prove/stored.hpp"
 #include "app/testing/coverage.hpp"
 #include "app/testing/result_of.hpp"
@@ -12,7 +13,6 @@
 #include "drom/rt/manual_clock.hpp"
 #include "dsl/yaml_reader.hpp"
 #include "observe/counters.hpp"
-#include "rt/failpoint.hpp"
 #include "rt/outside.hpp"
 #include "spi/call_id.hpp"
 #include "spi/places.hpp"
@@ -33,10 +33,8 @@ constexpr milliseconds kQuiet = seconds(65), kQuietIfBusy = minutes(10),
 constexpr milliseconds kRestless = minutes(120);
 // The day and each part of the time differ.
 constexpr milliseconds kShift = std::chrono::hours(25) + minutes(1) + milliseconds(1'001);
+constexpr milliseconds kDay = std::chrono::hours(24), kDowntime{1'000};
 constexpr size_t kLogLinesMax = 10;
-
-// lint: allow(global) the hook of the failpoints is a plain function
-Stage* the_stage = nullptr;
 
 class JournalLog final : public Log {
  public:
@@ -60,13 +58,14 @@ class Life final : private Observer {
 
   void run() {
     start();
+    if (world_.trial.is_second) return take_over();
     for (size_t i = world_.steps_done; i < scenario_.steps.size(); ++i) {
       perform(scenario_.steps[i], static_cast<int64_t>(i));
       world_.record({.kind = Event::Kind::step, .number = static_cast<int64_t>(i)});
     }
     if (std::ranges::none_of(scenario_.steps, &TestStep::sends)) tick();
     const bool rests = come_to_rest();
-    world_.calm = true;
+    world_.calm = world_.runs_own_sql = true;
     const Result<void> read = result_of(engine(), record_facts(*stage_, engine().context()));
     if (!read) world_.give_up("cannot read what is stored: " + read.error().message());
     world_.record({.kind = Event::Kind::end, .flag = rests});
@@ -77,9 +76,57 @@ class Life final : private Observer {
 
   bool wants(const StepPlace&) const override { return true; }
   bool traces() const override { return false; }
-  void ended(const StepPlace& place, const Exchange&, const Span&) override {
+  void ended(const StepPlace& place, const Exchange& exchange, const Span& span) override {
     for (const StepPlace* at = &place; at && reached_.insert(at->index).second; at = at->parent)
       world_.record({.kind = Event::Kind::reached, .place = index_of(at)});
+    const std::string call = saga_key(exchange);
+    if (span.error && world_.trial.baseline)
+      record_once({.kind = Event::Kind::step_failed,
+                   .place = index_of(&place),
+                   .body = exchange.message.body.to_text(),
+                   .call = call});
+    for (const StepPlace* at = &place; at; at = at->parent) {
+      const bool undoes = at->branch == kCompensation;
+      if (!undoes && (call.empty() || at->traits.role != StepRole::saga_step)) continue;
+      return record_once(
+          {.kind = Event::Kind::saga_call, .place = index_of(at), .flag = undoes, .call = call});
+    }
+  }
+
+  void record_once(Event event) {
+    if (recorded_.emplace(event.kind, event.place, event.body + event.call, world_.letters.size())
+            .second)
+      world_.record(std::move(event));
+  }
+
+  // It gets what the frozen process has not acknowledged, and leaves the rest of the test to that.
+  void take_over() {
+    const milliseconds end = world_.now() + kOutage;
+    const size_t number = world_.steps_done;
+    if (Letter* const letter = world_.letter_of_step(static_cast<int64_t>(number));
+        letter && letter->route.empty()) {
+      const TestStep& step = scenario_.steps[number];
+      call(step, step.to.empty() ? route_of(step) : "", *letter, kOutage);
+    }
+    wait(end - world_.now());
+    world_.record({.kind = Event::Kind::logged});  // the time of its end
+  }
+
+  // The day ends half of the downtime after the fault.
+  milliseconds first_time() {
+    const Trial& trial = world_.trial;
+    if (trial.fault.kind != FaultKind::midnight) return trial.shifted ? kShift : milliseconds(0);
+    const auto wall = std::chrono::floor<milliseconds>(engine().clock().wall().time_since_epoch());
+    return kDay - (wall + trial.fault.at + kDowntime / 2) % kDay;
+  }
+
+  // No fault strikes the statements of the test and of the proof.
+  template <class Function>
+  auto undisturbed(Function statements) {
+    const auto leave = [](World* world) { world->runs_own_sql = false; };
+    const std::unique_ptr<World, decltype(leave)> guard(&world_, leave);
+    world_.runs_own_sql = true;
+    return statements();
   }
 
   void load() {
@@ -99,9 +146,11 @@ class Life final : private Observer {
                       .stub_schemes = scenario_.stubs,
                       .manual_time = true,
                       .seed = trial.seed * 2 + (world_.restarted ? 1 : 0)});
-    const milliseconds first = trial.shifted ? kShift : milliseconds(0);
-    engine().manual_clock()->advance(first + world_.last_event);
-    world_.start_clock(engine().clock(), first);
+    const milliseconds first = first_time();
+    const bool was_down = world_.restarted && trial.fault.kind == FaultKind::midnight;
+    engine().manual_clock()->advance(first + world_.last_event +
+                                     (was_down ? kDowntime : milliseconds(0)));
+    world_.start_clock(*engine().manual_clock(), first);
     app_->registry().bind<Rehearsal>(Rehearsal::kName, stage_);
     for (const Document& document : scenario_.routes) {
       ContextSpec spec;
@@ -113,10 +162,10 @@ class Life final : private Observer {
   }
 
   void start() {
-    the_stage = stage_.get();
-    // Worker threads pass other failpoints, for which the stage reads nothing.
-    failpoint_hook() = [](const char* name, const void* subject) {
-      return subject && the_stage->at_failpoint(name, subject);
+    stage_->take_failpoints();
+    world_.thawed = [this] {
+      aged_ = world_.now();
+      stage_->ring_sources();
     };
     world_.calm = true;
     load();
@@ -125,6 +174,7 @@ class Life final : private Observer {
     world_.mask = Places::of(engine().context()).mask;
     board.add(*this);
     if (!world_.trial.baseline) record_places(board.places());
+    if (world_.trial.is_second) stage_->limit_lock_waits();
     const Result<void> started = engine().start_now();
     if (!started && world_.restarted && !world_.skips_init) {
       world_.record({.kind = Event::Kind::start_failed, .what = started.error().message()});
@@ -143,6 +193,8 @@ class Life final : private Observer {
         world_.disguise(*text);
       world_.record({.kind = Event::Kind::place, .data = described.to_value()});
     }
+    for (const std::string& name : app_->registry().names<sql::Database>())
+      world_.record({.kind = Event::Kind::data_source, .what = name});
   }
 
   Place describe(const StepPlace& place) {
@@ -155,17 +207,30 @@ class Life final : private Observer {
               where.line,
               index_of(place.parent),
               place.calls,
+              place.branch,
+              std::string(place.traits.store_option),
+              place.traits.role,
               place.level == SpanLevel::route,
-              place.level == SpanLevel::send};
+              place.level == SpanLevel::send,
+              place.traits.opens_unit,
+              place.traits.marks_duplicates,
+              place.uncompensated};
+    if (const ComponentInfo* const component = app_->registry().component_of(place.endpoint)) {
+      out.is_called = component->calls_route;
+      out.id_option = component->cure.id_option;
+      out.risky_options = component->cure.risky_options;
+      for (const std::string& name : component->message_id_headers)
+        out.message_id += (out.message_id.empty() ? "${header[" : "-${header[") + name + "]}";
+      if (!component->cure.message_id.empty()) out.message_id = component->cure.message_id;
+    }
     if (!out.is_route) return out;
-    if (const ComponentInfo* const component = app_->registry().component_of(place.endpoint))
-      out.id_headers = component->message_id_headers;
     if (const auto model = stage_->sources.find(place.route); model != stage_->sources.end()) {
       const Conduct& conduct = model->second.endpoint.conduct;
       out.forgets = conduct.source == Conduct::Source::forgets;
       out.has_caller = conduct.source == Conduct::Source::caller;
       out.takes_keys = conduct.keyed_calls;
       out.has_keys = !conduct.key_header.empty();
+      out.sender_sets_id = !conduct.id_header.empty();
     }
     return out;
   }
@@ -187,12 +252,16 @@ class Life final : private Observer {
       if (idle >= kCalm && begin >= attentive_until_ && !has_messages())
         engine().manual_clock()->advance(
             std::clamp(end - begin - kStride, milliseconds(0), idle / 2));
+      if (world_.trial.is_second) stage_->limit_lock_waits();
       const bool on_servers = !world_.databases.empty();
       if (on_servers && world_.now() > aged_)
-        engine().run_now(age_tables(scenario_, engine().context(), world_.now() - aged_));
+        undisturbed([&] {
+          engine().run_now(age_tables(scenario_, engine().context(), world_.now() - aged_));
+        });
       aged_ = world_.now();
       // No hint follows a commit in doubt. The stores poll, but not under a virtual clock.
-      if (world_.trial.fault.kind == FaultKind::lost_answer)
+      if (world_.trial.fault.kind == FaultKind::lost_answer ||
+          world_.trial.fault.kind == FaultKind::freeze)
         for (const std::string& name : app_->registry().names<sql::Database>())
           app_->registry().find<sql::Database>(name)->cancel_waits();
       engine().drive_until(never, std::min(kStride, end - world_.now()));
@@ -202,7 +271,7 @@ class Life final : private Observer {
   }
 
   void perform(const TestStep& step, int64_t number) {
-    if (!step.sql.empty()) return run_sql(step);
+    if (!step.sql.empty()) return undisturbed([&] { run_sql(step); });
     if (!world_.letter_of_step(number)) wait(world_.step_ended + step.advance - world_.now());
     if (!step.sends) return;
     if (world_.trial.shifted && !std::exchange(skipped_ids_, true))
@@ -213,7 +282,7 @@ class Life final : private Observer {
     if (!letter) letter = &stage_->queue(route, message_of(step, route), step.key, number);
     const auto model = stage_->sources.find(route);
     if (model == stage_->sources.end()) {
-      call(step, route, *letter);
+      call(step, route, *letter, kQuietIfBusy);
     } else if (model->second.endpoint.conduct.source == Conduct::Source::caller) {
       const milliseconds end = world_.now() + kQuietIfBusy;
       while (!letter->settled() && world_.now() < end) wait(kBetweenSends);
@@ -259,7 +328,9 @@ class Life final : private Observer {
     Message out = step.message;
     const StepPlace* const place = stage_->route_place(route);
     if (!place || stage_->sources.contains(route)) return out;
-    std::vector<std::string> names = describe(*place).id_headers;
+    const ComponentInfo* const component = app_->registry().component_of(place->endpoint);
+    std::vector<std::string> names;
+    if (component) names = component->message_id_headers;
     if (place->endpoint.starts_with("outbox:")) names.emplace_back(kEventId);
     for (const std::string& name : names)
       if (!out.headers.find(name)) out.headers.set(name, std::to_string(world_.letters.size() + 1));
@@ -267,7 +338,7 @@ class Life final : private Observer {
   }
 
   // The test is a source that delivers again until it succeeds.
-  void call(const TestStep& step, const std::string& route, Letter& letter) {
+  void call(const TestStep& step, const std::string& route, Letter& letter, milliseconds timeout) {
     const StepPlace* place = stage_->route_place(route);
     const ComponentInfo* const component = app_->registry().component_of(step.to);
     if (component && component->stays_in_process())
@@ -276,13 +347,15 @@ class Life final : private Observer {
             other.endpoint == step.to.substr(0, step.to.find('?')))
           place = &other;
     Redelivery redelivery;
-    const milliseconds end = world_.now() + kQuietIfBusy;
+    const milliseconds end = world_.now() + timeout;
     while (!letter.settled() && world_.now() < end) {
       wait(letter.due - world_.now());
+      if (place) world_.pass({kBeforeRoute, place});
       Exchange exchange(letter.message, step.pattern);
       exchange.key = letter.key;
       const Exchange ended = route.empty() ? engine().send_now(step.to, std::move(exchange))
                                            : engine().run_route_now(route, std::move(exchange));
+      if (scenario_.probing) stage_->note_answer(letter, place, ended, ended.failed() ? 0 : 200);
       if (ended.failed()) {
         redelivery.put_back(std::array<Input*, 1>{&letter}, ended.error.get(),
                             engine().clock().steady(), world_.now());
@@ -330,6 +403,7 @@ class Life final : private Observer {
   std::shared_ptr<Stage> stage_;
   std::unique_ptr<App> app_;
   std::set<size_t> reached_;
+  std::set<std::tuple<Event::Kind, int64_t, std::string, size_t>> recorded_;
   milliseconds aged_ = world_.last_event;  // the time that the tables on servers have reached
   milliseconds attentive_until_{0};        // no leaps before
   bool skipped_ids_ = false;
@@ -338,6 +412,7 @@ class Life final : private Observer {
 }  // namespace
 
 void live(const Trial& trial) {
+  if (trial.only_tests) check_expectations(trial);
   Life life(trial);
   life.run();
   ::_exit(0);  // an orderly stop could cause effects of its own

@@ -17,6 +17,7 @@ void Redelivery::put_back(std::span<Input* const> inputs, const Error* error, St
     verdict = judge(*error, {message_number(inputs.front()->item), inputs.front()->attempts},
                     {.attempts_max = 3}, watch_, steady, ++failures_);
   for (Input* const input : inputs) {
+    if (input->settled()) continue;  // by another process
     input->state = verdict.give_up ? Input::State::given_up : Input::State::waiting;
     input->attempts += verdict.counts ? 1 : 0;
     input->due = now + verdict.delay + kReturnTrip;
@@ -88,6 +89,7 @@ async<> ModelSource::settle_one(const Receipt& receipt) {
   const uint64_t delivery = receipt.exchange.delivery;
   const std::vector<Input*> inputs = std::move(delivered_.extract(delivery).mapped());
   overtaking_.erase(delivery);
+  for (Input* const input : inputs) ended(*input, receipt.exchange);
   const std::optional<Error> error = error_of(receipt);
   if (!error && receipt.outcome == Outcome::done) {
     redelivery_.succeeded(clock_.steady());

@@ -62,6 +62,7 @@ class ModelSource : public Consumer {
   virtual std::vector<Input*> inputs() = 0;  // its own, in their order
   virtual milliseconds now() const = 0;      // on the scale of Input::due
   virtual Exchange exchange_of(std::span<Input* const> inputs) = 0;
+  virtual void ended(Input& /*input*/, const Exchange& /*exchange*/) {}
   // Sets the state of the input.
   virtual async<> acknowledge(Input& input, const Exchange& ended) = 0;
   // The input has its new state already.

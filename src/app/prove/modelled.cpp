@@ -1,4 +1,6 @@
 // The models of outside sources and targets.
+#include "app/prove/faults.hpp"
+#include "app/prove/request.hpp"
 #include "app/prove/stage.hpp"
 #include "app/stand_in_producer.hpp"
 #include "generated/header_names.hpp"
@@ -41,6 +43,7 @@ class OutsideSource final : public ModelSource {
 
   Exchange exchange_of(std::span<Input* const> inputs) override {
     auto& letter = static_cast<Letter&>(*inputs.front());
+    stage_.world.pass({kBeforeRoute, stage_.route_place(route_)});
     Exchange exchange(letter.message);
     if (is(Conduct::Source::caller)) {
       exchange.pattern = ExchangePattern::in_out;
@@ -57,11 +60,20 @@ class OutsideSource final : public ModelSource {
     return exchange;
   }
 
+  int status_of(const Exchange& ended) const {
+    const auto own = endpoint_.conduct.status_of;
+    return own ? own(ended) : ended.failed() ? 500 : 200;
+  }
+  void ended(Input& input, const Exchange& exchange) override {
+    if (is(Conduct::Source::caller))
+      stage_.note_answer(static_cast<Letter&>(input), stage_.route_place(route_), exchange,
+                         status_of(exchange));
+  }
+
   // A client repeats a request also after these answers.
   std::optional<Error> error_of(const Receipt& receipt) const override {
     if (is(Conduct::Source::forgets)) return std::nullopt;
-    const Value* const code = receipt.exchange.message.headers.find("CamelHttpResponseCode");
-    const int64_t status = code ? code->to_int().value_or(0) : 0;
+    const int status = status_of(receipt.exchange);
     if (receipt.outcome != Outcome::done || !is(Conduct::Source::caller) ||
         (status < 500 && status != 409 && status != 429))
       return ModelSource::error_of(receipt);
@@ -96,32 +108,53 @@ class OutsideTarget final : public StandInProducer {
   struct Call {
     Foreseen seen;
     std::string key, message_id = {}, event_id = {};
+    Value request = {};
   };
 
   async<> send(Exchange& exchange, Scope& scope, Attempt* attempt) override {
     World& world = stage_.world;
     const bool by_test = scope.route == "send" && scope.step == "send";
-    const StepPlace* const place = by_test ? nullptr : stage_.send_place(endpoint_.uri, scope);
+    const StepPlace* const place =
+        by_test ? nullptr : stage_.send_place(endpoint_.uri, scope, endpoint_.computed);
     Result<Call> call = foresee(exchange, scope);
     if (!call) co_return exchange.fail(std::move(call.error()));
     std::optional<Error> error;
-    if (!by_test) error = co_await world.approach(kBeforeSend, place, endpoint_.uri);
+    const auto* const remote = interface_of<RemoteCall>(wrapped());
+    const bool has_statuses = endpoint_.conduct.answers_with_status;
+    Boundary boundary{.name = kBeforeSend,
+                      .place = place,
+                      .target = endpoint_.uri,
+                      .service = remote ? remote->service() : "",
+                      .failing = has_statuses ? Failing::timeout_or_status : Failing::timeout,
+                      .unit = exchange.unit,
+                      .timeout = attempt ? attempt->timeout : milliseconds::max()};
+    if (!by_test) error = co_await world.approach(boundary);
+    boundary.name = kAfterSend;
     co_await scope.clock.sleep(kLatency);
     const std::string body = exchange.message.body.to_text();
     const MockScript& mock = endpoint_.reply.script();
     if (!error) error = world.refusal(mock, endpoint_.uri, body);
+    if (!by_test && world.refuses(endpoint_.uri, call->seen.operation + body)) {
+      error = refused_call();
+      error->status = has_statuses ? 422 : 0;
+    }
     if (error && error->status == 0) co_return end_call(exchange, std::move(error));
-    if (call->seen.effect != SendEffect::none && !error && mock.status < 300) {
+    const bool probes = world.trial.scenario->probing.has_value();
+    if (probes)
+      call->request = request_of(exchange, scope, wrapped(), endpoint_, call->seen.content_type);
+    if ((probes || call->seen.effect != SendEffect::none) && !error && mock.status < 300) {
       const bool joined = apply(exchange, std::move(*call), place);
-      if (!by_test && world.pass(kAfterSend, place, endpoint_.uri) == FaultKind::lost_answer) {
+      if (!by_test && world.pass(boundary) == FaultKind::lost_answer) {
         // A transaction whose send is in doubt does not commit.
         if (joined) attached<JoinedSends>(exchange)->effects.pop_back();
         co_return end_call(exchange, lost_answer());
       }
     }
-    if (!mock.reply && interface_of<RemoteCall>(wrapped()))
+    if (!mock.reply && remote) {
       world.assume(
           "a service answers with the body that it gets, unless `mocks` gives it a `reply`");
+      if (probes && !error) exchange.message.body = varied(exchange.message.body, {}, true);
+    }
     endpoint_.reply.give(exchange, attempt, error ? error->status : 0);
     end_call(exchange, exchange.failed() ? std::optional(*exchange.error) : std::nullopt);
   }
@@ -203,7 +236,10 @@ class OutsideTarget final : public StandInProducer {
                      .ids = std::move(call.seen.ids),
                      .flag = routes.empty() && place,
                      .of_duplicate = is_duplicate(exchange),
-                     .data = List(routes.begin(), routes.end())};
+                     .data = List(routes.begin(), routes.end()),
+                     .call = saga_key(exchange),
+                     .lasts = endpoint_.conduct.keeps_sends,
+                     .detail = std::move(call.request)};
     const auto effect = [&stage = stage_, sent, routes, message] {
       stage.world.record(sent);
       for (const std::string& route : routes) stage.queue(route, message, sent.key, -1);

@@ -2,13 +2,13 @@
 
 #include <algorithm>
 
+#include "app/prove/equivalence.hpp"
 #include "app/prove/faults.hpp"
-#include "app/prove/remedy.hpp"
 
 namespace drom::prove {
 namespace {
 
-constexpr size_t kRemediesMax = 6;
+constexpr size_t kCampaignsMax = 10;         // in the search for a cure
 constexpr std::string_view kOfTwo = "two:";  // before the name of a fault with two messages
 
 template <class T>
@@ -41,10 +41,14 @@ class Campaign {
     if (reference.effects.empty() && !reference.points.empty())
       proof.not_tried.emplace_back(
           "comparing effects: without a fault, nothing is stored or sent that could differ");
-    if (!reference.bodies.empty() && std::ranges::none_of(scenario_.steps, &TestStep::sends))
-      compare_ticks();
+    warn_of_actions();
     size_t skipped = 0;
-    try_faults(scenario_, reference, faults_of(reference, skipped), "");
+    std::vector<Fault> faults = faults_of(reference, skipped);
+    if (!reference.bodies.empty() && std::ranges::none_of(scenario_.steps, &TestStep::sends)) {
+      compare_ticks();
+      std::erase_if(faults, [](const Fault& fault) { return fault.kind == FaultKind::midnight; });
+    }
+    try_faults(scenario_, reference, std::move(faults), "");
     if (skipped > 0)
       proof.not_tried.push_back(std::to_string(skipped) + " boundaries after the first " +
                                 std::to_string(kOccurrencesMax) + " of their step");
@@ -53,12 +57,13 @@ class Campaign {
   }
 
   // Against the worst finding, unless that was tried.
-  std::optional<Remedy> remedied(std::set<std::pair<Cause, std::string>>& tried) const {
+  using Tried = std::set<std::pair<Cause, std::string>>;
+  std::vector<Remedy> remedied(Tried& tried) const {
     if (!worst_ ||
         !tried.emplace(worst_->diagnosis.cause, step_text(reference.place(worst_->diagnosis.place)))
              .second)
-      return std::nullopt;
-    return remedy(scenario_, reference, worst_->difference, worst_->diagnosis);
+      return {};
+    return remedies(scenario_, reference, worst_->difference, worst_->diagnosis);
   }
 
   Proof proof;
@@ -69,6 +74,22 @@ class Campaign {
     Difference difference;
     Diagnosis diagnosis;
   };
+
+  void warn_of_actions() {
+    const std::vector<Event>& events = reference.events;
+    for (const Event& call : events) {
+      const auto writes = [&](const Event& event) {
+        return is_effect(event) && event.call.starts_with(call.call);
+      };
+      const Place& action = reference.place(call.place);
+      if (call.kind == Event::Kind::saga_call && action.uncompensated &&
+          std::ranges::any_of(events, writes))
+        add_once(
+            proof.warnings,
+            action.where() +
+                ": this action writes, and stays if its saga turns back. Give it a `compensation`, or make it `forwardOnly`");
+    }
+  }
 
   // The tick after a crash is a new message, which can rightly have the effects again.
   void compare_ticks() {
@@ -185,8 +206,8 @@ class Campaign {
     if (!clean.steps.contains(place) || clean.steps.at(place).kind != Event::Kind::wrote)
       return place;
     int64_t out = place;
-    for (const int64_t outer : same_delivery(clean, place))
-      if (clean.place(outer).name == "transacted") out = outer;
+    for (const int64_t outer : clean.same_delivery(place))
+      if (clean.place(outer).opens_unit) out = outer;
     return out;
   }
 
@@ -236,40 +257,96 @@ class Campaign {
   std::optional<Case> worst_;
 };
 
-// A cure must keep the effects that the routes have without a fault.
-bool keeps_effects(const Reference& before, const Reference& after) {
-  const auto counts = [](const Reference& reference) {
-    std::map<std::string, size_t> out;
-    for (const Effect& effect : reference.effects)
-      if (effect.is_send() || effect.event.key != "saga") ++out[effect.event.target];
-    return out;
-  };
-  return counts(before) == counts(after);
-}
+// One remedy can bring the next fault to light, so it searches in depth.
+class CureSearch {
+ public:
+  CureSearch(const Scenario& scenario, Campaign& first, Runner& runner, const ProofOptions& options)
+      : scenario_(scenario),
+        first_(first),
+        runner_(runner),
+        options_(options),
+        equivalence_(scenario, first.reference, runner) {}
 
-// One remedy can bring the next fault to light.
-void find_cure(const Scenario& scenario, Campaign& first, Runner& runner,
-               const ProofOptions& options) {
-  first.proof.cure_sought = true;
-  Scenario changed = scenario;
-  std::set<std::pair<Cause, std::string>> tried;
-  std::vector<std::string> needs;
-  std::optional<Remedy> next = first.remedied(tried);
-  while (next && tried.size() <= kRemediesMax) {
-    changed.routes = std::move(next->routes);
-    if (!next->needs.empty()) add_once(needs, next->needs);
-    Campaign campaign(changed, runner, options, true);
-    campaign.run();
-    if (!campaign.proof.trouble.empty() || Runner::interrupted_by() != 0 ||
-        !keeps_effects(first.reference, campaign.reference))
-      return;
-    next = campaign.remedied(tried);
-    if (campaign.proof.has_fault()) continue;
-    for (size_t i = 0; i < scenario.routes.size(); ++i)
-      std::ranges::move(edits_between(scenario.routes[i], changed.routes[i]),
-                        std::back_inserter(first.proof.cure));
-    first.proof.cure_needs = needs;
+  void run() {
+    first_.proof.cure_sought = true;
+    search(first_, {}, {});
   }
+
+ private:
+  // NOLINTNEXTLINE(misc-no-recursion): at most kCampaignsMax deep
+  bool search(const Campaign& last, const Remedy& so_far, Campaign::Tried tried) {
+    for (Remedy& next : last.remedied(tried)) {
+      if (campaigns_ == kCampaignsMax || Runner::interrupted_by() != 0) return false;
+      next.needs.insert(next.needs.begin(), so_far.needs.begin(), so_far.needs.end());
+      next.changes_ids = next.changes_ids || so_far.changes_ids;
+      next.enclosed.insert(so_far.enclosed.begin(), so_far.enclosed.end());
+      if (is_objected(equivalence_.objection(next))) continue;
+      ++campaigns_;
+      Scenario changed = scenario_;
+      changed.routes = next.routes;
+      Campaign campaign(changed, runner_, options_, true);
+      campaign.run();
+      if (!campaign.proof.trouble.empty() || Runner::interrupted_by() != 0) continue;
+      if (campaign.proof.has_fault() ? search(campaign, next, tried) : take(next)) return true;
+    }
+    return false;
+  }
+
+  bool is_objected(const std::optional<std::string>& objection) {
+    if (objection && first_.proof.cure_objection.empty()) first_.proof.cure_objection = *objection;
+    return objection.has_value();
+  }
+
+  bool take(const Remedy& remedy) {
+    std::vector<Edit> edits;
+    for (size_t i = 0; i < scenario_.routes.size(); ++i)
+      std::ranges::move(edits_between(scenario_.routes[i], remedy.routes[i]),
+                        std::back_inserter(edits));
+    if (is_objected(unreached_send(remedy, edits))) return false;
+    first_.proof.cure = std::move(edits);
+    for (const std::string& need : remedy.needs) add_once(first_.proof.cure_needs, need);
+    return true;
+  }
+
+  // No trial can say what the change does to it.
+  std::optional<std::string> unreached_send(const Remedy& remedy,
+                                            const std::vector<Edit>& edits) const {
+    const Reference& reference = first_.reference;
+    for (int64_t i = 0; i < std::ssize(reference.places); ++i) {
+      const Place& outer = reference.place(i);
+      const auto covers = [&](const Edit& edit) {
+        return outer.file == edit.file && std::cmp_less_equal(edit.first, outer.line) &&
+               std::cmp_less_equal(outer.line, edit.last);
+      };
+      if (outer.is_route ? !remedy.enclosed.contains(outer.route)
+                         : std::ranges::none_of(edits, covers))
+        continue;
+      for (const int64_t inner : reference.downstream(i)) {
+        const auto& [place, reached] = first_.proof.steps.at(static_cast<size_t>(inner));
+        // An error handler acts outside of a transaction.
+        if (place.is_send && !reached && !place.endpoint.starts_with("log:") &&
+            !reference.place(place.parent).is_route)
+          return "enclose the step at " + place.where() + ", which this test does not reach";
+      }
+    }
+    return std::nullopt;
+  }
+
+  const Scenario& scenario_;
+  Campaign& first_;
+  Runner& runner_;
+  const ProofOptions& options_;
+  Equivalence equivalence_;
+  size_t campaigns_ = 0;
+};
+
+void check_test(const Scenario& scenario, Runner& runner, Proof& proof) {
+  runner.run({{.scenario = &scenario, .only_tests = true}}, [&](size_t, const TrialResult& result) {
+    for (const Event& event : result.events)
+      if (event.kind == Event::Kind::unmet)
+        add_once(proof.warnings, "the test fails without a fault: " + event.what);
+    return true;
+  });
 }
 
 }  // namespace
@@ -289,7 +366,8 @@ Proof prove(const Scenario& scenario, Runner& runner, const ProofOptions& option
   campaign.run();
   Proof& proof = campaign.proof;
   if (options.cures && options.only.empty() && proof.has_fault() && proof.trouble.empty())
-    find_cure(scenario, campaign, runner, options);
+    CureSearch(scenario, campaign, runner, options).run();
+  if (scenario.expects && options.only.empty()) check_test(scenario, runner, proof);
   std::ranges::sort(proof.findings, {}, [](const Finding& finding) {
     return std::tie(finding.harm, finding.place.file, finding.place.line);
   });

@@ -23,11 +23,12 @@ struct Proof {
   std::vector<Finding> findings;
   std::vector<Edit> cure;  // with it, the whole proof finds nothing
   bool cure_sought = false;
+  std::string cure_objection;           // what the first change that was given up would do
   std::vector<std::string> cure_needs;  // what must hold for it
   std::map<FaultKind, size_t> tried;
   size_t repeats = 0;   // trials in which a send came again with the same id
   size_t diverted = 0;  // trials in which an error handler or a compensation has acted
-  std::vector<std::string> assumptions, not_tried;
+  std::vector<std::string> assumptions, not_tried, warnings;
   std::vector<std::string> timeline;          // of the trial that --only names
   std::vector<std::pair<Place, bool>> steps;  // and whether a trial has reached each
   std::vector<const Acceptance*> used_acceptances;

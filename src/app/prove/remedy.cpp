@@ -40,30 +40,20 @@ bool is_id_name(std::string_view name) {
          name.ends_with("ID") || name.ends_with("_id") || name.ends_with("-id");
 }
 
-bool has_effect(YamlNode step) {
-  bool found = false;
-  visit(step, [&](YamlNode& node) {
-    if (node.entries.size() != 1) return;
-    const std::string& name = node.entries[0].name;
-    found = found || name == "aggregate" || name == "saga" || name == "recipientList";
-    const YamlNode* const uri =
-        name == "to" || name == "toD" ? uri_node(node.entries[0].value) : nullptr;
-    if (!uri || uri->text.starts_with("log:")) return;
-    found = found || !uri->text.starts_with("sql:") || !sql::only_reads(uri->text.substr(4));
-  });
-  return found;
-}
+// Where a send goes that must not be lost or repeated. One that stays gets an id.
+enum class Sends : uint8_t { to_outbox, to_queue, stay };
 
 class Surgeon {
  public:
-  Surgeon(const Scenario& scenario, const Reference& reference, int64_t place)
+  Surgeon(const Scenario& scenario, const Reference& reference, int64_t place, Sends sends)
       : scenario_(scenario),
         reference_(reference),
         trees_(scenario.routes),
         place_(place),
-        own_(same_delivery(reference, place)) {}
+        own_(reference.same_delivery(place)),
+        sends_(sends) {}
 
-  std::vector<Document> operate(Diagnosis diagnosis) {
+  Remedy operate(Diagnosis diagnosis) {
     const Place& culprit = at(diagnosis.place);
     const std::optional<RouteTrees::Step> step = trees_.step_at(culprit);
     switch (diagnosis.cause) {
@@ -78,16 +68,15 @@ class Surgeon {
         break;
       case Cause::memory_group:
         if (step)
-          put(step->options(), "aggregationRepository",
+          put(step->options(), culprit.store_option,
               text_node(bean("groups", "drom.sqlAggregationRepository")));
         break;
       case Cause::forgetful_source:
       case Cause::unordered:
         if (YamlNode* const source = trees_.source_at(culprit))
-          for (const char* const name :
-               {"serviceBusReceiveMode", "breakOnFirstError", "concurrentConsumers"})
-            remove_option(*source, name);
+          for (const std::string& name : culprit.risky_options) remove_option(*source, name);
         break;
+      case Cause::clock_id:
       case Cause::random_id:
         if (const std::string id = message_id(); step && !id.empty()) {
           YamlNode& options = trees_.step_at(culprit)->options();
@@ -100,28 +89,34 @@ class Surgeon {
       case Cause::saga_step:
         for (const int64_t place : own_)
           if (const auto outer =
-                  at(place).name == "sagaStep" ? trees_.step_at(at(place)) : std::nullopt)
+                  at(place).role == StepRole::saga_step ? trees_.step_at(at(place)) : std::nullopt)
             put(outer->options(), "transacted", text_node("true"));
         break;
       case Cause::no_id:
       case Cause::shared_id:
       case Cause::file_name:
-        writes() && diagnosis.cause == Cause::no_id&& can_wait(place_) ? make_atomic() : give_id();
+        sends_ != Sends::stay&& writes() && can_wait(place_) && diagnosis.cause == Cause::no_id
+            ? make_atomic()
+            : give_id();
         break;
       case Cause::memory_saga:
         if (step) name_saga(step->options(), culprit.route);
         break;
       case Cause::memory_step:
-      case Cause::takes_no_id: break;
+      case Cause::takes_no_id:
+      case Cause::ignored_status:
+      case Cause::handler_drops:
+      case Cause::told_success:
+      case Cause::told_refusal:
+      case Cause::not_undone: break;
       default: make_atomic();
     }
     if (!first_step_.empty())
       if (YamlNode* const steps = trees_.steps_of(entry()))
         steps->items.insert(steps->items.begin(), parsed(first_step_));
-    return trees_.documents();
+    return {trees_.documents(), needs_,
+            diagnosis.cause == Cause::shared_id || diagnosis.cause == Cause::clock_id, enclosed_};
   }
-
-  std::string needs;
 
  private:
   const Place& at(int64_t place) const { return reference_.place(place); }
@@ -129,10 +124,35 @@ class Surgeon {
 
   // It runs in the same delivery, and not apart from it as the steps of a group or a saga do.
   bool is_ours(int64_t place) const {
-    const std::vector<int64_t> way = same_delivery(reference_, place);
+    const std::vector<int64_t> way = reference_.same_delivery(place);
     return way.back() == own_.back() && std::ranges::none_of(way, [&](int64_t one) {
-             return at(one).name == "aggregate" || at(one).name == "saga";
+             return at(one).role == StepRole::groups || at(one).role == StepRole::saga;
            });
+  }
+  // With `in_database`, sends that leave the process do not count.
+  bool has_effect(YamlNode step, bool in_database = false) const {
+    bool found = false;
+    visit(step, [&](YamlNode& node) {
+      if (node.entries.size() != 1) return;
+      const auto place = std::ranges::find(reference_.places, node.entries[0].name, &Place::name);
+      if (place == reference_.places.end()) return;
+      found = found || place->role == StepRole::groups || place->role == StepRole::saga;
+      const bool sends = place->role != StepRole::taps &&
+                         std::ranges::any_of(reference_.places, [&](const Place& one) {
+                           return one.is_send && &at(one.parent) == &*place;
+                         });
+      const YamlNode* const written = sends ? uri_node(node.entries[0].value) : nullptr;
+      const std::string uri = written ? written->text : "";
+      if (!sends || uri.starts_with("log:") ||
+          (uri.starts_with("sql:") && sql::only_reads(uri.substr(4))))
+        return;
+      found =
+          found || !in_database || std::ranges::none_of(reference_.steps, [&](const auto& effect) {
+            return effect.second.kind == Event::Kind::sent &&
+                   RouteTrees::holds(node, at(effect.first));
+          });
+    });
+    return found;
   }
   bool writes() const {
     return std::ranges::any_of(reference_.steps, [&](const auto& step) {
@@ -161,11 +181,8 @@ class Surgeon {
 
   // Its name if the files have several, else empty. Adds one if they have none.
   std::string data_source() {
-    std::vector<std::string> names;
-    for (YamlNode* const bean : trees_.beans())
-      for (const char* const type : {"drom.sqlite", "drom.postgres", "drom.mysql", "drom.mariadb",
-                                     "drom.jdbc", "DataSource"})
-        if (bean->find("type")->text.ends_with(type)) names.push_back(bean->find("name")->text);
+    std::vector<std::string> names = reference_.data_sources;
+    if (names.empty() && std::exchange(has_state_, true)) return {};
     if (names.empty())
       trees_.append(entry(), parsed("beans: [{name: " + unused("state") +
                                     ", type: drom.sqlite, properties: {file: state.db}}]"));
@@ -195,14 +212,13 @@ class Surgeon {
     YamlNode* const source = trees_.source_at(entry());
     if (!source || entry().takes_keys) return;
     set_option(*source, "idempotencyKeys", bean("keys", "drom.idempotencyKeys"));
-    needs = "callers must send an Idempotency-Key";
+    enclosed_ = {entry().route};
+    needs_.emplace_back("callers must send an Idempotency-Key");
   }
 
   // An expression with the same value in each delivery; empty if the message has no id.
   std::string message_id() {
     const Place& source = entry();
-    if (source.endpoint.starts_with("outbox:")) return "${header[outbox.eventId]}";
-    if (source.endpoint.starts_with("seda:")) return "${header.CamelDeliveryId}";
     if (source.has_caller) {
       require_request_keys();
       return "${header.Idempotency-Key}";
@@ -212,17 +228,20 @@ class Surgeon {
     const auto feeder = reference_.feeders.find(source.route);
     const bool from_route =
         feeder != reference_.feeders.end() && reference_.steps.contains(feeder->second);
-    const bool gets_event_id = from_route && source.endpoint.starts_with("kafka:");
-    if (gets_event_id || (!from_route && message.headers.find("eventId")))
+    const bool of_store =
+        from_route && reference_.steps.at(feeder->second).kind == Event::Kind::wrote;
+    if (from_route ? !of_store && !source.sender_sets_id && source.has_keys
+                   : message.headers.find("eventId") != nullptr) {
+      if (!from_route)
+        needs_.emplace_back("the publisher must give each message its own header `eventId`");
       return "${header.eventId}";
-    std::string out;
-    for (const std::string& name : source.id_headers)
-      if (!name.ends_with("timestamp") && !name.ends_with("sequenceNumber"))
-        out += (out.empty() ? "${header[" : "-${header[") + name + "]}";
-    if (!out.empty()) return out;
+    }
+    if (source.sender_sets_id)
+      needs_.push_back("the publisher must give each message its own id, " + source.message_id);
+    if (!source.message_id.empty()) return source.message_id;
     for (const auto& [name, value] : message.headers)
       if (is_id_name(name)) {
-        needs = "no two messages may have the same header `" + name + "`";
+        needs_.push_back("no two messages may have the same header `" + name + "`");
         return "${header[" + name + "]}";
       }
     const Result<Value> body = parse_json(message.body.to_text());
@@ -236,7 +255,7 @@ class Surgeon {
                where != std::string::npos && sql.find(field, where) != std::string::npos;
       };
       if (!is_id_name(name) || std::ranges::any_of(reference_.steps, finds_by_it)) continue;
-      needs = "no two messages may have the same `" + name + "` in their body";
+      needs_.push_back("no two messages may have the same `" + name + "` in their body");
       first_step_ =
           "setProperty: {name: messageId, jsonpath: " + in_quotes("$['" + name + "']") + "}";
       return "${exchangeProperty.messageId}";
@@ -244,18 +263,21 @@ class Surgeon {
     return {};
   }
 
-  // Then the source delivers again. False if no `onException` swallows errors.
+  // Then the source delivers again. False unless it is clear which `onException` swallows the error.
   bool stop_handling() {
-    if (std::ranges::any_of(own_, [&](int64_t place) { return at(place).name == "doTry"; }))
+    if (std::ranges::any_of(own_,
+                            [&](int64_t place) { return at(place).role == StepRole::catches; }))
       return false;
-    bool found = false;
+    std::vector<YamlNode*> clauses;
     trees_.each([&](YamlNode& node) {
       YamlNode* const clause = child(node, "onException");
-      if (!clause || has_effect(*clause)) return;
-      found = found || child(*clause, "handled") || child(*clause, "continued");
-      for (const char* const option : {"handled", "continued"}) drop(*clause, option);
+      if (clause && (child(*clause, "handled") || child(*clause, "continued")))
+        clauses.push_back(clause);
     });
-    return found;
+    if (clauses.size() != 1 || has_effect(*clauses[0])) return false;
+    for (const char* const option : {"handled", "continued"}) drop(*clauses[0], option);
+    needs_.emplace_back("all errors that this `onException` has handled then fail their message");
+    return true;
   }
 
   void name_saga(YamlNode& saga, const std::string& name) {
@@ -281,17 +303,22 @@ class Surgeon {
 
   void send_through_outbox(int64_t place) {
     const std::optional<RouteTrees::Step> step = trees_.step_at(at(place));
-    if (!step || (at(place).name != "to" && at(place).name != "toD" && at(place).name != "wireTap"))
+    if (!step ||
+        (at(place).name != "to" && at(place).name != "toD" && at(place).role != StepRole::taps))
+      return;
+    const auto effect = reference_.steps.find(place);
+    if (effect != reference_.steps.end() && effect->second.kind == Event::Kind::wrote &&
+        !effect->second.flag)
       return;
     const std::string source = data_source();
     // A route needs the body in its form, which only a queue keeps.
-    const bool to_route = !at(place).calls.empty();
+    const bool to_queue = !at(place).calls.empty() || sends_ == Sends::to_queue;
     const std::string name = unused("events");
-    std::string uri = to_route ? "seda:" + name + "?durable=true" : "outbox:" + name;
-    if (!source.empty()) uri += (to_route ? "&dataSource=" : "?dataSource=") + source;
+    std::string uri = to_queue ? "seda:" + name + "?durable=true" : "outbox:" + name;
+    if (!source.empty()) uri += (to_queue ? "&dataSource=" : "?dataSource=") + source;
     const std::string outbox = in_quotes(uri);
     YamlNode send = step->item();
-    if (at(place).name == "wireTap") send.entries[0].name = "to";
+    if (at(place).role == StepRole::taps) send.entries[0].name = "to";
     YamlNode relay = parsed("from: {uri: " + outbox + ", steps: []}");
     child(*child(relay, "from"), "steps")->items.push_back(std::move(send));
     trees_.append(at(place), std::move(relay));
@@ -305,23 +332,22 @@ class Surgeon {
     const Place& send = at(place_);
     const std::optional<RouteTrees::Step> step = trees_.step_at(send);
     if (id.empty() || !step) return;
-    if (std::ranges::any_of(own_, [&](int64_t place) { return at(place).name == "split"; }))
+    if (std::ranges::any_of(own_,
+                            [&](int64_t place) { return at(place).role == StepRole::splits; })) {
+      // If the publisher sets none after all, the parts of different messages must not share ids.
+      if (entry().sender_sets_id) id = "${iif(" + id + " == null,${exchangeId}," + id + ")}";
       id += "-${exchangeProperty.CamelSplitIndex}";
-    const std::string scheme = send.endpoint.substr(0, send.endpoint.find(':'));
-    const std::map<std::string, std::string> options = {
-        {"http", "idempotencyKey"}, {"https", "idempotencyKey"},       {"grpc", "idempotencyKey"},
-        {"rabbitmq", "messageId"},  {"azure-servicebus", "messageId"}, {"webhook", "messageId"},
-        {"file", "fileName"}};
+    }
     YamlNode& written = step->options();
-    if (!options.contains(scheme)) {
+    if (send.id_option.empty()) {
       step->list->items.insert(step->list->items.begin() + static_cast<std::ptrdiff_t>(step->index),
                                parsed("setHeader: {name: eventId, simple: " + in_quotes(id) + "}"));
       return;
     }
     if (!written.is_map()) written = parsed("{uri: " + in_quotes(written.text) + "}");
     if (!child(written, "parameters")) put(written, "parameters", parsed("{}"));
-    if (scheme == "file") remove_option(written, "fileExist");
-    set_option(written, options.at(scheme), id);
+    for (const std::string& name : send.risky_options) remove_option(written, name);
+    set_option(written, send.id_option, id);
   }
 
   // The steps without the blocks `transacted` and `idempotentConsumer`, whose options are kept.
@@ -331,7 +357,7 @@ class Surgeon {
       const std::string name =
           step.is_map() && !step.entries.empty() ? step.entries[0].name : step.text;
       if (name != "transacted" && name != "idempotentConsumer") {
-        if (!begin && has_effect(step)) begin = out.size();
+        if (!begin && has_effect(step, sends_ == Sends::stay)) begin = out.size();
         out.push_back(std::move(step));
         continue;
       }
@@ -344,11 +370,11 @@ class Surgeon {
     }
   }
 
-  // One transaction for all effects of the delivery, behind an inbox; sends go through an outbox.
+  // One transaction for all effects of the delivery, behind an inbox; sends can go through an outbox.
   void make_atomic() {
     int64_t route = own_.back();
     for (const int64_t place : own_)
-      if (at(place).name == "idempotentConsumer")
+      if (at(place).is_inbox)
         route = *std::ranges::find_if(own_, [&](int64_t one) {
           return at(one).is_route && at(one).route == at(place).route;
         });
@@ -357,13 +383,16 @@ class Surgeon {
         entry().has_caller && route == own_.back() &&
         to_yaml(*trees_.steps_of(at(route))).find("idempotentConsumer") == std::string::npos;
     for (const auto& [place, effect] : reference_.steps)
-      if ((effect.kind == Event::Kind::sent || effect.flag) && can_wait(place))
+      if (sends_ != Sends::stay && (effect.kind == Event::Kind::sent || effect.flag) &&
+          can_wait(place))
         send_through_outbox(place);
     if (keyed) return require_request_keys();  // which make the route one transaction
     std::vector<YamlNode> steps;
     std::optional<size_t> begin;
     unwrap(trees_.steps_of(at(route))->items, steps, begin);
-    const auto last = std::find_if(steps.rbegin(), steps.rend(), has_effect);
+    const auto last = std::find_if(steps.rbegin(), steps.rend(), [&](const YamlNode& step) {
+      return has_effect(step, sends_ == Sends::stay);
+    });
     if (!begin || last == steps.rend()) return;
     if (!inbox_.is_map()) {
       const std::string id = message_id();
@@ -390,24 +419,34 @@ class Surgeon {
   RouteTrees trees_;
   int64_t place_;
   std::vector<int64_t> own_;
+  Sends sends_;
+  bool has_state_ = false;  // it has added a data source
+  std::vector<std::string> needs_;
+  std::set<std::string> enclosed_;
   YamlNode block_, inbox_;
   std::string first_step_;  // to add to the route at which the message enters
 };
 
 }  // namespace
 
-std::optional<Remedy> remedy(const Scenario& scenario, const Reference& reference,
+std::vector<Remedy> remedies(const Scenario& scenario, const Reference& reference,
                              const Difference& difference, Diagnosis diagnosis) {
-  if (difference.place < 0) return std::nullopt;
+  std::vector<Remedy> out;
+  if (difference.place < 0) return out;
   // A repeat can be what overtakes.
   for (const Cause cause : {diagnosis.cause, Cause::no_inbox}) {
-    Surgeon surgeon(scenario, reference, difference.place);
-    std::vector<Document> routes = surgeon.operate({cause, diagnosis.place});
-    if (!std::ranges::equal(routes, scenario.routes, {}, &Document::text, &Document::text))
-      return Remedy{std::move(routes), surgeon.needs};
-    if (cause != Cause::unordered) break;
+    for (const Sends sends : {Sends::to_outbox, Sends::to_queue, Sends::stay}) {
+      Remedy one =
+          Surgeon(scenario, reference, difference.place, sends).operate({cause, diagnosis.place});
+      const auto is_same = [&](const std::vector<Document>& routes) {
+        return std::ranges::equal(one.routes, routes, {}, &Document::text, &Document::text);
+      };
+      if (!is_same(scenario.routes) && std::ranges::none_of(out, is_same, &Remedy::routes))
+        out.push_back(std::move(one));
+    }
+    if (!out.empty() || cause != Cause::unordered) break;
   }
-  return std::nullopt;
+  return out;
 }
 
 }  // namespace drom::prove

@@ -6,12 +6,14 @@
 namespace drom::prove {
 
 struct Remedy {
-  std::vector<Document> routes;  // those of the scenario, changed
-  std::string needs;             // what must hold for it, which no trial can show
+  std::vector<Document> routes;         // those of the scenario, changed
+  std::vector<std::string> needs = {};  // what must hold for it, which no trial can show
+  bool changes_ids = false;
+  std::set<std::string> enclosed = {};  // the routes that become one transaction
 };
 
-// nullopt if it knows no change.
-std::optional<Remedy> remedy(const Scenario& scenario, const Reference& reference,
+// The changes that it knows, the most thorough first.
+std::vector<Remedy> remedies(const Scenario& scenario, const Reference& reference,
                              const Difference& difference, Diagnosis diagnosis);
 
 }  // namespace drom::prove

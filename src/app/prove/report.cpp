@@ -15,7 +15,7 @@ constexpr std::array kAlwaysAssumed = {
     "each source delivers again until it is acknowledged, and each caller repeats until it has a final answer, unless the connector says otherwise",
     "each receiver drops a message whose id it has seen",
     "what the routes do without a fault is right; `drom test` checks that",
-    "one fault at a time, in one process on one thread; the replies to callers are not compared"};
+    "one fault at a time, in at most two processes of one thread each"};
 
 std::string indented(std::string_view text, size_t margin) {
   std::string out;
@@ -80,16 +80,17 @@ std::string finding_text(const Scenario& scenario, const Finding& finding) {
 }
 
 std::string tried_text(const Proof& proof) {
-  const auto count = [&](FaultKind kind) {
-    return proof.tried.contains(kind) ? proof.tried.at(kind) : 0;
+  using enum FaultKind;
+  const auto count = [&](auto... kinds) {
+    return ((proof.tried.contains(kinds) ? proof.tried.at(kinds) : 0) + ...);
   };
-  const size_t order = count(FaultKind::slow) + count(FaultKind::hiccup);
   std::string out;
-  for (const auto& [times, what] : {std::pair(count(FaultKind::kill), "kill"),
-                                    {count(FaultKind::lost_answer), "lost answer"},
-                                    {count(FaultKind::down), "outage"},
-                                    {count(FaultKind::twice), "duplicate"},
-                                    {order, "race"}})
+  for (const auto& [times, what] : {std::pair(count(kill, midnight), "kill"),
+                                    {count(lost_answer), "lost answer"},
+                                    {count(down, unavailable, throttled, timeout), "outage"},
+                                    {count(database_away, deadlock), "database error"},
+                                    {count(twice), "duplicate"},
+                                    {count(freeze, slow, hiccup), "race"}})
     if (times > 0) out += (out.empty() ? "" : ", ") + counted(static_cast<int64_t>(times), what);
   return !out.empty() ? out : proof.findings.empty() ? "nothing to try" : "no fault";
 }
@@ -125,6 +126,10 @@ Value proof_value(const Scenario& scenario, const Proof& proof) {
        {"findings", std::move(findings)},
        {"cure", std::move(cure)},
        {"cureNeeds", texts_value(proof.cure_needs)},
+       {"cureObjection", proof.cure.empty() && !proof.cure_objection.empty()
+                             ? Value(mask_secrets(proof.cure_objection))
+                             : Value()},
+       {"warnings", texts_value(proof.warnings)},
        {"notTried", texts_value(proof.not_tried)},
        {"timeline", texts_value(proof.timeline)}});
 }
@@ -161,13 +166,18 @@ std::string Report::add(const Scenario& scenario, const Proof& proof, double sec
   if (news && !proof.cure.empty())
     body += "cure, with which this proof finds nothing:\n" + indented(cure_text(proof), 2);
   if (news && proof.cure.empty() && proof.cure_sought)
-    body += "no cure was found that passes this proof\n";
+    body += "no cure was found that passes this proof" +
+            (proof.cure_objection.empty()
+                 ? ""
+                 : "; the usual one would " + mask_secrets(proof.cure_objection)) +
+            "\n";
+  for (const std::string& warning : proof.warnings) body += "warning: " + warning + "\n";
   if (proof.repeats > 0)
     body += "in " + counted(static_cast<int64_t>(proof.repeats), "trial") +
             " a send came again with the same id: at least once, as promised\n";
   if (proof.diverted > 0)
     body += "in " + counted(static_cast<int64_t>(proof.diverted), "trial") +
-            " an error handler or a compensation took over: checked only for stuck work\n";
+            " an error handler or a compensation took over, or the caller was refused\n";
   for (const std::string& line : proof.not_tried) body += "not tried: " + line + "\n";
   junit.output = tried_text(proof) + "\n" + body;
   const char* const verdict = proof.has_fault()        ? "FAIL"

@@ -69,11 +69,6 @@ uint32_t last_line(const YamlNode& node) {
   return out;
 }
 
-bool holds(const YamlNode& node, const Place& place) {
-  return node.where.file && *node.where.file == place.file && node.where.line <= place.line &&
-         place.line <= last_line(node);
-}
-
 // Finds the smallest runs of whole lines to replace.
 class Editor {
  public:
@@ -199,6 +194,11 @@ std::string to_yaml(const YamlNode& node) {
 
 RouteTrees::RouteTrees(const std::vector<Document>& documents) : documents_(documents) {
   for (const Document& document : documents) roots_.push_back(tree_of(document));
+}
+
+bool RouteTrees::holds(const YamlNode& node, const Place& place) {
+  return node.where.file && *node.where.file == place.file && node.where.line <= place.line &&
+         place.line <= last_line(node);
 }
 
 void RouteTrees::each(const std::function<void(YamlNode&)>& node) {

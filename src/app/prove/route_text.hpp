@@ -29,6 +29,7 @@ class RouteTrees {
     YamlNode& item() const { return list->items[index]; }
     YamlNode& options() const { return item().entries.front().value; }
   };
+  static bool holds(const YamlNode& node, const Place& place);
   // Empty or null if the files do not have it, as for a route that `rest` makes.
   std::optional<Step> step_at(const Place& place);
   YamlNode* source_at(const Place& route);  // the value of `from`

@@ -21,13 +21,15 @@ constexpr unsigned kLifeSecondsMax = 300;
 volatile std::sig_atomic_t stop_signal = 0;
 
 struct Child {
-  enum class Phase : uint8_t { first, restarted, cleaning };
+  enum class Phase : uint8_t { first, restarted, second, cleaning };
   size_t index = 0;
   Phase phase = Phase::first;
   TrialResult result = {};
+  pid_t frozen = 0;  // the first process, while the second runs
 };
 
-pid_t spawn(const Trial& trial, Child::Phase phase) {
+pid_t spawn(Trial trial, Child::Phase phase) {
+  trial.is_second = phase == Child::Phase::second;
   std::fflush(nullptr);
   const pid_t pid = ::fork();
   if (pid != 0) return pid;
@@ -56,18 +58,25 @@ std::string trouble_of(const std::vector<Event>& events, int status) {
   return std::string("a trial has ended by a signal: ") + ::strsignal(WTERMSIG(status));
 }
 
-// False if the trial is over.
+// A user can stop a process too.
+bool is_frozen(const Child& child, const Trial& trial) {
+  return trial.fault.kind == FaultKind::freeze && child.phase == Child::Phase::first &&
+         has(read_journal(trial.journal()), Event::Kind::fault);
+}
+
+// False if no further process is to start.
 bool advance(Child& child, const Trial& trial, int status) {
   if (child.phase == Child::Phase::cleaning) return false;
   child.result.events = read_journal(trial.journal());
   const std::vector<Event>& events = child.result.events;
   if (child.phase == Child::Phase::first && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL &&
-      trial.fault.kind == FaultKind::kill && has(events, Event::Kind::fault) && stop_signal == 0) {
+      kills(trial.fault.kind) && has(events, Event::Kind::fault) && stop_signal == 0) {
     child.phase = Child::Phase::restarted;
     return true;
   }
   if (!events.empty() && events.back().kind == Event::Kind::start_failed && stop_signal == 0)
     return true;
+  if (child.phase == Child::Phase::second) return false;
   child.result.trouble = trouble_of(events, status);
   child.phase = Child::Phase::cleaning;
   return has(events, Event::Kind::database);
@@ -92,6 +101,9 @@ void Runner::run(std::vector<Trial> trials, const Ended& ended) {
     const pid_t pid = spawn(trials[child.index], child.phase);
     if (pid > 0) return void(children.emplace(pid, std::move(child)));
     goes_on = ended(child.index, {{}, std::string("cannot fork: ") + std::strerror(errno)});
+    if (child.frozen == 0) return;
+    ::kill(child.frozen, SIGKILL);
+    ::waitpid(child.frozen, nullptr, 0);
   };
   for (size_t next = 0;;) {
     if (goes_on && stop_signal == 0 && next < trials.size() && children.size() < jobs_) {
@@ -109,11 +121,20 @@ void Runner::run(std::vector<Trial> trials, const Ended& ended) {
     for (const auto& [pid, child] : children)
       if (stop_signal != 0 && child.phase != Child::Phase::cleaning) ::kill(pid, SIGKILL);
     int status = 0;
-    auto done = children.extract(::wait(&status));
-    if (!done) continue;
-    Child& child = done.mapped();
-    if (advance(child, trials[child.index], status)) {
+    const pid_t pid = ::waitpid(-1, &status, WUNTRACED);
+    if (!children.contains(pid) ||
+        (WIFSTOPPED(status) && !is_frozen(children[pid], trials[children[pid].index])))
+      continue;
+    Child child = std::move(children.extract(pid).mapped());
+    if (WIFSTOPPED(status))
+      child = {.index = child.index, .phase = Child::Phase::second, .frozen = pid};
+    if (WIFSTOPPED(status) || advance(child, trials[child.index], status)) {
       start(std::move(child));
+      continue;
+    }
+    if (child.frozen != 0) {
+      children[child.frozen] = {child.index, Child::Phase::restarted};
+      ::kill(child.frozen, SIGCONT);
       continue;
     }
     std::error_code ignored;

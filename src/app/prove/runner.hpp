@@ -1,4 +1,4 @@
-// Runs trials in child processes, and starts a killed one again. The children are forks of this
+// Runs trials in child processes, and starts another for a killed or frozen one. The children are forks of this
 // process, which must have one thread: no option or variable of the program can arm a fault.
 #pragma once
 

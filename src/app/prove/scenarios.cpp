@@ -136,7 +136,11 @@ std::vector<Scenario> scenarios_of_tests(const std::string& path, const std::str
     for (const YamlEntry& entry : entries(test.find("mocks")))
       one.mocks.push_back(file.read_mock(entry));
     read_acceptances(test.find("accept"), file, one);
-    if (const YamlNode* const steps = test.find("do"))
+    const YamlNode* const steps = test.find("do");
+    const auto expects = [](const YamlNode& node) { return node.find("expect") != nullptr; };
+    if (expects(test) || (steps && std::ranges::any_of(steps->items, expects)))
+      one.expects = static_cast<size_t>(&test - file.tests().data());
+    if (steps)
       for (const YamlNode& step : steps->items) add_step(step, file, one);
   }
   return out;

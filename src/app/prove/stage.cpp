@@ -1,15 +1,65 @@
 #include "app/prove/stage.hpp"
 
+#include <unistd.h>
+
 #include <filesystem>
 
 #include "app/prove/scratch_server.hpp"
 #include "drom/rt/unit_of_work.hpp"
+#include "drom/sql/database.hpp"
 #include "engine/endpoint_options.hpp"
 #include "model/attachment.hpp"
+#include "rt/failpoint.hpp"
 #include "spi/capabilities.hpp"
+#include "spi/places.hpp"
 #include "spi/replaced_component.hpp"
+#include "spi/step_support.hpp"
 
 namespace drom::prove {
+namespace {
+
+constexpr unsigned kLockWaitSeconds = 2;
+
+// lint: allow(global) the hook of the failpoints is a plain function
+Stage* the_stage = nullptr;
+
+std::vector<Described::Option> written_options(const ComponentInfo& component, const Config& config,
+                                               BuildContext& context) {
+  std::vector<Described::Option> out;
+  for (const auto& [name, text] : config.extra()) out.push_back({name, text, nullptr});
+  for (const OptionSpec& option : component.spec().options) {
+    const std::string& name = option.name;
+    if (!config.given(name)) continue;
+    const bool evaluated =
+        option.type == OptionType::expression || option.type == OptionType::predicate;
+    Described::Option& one =
+        out.emplace_back(Described::Option{name, {}, nullptr, name == component.cure.id_option});
+    if (evaluated)
+      one.expression = config.expression(name);
+    else if (option.type != OptionType::list)
+      one.text = config.text(name);
+    else
+      for (const std::string& item : config.list(name)) one.text += item + ",";
+    if (one.text.find("${") != std::string::npos && !config.is_data(name))
+      one.expression = compile_template(one.text, config.where(name), context);
+  }
+  return out;
+}
+
+// It needs no model.
+bool is_local(const ComponentInfo& component, BuildContext& context) {
+  return component.stays_in_process() ||
+         (context.registry().find<LocalComponent>(component.scheme) &&
+          !is_replaced(context.registry(), component.scheme));
+}
+
+}  // namespace
+
+void Stage::limit_lock_waits() { ::alarm(kLockWaitSeconds); }
+
+void Stage::ring_sources() {
+  for (const auto& [route, source] : sources) source.consumer->ring();
+}
 
 Stage::Stage(World& outside) : world(outside) {}
 
@@ -33,25 +83,32 @@ std::unique_ptr<Endpoint> Stage::replace(std::unique_ptr<Endpoint> real,
                                          const ComponentInfo& component, const Config& config,
                                          BuildContext& context) {
   const auto* const declared = interface_of<Modelled>(*real);
+  const bool local = is_local(component, context);
+  if (local && world.trial.only_tests) return real;
+  const Probe* const computing = Places::of(context).computing;
+  const StepPlace* const computed = computing ? &computing->place : nullptr;
   const ConfigSpec spec = component.spec();
   const std::optional<MockScript> mock =
       mock_of(text_test::spellings_of(*real, component, config), context);
-  const bool local =
-      component.stays_in_process() || (context.registry().find<LocalComponent>(component.scheme) &&
-                                       !is_replaced(context.registry(), component.scheme));
   if (local && !declared && !component.stands_in && !mock) {
     const bool stores = !component.stays_in_process() || interface_of<StoredSource>(*real);
     if (!stores) return real;
     const std::string path = component.path_is_code ? path_option(spec) : "";
-    return watched(std::move(real), path.empty() ? "" : config.text(path), *this, context);
+    return watched(std::move(real), path.empty() ? "" : config.text(path), computed, *this,
+                   context);
   }
+  MockScript script = mock.value_or(MockScript());
+  if (!mock) script.name = real->uri();
   Described described{real->uri(),
                       component.scheme,
                       declared ? declared->conduct() : Conduct(),
                       component.message_id_headers,
-                      {mock.value_or(MockScript()), component, config}};
+                      {std::move(script), component, config}};
   described.ticks = !declared && !spec.produces;
   described.takes_any = local;
+  described.computed = computed;
+  if (world.trial.scenario->probing)
+    described.options = written_options(component, config, context);
   if (component.stands_in) described.conduct.channel = described.uri;
   return modelled(std::move(real), std::move(described), *this, context);
 }
@@ -80,10 +137,11 @@ std::shared_ptr<Stage::Writes> Stage::writes_of(const void* unit) const {
 
 bool Stage::has_written(const UnitOfWork& unit) const { return writes_of(&unit) != nullptr; }
 
-void Stage::write_in(UnitOfWork& unit, const StepPlace* place, Event write) {
+void Stage::write_in(UnitOfWork& unit, const StepPlace* place, std::string data_source,
+                     Event write) {
   std::shared_ptr<Writes> writes = writes_of(&unit);
   if (!writes) {
-    units_[&unit] = writes = std::make_shared<Writes>(Writes{place, {}});
+    units_[&unit] = writes = std::make_shared<Writes>(Writes{place, std::move(data_source)});
     for (const StepPlace* outer = place; outer; outer = outer->parent)
       if (outer->traits.opens_unit) writes->place = outer;
     unit.on_commit([writes] {});  // so they end with the unit, and with its rollback
@@ -91,22 +149,39 @@ void Stage::write_in(UnitOfWork& unit, const StepPlace* place, Event write) {
   writes->events.push_back(std::move(write));
 }
 
+void Stage::take_failpoints() {
+  the_stage = this;
+  // Worker threads pass other failpoints, for which the stage reads nothing.
+  failpoint_hook() = [](const char* name, const void* subject) {
+    return subject && the_stage->at_failpoint(name, subject);
+  };
+}
+
 bool Stage::at_failpoint(std::string_view name, const void* subject) {
+  if (name.starts_with("sql.")) {
+    if (world.trial.is_second) limit_lock_waits();
+    const std::string& source = static_cast<const sql::Database*>(subject)->name();
+    return name == "sql.away" ? world.is_away(source) : world.deadlocks(source);
+  }
   if (name == "reach_out") {
     world.assume(*static_cast<const std::string*>(subject) +
                  " cannot be reached: only endpoints have models, and beans have none");
     return true;
   }
-  if (name == "saga.before_call") world.pass(kBeforeStep, static_cast<const StepPlace*>(subject));
-  if (name == "saga.after_call") world.pass(kAfterStep, static_cast<const StepPlace*>(subject));
+  if (name == "saga.before_call") world.pass({kBeforeStep, static_cast<const StepPlace*>(subject)});
+  if (name == "saga.after_call") world.pass({kAfterStep, static_cast<const StepPlace*>(subject)});
   if (!name.starts_with("uow.")) return false;
   const std::shared_ptr<Writes> writes = writes_of(subject);
   const StepPlace* const place = writes ? writes->place : nullptr;
-  if (name == "uow.before_commit") return world.pass(kBeforeCommit, place) != FaultKind::none;
+  if (name == "uow.before_commit") {
+    world.pass(
+        {.name = kBeforeCommit, .place = place, .data_source = writes ? writes->data_source : ""});
+    return false;
+  }
   if (writes)
     for (Event& write : std::exchange(writes->events, {})) world.record(std::move(write));
   units_.erase(subject);
-  return world.pass(kAfterCommit, place) == FaultKind::lost_answer;
+  return world.pass({kAfterCommit, place}) == FaultKind::lost_answer;
 }
 
 const StepPlace* Stage::route_place(std::string_view route) const {
@@ -116,7 +191,9 @@ const StepPlace* Stage::route_place(std::string_view route) const {
 }
 
 // A send from an outbox or a saga does not run under the name of its step.
-const StepPlace* Stage::send_place(const std::string& uri, const Scope& scope) const {
+const StepPlace* Stage::send_place(const std::string& uri, const Scope& scope,
+                                   const StepPlace* computed) const {
+  if (computed) return computed;
   const StepPlace* best = nullptr;
   int best_score = 0;
   for (const StepPlace& place : board->places()) {
@@ -131,6 +208,8 @@ const StepPlace* Stage::send_place(const std::string& uri, const Scope& scope) c
 }
 
 Letter& Stage::queue(const std::string& route, Message message, std::string key, int64_t step) {
+  const bool probes = world.trial.scenario->probing && step >= 0;
+  if (probes) message.headers.set("X-Drom-Prove", "a header of the sender");
   const auto source = sources.find(route);
   if (source == sources.end()) return world.queue("", std::move(message), std::move(key), step);
   const Described& from = source->second.endpoint;
@@ -148,6 +227,7 @@ Letter& Stage::queue(const std::string& route, Message message, std::string key,
   for (const std::string& name : from.id_headers) fill(name, number);
   if (const Value* const given = headers.find(from.conduct.key_header); given && key.empty())
     key = given->to_text();
+  if (probes && key.empty() && !from.conduct.key_header.empty()) key = kMadeUpKey;
   if (!key.empty()) fill(from.conduct.key_header, key);
   if (from.conduct.keyed_calls && !headers.find("Idempotency-Key")) {
     world.assume("the caller of " + from.uri + " sends an Idempotency-Key, and repeats it");
@@ -159,6 +239,7 @@ Letter& Stage::queue(const std::string& route, Message message, std::string key,
 }
 
 void Stage::note_failure(const Letter& letter, const Error& error) {
+  if (letter.state == Input::State::acknowledged) return;
   const StepPlace* at = nullptr;
   for (const StepPlace& place : board->places())
     if (error.where == place.route + "/" + place.id) at = &place;
@@ -169,8 +250,20 @@ void Stage::note_failure(const Letter& letter, const Error& error) {
                 .flag = letter.state == Input::State::given_up});
 }
 
+void Stage::note_answer(const Letter& letter, const StepPlace* place, const Exchange& ended,
+                        int status) {
+  if (letter.settled()) return;  // the caller has the answer of another process
+  world.record({.kind = Event::Kind::answered,
+                .place = index_of(place),
+                .number = letter.number,
+                .body = ended.failed() ? "" : ended.message.body.to_text(),
+                .flag = ended.handled,
+                .data = status});
+}
+
 async<> Stage::acknowledge(Letter& letter, const StepPlace* place, const Exchange* ended) {
-  co_await world.approach(kBeforeAck, place);
+  if (letter.settled()) co_return;  // by another process, so a broker refuses its transaction
+  co_await world.approach({kBeforeAck, place});
   if (world.misses_acknowledgement()) {
     letter.state = Input::State::waiting;
     co_return;
@@ -178,7 +271,7 @@ async<> Stage::acknowledge(Letter& letter, const StepPlace* place, const Exchang
   if (const auto joined = ended ? attached<JoinedSends>(*ended) : nullptr)
     for (const auto& effect : joined->effects) effect();
   world.acknowledge(letter);
-  world.pass(kAfterAck, place);
+  world.pass({kAfterAck, place});
 }
 
 }  // namespace drom::prove

@@ -15,8 +15,16 @@ struct Described {
   Conduct conduct;
   std::vector<std::string> id_headers;
   text_test::MockReply reply;
-  bool ticks = false;      // it is a source of nothing but the time
-  bool takes_any = false;  // a mock or stub, whose real receiver is unknown
+  bool ticks = false;                   // it is a source of nothing but the time
+  bool takes_any = false;               // a mock or stub, whose real receiver is unknown
+  const StepPlace* computed = nullptr;  // the send that has computed it
+  // While probing: the options that are written, each with what evaluates it, or null.
+  struct Option {
+    std::string name, text;
+    ExpressionPtr expression;
+    bool is_id = false;
+  };
+  std::vector<Option> options = {};
 };
 
 class Stage final : public Rehearsal {
@@ -38,18 +46,24 @@ class Stage final : public Rehearsal {
   std::optional<Result<std::string>> server(const std::string& data_source,
                                             std::string_view kind) override;
 
-  // For the hook of the failpoints.
-  bool at_failpoint(std::string_view name, const void* subject);
+  // For the rest of the process's life.
+  void take_failpoints();
+  void ring_sources();
+  // The second process can wait for a lock of the frozen one, so it ends unless this is called again soon.
+  static void limit_lock_waits();
 
   const StepPlace* route_place(std::string_view route) const;
-  const StepPlace* send_place(const std::string& uri, const Scope& scope) const;
+  // `computed` is the place that has computed the endpoint, if any.
+  const StepPlace* send_place(const std::string& uri, const Scope& scope,
+                              const StepPlace* computed) const;
   // Gives a message to the source of `route`, or keeps it for a call. Sets the source's headers.
   Letter& queue(const std::string& route, Message message, std::string key, int64_t step);
   // Passes the boundaries of an acknowledgement. The state of `letter` tells if it comes again.
   async<> acknowledge(Letter& letter, const StepPlace* place, const Exchange* ended);
   void note_failure(const Letter& letter, const Error& error);
+  void note_answer(const Letter& letter, const StepPlace* place, const Exchange& ended, int status);
   // Records the write when its transaction has committed.
-  void write_in(UnitOfWork& unit, const StepPlace* place, Event write);
+  void write_in(UnitOfWork& unit, const StepPlace* place, std::string data_source, Event write);
   bool has_written(const UnitOfWork& unit) const;
 
   World& world;
@@ -59,8 +73,10 @@ class Stage final : public Rehearsal {
  private:
   struct Writes {
     const StepPlace* place = nullptr;
-    std::vector<Event> events;
+    std::string data_source;
+    std::vector<Event> events = {};
   };
+  bool at_failpoint(std::string_view name, const void* subject);
   std::optional<MockScript> mock_of(const std::vector<std::string>& spellings,
                                     BuildContext& context) const;
   std::shared_ptr<Writes> writes_of(const void* unit) const;
@@ -84,6 +100,6 @@ std::unique_ptr<Endpoint> modelled(std::unique_ptr<Endpoint> real, Described des
                                    Stage& stage, BuildContext& context);
 // `statement` is the code in its URI, if it has any.
 std::unique_ptr<Endpoint> watched(std::unique_ptr<Endpoint> real, std::string statement,
-                                  Stage& stage, BuildContext& context);
+                                  const StepPlace* computed, Stage& stage, BuildContext& context);
 
 }  // namespace drom::prove

@@ -34,6 +34,13 @@ struct Acceptance {
   std::string because;
 };
 
+// A run that shows what routes do, to compare them with their cure. Messages have a key and a further
+// header, services answer with other values than they get, and stores deliver late.
+struct Probing {
+  std::string refuses = {};  // a target, or none
+  size_t call = 0;           // which of its different calls, from 0
+};
+
 struct Scenario {
   std::string file, name;
   std::string command = {};  // the arguments of `drom prove` that name it
@@ -47,13 +54,33 @@ struct Scenario {
   std::vector<Acceptance> accepted = {};
   std::vector<std::string> scratch_urls = {};
   std::vector<std::string> engine_tables = {};  // the beginnings of their names
+  std::optional<size_t> expects = {};           // the number of its test, if that has an `expect`
+  std::optional<Probing> probing = {};
 };
 
-enum class FaultKind : uint8_t { none, kill, lost_answer, down, twice, slow, hiccup };
+// A proof tries them in this order.
+enum class FaultKind : uint8_t {
+  none,
+  kill,
+  lost_answer,
+  down,
+  twice,
+  unavailable,  // 503, from all of the service
+  throttled,    // 429
+  timeout,
+  database_away,
+  deadlock,
+  freeze,    // a second process takes the message over, and then the first goes on
+  midnight,  // a kill, after which the second, the minute and the day are others
+  slow,
+  hiccup,
+};
+inline bool kills(FaultKind kind) { return kind == FaultKind::kill || kind == FaultKind::midnight; }
 
 struct Fault {
   FaultKind kind = FaultKind::none;
   std::string point = {};  // "after-send:orders.yaml:31#1"
+  milliseconds at{0};      // when the run without a fault gets there
 
   std::string text() const;  // "kill:after-send:orders.yaml:31#1"
 };
@@ -75,11 +102,15 @@ struct Trial {
       false;  // it has another clock and other generated ids, to show what depends on them
   std::string folder = {};
   uint64_t seed = 1;
+  bool is_second = false;   // the process that runs while the first is frozen
+  bool only_tests = false;  // it runs as in `drom test`, and checks `expect`
 
   std::string journal() const { return folder + "/journal"; }
 };
 
 inline constexpr milliseconds kOutage{30'000};
 inline constexpr milliseconds kSlowCall{3'000};
+// Of the messages that have none, at a source that keeps the order of a key.
+inline constexpr std::string_view kMadeUpKey = "key-1";
 
 }  // namespace drom::prove

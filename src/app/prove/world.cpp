@@ -8,6 +8,7 @@
 #include "base/base64.hpp"
 #include "base/utf8.hpp"
 #include "config/secrets.hpp"
+#include "drom/rt/unit_of_work.hpp"
 
 namespace drom::prove {
 namespace {
@@ -25,7 +26,9 @@ constexpr size_t kLettersMax = 10'000;
 }  // namespace
 
 std::string Fault::text() const {
-  constexpr std::array kNames = {"none", "kill", "lost-answer", "down", "twice", "slow", "hiccup"};
+  constexpr std::array kNames = {"none",   "kill",     "lost-answer", "down",          "twice",
+                                 "503",    "429",      "timeout",     "database-away", "deadlock",
+                                 "freeze", "midnight", "slow",        "hiccup"};
   return kNames.at(static_cast<size_t>(kind)) + (point.empty() ? "" : ":" + point);
 }
 
@@ -36,13 +39,15 @@ const Location& location_of(const StepPlace& place) {
 
 Error lost_answer() { return {ErrorKind::timeout, "the answer is lost (drom prove)"}; }
 
+Error refused_call() { return {ErrorKind::rejected, "the call is refused (drom prove)"}; }
+
 World::World(const Trial& of) : trial(of), journal_(of.journal()) {
   for (const Event& event : read_journal(of.journal())) apply(event);
   restarted = struck_;
   if (restarted && !skips_init) record({.kind = Kind::restart});
 }
 
-void World::start_clock(Clock& clock, milliseconds first) {
+void World::start_clock(ManualClock& clock, milliseconds first) {
   clock_ = &clock;
   first_ = first;
 }
@@ -64,13 +69,14 @@ void World::record(Event event) {
   if (event.kind != Kind::queued && event.kind != Kind::database)
     for (std::string* const text : {&event.what, &event.target}) disguise(*text);
   if (event.kind == Kind::fact) event.body = mask_secrets(mask(event.body));
-  if (event.kind == Kind::failed || event.kind == Kind::logged)
+  if (event.kind == Kind::failed || event.kind == Kind::logged || event.kind == Kind::unmet)
     event.what = mask_secrets(event.what);
   journal_.append(event);
   apply(event);
 }
 
 void World::apply(const Event& event) {
+  ++known_;
   last_event = event.at;
   switch (event.kind) {
     case Kind::fault: struck_ = true; break;
@@ -117,14 +123,14 @@ void World::assume(const std::string& text) {
 }
 
 void World::give_up(std::string why) {
-  record({.kind = Kind::trouble, .what = std::move(why)});
+  if (!trial.is_second) record({.kind = Kind::trouble, .what = std::move(why)});
   ::_exit(0);
 }
 
-FaultKind World::arrive(std::string_view boundary, const StepPlace* place,
-                        const std::string& target) {
+FaultKind World::arrive(const Boundary& boundary) {
   if (calm || struck_) return FaultKind::none;
-  std::string name = std::string(boundary) + ":";
+  const StepPlace* const place = boundary.place;
+  std::string name = std::string(boundary.name) + ":";
   if (const Location* const where = place ? &location_of(*place) : nullptr; where && where->file)
     name +=
         std::filesystem::path(*where->file).filename().string() + ":" + std::to_string(where->line);
@@ -132,39 +138,91 @@ FaultKind World::arrive(std::string_view boundary, const StepPlace* place,
     name += "store";
   name += "#" + std::to_string(++occurrences_[name]);
   const bool strikes = name == trial.fault.point;
+  const bool in_transaction = boundary.unit && !boundary.unit->joined(nullptr, {});
   if (strikes || !trial.baseline)
     record({.kind = strikes ? Kind::fault : Kind::point,
             .place = index_of(place),
-            .what = std::string(boundary),
-            .target = target,
-            .body = std::move(name)});
-  return strikes ? trial.fault.kind : FaultKind::none;
+            .number = static_cast<int64_t>(boundary.failing),
+            .what = std::string(boundary.name),
+            .target = boundary.target,
+            .body = std::move(name),
+            .key = boundary.data_source,
+            .flag = in_transaction && databases.empty()});  // SQLite has one writer
+  if (!strikes) return FaultKind::none;
+  using enum FaultKind;
+  const FaultKind kind = trial.fault.kind;
+  if (kind == database_away || kind == deadlock)
+    down_ = boundary.data_source;
+  else if (kind == unavailable && !boundary.service.empty())
+    down_ = boundary.service;
+  else
+    down_ = boundary.target;
+  if (kind >= down && kind <= deadlock && kind != twice) down_until_ = now() + kOutage;
+  return kind;
 }
 
-FaultKind World::pass(std::string_view boundary, const StepPlace* place,
-                      const std::string& target) {
-  const FaultKind fault = arrive(boundary, place, target);
-  if (fault == FaultKind::kill) die();
+FaultKind World::pass(const Boundary& boundary) {
+  const FaultKind fault = arrive(boundary);
+  if (kills(fault)) die();
   return fault;
 }
 
-async<std::optional<Error>> World::approach(std::string_view boundary, const StepPlace* place,
-                                            std::string target) {
-  const FaultKind fault = arrive(boundary, place, target);
-  if (fault == FaultKind::kill) {
+async<std::optional<Error>> World::approach(Boundary boundary) {
+  const FaultKind fault = arrive(boundary);
+  if (kills(fault) || fault == FaultKind::freeze) {
     co_await clock_->sleep(kHeadStart);
-    record({.kind = Kind::logged});  // the time of the kill
-    die();
+    record({.kind = Kind::logged});  // the time of it
+    kills(fault) ? die() : freeze();
   }
   if (fault == FaultKind::slow) co_await clock_->sleep(kSlowCall);
   misses_ = fault == FaultKind::twice;
-  if (fault == FaultKind::down) {
-    down_ = target;
-    down_until_ = now() + kOutage;
+  const std::string& target = boundary.target;
+  const bool is_down =
+      now() < down_until_ && !down_.empty() && (down_ == target || down_ == boundary.service);
+  if (!is_down && fault != FaultKind::hiccup) co_return std::nullopt;
+  Error out(ErrorKind::not_connected, target + " is down (drom prove)");
+  switch (trial.fault.kind) {
+    case FaultKind::unavailable: out.status = 503; break;
+    case FaultKind::throttled: out.status = 429; break;
+    case FaultKind::timeout:
+      co_await clock_->sleep(std::min(boundary.timeout, down_until_ - now()));
+      out = Error(ErrorKind::timeout, target + " has not answered in time (drom prove)");
+      break;
+    default: break;
   }
-  if (fault != FaultKind::hiccup && (target != down_ || now() >= down_until_))
-    co_return std::nullopt;
-  co_return Error(ErrorKind::not_connected, target + " is down (drom prove)");
+  co_return out;
+}
+
+// The runner starts the second process, and wakes this one when that has ended.
+void World::freeze() {
+  ::kill(::getpid(), SIGSTOP);
+  const std::vector<Event> events = read_journal(trial.journal());
+  while (known_ < events.size()) apply(events[known_]);
+  clock_->advance(std::max(last_event - now(), milliseconds(0)));
+  thawed();
+}
+
+bool World::fails(const std::string& data_source) const {
+  return !runs_own_sql && now() < down_until_ && (down_.empty() || down_ == data_source);
+}
+
+bool World::is_away(const std::string& data_source) const {
+  return trial.fault.kind == FaultKind::database_away && fails(data_source);
+}
+
+bool World::deadlocks(const std::string& data_source) {
+  if (trial.fault.kind != FaultKind::deadlock || !fails(data_source)) return false;
+  down_until_ = {};
+  return true;
+}
+
+bool World::refuses(std::string target, const std::string& call) {
+  const std::optional<Probing>& probing = trial.scenario->probing;
+  if (!probing) return false;
+  disguise(target);
+  if (target != probing->refuses) return false;
+  if (std::ranges::count(probed_calls_, call) == 0) probed_calls_.push_back(call);
+  return probing->call < probed_calls_.size() && probed_calls_[probing->call] == call;
 }
 
 std::optional<Error> World::refusal(const MockScript& mock, const std::string& target,

@@ -8,6 +8,7 @@
 #include "app/prove/journal.hpp"
 #include "app/prove/model.hpp"
 #include "app/prove/trial.hpp"
+#include "drom/rt/manual_clock.hpp"
 #include "spi/observer.hpp"
 
 namespace drom::prove {
@@ -23,7 +24,20 @@ inline constexpr std::string_view kBeforeSend = "before-send", kAfterSend = "aft
                                   kBeforeWrite = "before-write", kBeforeCommit = "before-commit",
                                   kAfterCommit = "after-commit", kBeforeAck = "before-ack",
                                   kAfterAck = "after-ack", kBeforeStep = "before-saga-step",
-                                  kAfterStep = "after-saga-step";
+                                  kAfterStep = "after-saga-step", kBeforeRead = "before-read",
+                                  kBeforeRoute = "before-route";
+
+// Where an exchange is about to have an effect, or has had one.
+struct Boundary {
+  std::string_view name = {};
+  const StepPlace* place = nullptr;
+  std::string target = {};
+  std::string service = {};      // the host and port of the target, if it has them
+  std::string data_source = {};  // empty: a fault of the database strikes all
+  Failing failing = Failing::no_further;
+  const UnitOfWork* unit = nullptr;
+  milliseconds timeout = milliseconds::max();  // of the call
+};
 
 class World {
  public:
@@ -36,15 +50,19 @@ class World {
   // Ends the process.
   [[noreturn]] void give_up(std::string why);
   // `first` is the time of the clock at the beginning of the trial.
-  void start_clock(Clock& clock, milliseconds first);
+  void start_clock(ManualClock& clock, milliseconds first);
   milliseconds now() const;
 
-  // The exchange passes a boundary; `place` may be null. A kill does not return.
-  FaultKind pass(std::string_view boundary, const StepPlace* place, const std::string& target = {});
-  // The same, and it waits where the fault is a slow call or a kill. The result is the error of a
-  // target that is down.
-  async<std::optional<Error>> approach(std::string_view boundary, const StepPlace* place,
-                                       std::string target = {});
+  // The exchange passes a boundary. A kill does not return.
+  FaultKind pass(const Boundary& boundary);
+  // The same, and it waits where the fault takes time. The result is the error of a target that is
+  // down.
+  async<std::optional<Error>> approach(Boundary boundary);
+  // For the failpoints of the databases.
+  bool is_away(const std::string& data_source) const;
+  bool deadlocks(const std::string& data_source);
+  // True if this is the call that the run probes the refusal of.
+  bool refuses(std::string target, const std::string& call);
   // True, once, if the fault makes the source miss the acknowledgement that has just been approached.
   bool misses_acknowledgement() { return std::exchange(misses_, false); }
   // The error with which the test's mock refuses this call.
@@ -62,6 +80,8 @@ class World {
   bool skips_init = false;
   std::function<std::string(std::string)> mask = std::identity();  // the secrets of properties
   bool calm = false;                                               // no boundaries count
+  bool runs_own_sql = false;                                       // which meets no fault
+  std::function<void()> thawed;                                    // called after a freeze
   size_t steps_done = 0;
   milliseconds step_ended{0};
   milliseconds last_event{0};  // of all processes; the clock of a successor begins here
@@ -72,17 +92,21 @@ class World {
 
  private:
   void apply(const Event& event);
-  FaultKind arrive(std::string_view boundary, const StepPlace* place, const std::string& target);
+  FaultKind arrive(const Boundary& boundary);
+  void freeze();
+  bool fails(const std::string& data_source) const;
 
   Journal journal_;
-  Clock* clock_ = nullptr;  // null before the engine is made
+  size_t known_ = 0;              // events
+  ManualClock* clock_ = nullptr;  // null before the engine is made
   milliseconds first_{0};
   std::map<std::string, size_t> occurrences_;
   std::map<int64_t, Letter*> of_step_;
   std::set<std::string> assumed_;
   std::map<std::string, size_t> refused_by_mock_;
   std::map<std::pair<std::string, std::string>, size_t> refused_here_;
-  std::string down_;
+  std::vector<std::string> probed_calls_;
+  std::string down_;  // a target, service or data source
   milliseconds down_until_{0};
   bool struck_ = false;
   bool misses_ = false;
@@ -94,5 +118,6 @@ inline int64_t index_of(const StepPlace* place) {
 // A send stands where its step begins.
 const Location& location_of(const StepPlace& place);
 Error lost_answer();
+Error refused_call();
 
 }  // namespace drom::prove

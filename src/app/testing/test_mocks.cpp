@@ -84,7 +84,11 @@ TestMocks::Entry TestMocks::read(const YamlEntry& written, MockScript script,
 std::unique_ptr<Endpoint> TestMocks::replace(std::unique_ptr<Endpoint> real,
                                              const ComponentInfo& component, const Config& config,
                                              BuildContext& context) {
-  if (entries_.empty()) return real;
+  const auto unmocked = [&] {
+    return outside ? outside->replace(std::move(real), component, config, context)
+                   : std::move(real);
+  };
+  if (entries_.empty()) return unmocked();
   endpoints_.insert(comparable_uri(real->uri()));
   const std::vector<std::string> spellings = spellings_of(*real, component, config);
   std::vector<const Entry*> matching;
@@ -94,7 +98,7 @@ std::unique_ptr<Endpoint> TestMocks::replace(std::unique_ptr<Endpoint> real,
     entry.found = true;
     matching.push_back(&entry);
   }
-  if (std::ranges::none_of(matching, &Entry::by_uri)) return real;
+  if (std::ranges::none_of(matching, &Entry::by_uri)) return unmocked();
   // The behaviour is that of an entry of `mocks`, and of one without a star if there is one.
   std::ranges::sort(matching, {}, [](const Entry* entry) {
     return std::tuple(!entry->scripted, entry->script.name.find('*') != std::string::npos, entry);

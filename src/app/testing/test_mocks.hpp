@@ -21,6 +21,14 @@ class TestMocks final : public Rehearsal {
 
   std::unique_ptr<Endpoint> replace(std::unique_ptr<Endpoint> real, const ComponentInfo& component,
                                     const Config& config, BuildContext& context) override;
+  std::string path(const std::string& written) override {
+    return outside ? outside->path(written) : written;
+  }
+  bool confines() const override { return outside && outside->confines(); }
+  std::optional<Result<std::string>> server(const std::string& data_source,
+                                            std::string_view kind) override {
+    return outside ? outside->server(data_source, kind) : std::nullopt;
+  }
 
   // After the build: the keys such as `direct:a` for which a route has `mock:direct:a`.
   std::set<std::string> names_like_uris() const;
@@ -33,6 +41,8 @@ class TestMocks final : public Rehearsal {
   std::vector<std::string> unmet() const;
   // After the test. A mock that nothing can reach is a problem; a doubt is a note.
   void judge(std::vector<std::string>& problems, std::vector<std::string>& notes) const;
+
+  Rehearsal* outside = nullptr;  // replaces what no mock does
 
  private:
   struct Entry {

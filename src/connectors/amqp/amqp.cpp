@@ -139,7 +139,8 @@ void register_amqp_connector(Registry& registry) {
                              .spec = jms::endpoint_spec,
                              .make = jms::make_amqp,
                              .aliases = {"jms", "activemq", "activemq6", "sjms", "sjms2"},
-                             .message_id_headers = {"JMSMessageID"}});
+                             .message_id_headers = {"JMSMessageID"},
+                             .cure = {.risky_options = {"concurrentConsumers"}}});
 }
 
 }  // namespace drom

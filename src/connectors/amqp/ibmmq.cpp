@@ -141,7 +141,8 @@ ComponentInfo ibmmq_component() {
   return {.scheme = "ibmmq",
           .spec = ibmmq_spec,
           .make = make_ibmmq,
-          .message_id_headers = {"JMSMessageID"}};
+          .message_id_headers = {"JMSMessageID"},
+          .cure = {.risky_options = {"concurrentConsumers"}}};
 }
 
 }  // namespace drom::jms

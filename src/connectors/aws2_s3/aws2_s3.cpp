@@ -60,6 +60,7 @@ class BucketEndpoint final : public Endpoint,
         out.effect = SendEffect::each_time;
     if (is("putObject")) out.channel = "s3:" + bucket_->name() + "/" + folder();
     out.key_header = dialect_.header("MessageKey");
+    out.obeyed_headers = {std::string(dialect_.key_header)};
     return out;
   }
 

@@ -138,7 +138,8 @@ class QueueEndpoint final : public AwsEndpoint {
     return {.in_order = address_.is_fifo(),
             .channel = uri(),
             .key_header = kKeyHeader,
-            .key = config_.expression("messageKey")};
+            .key = config_.expression("messageKey"),
+            .obeyed_headers = {std::string(kDelayHeader)}};
   }
   void note(SpanLevel level, const Exchange& exchange, SpanNotes& notes) const override {
     if (level == SpanLevel::route) notes.header(messaging::kMessageId, exchange, kMessageIdHeader);

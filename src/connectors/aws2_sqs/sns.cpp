@@ -264,7 +264,9 @@ class TopicEndpoint final : public AwsEndpoint {
   using AwsEndpoint::AwsEndpoint;
 
   Conduct conduct() const override {
-    return {.channel = uri(), .key = config_.expression("messageKey")};
+    return {.channel = uri(),
+            .key = config_.expression("messageKey"),
+            .obeyed_headers = {"CamelAwsSns"}};
   }
   DoctorCheck check(EndpointUse use) override {
     const auto topic = std::make_shared<Topic>(client_, address_, TopicOptions());

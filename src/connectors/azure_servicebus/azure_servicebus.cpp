@@ -264,7 +264,8 @@ class ServiceBusEndpoint final : public Endpoint,
             .id_header = "amqp.servicebus.messageId",
             .key_header = options_.sessions ? "amqp.servicebus.sessionId" : "",
             .id = options_.config.expression("messageId"),
-            .key = options_.config.expression("sessionId")};
+            .key = options_.config.expression("sessionId"),
+            .obeyed_headers = {"CamelAzureServiceBus", "amqp.servicebus.correlationId"}};
   }
   SpanFacts fixed_facts(SpanLevel level) const override {
     if (level == SpanLevel::send && options_.operation == Operation::cancel) return {};
@@ -343,6 +344,7 @@ void register_azure_servicebus_connector(Registry& registry) {
                 std::make_shared<AttemptHeader>(AttemptHeader{"amqp.servicebus.deliveryCount"}));
   ComponentInfo info{servicebus::kScheme, servicebus::endpoint_spec, servicebus::make_endpoint};
   info.message_id_headers = {"amqp.servicebus.messageId", "amqp.servicebus.sequenceNumber"};
+  info.cure = {"messageId", "${header[amqp.servicebus.messageId]}", {"serviceBusReceiveMode"}};
   note_sends_list_items(registry, info);
   registry.add(std::move(info));
 }

@@ -104,6 +104,7 @@ void register_file_connector(Registry& registry) {
   info.spec = file::file_spec;
   info.make = make_file;
   info.message_id_headers = {"CamelFileNameConsumed", "CamelFileLastModified"};
+  info.cure = {.id_option = "fileName", .risky_options = {"fileExist"}};
   registry.add(std::move(info));
 }
 

@@ -105,7 +105,10 @@ Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& conte
 namespace drom {
 
 void register_grpc_connector(Registry& registry) {
-  registry.add(ComponentInfo{"grpc", grpc::grpc_spec, grpc::make});
+  registry.add(ComponentInfo{.scheme = "grpc",
+                             .spec = grpc::grpc_spec,
+                             .make = grpc::make,
+                             .cure = {.id_option = "idempotencyKey"}});
 }
 
 }  // namespace drom

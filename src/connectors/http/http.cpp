@@ -422,11 +422,12 @@ class HttpProducer final : public Producer,
   bool told_of_gone_ = false;
 };
 
-class HttpEndpoint final : public Endpoint, public Examined, public EndpointSpans {
+class HttpEndpoint final : public Endpoint, public Modelled, public Examined, public EndpointSpans {
  public:
   HttpEndpoint(BuildContext& context, ProducerOptions options)
       : context_(context), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
+  Conduct conduct() const override { return {.answers_with_status = true}; }
   SpanFacts fixed_facts(SpanLevel) const override { return client_facts(options_.client.target); }
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
     SentRequest::note(exchange, options_.url, notes);
@@ -474,6 +475,7 @@ namespace drom {
 void register_http_connector(Registry& registry) {
   constexpr const char* kTarget = "write the target with toD, where ${...} may stand";
   ComponentInfo info{"http", http::producer_spec, http::make, {"https"}};
+  info.cure.id_option = "idempotencyKey";
   info.steering = {
       {"CamelHttpMethod", "set it to a constant, or say httpMethod at the endpoint", true},
       {"CamelHttpUri", kTarget, true},

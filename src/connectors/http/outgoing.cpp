@@ -235,7 +235,10 @@ Result<Foreseen> foresee_request(const ProducerOptions& options, const Exchange&
   Result<Outgoing> out = begin_request(options, exchange, scope);
   if (!out) return std::move(out.error());
   name_call(exchange, scope, to, *out);
-  Foreseen seen{.operation = out->method + " " + out->path};
+  Foreseen seen{.operation = out->method + " " + out->path, .content_type = out->content_type};
+  const Headers::Entry* const type = sent_header(exchange.message.headers, "Content-Type");
+  if (type && !out->own_type && !options.skip_request_headers)
+    seen.content_type = type->second.to_text();
   if (is_repeatable(out->method))
     seen.effect =
         out->method == "PUT" || out->method == "DELETE" ? SendEffect::repeatable : SendEffect::none;

@@ -84,7 +84,8 @@ class KafkaEndpoint final : public Endpoint,
             .channel = uri_,
             .key_header = kKey,
             .key = config_.expression("key"),
-            .headers = {{kTopic, config_.text("topic")}, {kPartition, 0}}};
+            .headers = {{kTopic, config_.text("topic")}, {kPartition, 0}},
+            .inherited_key = inherited_key};
   }
   SpanFacts fixed_facts(SpanLevel level) const override {
     const Result<Options> options =
@@ -253,6 +254,9 @@ void register_kafka_connector(Registry& registry) {
   constexpr const char* kTime = "leave it out: a record has the time at which it is sent";
   ComponentInfo info{"kafka", kafka::endpoint_spec, kafka::make_kafka};
   info.message_id_headers = {"kafka.topic", "kafka.partition", "kafka.offset", "kafka.timestamp"};
+  info.cure = {
+      .message_id = "${header[kafka.topic]}-${header[kafka.partition]}-${header[kafka.offset]}",
+      .risky_options = {"breakOnFirstError"}};
   info.steering = {
       {"kafka.OVERRIDE_TOPIC", kTopic},
       {"CamelKafkaOverrideTopic", kTopic},

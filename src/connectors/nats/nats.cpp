@@ -59,6 +59,7 @@ class NatsEndpoint final : public Endpoint,
     if (o_.subject.find_first_of("*>") == std::string::npos) out.subjects = {o_.subject};
     if (!o_.jetstream) {
       out.source = Conduct::Source::forgets;
+      out.keeps_sends = false;
       return out;
     }
     out.in_order = true;

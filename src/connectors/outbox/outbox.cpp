@@ -290,7 +290,10 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
 void register_outbox_connector(Registry& registry) {
   declare_local(registry, "outbox");
   registry.bind("outbox", std::make_shared<AttemptHeader>(AttemptHeader{"outbox.attempts"}));
-  registry.add(ComponentInfo{"outbox", outbox::endpoint_spec, make_outbox, {}});
+  registry.add(ComponentInfo{.scheme = "outbox",
+                             .spec = outbox::endpoint_spec,
+                             .make = make_outbox,
+                             .cure = {.message_id = "${header[outbox.eventId]}"}});
   register_kept_sends(registry);
   registry.allow_copies(PartKind::component, "outbox");
 }

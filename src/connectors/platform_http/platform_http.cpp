@@ -240,7 +240,9 @@ class PlatformHttpEndpoint final : public Endpoint,
 
   std::string uri() const override { return "platform-http:" + route_.path; }
   Conduct conduct() const override {
-    return {.source = Conduct::Source::caller, .keyed_calls = options_.keys != nullptr};
+    return {.source = Conduct::Source::caller,
+            .keyed_calls = options_.keys != nullptr,
+            .status_of = answer_status};
   }
 
   // Registers the route here, because the server starts before the consumers.

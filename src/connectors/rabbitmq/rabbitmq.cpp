@@ -113,6 +113,7 @@ void register_rabbitmq_connector(Registry& registry) {
   info.spec = rabbitmq::endpoint_spec;
   info.make = make_rabbitmq;
   info.message_id_headers = {"rabbitmq.messageId"};
+  info.cure = {.id_option = "messageId", .risky_options = {"concurrentConsumers"}};
   info.aliases = {"spring-rabbitmq"};
   constexpr const char* kInstead =
       "write routingKey, messageId, priority and so on at the endpoint; choose the exchange at the "

@@ -105,6 +105,7 @@ class RedisEndpoint final : public Endpoint,
     };
     Conduct out;
     if (name.ends_with("SUBSCRIBE")) out.source = Conduct::Source::forgets;
+    out.keeps_sends = !name.ends_with("PUBLISH");
     if (is({"XADD", "XREADGROUP", "LPUSH", "RPUSH", "BLMOVE"}))
       out.channel = "redis:" + config_.text("key");
     if (is({"XADD", "XREADGROUP"})) {

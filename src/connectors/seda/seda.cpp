@@ -224,6 +224,7 @@ void register_seda_connector(Registry& registry) {
   info.spec = seda_spec;
   info.make = make_seda;
   info.in_process = InProcess::yes;
+  info.cure = {.message_id = "${header.CamelDeliveryId}", .risky_options = {"concurrentConsumers"}};
   registry.add(std::move(info));
   registry.add(ComponentInfo{.scheme = "vm", .spec = vm_spec, .make = make_vm});
 }

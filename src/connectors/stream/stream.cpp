@@ -9,7 +9,9 @@
 #include "base/utf8.hpp"
 #include "connectors/stream/line_reader.hpp"
 #include "rt/lane.hpp"
+#include "spi/conduct.hpp"
 #include "spi/endpoint_support.hpp"
+#include "spi/forwarding.hpp"
 
 namespace drom {
 namespace {
@@ -300,6 +302,13 @@ Result<void> check(const Config& config) {
   return {};
 }
 
+// What a route prints is a log, and keeps no message.
+class Terminal final : public ForwardingEndpoint, public Modelled {
+ public:
+  using ForwardingEndpoint::ForwardingEndpoint;
+  Conduct conduct() const override { return {.keeps_sends = false}; }
+};
+
 Result<std::unique_ptr<Endpoint>> make_stream(const Config& config, BuildContext& context) {
   if (const Result<void> checked = check(config); !checked) return checked.error();
   const std::string& kind = config.text("kind");
@@ -314,7 +323,9 @@ Result<std::unique_ptr<Endpoint>> make_stream(const Config& config, BuildContext
     parts.producer = [config, &lanes] {
       return std::make_unique<StreamProducer>(config, lanes.writing);
     };
-  return endpoint_of(std::move(parts));
+  std::unique_ptr<Endpoint> out = endpoint_of(std::move(parts));
+  if (kind != "file") out = std::make_unique<Terminal>(std::move(out));
+  return out;
 }
 
 }  // namespace

@@ -202,11 +202,15 @@ class WebhookProducer final : public Producer, public Receiver, public Foreseein
   WebhookOptions options_;
 };
 
-class WebhookEndpoint final : public Endpoint, public Examined, public EndpointSpans {
+class WebhookEndpoint final : public Endpoint,
+                              public Modelled,
+                              public Examined,
+                              public EndpointSpans {
  public:
   WebhookEndpoint(BuildContext& context, WebhookOptions options)
       : context_(context), options_(std::move(options)) {}
   std::string uri() const override { return options_.uri; }
+  Conduct conduct() const override { return {.answers_with_status = true}; }
   SpanFacts fixed_facts(SpanLevel) const override { return client_facts(options_.client.target); }
   void note(SpanLevel, const Exchange& exchange, SpanNotes& notes) const override {
     SentRequest::note(exchange, options_.url, notes);
@@ -361,7 +365,10 @@ Result<std::unique_ptr<Endpoint>> make(const Config& config, BuildContext& conte
 namespace drom {
 
 void register_webhook_connector(Registry& registry) {
-  registry.add(ComponentInfo{"webhook", http::webhook_spec, http::make});
+  registry.add(ComponentInfo{.scheme = "webhook",
+                             .spec = http::webhook_spec,
+                             .make = http::make,
+                             .cure = {.id_option = "messageId"}});
   registry.allow_copies(PartKind::component, "webhook");
 }
 

@@ -315,7 +315,11 @@ void register_aggregate_step(Registry& registry) {
   registry.add(StepInfo{"aggregate",
                         aggregate_spec,
                         aggregate::make_aggregate,
-                        {.takes_rest = true, .has_span = true, .in_history = true}});
+                        {.takes_rest = true,
+                         .has_span = true,
+                         .in_history = true,
+                         .role = StepRole::groups,
+                         .store_option = "aggregationRepository"}});
   register_aggregate_beans(registry);
   register_strategy_beans(registry);
 }

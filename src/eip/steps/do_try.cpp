@@ -178,7 +178,8 @@ Step make_do_try(const StepSpec& spec, const Config&, BuildContext& context) {
 }  // namespace
 
 void register_do_try_step(Registry& registry) {
-  registry.add(StepInfo{"doTry", do_try_spec, make_do_try, {.transparent = true}});
+  registry.add(StepInfo{
+      "doTry", do_try_spec, make_do_try, {.transparent = true, .role = StepRole::catches}});
 }
 
 }  // namespace drom

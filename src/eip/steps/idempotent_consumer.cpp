@@ -371,7 +371,10 @@ void register_idempotent_consumer_step(Registry& registry) {
   registry.add(StepInfo{"idempotentConsumer",
                         idempotent_consumer_spec,
                         make_idempotent_consumer,
-                        {.takes_rest = true, .has_span = true, .marks_duplicates = true}});
+                        {.takes_rest = true,
+                         .has_span = true,
+                         .marks_duplicates = true,
+                         .store_option = "idempotentRepository"}});
 }
 
 }  // namespace drom

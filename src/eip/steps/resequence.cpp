@@ -241,8 +241,10 @@ Step make_resequence(const StepSpec& spec, const Config& config, BuildContext& c
 }  // namespace
 
 void register_resequence_step(Registry& registry) {
-  registry.add(StepInfo{
-      "resequence", resequence_spec, make_resequence, {.takes_rest = true, .has_span = true}});
+  registry.add(StepInfo{"resequence",
+                        resequence_spec,
+                        make_resequence,
+                        {.takes_rest = true, .has_span = true, .role = StepRole::holds}});
 }
 
 }  // namespace drom

@@ -364,7 +364,9 @@ void register_saga_step(Registry& registry) {
                         {.takes_rest = true,
                          .takes_rest_of_route = is_saga_block,
                          .has_span = true,
-                         .in_history = true}});
+                         .in_history = true,
+                         .role = StepRole::saga,
+                         .store_option = "name"}});
   registry.add(memory_saga_service_bean());
   registry.add(saga::sql_service_bean());
   saga::register_plan_steps(registry);

@@ -291,15 +291,12 @@ Step make_set_several(const StepSpec& spec, const Config&, BuildContext& context
 void register_set_value_step(Registry& registry) {
   registry.add(StepInfo{"setBody", set_body_spec, make_set<ToBody, false>, {.pure = true}});
   registry.add(StepInfo{"transform", transform_spec, make_set<ToBody, false>, {.pure = true}});
-  registry.add(StepInfo{"setHeader", set_header_spec, make_set<ToHeader, true>, {.pure = true}});
-  registry.add(
-      StepInfo{"setProperty", set_property_spec, make_set<ToProperty, true>, {.pure = true}});
-  registry.add(
-      StepInfo{"setVariable", set_variable_spec, make_set<ToVariable, true>, {.pure = true}});
-  registry.add(
-      StepInfo{"setHeaders", set_headers_spec, make_set_several<ToHeader>, {.pure = true}});
-  registry.add(
-      StepInfo{"setVariables", set_variables_spec, make_set_several<ToVariable>, {.pure = true}});
+  const StepTraits sets{.pure = true, .role = StepRole::sets_value};
+  registry.add(StepInfo{"setHeader", set_header_spec, make_set<ToHeader, true>, sets});
+  registry.add(StepInfo{"setProperty", set_property_spec, make_set<ToProperty, true>, sets});
+  registry.add(StepInfo{"setVariable", set_variable_spec, make_set<ToVariable, true>, sets});
+  registry.add(StepInfo{"setHeaders", set_headers_spec, make_set_several<ToHeader>, sets});
+  registry.add(StepInfo{"setVariables", set_variables_spec, make_set_several<ToVariable>, sets});
 }
 
 }  // namespace drom

@@ -314,8 +314,10 @@ Step make_split(const StepSpec& spec, const Config& config, BuildContext& contex
 }  // namespace
 
 void register_split_step(Registry& registry) {
-  registry.add(
-      StepInfo{"split", split_spec, make_split, {.streams = is_streaming, .has_span = true}});
+  registry.add(StepInfo{"split",
+                        split_spec,
+                        make_split,
+                        {.streams = is_streaming, .has_span = true, .role = StepRole::splits}});
 }
 
 }  // namespace drom

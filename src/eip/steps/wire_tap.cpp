@@ -202,8 +202,10 @@ Step make_wire_tap(const StepSpec& spec, const Config& config, BuildContext& con
 }  // namespace
 
 void register_wire_tap_step(Registry& registry) {
-  registry.add(
-      StepInfo{"wireTap", wire_tap_spec, make_wire_tap, {.computes_uri = true, .has_span = true}});
+  registry.add(StepInfo{"wireTap",
+                        wire_tap_spec,
+                        make_wire_tap,
+                        {.computes_uri = true, .has_span = true, .role = StepRole::taps}});
 }
 
 }  // namespace drom

@@ -1,0 +1,33 @@
+#include "app/prove/expectations.hpp"
+
+#include <unistd.h>
+
+#include "app/prove/stage.hpp"
+#include "app/text_tests.hpp"
+#include "drom/app.hpp"
+
+namespace drom::prove {
+
+void check_expectations(const Trial& trial) {
+  const Scenario& scenario = *trial.scenario;
+  World world(trial);
+  world.calm = true;
+  Stage stage(world);
+  stage.take_failpoints();
+  const auto prepare = [&](Engine& engine) {
+    stage.board = &ObserverBoard::of(engine.context());
+    world.start_clock(*engine.manual_clock(), {});
+  };
+  const TestSetting setting{.prepare = prepare,
+                            .defines = scenario.defines,
+                            .stubs = scenario.stubs,
+                            .outside = &stage,
+                            .folder = trial.folder};
+  for (const std::string& problem :
+       run_route_test(scenario.file, *scenario.expects, setting).problems)
+    world.record({.kind = Event::Kind::unmet, .what = problem});
+  world.record({.kind = Event::Kind::end});
+  ::_exit(0);
+}
+
+}  // namespace drom::prove

@@ -1,0 +1,61 @@
+#include "app/prove/request.hpp"
+
+#include "spi/call_id.hpp"
+
+namespace drom::prove {
+namespace {
+
+Value digest(std::string_view text) { return std::to_string(std::hash<std::string_view>()(text)); }
+
+bool is_seen(const Headers::Entry& header, const Conduct& conduct) {
+  const std::string_view name = header.first;
+  if (!is_local_header(header))
+    return header.origin == HeaderOrigin::route || !stays_behind(header);
+  return std::ranges::any_of(conduct.obeyed_headers, [&](const std::string& begin) {
+    return iequals(name.substr(0, begin.size()), begin);
+  });
+}
+
+}  // namespace
+
+Value request_of(const Exchange& exchange, Scope& scope, Producer& real, const Described& endpoint,
+                 const std::string& content_type) {
+  const Conduct& conduct = endpoint.conduct;
+  const auto* const receiver = interface_of<Receiver>(real);
+  Object parts, ids;
+  for (const Headers::Entry& header : exchange.message.headers) {
+    const std::string& name = header.first;
+    if (!is_seen(header, conduct) || (!content_type.empty() && iequals(name, "Content-Type")))
+      continue;
+    if (receiver && receiver->is_third_party() && !is_set_by_route(header, exchange, *receiver))
+      continue;
+    const bool is_id = iequals(name, kEventId) || iequals(name, kIdempotencyKey) ||
+                       iequals(name, conduct.id_header);
+    (is_id ? ids : parts).set("header " + name, digest(header.second.to_text()));
+  }
+  for (const Described::Option& option : endpoint.options) {
+    const Result<Value> value = option.expression
+                                    ? option.expression->evaluate(exchange, scope.eval())
+                                    : Value(option.text);
+    (option.is_id ? ids : parts)
+        .set("option " + option.name, digest(value ? value->to_text() : value.error().what));
+  }
+  if (!conduct.key && (conduct.inherited_key || !conduct.key_header.empty()))
+    parts.set("key", digest(conduct.inherited_key ? conduct.inherited_key(exchange).to_text()
+                                                  : own_key(exchange)));
+  parts.set("content type", content_type);
+  // Such a target tells a map or a list from its text.
+  if (const auto* const form = interface_of<KeptForm>(real)) {
+    Message kept = exchange.message;
+    form->prepare_to_keep(kept);
+    parts.set("form of the body",
+              kept.body.to_text() == exchange.message.body.to_text() ? "text" : "other");
+  }
+  Object out;
+  out.set("parts", std::move(parts));
+  out.set("ids", std::move(ids));
+  out.set("answers", interface_of<RemoteCall>(real) != nullptr);
+  return out;
+}
+
+}  // namespace drom::prove

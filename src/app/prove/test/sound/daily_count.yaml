@@ -1,0 +1,21 @@
+# Rows can depend on the date.
+- beans:
+    - name: shop
+      type: drom.sqlite
+      properties:
+        file: shop.db
+        init: CREATE TABLE IF NOT EXISTS orders (id INTEGER, item TEXT)
+    - { name: inbox, type: drom.sqlIdempotentRepository }
+- route:
+    id: orders
+    from:
+      uri: rabbitmq:shop?addresses=broker.invalid&queues=orders
+      steps:
+        - unmarshal: { json: {} }
+        - transacted:
+            steps:
+              - idempotentConsumer:
+                  simple: "${body[id]}"
+                  idempotentRepository: inbox
+                  steps:
+                    - to: "sql:INSERT INTO orders VALUES (:#id, date('now'))"
