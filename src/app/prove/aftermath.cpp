@@ -59,6 +59,13 @@ std::string shown(const Event& effect) {
                                    : "the write to " + object_of(effect) + " stays";
 }
 
+bool has_uncompleted_saga(const std::vector<Effect>& effects) {
+  return std::ranges::any_of(effects, [](const Effect& one) {
+    return !one.is_send() && one.event.key == "saga" &&
+           one.event.data.as_object()->find("state")->to_text() != "completed";
+  });
+}
+
 bool has_value(const std::vector<const Effect*>& holders, std::string_view value) {
   return std::ranges::any_of(holders, [&](const Effect* holder) {
     return std::ranges::any_of(holder->fields,
@@ -182,7 +189,10 @@ std::optional<std::string> Aftermath::false_success(bool compensated) const {
                  turn_of(events_, [&](const Event& one) { return &one == own.data(); }),
                  [&](const Event& one) { return is_effect(one) && one.place == effect.place; });
     };
-    const bool undone = std::ranges::count_if(own, is_undo) > std::ranges::count_if(clean, is_undo);
+    if (std::ranges::any_of(clean, is_undo) ||
+        (!compensated && has_uncompleted_saga(reference_.effects)))
+      continue;
+    const bool undone = std::ranges::any_of(own, is_undo);
     if (!undone && std::ranges::none_of(clean, lacks)) continue;
     if (compensated || undone ? usual->matches(answer) : answer.event.flag || !has_failed_over())
       return "the caller is told " + std::to_string(status) +
@@ -223,11 +233,8 @@ std::vector<Difference> Aftermath::dropped(int64_t place, bool compensated) cons
   const bool learns = std::ranges::any_of(answers_, [&](const Effect& answer) {
     return has_undone() && usual_answer(answer) && !usual_answer(answer)->matches(answer);
   });
-  const bool has_saga = std::ranges::any_of(effects_, [](const Effect& one) {
-    return !one.is_send() && one.event.key == "saga" &&
-           one.event.data.as_object()->find("state")->to_text() != "completed";
-  });
-  if (!told && (has_saga || learns || has_failed_over() || is_kept())) return {};
+  if (!told && (has_uncompleted_saga(effects_) || learns || has_failed_over() || is_kept()))
+    return {};
   Difference out{.place = place, .left = told ? Left::told_success : Left::dropped};
   // The step that has met the fault is the one whose error was handled.
   const auto failed = std::ranges::find(events_, Kind::step_failed, &Event::kind);

@@ -205,7 +205,7 @@ std::string_view advice(Cause cause) {
     case Cause::memory_step:
       return "The source is acknowledged before this step is done. Do its work in the route, or behind an outbox.";
     case Cause::memory_saga:
-      return "This saga is in memory, so it begins again. Give it a `name` and a drom.sqlSagaService.";
+      return "This saga has no name, so a repeat begins it again. Give it a `name` and a drom.sqlSagaService.";
     case Cause::memory_inbox:
       return "This inbox is in memory, so a restart forgets its ids. Keep them in the database, inside `transacted`.";
     case Cause::forgetful_source:

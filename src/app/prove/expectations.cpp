@@ -23,8 +23,9 @@ void check_expectations(const Trial& trial) {
                             .stubs = scenario.stubs,
                             .outside = &stage,
                             .folder = trial.folder};
-  for (const std::string& problem :
-       run_route_test(scenario.file, *scenario.expects, setting).problems)
+  const RouteTestResult result = run_route_test(scenario.file, *scenario.expects, setting);
+  world.stop_clock();
+  for (const std::string& problem : result.problems)
     world.record({.kind = Event::Kind::unmet, .what = problem});
   world.record({.kind = Event::Kind::end});
   ::_exit(0);

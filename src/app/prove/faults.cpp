@@ -151,12 +151,15 @@ std::string story_of(const Reference& reference, FaultKind fault,
     if (event->kind == Event::Kind::queued) open.insert(event->number);
     if (event->kind == Event::Kind::acknowledged) open.erase(event->number);
   }
+  const bool fails_again = std::any_of(point, events.end(), [](const Event& event) {
+    return event.kind == Event::Kind::consumed && event.flag;
+  });
   switch (fault) {
     case FaultKind::kill:
       return "The process is killed " + moment + ". After the restart " +
-             (!open.empty()               ? "the message comes again."
-              : point->what == kBeforeAck ? "it comes again."
-                                          : "the message does not come again.");
+             (!open.empty() || fails_again ? "the message comes again."
+              : point->what == kBeforeAck  ? "it comes again."
+                                           : "the message does not come again.");
     case FaultKind::lost_answer:
       return "The answer to " + act + " is lost, although it has worked.";
     case FaultKind::down: return point->target + " is down for " + seconds(kOutage) + ".";

@@ -34,13 +34,16 @@ struct Event {
     refused,   // by the failNext of the mock `key`: target, body
     wrote,     // place, target, key; what: the statement; flag: to a file; number: the rows, or -1.
                // It is committed
+    writing,   // place: a statement that commits by itself has begun
+    consumed,  // a source that runs for real has settled a message. flag: it has failed for good;
+               // place; what: the error
     folder,    // body: one that a route writes to
     fact,      // at the end. target: a table, store or folder; data; key: the kind of store;
                // flag: it needs an operator, or keeps failing; number: 1 if it is due;
                // ids: the column that SQLite fills with a serial number
     assumed,   // what
     unmet,     // what: an expectation of the test
-    logged,    // what: a warning or an error
+    logged,    // what: a warning or, with flag, an error
     database,  // what: one that was created on the scratch server `target`
     trouble,   // what: why the trial cannot go on
     end,       // flag: it has come to rest

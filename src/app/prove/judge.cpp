@@ -90,6 +90,8 @@ class Judge {
     // What waits in a store is not lost.
     if (!stuck.empty()) out_.differences = std::move(stuck);
     judge_inputs(refusals.inputs);
+    if (out_.differences.empty() && out_.diverted) judge_sagas();
+    if (out_.differences.empty() && !out_.diverted) judge_local_sources();
     if (out_.differences.empty() && !out_.diverted) judge_generated_ids();
     if (out_.differences.empty() && !out_.diverted) judge_order();
     // The date itself can rightly change rows and names.
@@ -157,9 +159,13 @@ class Judge {
     const bool takes_other_steps = std::ranges::any_of(
         counts_, [&](const auto& entry) { return !reference_.counts.contains(entry.first); });
     if (has_compensated()) return true;
-    // A saga that compensates anyway does so from another step, or also for a call in doubt.
+    // A saga that compensates anyway does so from another step, before a parallel action, or also
+    // for a call in doubt.
+    const bool omits_action = std::ranges::any_of(reference_.steps, [&](const auto& step) {
+      return has_word(step.second.call, "do") && surplus(step.first) < 0;
+    });
     if (!causes.empty() && causes.size() == expected.size() && fault_ != FaultKind::twice &&
-        (causes != expected || takes_other_steps))
+        (causes != expected || takes_other_steps || omits_action))
       return true;
     if (kills(fault_) || fault_ == FaultKind::twice) return false;
     // As by a failover to a target that other messages take without the fault.
@@ -192,7 +198,13 @@ class Judge {
       if (write.kind != Event::Kind::wrote) return;
       const bool names =
           has_word(write.what.empty() ? write.target : write.what, effect.event.what);
-      const int score = (names ? 2 : 0) + (surplus(write.place) != 0 ? 1 : 0);
+      // A kill can come between the commit of a statement and its entry in the journal.
+      const auto begins = [&](const Event& event) {
+        return event.kind == Event::Kind::writing && event.place == write.place;
+      };
+      const bool repeated =
+          std::ranges::count_if(events_, begins) > std::ranges::count_if(reference_.events, begins);
+      const int score = (names ? 4 : 0) + (surplus(write.place) != 0 ? 2 : repeated ? 1 : 0);
       if (score > best_score) best = write.place;
       best_score = std::max(best_score, score);
     };
@@ -224,7 +236,7 @@ class Judge {
   void judge_target(const std::string& target, const Effects& missing, const Effects& extra) {
     const Effect& first = *(extra.empty() ? missing : extra).front();
     Difference difference{.place = place_of(first), .has_ids = !first.event.ids.empty()};
-    if (missing.empty() && handles_duplicates(difference.place)) return;
+    if (missing.empty() && (handles_duplicates(difference.place) || is_block(first))) return;
     difference.harm = harm_of(difference.place, missing, extra);
     difference.changed = !missing.empty() && !extra.empty();
     for (const Effect* const effect : missing)
@@ -243,6 +255,18 @@ class Judge {
         difference.place = place;
     }
     out_.differences.push_back(std::move(difference));
+  }
+
+  // The record of a saga without steps of its own. Each delivery has one, under the id of its route.
+  bool is_block(const Effect& fact) const {
+    if (fact.is_send() || fact.event.key != "saga") return false;
+    const Value* const type = fact.event.data.as_object()->find("type");
+    const auto in_route = [&](StepRole role) {
+      return std::ranges::any_of(reference_.places, [&](const Place& one) {
+        return one.role == role && type && one.route == type->to_text();
+      });
+    };
+    return in_route(StepRole::saga) && !in_route(StepRole::saga_step);
   }
 
   // A step that only duplicates reach, such as one that reports them.
@@ -296,15 +320,54 @@ class Judge {
   void judge_inputs(const std::set<int64_t>& refused) {
     Settlement settlement(events_);
     for (const int64_t input : refused) settlement.given_up.erase(input);
+    // A later message can rightly fail if it builds on what was refused or undone.
+    const auto struck = std::ranges::find(events_, Event::Kind::fault, &Event::kind);
+    for (auto later = struck;
+         later != events_.end() &&
+         (!refused.empty() || (out_.diverted && !compensations(effects_).empty()));
+         ++later)
+      if (later->kind == Event::Kind::queued && later->flag)
+        settlement.given_up.erase(later->number);
     const bool rests = events_.back().flag;
     if (rests && settlement.open.empty() && settlement.given_up.size() <= reference_.given_up)
       return;
     std::string line = !rests ? "the routes never come to rest" : "the message never succeeds";
     if (!settlement.error.empty()) line += ": " + settlement.error;
     if (!out_.differences.empty()) return out_.differences.front().lines.push_back(line);
-    const int64_t fault = std::ranges::find(events_, Event::Kind::fault, &Event::kind)->place;
     out_.differences.push_back(
-        {Harm::stuck, settlement.place >= 0 ? settlement.place : fault, {line}});
+        {Harm::stuck, settlement.place >= 0 ? settlement.place : struck->place, {line}});
+  }
+
+  // As a file that has had its effects, and is then moved to those that have failed.
+  void judge_local_sources() {
+    const auto is = [](bool failed) {
+      return [failed](const Event& event) {
+        return event.kind == Event::Kind::consumed && event.flag == failed;
+      };
+    };
+    const auto failure = std::ranges::find_if(events_, is(true));
+    if (failure != events_.end() && std::ranges::count_if(events_, is(false)) <
+                                        std::ranges::count_if(reference_.events, is(false)))
+      out_.differences.push_back(
+          {Harm::stuck, failure->place, {"the message never succeeds: " + failure->what}});
+  }
+
+  // Whatever has become of it, a message begins one stored saga.
+  void judge_sagas() {
+    const auto is_named = [&](const Effect& fact) {
+      return !fact.is_send() && fact.event.key == "saga" && !is_block(fact);
+    };
+    const auto found =
+        std::ranges::find_if(comparison_.extra, [&](const Effect* one) { return is_named(*one); });
+    if (found == comparison_.extra.end() || std::ranges::count_if(effects_, is_named) <=
+                                                std::ranges::count_if(reference_.effects, is_named))
+      return;
+    const Effect& extra = **found;
+    if (std::ranges::any_of(reference_.effects, [&](const Effect& usual) {
+          return is_named(usual) && usual.likeness(extra) >= kAlike;
+        }))
+      out_.differences.push_back(
+          {Harm::doubled, place_of(extra), {extra.event.target + " also has " + extra.shown()}});
   }
 
   void judge_order() {

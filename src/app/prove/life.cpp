@@ -42,7 +42,9 @@ class JournalLog final : public Log {
   bool enabled(LogLevel level) const override { return level >= LogLevel::warn; }
   void write(LogLevel level, std::string_view, std::string_view message) override {
     if (enabled(level) && std::this_thread::get_id() == thread_ && ++lines_ <= kLogLinesMax)
-      world_.record({.kind = Event::Kind::logged, .what = std::string(message)});
+      world_.record({.kind = Event::Kind::logged,
+                     .what = std::string(message),
+                     .flag = level == LogLevel::error});
   }
 
  private:

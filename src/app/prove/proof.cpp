@@ -42,6 +42,7 @@ class Campaign {
       proof.not_tried.emplace_back(
           "comparing effects: without a fault, nothing is stored or sent that could differ");
     warn_of_actions();
+    warn_of_errors();
     size_t skipped = 0;
     std::vector<Fault> faults = faults_of(reference, skipped);
     if (!reference.bodies.empty() && std::ranges::none_of(scenario_.steps, &TestStep::sends)) {
@@ -89,6 +90,17 @@ class Campaign {
             action.where() +
                 ": this action writes, and stays if its saga turns back. Give it a `compensation`, or make it `forwardOnly`");
     }
+  }
+
+  // The reference is right only if the test means them.
+  void warn_of_errors() {
+    const auto fails = [](const MockScript& mock) {
+      return mock.fail_next > 0 || mock.status >= 300;
+    };
+    if (scenario_.expects || std::ranges::any_of(scenario_.mocks, fails)) return;
+    for (const Event& event : reference.events)
+      if (event.kind == Event::Kind::logged && event.flag)
+        return proof.warnings.push_back("the routes log an error without a fault: " + event.what);
   }
 
   // The tick after a crash is a new message, which can rightly have the effects again.
@@ -342,6 +354,7 @@ class CureSearch {
 
 void check_test(const Scenario& scenario, Runner& runner, Proof& proof) {
   runner.run({{.scenario = &scenario, .only_tests = true}}, [&](size_t, const TrialResult& result) {
+    if (!result.trouble.empty()) proof.not_tried.push_back("`expect`: " + result.trouble);
     for (const Event& event : result.events)
       if (event.kind == Event::Kind::unmet)
         add_once(proof.warnings, "the test fails without a fault: " + event.what);
@@ -367,7 +380,8 @@ Proof prove(const Scenario& scenario, Runner& runner, const ProofOptions& option
   Proof& proof = campaign.proof;
   if (options.cures && options.only.empty() && proof.has_fault() && proof.trouble.empty())
     CureSearch(scenario, campaign, runner, options).run();
-  if (scenario.expects && options.only.empty()) check_test(scenario, runner, proof);
+  if (scenario.expects && options.only.empty() && !campaign.reference.events.empty())
+    check_test(scenario, runner, proof);
   std::ranges::sort(proof.findings, {}, [](const Finding& finding) {
     return std::tie(finding.harm, finding.place.file, finding.place.line);
   });

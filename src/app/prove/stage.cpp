@@ -190,6 +190,13 @@ const StepPlace* Stage::route_place(std::string_view route) const {
   return nullptr;
 }
 
+const StepPlace* Stage::place_of(std::string_view where) const {
+  const StepPlace* out = nullptr;
+  for (const StepPlace& place : board->places())
+    if (where == place.route + "/" + place.id) out = &place;
+  return out;
+}
+
 // A send from an outbox or a saga does not run under the name of its step.
 const StepPlace* Stage::send_place(const std::string& uri, const Scope& scope,
                                    const StepPlace* computed) const {
@@ -240,11 +247,8 @@ Letter& Stage::queue(const std::string& route, Message message, std::string key,
 
 void Stage::note_failure(const Letter& letter, const Error& error) {
   if (letter.state == Input::State::acknowledged) return;
-  const StepPlace* at = nullptr;
-  for (const StepPlace& place : board->places())
-    if (error.where == place.route + "/" + place.id) at = &place;
   world.record({.kind = Event::Kind::failed,
-                .place = index_of(at),
+                .place = index_of(place_of(error.where)),
                 .number = letter.number,
                 .what = error.what,
                 .flag = letter.state == Input::State::given_up});

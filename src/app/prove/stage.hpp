@@ -53,6 +53,7 @@ class Stage final : public Rehearsal {
   static void limit_lock_waits();
 
   const StepPlace* route_place(std::string_view route) const;
+  const StepPlace* place_of(std::string_view where) const;  // of an Error
   // `computed` is the place that has computed the endpoint, if any.
   const StepPlace* send_place(const std::string& uri, const Scope& scope,
                               const StepPlace* computed) const;

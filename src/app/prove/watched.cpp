@@ -26,14 +26,24 @@ class WatchedSource final : public ForwardingConsumer {
 
   async<Result<void>> settle(std::vector<Receipt> receipts) override {
     const auto done = std::ranges::find(receipts, Outcome::done, &Receipt::outcome);
-    if (done == receipts.end()) co_return co_await inner_->settle(std::move(receipts));
     World& world = stage_.world;
+    for (const Receipt& receipt : receipts)
+      if (const Error* const error = receipt.exchange.error.get();
+          receipt.outcome == Outcome::failed && !error->retryable())
+        world.record(
+            {.kind = Event::Kind::consumed,
+             .place = index_of(stage_.place_of(error->where.substr(0, error->where.find(" (")))),
+             .what = error->what,
+             .flag = true});
+    if (done == receipts.end()) co_return co_await inner_->settle(std::move(receipts));
     const StepPlace* const place = stage_.route_place(route_);
     co_await world.approach({kBeforeAck, place});
     if (world.misses_acknowledgement())
       for (Receipt& receipt : receipts)
         if (receipt.outcome == Outcome::done) receipt.outcome = Outcome::released;
+    const int64_t count = std::ranges::count(receipts, Outcome::done, &Receipt::outcome);
     Result<void> settled = co_await inner_->settle(std::move(receipts));
+    for (int64_t i = 0; i < count; ++i) world.record({.kind = Event::Kind::consumed});
     world.pass({kAfterAck, place});
     co_return settled;
   }
@@ -82,6 +92,8 @@ class WatchedTarget final : public ForwardingProducer {
       for (Exchange& exchange : batch) exchange.fail(*error);
       co_return;
     }
+    if (boundary.name == kBeforeCommit)
+      world.record({.kind = Event::Kind::writing, .place = index_of(boundary.place)});
     co_await inner_->run(batch, scope);
     if (reads || !record_writes(batch, bodies, boundary)) co_return;
     boundary.name = is_file ? kAfterSend : kAfterCommit;

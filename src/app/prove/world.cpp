@@ -69,7 +69,8 @@ void World::record(Event event) {
   if (event.kind != Kind::queued && event.kind != Kind::database)
     for (std::string* const text : {&event.what, &event.target}) disguise(*text);
   if (event.kind == Kind::fact) event.body = mask_secrets(mask(event.body));
-  if (event.kind == Kind::failed || event.kind == Kind::logged || event.kind == Kind::unmet)
+  if (event.kind == Kind::failed || event.kind == Kind::logged || event.kind == Kind::unmet ||
+      event.kind == Kind::consumed)
     event.what = mask_secrets(event.what);
   journal_.append(event);
   apply(event);

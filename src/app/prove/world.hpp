@@ -51,6 +51,7 @@ class World {
   [[noreturn]] void give_up(std::string why);
   // `first` is the time of the clock at the beginning of the trial.
   void start_clock(ManualClock& clock, milliseconds first);
+  void stop_clock() { clock_ = nullptr; }
   milliseconds now() const;
 
   // The exchange passes a boundary. A kill does not return.

@@ -1,6 +1,6 @@
 """`drom prove` on flawed routes, their cures, sound routes and the examples. Argument: the program `drom`.
 
-In flawed/, a comment at the end of a line names the findings that must point to it."""
+In flawed/ and in advised/, which have no cure, a comment at the end of a line names the findings that must point to it."""
 import json
 import os
 import pathlib
@@ -48,6 +48,9 @@ class Case(unittest.TestCase):
     def findings(self, report):
         return {(one["fault"], one["line"]) for proof in report["proofs"] for one in proof["findings"]}
 
+    def marked(self, text):
+        return {(fault, number) for number, line in enumerate(text.splitlines(), 1) for fault in line.partition("  # ")[2].split()}
+
     def cured(self, text, cure):
         lines = text.splitlines(keepends=True)
         for edit in sorted(cure, key=lambda edit: -edit["firstLine"]):
@@ -60,19 +63,27 @@ class Routes(Case):
         for file in sorted((HERE / "flawed").iterdir()):
             with self.subTest(file.name):
                 text = file.read_text()
-                marked = {(fault, number) for number, line in enumerate(text.splitlines(), 1)
-                          for fault in line.partition("  # ")[2].split()}
                 report = self.prove(file, *BODY, code=1)
-                self.assertEqual(self.findings(report), marked)
+                self.assertEqual(self.findings(report), self.marked(text))
                 cured = self.write(file.name, self.cured(text, report["proofs"][0]["cure"]))
                 self.assertGreater(self.prove(cured, *BODY, "--no-cure", code=0)["proofs"][0]["kills"], 3)
+
+    def test_each_flaw_without_a_cure_is_found_at_its_line(self):
+        objections = {"late_action": "let the compensation", "sent_before_commit": "change the header content-type"}
+        for file in sorted((HERE / "advised").iterdir()):
+            with self.subTest(file.name):
+                report = self.prove(file, *BODY, code=1)
+                self.assertEqual(self.findings(report), self.marked(file.read_text()))
+                (proof,) = report["proofs"]
+                self.assertEqual(proof["cure"], [])
+                self.assertIn(objections.get(file.stem, ""), proof["cureObjection"] or "")
 
     def test_no_sound_route_is_accused(self):
         for file in sorted((HERE / "sound").iterdir()):
             with self.subTest(file.name):
                 (proof,) = self.prove(file, *BODY, code=0)["proofs"]
                 self.assertGreater(proof["kills"], 3)
-                self.assertEqual(proof["notTried"], [])
+                self.assertEqual(proof["notTried"] + proof["warnings"], [])
 
     def test_a_saga_that_compensates_without_a_fault(self):
         self.prove(self.write("sound_test.yaml", DECLINED % "to: http://trips.invalid/cancel"), code=0)
@@ -96,8 +107,49 @@ class Routes(Case):
                 self.drom("test", file, code=0)
                 # All paths of the booking take a minute.
                 report = self.prove(file, *(["--filter", "dearer"] if file.parent.name == "booking" else []), code=0)
-                self.assertEqual(report["acceptedButNotFound"], [])
+                self.assertEqual(report["acceptedButNotFound"] + [one for proof in report["proofs"] for one in proof["warnings"]], [])
         self.assertEqual(tested, {file for file in EXAMPLES.glob("*/*.yaml") if not file.name.endswith("_test.yaml")})
+
+
+class Cures(Case):
+    def proof(self, *steps, source="rabbitmq:shop?addresses=broker.invalid&queues=orders"):
+        database = {"file": "shop.db", "init": "CREATE TABLE IF NOT EXISTS orders (id, item)"}
+        text = (f"- beans: [{{ name: db, type: drom.sqlite, properties: {json.dumps(database)} }}]\n- from:\n    uri: {source}\n    steps:\n" +
+                "".join(f"      - {step}\n" for step in ["unmarshal: { json: {} }", *steps]))
+        return self.prove(self.write("routes.yaml", text), *BODY, code=1)["proofs"][0]
+
+    def moves(self, proof):
+        return any("outbox:" in edit["yaml"] for edit in proof["cure"])
+
+    def test_a_send_goes_behind_an_outbox_only_if_its_receiver_gets_the_same(self):
+        insert, kafka = 'to: "sql:INSERT INTO orders VALUES (:#id, :#item)"', "kafka:orders?brokers=broker.invalid:9092"
+        plain = self.proof(insert, f"to: {kafka}")
+        self.assertTrue(self.moves(plain))
+        self.assertIn("the publisher must give each message its own id, ${header[rabbitmq.messageId]}", plain["cureNeeds"])
+        item = 'simple: "${body[item]}"'
+        for name, steps in {
+                "a property in an option": [f"setProperty: {{ name: item, {item} }}", insert, f'to: "{kafka}&key=${{exchangeProperty.item}}"'],
+                "a header that names the key": [f"setHeader: {{ name: CamelKafkaKey, {item} }}", insert, f"to: {kafka}"],
+                "a credential": ["setHeader: { name: Authorization, constant: Bearer a }", insert, "to: http://payments.invalid/a"],
+                "an answer that is stored": ["to: http://payments.invalid/a", insert]}.items():
+            with self.subTest(name):
+                self.assertFalse(self.moves(self.proof(*steps)))
+
+    def test_a_caller_still_learns_that_a_service_has_refused(self):
+        proof = self.proof('to: "sql:INSERT INTO orders VALUES (:#id, :#item)"', "to: http://payments.invalid/a", "setBody: { constant: ok }",
+                           source="platform-http:/orders")
+        self.assertTrue(proof["cure"])
+        self.assertFalse(self.moves(proof))
+
+    def test_a_time_is_not_replaced_by_an_id(self):
+        proof = self.proof('setHeader: { name: at, simple: "${date:now:yyyyMMddHHmmssSSS}" }', 'setHeader: { name: Idempotency-Key, header: at }',
+                           'to: "sql:INSERT OR IGNORE INTO orders SELECT :#id, :#at WHERE NOT EXISTS (SELECT 1 FROM orders)"', "to: http://payments.invalid/a")
+        self.assertEqual(proof["cure"], [])
+
+    def test_no_step_is_enclosed_that_no_trial_has_reached(self):
+        insert = 'to: "sql:INSERT INTO orders VALUES (:#id, :#item)"'
+        proof = self.proof(insert, 'filter: { simple: "${body[id]} > 100", steps: [to: "kafka:large?brokers=broker.invalid:9092"] }', insert)
+        self.assertEqual((proof["cure"], proof["cureObjection"]), ([], "enclose the step at routes.yaml:7, which this test does not reach"))
 
 
 DECLINED = """inline: |
@@ -168,6 +220,19 @@ class Reports(Case):
         self.write(file, self.cured(INLINE, self.prove(file, code=1)["proofs"][0]["cure"]))
         self.drom("prove", file, code=0)
 
+    def test_warnings_are_no_faults(self):
+        file = self.write("trip_test.yaml", DECLINED.replace(', compensation: "direct:cancel"', "") % "log: cancelled" +
+                          "    expect: { sagas: { trip/t1: completed } }\n")
+        out = self.drom("prove", file, code=0).stdout
+        self.assertIn("warning: trip_test.yaml:13: this action writes", out)
+        self.assertRegex(out, "warning: the test fails without a fault: .*compensated")
+        lost = "- from: { uri: direct:a, steps: [to: seda:b] }\n- from: { uri: seda:b, steps: [throwException: { message: no tea }] }\n"
+        self.assertRegex(self.drom("prove", self.write("lost.yaml", lost), *BODY, code=0).stdout, "warning: the routes log an error.*no tea")
+
+    def test_rows_with_swapped_values_differ(self):
+        text = (HERE / "flawed/swapped_balances.yaml").read_text().replace("id INTEGER", "id NUMERIC")
+        self.assertEqual(self.findings(self.prove(self.write("bank.yaml", text), *BODY, "--no-cure", code=1)), self.marked(text))
+
     def test_an_accepted_finding_is_no_fault(self):
         accept = "accept:\n  - { fault: %s, at: 'order_test.yaml:10', because: the report counts distinct ids }\n"
         file = self.write("order_test.yaml", INLINE + accept % "doubled")
@@ -228,12 +293,16 @@ class Isolation(Case):
         routes = [{"beans": beans}, {"from": {"uri": "direct:a", "steps": [{"to": uri} for uri in targets]}},
                   *({"from": {"uri": uri, "steps": [{"to": "direct:a"}]}} for uri in sources)]
         self.write("routes.yaml", json.dumps(routes))
-        self.write("a_test.yaml", "routes: routes.yaml\n"
-                   f"properties: {{ drom.exec.allow: /usr/bin/touch, drom.http.port: {server.getsockname()[1]} }}\n"
+        properties = f"properties: {{ drom.exec.allow: /usr/bin/touch, drom.http.port: {server.getsockname()[1]} }}\n"
+        self.write("a_test.yaml", "routes: routes.yaml\n" + properties +
                    "tests: [{ name: a, do: [send: { to: 'file:in?fileName=a.txt', body: a }] }]\n")
         before = sorted(self.folder.rglob("*"))
         report = self.prove("a_test.yaml", "--only", "kill:before-ack:routes.yaml:1#1", code=1)
         self.assertIn("lines.txt also has a", json.dumps(report))
+        # A message that must fail meets no fault, so this runs little but the check of `expect`.
+        self.write("a_test.yaml", "routes: routes.yaml\n" + properties +
+                   "tests: [{ name: a, do: [{ send: { to: direct:a, body: a }, expect: { error: data } }] }]\n")
+        self.assertIn("the exchange ended well", self.drom("prove", "a_test.yaml", "--no-cure").stdout)
         self.assertEqual(sorted(self.folder.rglob("*")), before)
         self.assertEqual(select.select([server], [], [], 0)[0], [])
 
@@ -296,6 +365,18 @@ ON_SERVER = """
 """
 
 
+RACE = """- beans: [{ name: shop, type: drom.%s, properties: { host: production.invalid, init: CREATE TABLE IF NOT EXISTS orders (id INT) } }]
+- from:
+    uri: rabbitmq:shop?addresses=broker.invalid&queues=orders
+    steps:
+      - unmarshal: { json: {} }
+      - transacted: {}
+      - to: "sql:SELECT count(*) FROM orders?outputType=SelectOne&outputHeader=known"
+      - filter: { simple: "${header.known} > 0", steps: [stop: {}] }
+      - to: "sql:INSERT INTO orders VALUES (:#id)"
+"""
+
+
 class Servers(Case):
     def server(self, variable):
         if variable not in os.environ:
@@ -310,6 +391,14 @@ class Servers(Case):
             self.assertEqual(self.prove(sound, *BODY, "--scratch-url", url, "--only", fault, code=0)["trials"], 1)
         report = self.prove(flawed, *BODY, "--scratch-url", url, "--only", "kill:after-commit:flawed.yaml:13#1", code=1)
         self.assertEqual(self.findings(report), {("lost", 20)})
+        # The second process waits for the lock of the inbox. Without one, it does not see the row of the first.
+        fault = "freeze:before-write:%s#1"
+        self.assertEqual(self.prove(sound, *BODY, "--scratch-url", url, "--only", fault % "sound.yaml:19", code=0)["trials"], 1)
+        self.write("race.yaml", RACE % kind)
+        report = self.prove("race.yaml", *BODY, "--scratch-url", url, "--only", fault % "race.yaml:9", code=1)
+        self.assertEqual(self.findings(report), {("doubled", 9)})
+        for fault in ["database-away:before-write:sound.yaml:19#1", "deadlock:before-commit:sound.yaml:13#1"]:
+            self.assertEqual(self.prove(sound, *BODY, "--scratch-url", url, "--only", fault, code=0)["trials"], 1)
         # A group's timeout passes, although the server's clock is not virtual.
         group = (HERE / "sound/stored_group.yaml").read_text().replace("drom.sqlite", "drom." + kind).replace("file:", "host:")
         self.write("group.yaml", group)

@@ -1,0 +1,17 @@
+# Camel's block, stored: a crash compensates it, and the message begins another.
+- beans:
+    - { name: db, type: drom.sqlite, properties: { file: a.db } }
+    - { name: sagas, type: drom.sqlSagaService }
+- from:
+    uri: rabbitmq:shop?addresses=broker.invalid&queues=orders
+    steps:
+      - unmarshal: { json: {} }
+      - saga:
+          compensation: direct:cancel
+          option: [{ key: id, simple: "${body[id]}" }]
+      - toD: http://a.invalid/x/${body[id]}?httpMethod=PUT
+      - toD: http://b.invalid/x/${body[id]}?httpMethod=PUT
+- from:
+    uri: direct:cancel
+    steps:
+      - toD: http://a.invalid/x/${header.id}?httpMethod=DELETE
