@@ -17,8 +17,11 @@ STEPS = "- route:\n    id: shown\n    from:\n      uri: direct:shown\n      step
 
 
 def name_of(page):
-    """The guide of a plugin has the name of its folder."""
-    return page.parent.name if ROOT / "src" in page.parents else page.stem
+    """The page of a plugin has the name of its folder, with a suffix if a guide has that name too."""
+    if ROOT / "src" not in page.parents:
+        return page.stem
+    name = page.parent.name
+    return name + "-plugin" if (ROOT / "docs/guide" / f"{name}.md").exists() else name
 
 
 def blocks(page, language):
