@@ -48,10 +48,9 @@ class BareLoop {
     const char* const unique = "name, correlation";
     const std::string among = " WHERE name = 'g' AND correlation IN (";
     durable::Trip trip(db_.dialect());
-    if (!syntax_.sqlite())
+    if (!syntax_.single_writer)
       trip.add({"INSERT INTO drom_group (name, correlation, bucket) VALUES ", "('g', ?, 0)",
-                durable::overwrite(syntax_, unique, {"bucket"}) +
-                    (syntax_.postgres() ? " WHERE false" : "")},
+                durable::overwrite(syntax_, unique, {"bucket"}) + syntax_.stores.only_lock()},
                {}, keys);
     trip.add({"SELECT size, id FROM drom_group" + among}, {}, keys);
     trip.add({"INSERT INTO drom_group_member VALUES ", "(?, ?, ?)", ""}, {}, std::move(members));
@@ -62,7 +61,7 @@ class BareLoop {
     trip.add({"INSERT INTO drom_group (name, correlation, bucket, id, size) VALUES ",
               "('g', ?, 0, ?, ?)", durable::overwrite(syntax_, unique, {"id", "size"})},
              {}, open);
-    trip.add({durable::delete_from(syntax_, "drom_group") + among}, {}, ended);
+    trip.add({syntax_.delete_by_key("drom_group") + among}, {}, ended);
     commit(trip);
     return ids;
   }
@@ -79,9 +78,8 @@ class BareLoop {
               ") ORDER BY group_id, seq"},
              {}, ids);
     commit(take);
-    confirm.add({durable::delete_from(syntax_, "drom_timer") + " WHERE seq IN ("}, {}, seqs);
-    confirm.add({durable::delete_from(syntax_, "drom_group_member") + " WHERE group_id IN ("}, {},
-                ids);
+    confirm.add({syntax_.delete_by_key("drom_timer") + " WHERE seq IN ("}, {}, seqs);
+    confirm.add({syntax_.delete_by_key("drom_group_member") + " WHERE group_id IN ("}, {}, ids);
     commit(confirm);
   }
 

@@ -36,10 +36,8 @@ double run_bare(BareDatabase& db, saga::Store& store, size_t sagas) {
   const auto definition = std::make_shared<saga::Definition>();
   for (const char* name : {"a", "b", "c"}) definition->add({name, {"x", "", ""}}, {.local = true});
   const std::string payload(kPayload, 'x');
-  const std::string inbox =
-      "INSERT INTO drom_inbox (consumer, message_id) VALUES ('bare', $1) ON " +
-      std::string(store.syntax().mysql() ? "DUPLICATE KEY UPDATE deliveries = deliveries + 1"
-                                         : "CONFLICT DO NOTHING");
+  const std::string inbox = "INSERT INTO drom_inbox (consumer, message_id) VALUES ('bare', $1)" +
+                            store.syntax().stores.inbox_duplicate();
   const std::string event =
       outbox::make_statements(db.dialect(), "outbox_saga", outbox::SentPolicy::mark).insert;
   const saga::Policy policy;

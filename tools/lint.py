@@ -10,6 +10,7 @@ from pathlib import Path
 
 import lint_architecture
 import lint_coroutines
+from lint_dialects import check_dialects, dialect_names
 from lint_layers import LAYERS, check_plugin_names, check_step_names, connector_names, forbidden, layer_of, step_names
 from lint_text import blank, line_of
 from lint_unity import check_private_names
@@ -216,7 +217,7 @@ def lint(files):
     problems += [Problem(path, line, "private-name", text) for path, line, text in check_private_names(codes)]
     product = {path: code for path, code in codes.items() if layer_of(path) and not is_test(path)}
     problems += [Problem(path, *finding) for path, finding in lint_architecture.check_repository(files, product)]
-    connectors, steps = connector_names(files), step_names(files)
+    connectors, steps, dialects = connector_names(files), step_names(files), dialect_names(files)
     for path, text in sorted(files.items()):
         if path.startswith(("tests/fuzz/corpus/", "tests/golden/")) or path == "LICENSE":
             continue
@@ -228,6 +229,7 @@ def lint(files):
             if not is_test(path):
                 found += check_plugin_names(path, text, connectors)
                 found += check_step_names(path, text, steps)
+                found += check_dialects(path, text, codes[path], dialects)
         if path in product:
             found += lint_architecture.check_source(path, product[path])
         lines = text.split("\n")

@@ -28,6 +28,7 @@ TREE = {
     "include/drom/connectors/http.hpp": HEADER,
     "src/eip/eip_fixture.hpp": HEADER + '#include "support/harness.hpp"\n',
     "tests/support/harness.hpp": HEADER,
+    "src/sql/dialect/mysql/syntax.cpp": "",
 }
 
 # (rule, path, text): each must be found. `coroutine` wraps statements in a coroutine.
@@ -46,6 +47,14 @@ BAD = [
     ("plugin-name", "src/engine/a.cpp", 'f("http:");\n'),
     ("plugin-name", "src/sql/a.cpp", 'f("http.status");\n'),
     ("plugin-name", "src/eip/steps/a.cpp", 'f("CamelHttpPath");\n'),
+    ("dialect", "src/saga/a.cpp", "  if (database.dialect() == sql::Dialect::mysql) f();\n"),
+    ("dialect", "src/sql/dialect/a.cpp", "  switch (dialect) { case Dialect::mysql: f(); }\n"),
+    ("dialect", "src/outbox/table/dialect/a.cpp", "  if (&syntax == &sql::kMysql) f();\n"),
+    ("dialect", "src/outbox/relay/a.cpp", "  if (dialect != kLogDialect) f();\n"),
+    ("dialect", "src/durable/a.cpp", "  using enum sql::Dialect;\n"),
+    ("dialect", "src/app/a.cpp", '  if (to_string(dialect) == "mysql") f();\n'),
+    ("dialect-sql", "src/saga/a.cpp", '  f("SELECT 1 FROM t LIMIT 1");\n'),
+    ("dialect-sql", "src/outbox/relay/a.cpp", '  f(R"(INSERT INTO t VALUES (1)\nON CONFLICT DO NOTHING)");\n'),
     ("layer", "src/dsl/a.cpp", '#include "connectors/http/http.hpp"\n'),
     ("layer", "src/rest/a.cpp", '#include "connectors/http/http.hpp"\n'),
     ("layer", "src/formats/csv/a.cpp", '#include "eip/steps.hpp"\n'),
@@ -141,6 +150,13 @@ BAD = [
 ]
 
 GOOD = [
+    ("src/sql/dialect/mysql/a.cpp", '  if (dialect == Dialect::mysql) f(kMysql, "SELECT 1 LIMIT 1");\n'),
+    ("src/outbox/table/dialect/mysql/a.cpp", "  f(sql::kMysql);\n"),
+    ("src/sql/mysql/a.cpp", "  return Dialect::mysql;\n"),
+    ("src/sql/dialect/dialects.cpp", "  return kMysql;\n"),
+    ("src/sql/dialect/a.hpp", HEADER + "extern const Syntax kMysql;\n"),
+    ("src/saga/a.cpp", '  if (syntax.rowids) f("SELECT 1 {LIMIT 1}");  // Dialect::mysql has LIMIT\n'),
+    ("src/saga/a_test.cpp", "  f(Dialect::mysql);\n"),
     ("src/eip/a.cpp", "namespace {\nusing Row = int;\nusing enum Shape;\n}  // namespace\n"),
     ("src/engine/a.cpp", '  f("split the file");  // "split"\n'),
     ("src/engine/catalog/catalog_names.cpp", '  f("split");\n'),
@@ -232,7 +248,8 @@ class LintTest(unittest.TestCase):
 
     def test_each_rule_has_a_bad_sample(self):
         source = "".join((Path(__file__).parent / name).read_text(encoding="utf-8")
-                         for name in ("lint.py", "lint_coroutines.py", "lint_layers.py", "lint_architecture.py"))
+                         for name in ("lint.py", "lint_coroutines.py", "lint_layers.py", "lint_architecture.py",
+                                      "lint_dialects.py"))
         rules = set(lint.BANNED) | set(re.findall(r'(?:yield \w[^"\n]*, |yield \(|Problem\([^"\n]*, )"([a-z-]+)"', source))
         self.assertGreater(len(rules), 18)
         self.assertEqual(rules - {rule for rule, _, _ in BAD}, set())

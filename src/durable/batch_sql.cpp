@@ -8,7 +8,7 @@ namespace drom::durable {
 namespace {
 
 constexpr size_t kListMax = 128;
-constexpr size_t kSqliteListMax = 8;  // it has no round trips to save
+constexpr size_t kEmbeddedListMax = 8;  // it has no round trips to save
 constexpr size_t kListBytesMax = 1024 * 1024;
 
 size_t bytes_of(std::span<const Value> values) {
@@ -51,19 +51,14 @@ async<Result<void>> prepare_groups(sql::Database& database, bool create) {
   return prepare(database, group_tables(), create, "drom groups init");
 }
 
-// These tables swing between empty and full, and PostgreSQL keeps the plan for the empty one. The timeout frees the locks of a frozen process.
-Trip::Trip(sql::Dialect dialect, In in) : dialect_(dialect) {
-  if (dialect == sql::Dialect::postgres && in == In::own_transaction)
-    add("SELECT 1 WHERE concat(set_config('enable_seqscan', 'off', true), "
-        "set_config('enable_sort', 'off', true), set_config('enable_bitmapscan', 'off', true), "
-        "set_config('jit', 'off', true), "
-        "set_config('idle_in_transaction_session_timeout', '60s', true)) = ''",
-        {});
+Trip::Trip(sql::Dialect dialect, In in) : syntax_(&sql::Syntax::of(dialect)) {
+  if (syntax_->stores.follow_indexes && in == In::own_transaction)
+    add(syntax_->stores.follow_indexes(), {});
 }
 
 void Trip::add(const ListSql& text, const List& first, List items) {
   const auto width = static_cast<size_t>(std::ranges::count(text.item, '?'));
-  const size_t most = dialect_ == sql::Dialect::sqlite ? kSqliteListMax : kListMax;
+  const size_t most = syntax_->embedded ? kEmbeddedListMax : kListMax;
   for (std::span<Value> rest(items); !rest.empty();) {
     size_t count = std::bit_floor(std::min(most, rest.size() / width));
     while (count > 1 && bytes_of(rest.first(count * width)) > kListBytesMax) count /= 2;
@@ -85,7 +80,7 @@ void Trip::add(const ListSql& text, const List& first, List items) {
 }
 
 void Trip::add_pairs(const std::string& text, const List& first, const List& pairs) {
-  const size_t most = dialect_ == sql::Dialect::sqlite ? kSqliteListMax : kListMax;
+  const size_t most = syntax_->embedded ? kEmbeddedListMax : kListMax;
   for (std::span<const Value> rest(pairs); !rest.empty();) {
     List params = first;
     const auto bind = [&] {
@@ -108,7 +103,7 @@ void Trip::add_pairs(const std::string& text, const List& first, const List& pai
 
 async<Result<std::vector<List>>> Trip::read(sql::Database& database) {
   std::vector<List> out;
-  if (dialect_ == sql::Dialect::postgres) {
+  if (syntax_->stores.follow_indexes) {
     Result<std::vector<sql::Rows>> all = co_await database.execute_all(std::move(commands));
     if (!all) co_return all.error();
     for (sql::Rows& one : *all) std::ranges::move(one.rows, std::back_inserter(out));
@@ -120,14 +115,6 @@ async<Result<std::vector<List>>> Trip::read(sql::Database& database) {
     std::ranges::move(one->rows, std::back_inserter(out));
   }
   co_return out;
-}
-
-std::string by_key(const sql::Syntax& syntax, const std::string& table) {
-  return table + (syntax.mysql() ? " FORCE INDEX (PRIMARY)" : "");
-}
-
-std::string delete_from(const sql::Syntax& syntax, const std::string& table) {
-  return "DELETE " + (syntax.mysql() ? table + " " : "") + "FROM " + by_key(syntax, table);
 }
 
 std::string overwrite(const sql::Syntax& syntax, const char* key,

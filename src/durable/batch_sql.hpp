@@ -35,13 +35,9 @@ class Trip {
   std::vector<sql::Command> commands;
 
  private:
-  sql::Dialect dialect_;
+  const sql::Syntax* syntax_;
 };
 
-// The table for a statement that locks rows by primary key. MySQL would scan a small table, and so
-// wait for the rows of unrelated transactions.
-std::string by_key(const sql::Syntax& syntax, const std::string& table);
-std::string delete_from(const sql::Syntax& syntax, const std::string& table);
 // The end of an INSERT that overwrites these columns of an existing row.
 std::string overwrite(const sql::Syntax& syntax, const char* key,
                       std::initializer_list<const char*> columns);

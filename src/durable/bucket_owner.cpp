@@ -22,7 +22,7 @@ std::string lock_path(const std::string& file, std::string_view resource) {
 // A test skips days of virtual time, and no other process shares its SQLite database.
 BucketOwner::Options paced(BucketOwner::Options options, const sql::Database& database,
                            const Shard& shard) {
-  if (database.dialect() == sql::Dialect::sqlite && VirtualTime::of(shard.io).passed_ms)
+  if (sql::Syntax::of(database.dialect()).embedded && VirtualTime::of(shard.io).passed_ms)
     options.lease = options.poll = std::chrono::hours(24);
   return options;
 }
@@ -44,10 +44,7 @@ std::string is_alive(const sql::Syntax& syntax, std::string_view resource, std::
   return syntax.fill(
       "EXISTS (SELECT 1 FROM drom_lease AS hb WHERE hb.resource = {member} AND hb.bucket = -1 AND "
       "NOT {expired})",
-      {{"member",
-        syntax.mysql() ? "concat({r}, '@', {o}) COLLATE utf8mb4_bin" : "{r} || '@' || {o}"},
-       {"r", syntax.cast(resource, "text")},
-       {"o", std::string(owner)},
+      {{"member", syntax.stores.member_of(syntax.cast(resource, "text"), owner)},
        {"expired", syntax.is_past("hb.expires_at")}});
 }
 
@@ -64,7 +61,7 @@ async<Result<milliseconds>> leased_for(sql::Database& database, std::string tabl
                                 std::move(params));
   if (!rows) co_return rows.error();
   const milliseconds left(std::max<int64_t>(0, rows->rows[0][0].to_int().value_or(0)));
-  if (left.count() == 0 || !syntax.sqlite()) co_return left;
+  if (left.count() == 0 || !syntax.embedded) co_return left;
   const Result<std::string> file = co_await sql::sqlite_file(database);
   if (!file) co_return file.error();
   if (file->empty()) co_return left;
@@ -93,7 +90,7 @@ BucketOwner::BucketOwner(sql::Database& database, const Shard& shard, Options op
 
 async<Result<void>> BucketOwner::open() {
   if (open_) co_return Result<void>();
-  if (database_.dialect() == sql::Dialect::sqlite) {
+  if (sql::Syntax::of(database_.dialect()).embedded) {
     const Result<std::string> file = co_await sql::sqlite_file(database_);
     if (!file) co_return file.error();
     if (!file->empty()) lock_ = std::make_unique<sql::RelayLock>(lock_path(*file, resource()));

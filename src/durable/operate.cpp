@@ -98,7 +98,7 @@ async<Result<sql::Rows>> summarize(sql::Database& database, Selection selection)
 
 async<Result<sql::Rows>> list(sql::Database& database, Selection selection) {
   Result<sql::Rows> rows = co_await database.run(
-      command(database, selection, "SELECT * FROM {all} ORDER BY name, id LIMIT {limit}"));
+      command(database, selection, "SELECT * FROM {all} ORDER BY name, id {LIMIT {limit}}"));
   if (!rows) co_return rows;
   rows->columns[2] = "key";
   for (List& row : rows->rows) row[2] = Bytes::received(Bytes(std::string(row[2].raw())));
@@ -107,11 +107,11 @@ async<Result<sql::Rows>> list(sql::Database& database, Selection selection) {
 
 async<Result<List>> messages(sql::Database& database, Selection selection) {
   const std::string text =
-      selection.timers
-          ? "SELECT message FROM drom_timer WHERE id = $1 LIMIT $2"
-          : "SELECT message FROM drom_group_member WHERE group_id = $1 ORDER BY seq LIMIT $2";
+      selection.timers ? "SELECT message FROM drom_timer WHERE id = $1"
+                       : "SELECT message FROM drom_group_member WHERE group_id = $1 ORDER BY seq";
+  const std::string limit = sql::Syntax::of(database.dialect()).limit("$2");
   List params{selection.id, selection.limit};
-  const Result<sql::Rows> rows = co_await database.execute(text, std::move(params));
+  const Result<sql::Rows> rows = co_await database.execute(text + limit, std::move(params));
   if (!rows) co_return rows.error();
   List out;
   for (const List& row : rows->rows) out.push_back(shown(row[0].raw()));

@@ -12,30 +12,30 @@ namespace {
 // $1 is the name of the repository.
 struct GroupSql {
   explicit GroupSql(const sql::Syntax& syntax)
-      : now("SELECT " + now_ms(syntax)),
+      : now("SELECT " + syntax.statement_now_ms()),
         due(statement(
             syntax,
             "SELECT correlation, wake_at - {now} FROM drom_group{by_wake} WHERE name = $1 "
             "AND wake_at IS NOT NULL AND (($2{bigint} >> bucket) & 1) = 1 "
-            "ORDER BY wake_at LIMIT $3",
-            {{"by_wake", syntax.mysql() ? " FORCE INDEX (drom_group_wake)" : ""}})) {
+            "ORDER BY wake_at {LIMIT $3}",
+            {{"by_wake", syntax.force_index("drom_group_wake")}})) {
     const char* const key = "name, correlation";
     const char* const among = " WHERE name = $1 AND correlation IN (";
     const std::string state = "id, stamp, size, bytes, opened_at, idle_at, interval_at, wake_at";
     // Only an insert can lock a key that has no row yet.
     lock = {"INSERT INTO drom_group (name, correlation, bucket) VALUES ", "($1, ?, ?)",
-            overwrite(syntax, key, {"bucket"}) + (syntax.postgres() ? " WHERE false" : "")};
-    read = {"SELECT correlation, " + state + " FROM " + by_key(syntax, "drom_group") + among, "?",
-            syntax.mysql() ? ") FOR UPDATE" : ")"};
+            overwrite(syntax, key, {"bucket"}) + syntax.stores.only_lock()};
+    read = {"SELECT correlation, " + state + " FROM " + syntax.by_key("drom_group") + among, "?",
+            ")" + syntax.latest_rows()};
     write = {"INSERT INTO drom_group (name, correlation, bucket, " + state + ") VALUES ",
              "($1, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
              overwrite(syntax, key,
                        {"id", "stamp", "size", "bytes", "opened_at", "idle_at", "interval_at",
                         "wake_at"})};
-    remove.before = delete_from(syntax, "drom_group") + among;
+    remove.before = syntax.delete_by_key("drom_group") + among;
     add = {"INSERT INTO drom_group_member (group_id, seq, message) VALUES ", "(?, ?, ?)", ""};
-    discard.before = delete_from(syntax, "drom_group_member") + " WHERE group_id IN (";
-    rename = "UPDATE " + by_key(syntax, "drom_group_member") +
+    discard.before = syntax.delete_by_key("drom_group_member") + " WHERE group_id IN (";
+    rename = "UPDATE " + syntax.by_key("drom_group_member") +
              " SET group_id = CASE group_id{cases} END WHERE group_id IN ({firsts})";
   }
   std::string now, due, rename;
@@ -63,6 +63,7 @@ class SqlUpdate final : public GroupUpdate {
   SqlUpdate(const QueueOptions& options, const GroupSql& statements, const QueueWriter& queue,
             UnitOfWork* unit)
       : database_(*options.database),
+        syntax_(sql::Syntax::of(database_.dialect())),
         name_{options.name},
         sql_(statements),
         queue_(queue),
@@ -75,7 +76,7 @@ class SqlUpdate final : public GroupUpdate {
     List locks, wanted;
     for (std::string& key : keys) {
       wanted.push_back(blob(key));
-      if (!sqlite()) locks.insert(locks.end(), {wanted.back(), bucket_of(key)});
+      if (!syntax_.single_writer) locks.insert(locks.end(), {wanted.back(), bucket_of(key)});
       out.heads.push_back({.key = std::move(key)});
     }
     Trip trip(database_.dialect(),
@@ -104,13 +105,12 @@ class SqlUpdate final : public GroupUpdate {
   }
 
   async<Result<std::vector<std::string>>> members(std::string group, int64_t from) override {
-    // MySQL's snapshot can be older than the locked head.
-    const bool locks =
-        database_.dialect() == sql::Dialect::mysql && unit_->isolation > Isolation::read_committed;
+    // The snapshot can be older than the locked head.
+    const bool locks = unit_->isolation > Isolation::read_committed;
     Trip trip(database_.dialect(), Trip::In::open_transaction);
     trip.add(
         "SELECT message FROM drom_group_member WHERE group_id = $1 AND seq >= $2 ORDER BY seq" +
-            std::string(locks ? " FOR UPDATE" : ""),
+            (locks ? syntax_.latest_rows() : ""),
         {std::move(group), from});
     return first_column(unit_, database_, std::move(trip));
   }
@@ -127,23 +127,12 @@ class SqlUpdate final : public GroupUpdate {
   }
 
  private:
-  // Its transactions lock the whole file.
-  bool sqlite() const { return database_.dialect() == sql::Dialect::sqlite; }
-
-  // One lock for the repository, until the transaction ends. MySQL has no such named lock, and its
-  // row must stay: those who wait for a row that is deleted deadlock on the gap.
   void take_turn(Trip& trip) const {
     const int64_t number = stable_hash("turn:" + name_[0].to_text());
-    if (database_.dialect() == sql::Dialect::postgres)
-      trip.add(
-          "SELECT 1 FROM pg_advisory_xact_lock_shared($1::bigint), "  // keeps out release 0.2.0
-          "pg_advisory_xact_lock('drom_group'::regclass::oid::integer, hashint8($1::bigint))",
-          {number});
-    if (database_.dialect() == sql::Dialect::mysql)
-      trip.add(
-          "INSERT INTO drom_group_member (group_id, seq, message) VALUES ($1, 0, '') "
-          "ON DUPLICATE KEY UPDATE seq = 0",
-          {"turn:" + std::to_string(number)});
+    const sql::StoreSql& own = syntax_.stores;
+    if (!own.take_turn) return;
+    trip.add(own.take_turn(),
+             {own.turn_by_number ? Value(number) : Value("turn:" + std::to_string(number))});
   }
 
   // Returns the pairs of old and new id. Other releases find the members by the id of the delivery.
@@ -195,6 +184,7 @@ class SqlUpdate final : public GroupUpdate {
   }
 
   sql::Database& database_;
+  const sql::Syntax& syntax_;
   List name_;
   const GroupSql& sql_;
   const QueueWriter& queue_;
@@ -239,7 +229,8 @@ class SqlGroups final : public GroupStore {
     Trip trip(dialect_, unit ? Trip::In::open_transaction : Trip::In::own_transaction);
     trip.add(
         "SELECT correlation FROM drom_group WHERE name = $1 AND correlation > $2 AND size > 0 "
-        "ORDER BY correlation LIMIT $3",
+        "ORDER BY correlation" +
+            sql::Syntax::of(dialect_).limit("$3"),
         {options_.name, blob(std::move(after)), static_cast<int64_t>(max)});
     return first_column(unit, *options_.database, std::move(trip));
   }

@@ -43,7 +43,7 @@ constexpr const char* kDue =
 FROM drom_timer AS t{by_due} WHERE t.name = $1 AND t.due_at >= $5 AND t.due_at <= {now}
   AND (($2{bigint} >> t.bucket) & 1) = 1 AND NOT {busy}
   AND ({retry} NOT EXISTS (SELECT 1 FROM drom_timer AS b WHERE b.blocks = t.lane))
-ORDER BY t.due_at, t.seq LIMIT $4)";
+ORDER BY t.due_at, t.seq {LIMIT $4})";
 
 constexpr const char* kCount =
     R"(SELECT g.n, g.messages, {now} - g.since, t.waiting, t.dead, {now} - t.due
@@ -151,13 +151,13 @@ QueueReader::QueueReader(const QueueOptions& options, BuildContext& context)
   names_.read.insert(options.name);
   const auto text = [&](const std::string& pattern) {
     return statement(syntax_, pattern,
-                     {{"timers", by_key(syntax_, "drom_timer")},
-                      {"by_due", syntax_.mysql() ? " FORCE INDEX (drom_timer_due)" : ""},
+                     {{"timers", syntax_.by_key("drom_timer")},
+                      {"by_due", syntax_.force_index("drom_timer_due")},
                       {"busy", syntax_.in_ids("t.lane", "$3")}});
   };
   next_ = text(
       "SELECT (SELECT due_at FROM drom_timer{by_due} WHERE name = $1 AND due_at > {now} "
-      "ORDER BY due_at LIMIT 1) - {now}, {now}");
+      "ORDER BY due_at {LIMIT 1}) - {now}, {now}");
   due_ = text(sql::fill(kDue, {{"retry", "t.blocks IS NOT NULL OR"}}));
   untried_ = text(sql::fill(kDue, {{"retry", "t.blocks IS NULL AND"}}));
   // The database can go back between a look and its claim, and give the seq to another row.
@@ -168,9 +168,9 @@ QueueReader::QueueReader(const QueueOptions& options, BuildContext& context)
       text(
           "SELECT seq, id, lane, correlation, completed_by, size, takes, failures, message, timer_key, "
           "last_error, due_at, " +
-          server_number(syntax_) + ", {now} FROM drom_timer WHERE owner = $1") +
+          syntax_.stores.server_number() + ", {now} FROM drom_timer WHERE owner = $1") +
       named;
-  members_ = {"SELECT group_id, message FROM " + by_key(syntax_, "drom_group_member") +
+  members_ = {"SELECT group_id, message FROM " + syntax_.by_key("drom_group_member") +
                   " WHERE group_id IN (",
               "?", ") ORDER BY group_id, seq"};
 }

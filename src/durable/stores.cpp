@@ -101,7 +101,8 @@ class QueueWork final : public work::StoredWork {
 
   sql::Command select_messages(const Row& row) const {
     if (rows_.kind() == Kind::groups)
-      return {"SELECT message FROM drom_group_member WHERE group_id = $1 ORDER BY seq LIMIT 100",
+      return {"SELECT message FROM drom_group_member WHERE group_id = $1 ORDER BY seq" +
+                  sql::Syntax::of(database_.dialect()).limit(100),
               {row.id}};
     return {"SELECT message FROM drom_timer WHERE seq = $1", {seq_of(row)}};
   }
@@ -149,14 +150,14 @@ class QueueWork final : public work::StoredWork {
     const char* const heads = " WHERE name = $1 AND correlation IN (";
     if (action == "complete") return trip.add({ask_completion() + heads}, {rows_.name()}, keys);
     if (action == "discard") {
-      trip.add({delete_from(syntax_, "drom_group") + heads}, {rows_.name()}, keys);
-      trip.add({delete_from(syntax_, "drom_timer") + " WHERE seq IN ("}, {}, seqs);
-      trip.add({delete_from(syntax_, "drom_group_member") + " WHERE group_id IN ("}, {}, groups);
+      trip.add({syntax_.delete_by_key("drom_group") + heads}, {rows_.name()}, keys);
+      trip.add({syntax_.delete_by_key("drom_timer") + " WHERE seq IN ("}, {}, seqs);
+      trip.add({syntax_.delete_by_key("drom_group_member") + " WHERE group_id IN ("}, {}, groups);
       return;
     }
     // The others get a new set of redeliveries. A dead letter has none, and counts its attempts.
     const char* const failures = rows_.kind() == Kind::letters ? "" : ", failures = 0";
-    trip.add({statement(syntax_, "UPDATE " + by_key(syntax_, "drom_timer") + " SET due_at = {now}" +
+    trip.add({statement(syntax_, "UPDATE " + syntax_.by_key("drom_timer") + " SET due_at = {now}" +
                                      failures + " WHERE seq IN (")},
              {}, seqs);
   }

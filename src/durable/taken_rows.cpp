@@ -18,8 +18,8 @@ std::string update_taken(const std::string& assignments) {
 
 // A PostgreSQL server that has started after the take was restarted, not promoted.
 std::string on_same_server(const sql::Syntax& syntax, const char* server, const char* taken_at) {
-  return "(" + server_number(syntax) + " = " + syntax.cast(server, "bigint") + " OR " +
-         server_number(syntax) + " > " + syntax.cast(taken_at, "bigint") + ")";
+  return "(" + syntax.stores.server_number() + " = " + syntax.cast(server, "bigint") + " OR " +
+         syntax.stores.server_number() + " > " + syntax.cast(taken_at, "bigint") + ")";
 }
 
 }  // namespace
@@ -38,20 +38,13 @@ TakenRows::TakenRows(sql::Database& database, std::string name, std::string owne
   bury_ = update_taken(failed +
                        "due_at = NULL, blocks = NULL, timer_key = NULL, "
                        "size = CASE WHEN size = 0 THEN 1 ELSE size END");
-  const std::string timers = by_key(syntax_, "drom_timer");
+  const std::string timers = syntax_.by_key("drom_timer");
   const std::string named = " WHERE drom_timer.seq IN ({firsts}) AND id IN ({seconds})";
   // Without an owner the database has lost the take, and so all that the route wrote after it.
   const std::string taken = named + " AND owner IS NOT NULL AND " + same_server_;
   find_ = "SELECT id FROM " + timers + named;
-  delete_ = delete_from(syntax_, "drom_timer") + taken;
-  if (syntax_.mysql()) {
-    delete_members_ = "DELETE drom_group_member FROM " + timers + " STRAIGHT_JOIN " +
-                      by_key(syntax_, "drom_group_member") + " ON group_id = id" + taken;
-  } else {
-    const std::string groups = "(SELECT id FROM drom_timer" + taken + ")";
-    delete_members_ = "DELETE FROM drom_group_member WHERE group_id " +
-                      (syntax_.postgres() ? "= ANY (ARRAY" + groups + ")" : "IN " + groups);
-  }
+  delete_ = syntax_.delete_by_key("drom_timer") + taken;
+  delete_members_ = syntax_.stores.delete_members(taken);
 }
 
 void TakenRows::note(const TakenRow& row, const std::string& id, std::string text,
@@ -70,7 +63,7 @@ TakenRows::Write TakenRows::remove(std::vector<const Outcome*> outcomes, Trip& t
   const List server{outcomes.front()->row.server, taken_at};
   if (outcomes.front()->row.group) {
     // The row first: whoever claims it holds its lock while it reads the members.
-    if (!syntax_.sqlite()) trip.add_pairs(find_ + " FOR UPDATE", {}, rows);
+    if (syntax_.for_update) trip.add_pairs(find_ + syntax_.for_update(), {}, rows);
     trip.add_pairs(delete_members_, server, rows);
   }
   const size_t begin = trip.commands.size();

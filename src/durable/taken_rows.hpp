@@ -11,7 +11,7 @@ namespace drom::durable {
 struct TakenRow {
   int64_t seq = 0, lane = 0;
   bool group = false, timer = false;
-  int64_t server = 0, taken_at = 0;  // server_number() and the database's time at the take
+  int64_t server = 0, taken_at = 0;  // StoreSql::server_number and the database's time at the take
 };
 
 class TakenRows {

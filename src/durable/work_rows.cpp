@@ -54,22 +54,22 @@ std::string in_state(Phase phase) {
   return std::string(" AND ") + kRowState + " = '" + std::string(state) + "'";
 }
 
-// The rows after the cursor, or with `up_to` the others. MySQL uses no index to compare pairs.
-std::string bound_by(Select& select, bool mysql, const Cursor& at, bool up_to) {
+// The rows after the cursor, or with `up_to` the others.
+std::string bound_by(Select& select, const Cursor& at, bool up_to) {
   const std::string side = up_to ? " <= " : " > ";
   const std::string seq = select.bind(at.number);
   if (at.order == kAllRows) return " AND seq + 0" + side + seq;
   if (at.order == kDeadRows) return " AND due_at IS NULL AND seq" + side + seq;
   const std::string due = select.bind(Value(at.key).to_int().value_or(INT64_MIN));
-  if (!mysql) return " AND (due_at, seq)" + side + "(" + due + ", " + seq + ")";
+  if (select.syntax().compares_pairs)
+    return " AND (due_at, seq)" + side + "(" + due + ", " + seq + ")";
   return " AND (due_at" + std::string(up_to ? " < " : " > ") + due + " OR (due_at = " + due +
          " AND seq" + side + seq + "))";
 }
 
-// MySQL sorts if the order begins with a column that is NULL in all rows. PostgreSQL sorts unless.
-const char* order_of(char section, bool mysql) {
+std::string order_of(char section, const sql::Syntax& syntax) {
   if (section == kAllRows) return " ORDER BY seq + 0";
-  return section == kDeadRows && mysql ? " ORDER BY seq" : " ORDER BY due_at, seq";
+  return " ORDER BY " + (section == kDeadRows ? syntax.stores.dead_order() : "due_at, seq");
 }
 
 Cursor cursor_at(char section, const List& row) {
@@ -171,16 +171,16 @@ async<Result<std::vector<WorkRows::Row>>> WorkRows::read(std::vector<std::string
     if (address.seq) seqs.insert(*address.seq);
     if (!address.group.empty()) keys.insert(address.key);
   }
-  const std::string lock = unit && !syntax_.sqlite() ? " FOR UPDATE" : "";
+  const std::string lock = unit ? syntax_.for_update() : "";
   Trip trip(syntax_.dialect);
   List blobs;
   for (const std::string& key : keys) blobs.push_back(blob(key));
-  trip.add({kHeadColumns + by_key(syntax_, "drom_group") +
+  trip.add({kHeadColumns + syntax_.by_key("drom_group") +
                 " WHERE name = $1 AND size > 0 AND correlation IN (",
             "?", ") ORDER BY correlation" + lock},
            {name_}, std::move(blobs));
   // As an expression, the name leaves the choice to the primary key.
-  trip.add({statement(syntax_, row_columns() + by_key(syntax_, "drom_timer") +
+  trip.add({statement(syntax_, row_columns() + syntax_.by_key("drom_timer") +
                                    " WHERE coalesce(name, '') = $1 AND seq IN ("),
             "?", ") ORDER BY seq" + lock},
            {name_}, List(seqs.begin(), seqs.end()));
@@ -210,7 +210,7 @@ async<Result<std::vector<WorkRows::Row>>> WorkRows::read(std::vector<std::string
 async<Result<work::Counts>> WorkRows::count() {
   Trip trip(syntax_.dialect);
   const Select hints(database_);
-  const std::string limit = " LIMIT " + std::to_string(work::kCountMax);
+  const std::string limit = syntax_.limit(work::kCountMax);
   std::vector<Phase> phases;
   const auto add = [&](Phase phase, const std::string& rows, const std::string& where = {}) {
     phases.push_back(phase);
@@ -253,9 +253,7 @@ async<Result<work::Counts>> WorkRows::count() {
 // It can let too much through, because add_rows() checks each item.
 std::string WorkRows::filter(Select& select, const work::Query& query) const {
   const auto in_label = [&](const std::string& part) {
-    const std::string bytes = select.bind(blob(part));
-    return syntax_.postgres() ? "position(" + bytes + " IN correlation) > 0"
-                              : "instr(correlation, " + bytes + ") > 0";
+    return syntax_.contains("correlation", select.bind(blob(part)));
   };
   const auto has_key = [&](const std::string& key) {
     return kind_ == Kind::letters ? in_label(key + '\t')
@@ -280,7 +278,7 @@ async<Result<char>> WorkRows::first_section(const work::Query& query) {
   Select select(database_);
   const std::string text = "SELECT 1 FROM " + select.by_index("drom_timer", "due") +
                            " WHERE name = " + select.bind(name_) + range_of(query.phase) +
-                           " LIMIT 1 OFFSET " + std::to_string(work::kCountMax);
+                           syntax_.row_after(std::to_string(work::kCountMax));
   const Result<std::vector<List>> beyond = co_await select.rows(text);
   if (!beyond) co_return beyond.error();
   if (beyond->empty()) co_return kAllRows;
@@ -293,8 +291,8 @@ async<Result<std::optional<Cursor>>> WorkRows::end_of_window(const work::Query& 
   Select select(database_);
   std::string text = "SELECT seq, due_at FROM " + select.by_index("drom_timer", "due") +
                      " WHERE name = " + select.bind(name_);
-  text += bound_by(select, syntax_.mysql(), after, false) + range_of(query.phase) +
-          order_of(after.order, syntax_.mysql()) + " LIMIT 1 OFFSET " + std::to_string(kWindowRows);
+  text += bound_by(select, after, false) + range_of(query.phase) + order_of(after.order, syntax_) +
+          syntax_.row_after(std::to_string(kWindowRows));
   const Result<std::vector<List>> last = co_await select.rows(text);
   if (!last) co_return last.error();
   co_return last->empty() ? std::nullopt : std::optional(cursor_at(after.order, last->front()));
@@ -307,11 +305,11 @@ async<Result<void>> WorkRows::add_rows(const work::Query& query, Cursor after, w
   Select select(database_);
   std::string text =
       row_columns() + select.by_index("drom_timer", "due") + " WHERE name = " + select.bind(name_);
-  text += bound_by(select, syntax_.mysql(), after, false);
-  if (end) text += bound_by(select, syntax_.mysql(), *end, true);
-  text += range_of(query.phase) + filter(select, query) + order_of(after.order, syntax_.mysql());
+  text += bound_by(select, after, false);
+  if (end) text += bound_by(select, *end, true);
+  text += range_of(query.phase) + filter(select, query) + order_of(after.order, syntax_);
   const size_t room = page_size(query) - page.items.size();
-  text += " LIMIT " + select.bind(static_cast<int64_t>(room) + 1);
+  text += syntax_.limit(select.bind(static_cast<int64_t>(room) + 1));
   const Result<std::vector<List>> rows = co_await select.rows(text);
   if (!rows) co_return rows.error();
   for (size_t i = 0; i < std::min(room, rows->size()); ++i) {
@@ -345,7 +343,7 @@ async<Result<void>> WorkRows::add_open_groups(const work::Query& query, Cursor a
   }
   text += select.and_within(query, "opened_at");
   const size_t room = page_size(query) - page.items.size();
-  text += " ORDER BY correlation LIMIT " + select.bind(static_cast<int64_t>(room) + 1);
+  text += " ORDER BY correlation" + syntax_.limit(select.bind(static_cast<int64_t>(room) + 1));
   const Result<std::vector<List>> rows = co_await select.rows(text);
   if (!rows) co_return rows.error();
   for (size_t i = 0; i < std::min(room, rows->size()); ++i) {

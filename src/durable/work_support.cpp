@@ -104,8 +104,7 @@ std::string Select::and_within(const work::Query& query, const std::string& colu
 }
 
 std::string Select::by_index(const std::string& table, const std::string& suffix) const {
-  if (suffix.empty() || !syntax_.mysql()) return by_key(syntax_, table);
-  return table + " FORCE INDEX (" + table + "_" + suffix + ")";
+  return suffix.empty() ? syntax_.by_key(table) : table + syntax_.force_index(table + "_" + suffix);
 }
 
 async<Result<std::vector<List>>> Select::rows(std::string text) {
@@ -116,7 +115,8 @@ async<Result<std::vector<List>>> Select::rows(std::string text) {
 
 async<Result<std::set<std::string>>> names_in(sql::Database& database, std::string table) {
   std::set<std::string> out;
-  const std::string text = "SELECT name FROM " + table + " WHERE name > $1 ORDER BY name LIMIT 1";
+  const std::string text = "SELECT name FROM " + table + " WHERE name > $1 ORDER BY name" +
+                           sql::Syntax::of(database.dialect()).limit(1);
   std::string after;
   while (out.size() < kTableNamesMax) {
     List params{after};

@@ -45,6 +45,7 @@ class Select {
   explicit Select(sql::Database& database)
       : database_(database), syntax_(sql::Syntax::of(database.dialect())) {}
 
+  const sql::Syntax& syntax() const { return syntax_; }
   // The placeholder for a text, a number or bytes.
   std::string bind(Value value);
   // `column` is in [from, to) of the query, as text that continues a WHERE clause.

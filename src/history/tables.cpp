@@ -7,35 +7,11 @@
 namespace drom::history {
 namespace {
 
-constexpr const char* kTables = R"(CREATE TABLE IF NOT EXISTS drom_history (
-  id {id} PRIMARY KEY,
-  data {blob} NOT NULL
-){engine};
-CREATE TABLE IF NOT EXISTS drom_history_key (
-  part bigint NOT NULL,
-  term integer NOT NULL,
-  block integer NOT NULL,
-  PRIMARY KEY (part, term, block)
-){clustered};
-CREATE TABLE IF NOT EXISTS drom_history_part (
-  part {id} PRIMARY KEY,
-  blocks bigint NOT NULL,
-  bytes bigint NOT NULL,
-  first_at bigint NOT NULL,
-  last_at bigint NOT NULL
-){engine};
-)";
-
 constexpr int64_t kTermRange = int64_t{1} << 32U;
 
 // A table `t` with the column `value`, from a parameter $1 that is an id_list().
-const char* numbers_table(sql::Dialect dialect) {
-  switch (dialect) {
-    case sql::Dialect::postgres: return "unnest($1::text::bigint[]) AS t(value)";
-    case sql::Dialect::mysql: return "JSON_TABLE($1, '$[*]' COLUMNS (value bigint PATH '$')) AS t";
-    case sql::Dialect::sqlite: break;
-  }
-  return "json_each($1) AS t";
+std::string numbers_table(const sql::Syntax& syntax) {
+  return syntax.ids_table("$1", "t", "bigint");
 }
 
 sql::Command save_part(const sql::Syntax& syntax, const Part& part, bool is_new) {
@@ -54,21 +30,33 @@ sql::Command save_part(const sql::Syntax& syntax, const Part& part, bool is_new)
 // Each of `keys` is a term without sign * kBlocksPerPart + the number of a block.
 sql::Command insert_keys(const sql::Syntax& syntax, int64_t part,
                          const std::vector<int64_t>& keys) {
-  return {syntax.fill("INSERT INTO drom_history_key (part, term, block) SELECT $2{bigint}, "
-                      "{signed} - 2147483648, t.value & 65535 FROM {numbers}",
-                      {{"signed", syntax.mysql() ? "(t.value DIV 65536)" : "(t.value >> 16)"},
-                       {"numbers", numbers_table(syntax.dialect)}}),
-          {sql::id_list(syntax.dialect, keys), part}};
+  return {
+      syntax.fill("INSERT INTO drom_history_key (part, term, block) SELECT $2{bigint}, "
+                  "{signed} - 2147483648, t.value & 65535 FROM {numbers}",
+                  {{"signed", syntax.stores.history_term()}, {"numbers", numbers_table(syntax)}}),
+      {sql::id_list(syntax.dialect, keys), part}};
 }
 
 }  // namespace
 
 std::string tables_ddl(sql::Dialect dialect) {
   const sql::Syntax& syntax = sql::Syntax::of(dialect);
-  return durable::statement(syntax, kTables,
-                            {{"id", syntax.sqlite() ? "integer" : "bigint"},
-                             {"clustered", syntax.sqlite() ? " WITHOUT ROWID" : "{engine}"},
-                             {"engine", syntax.mysql() ? " ENGINE=InnoDB" : ""}});
+  const sql::StoreSql& types = syntax.stores;
+  const std::string number = " " + types.row_number() + " PRIMARY KEY";
+  const sql::Table blocks{.name = "drom_history",
+                          .columns = {"id" + number, "data {blob} NOT NULL"},
+                          .options = types.plain_table()};
+  const sql::Table keys{
+      .name = "drom_history_key",
+      .columns = {"part bigint NOT NULL", "term integer NOT NULL", "block integer NOT NULL"},
+      .primary_key = "part, term, block",
+      .options = types.clustered()};
+  const sql::Table parts{
+      .name = "drom_history_part",
+      .columns = {"part" + number, "blocks bigint NOT NULL", "bytes bigint NOT NULL",
+                  "first_at bigint NOT NULL", "last_at bigint NOT NULL"},
+      .options = types.plain_table()};
+  return table_ddl(syntax, blocks) + table_ddl(syntax, keys) + table_ddl(syntax, parts);
 }
 
 std::vector<sql::Command> append_blocks(sql::Dialect dialect, Part& part,
@@ -88,22 +76,20 @@ std::vector<sql::Command> append_blocks(sql::Dialect dialect, Part& part,
   }
   std::ranges::sort(keys);
   keys.erase(std::unique(keys.begin(), keys.end()), keys.end());
-  const int64_t row_bytes = dialect == sql::Dialect::postgres ? 90
-                            : dialect == sql::Dialect::mysql  ? 50
-                                                              : 24;
-  part.terms += std::ssize(keys);
-  part.bytes += row_bytes * (std::ssize(keys) + std::ssize(blocks));
   const sql::Syntax& syntax = sql::Syntax::of(dialect);
+  part.terms += std::ssize(keys);
+  part.bytes += syntax.stores.history_row_bytes * (std::ssize(keys) + std::ssize(blocks));
   // First, so that it waits for a purge of this part, and no row outlives the row of its part.
   out.front() = save_part(syntax, part, is_new);
   out.push_back(insert_keys(syntax, part.id, keys));
   return out;
 }
 
-sql::Command oldest_part() {
+sql::Command oldest_part(sql::Dialect dialect) {
   return {
       "SELECT part, blocks, bytes, last_at, (SELECT sum(bytes) FROM drom_history_part) "
-      "FROM drom_history_part ORDER BY part LIMIT 1",
+      "FROM drom_history_part ORDER BY part" +
+          sql::Syntax::of(dialect).limit(1),
       {}};
 }
 
@@ -125,17 +111,13 @@ std::vector<sql::Command> delete_slice(const Part& part, int64_t index, int64_t 
 sql::Command block_ids(sql::Dialect dialect, const BlockQuery& query) {
   // The order of the join is fixed, because the tables can lack statistics.
   const sql::Syntax& syntax = sql::Syntax::of(dialect);
-  const char* const keys =
-      syntax.postgres()
-          ? "LATERAL (SELECT * FROM drom_history_key WHERE part = p.part AND term = t.value OFFSET 0)"
-          : "drom_history_key";
   return {
       syntax.fill("SELECT DISTINCT k.part * 65536 + k.block AS id FROM drom_history_part AS p "
                   "{then} {numbers} {then} {keys} AS k WHERE k.part = p.part AND k.term = t.value "
-                  "AND p.last_at >= $2 AND p.first_at <= $3 ORDER BY 1 {order} LIMIT {limit}",
-                  {{"then", syntax.mysql() ? "STRAIGHT_JOIN" : "CROSS JOIN"},
-                   {"numbers", numbers_table(dialect)},
-                   {"keys", keys},
+                  "AND p.last_at >= $2 AND p.first_at <= $3 ORDER BY 1 {order} {LIMIT {limit}}",
+                  {{"then", syntax.stores.history_join()},
+                   {"numbers", numbers_table(syntax)},
+                   {"keys", syntax.stores.history_keys()},
                    {"order", query.newest_first ? "DESC" : "ASC"},
                    {"limit", std::to_string(query.limit)}}),
       {sql::id_list(dialect, query.terms), query.from, query.to}};

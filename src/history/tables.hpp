@@ -32,7 +32,7 @@ std::vector<sql::Command> append_blocks(sql::Dialect dialect, Part& part,
                                         std::span<const Block* const> blocks);
 
 // Columns: part, blocks, bytes, last_at, and the bytes of all parts. No row if there is no part.
-sql::Command oldest_part();
+sql::Command oldest_part(sql::Dialect dialect);
 // The transaction `index` of `count` that delete a part.
 std::vector<sql::Command> delete_slice(const Part& part, int64_t index, int64_t count);
 

@@ -148,7 +148,7 @@ async<Result<void>> Writer::purge_slice() {
   if (purge_.done == purge_.slices) {
     const sql::Caller caller{sql::Caller::Kind::aside};
     const Result<sql::Rows> oldest =
-        co_await database_.run_for(caller, oldest_part(), &cancellation_);
+        co_await database_.run_for(caller, oldest_part(database_.dialect()), &cancellation_);
     if (!oldest) co_return oldest.error();
     const List row = oldest->rows.empty() ? List(5) : oldest->rows.front();
     stored_bytes_ = sql::integer(row[4]);

@@ -123,7 +123,7 @@ class BlockSaga final : public Saga {
   }
 
   bool holds_the_writer(const Exchange& by) const {
-    if (!by.unit || !node_.store.syntax().sqlite()) return false;
+    if (!by.unit || !node_.store.syntax().single_writer) return false;
     const sql::Database& database = node_.store.database();
     const Result<TransactionResource*> joined = by.unit->joined(&database, database.name());
     return joined && *joined;

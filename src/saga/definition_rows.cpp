@@ -90,7 +90,7 @@ async<Result<void>> DefinitionRows::purge() {
     } else {
       // This reads all sagas, so the answer "in use" holds for a term.
       const sql::Command select =
-          store.command("SELECT 1 FROM drom_saga WHERE definition = $1{text} LIMIT 1", row);
+          store.command("SELECT 1 FROM drom_saga WHERE definition = $1{text} {LIMIT 1}", row);
       const Result<sql::Rows> users = co_await store.query(select);
       if (!users) co_return users.error();
       if (!users->rows.empty()) add_lease(hash, term(), commands);

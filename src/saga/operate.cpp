@@ -95,7 +95,7 @@ async<Result<sql::Rows>> list(Store& store, Filter filter) {
           "OR step LIKE $8{text} OR step LIKE $9{text} OR step LIKE $10{text}) "
           "AND ($6{text} IS NULL OR replace(last_error, $6{text}, '') <> last_error) "
           "AND ($7{bigint} IS NULL OR created_at < {now} - $7{bigint}) "
-          "ORDER BY created_at, id LIMIT $3{bigint}",
+          "ORDER BY created_at, id {LIMIT $3{bigint}}",
           {or_null(filter.name), or_null(filter.status), filter.limit, or_null(filter.step),
            filter.step + "[", or_null(filter.error), or_null(filter.older_than),
            filter.step + ", %", "%, " + filter.step + ", %", "%, " + filter.step}));

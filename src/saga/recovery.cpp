@@ -21,10 +21,10 @@ constexpr const char* kDue =
     R"(SELECT id, version, runner, deadline_at - {now}, name, step, status, signals
 FROM drom_saga AS s WHERE service = $1{text} AND wake_at <= {now} AND (runner = $2{text} OR
   CASE WHEN runner IS NULL THEN {mine} OR wake_at < {now} - $4{bigint} ELSE NOT {alive} END)
-AND (deadline_at <= {now} OR NOT ({closed})) AND {owned}{not_left} ORDER BY wake_at LIMIT $6{bigint})";
+AND (deadline_at <= {now} OR NOT ({closed})) AND {owned}{not_left} ORDER BY wake_at {LIMIT $6{bigint}})";
 constexpr const char* kNext =
     "SELECT wake_at - {now} FROM drom_saga WHERE service = $1{text} AND wake_at > {now} "
-    "ORDER BY wake_at LIMIT 1";
+    "ORDER BY wake_at {LIMIT 1}";
 constexpr const char* kSignalled =
     R"(SELECT s.id, s.version, NULL, NULL, s.name, s.step, s.status, 0
 FROM (SELECT * FROM drom_saga_event WHERE {owned}) AS e
@@ -32,7 +32,7 @@ JOIN drom_saga AS s ON s.name = e.name AND s.correlation = e.correlation AND s.s
 JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq >= 0 AND t.step = e.event AND t.state = 'intended'
 WHERE e.service = $1{text} AND s.ended_at IS NULL AND s.signals > 0 AND s.runner IS NULL{not_left}
 GROUP BY s.id, s.version, s.name, s.step, s.status, s.signals, e.event, t.doubt
-HAVING count(*) >= s.signals AND count(*) >= t.doubt LIMIT $2{bigint})";
+HAVING count(*) >= s.signals AND count(*) >= t.doubt {LIMIT $2{bigint}})";
 constexpr const char* kCensus =
     "SELECT name, status, count(*), {now} - min(created_at), {now} - min(wake_at), definition "
     "FROM drom_saga WHERE service = $1{text} AND ended_at IS NULL GROUP BY name, status, definition";
@@ -382,7 +382,7 @@ async<Result<void>> Recovery::purge() {
       node_,
       store.command(
           "SELECT id FROM drom_saga WHERE service = $1{text} AND ended_at < {now} - $2{bigint} "
-          "AND {owned} ORDER BY ended_at LIMIT $3{bigint}",
+          "AND {owned} ORDER BY ended_at {LIMIT $3{bigint}}",
           {node_.options.service, node_.options.retention.count(), kPurgeChunk}),
       Ownership::Rows::blocks);
   const Result<sql::Rows> old = co_await store.query(select);

@@ -107,7 +107,7 @@ async<> Run::call(Due due) {
   std::optional<RouteUnits::Entry> entry;
   if (local) {
     exchange.unit = &unit;
-    plan.only_sql = node_.store.syntax().sqlite() && node_.targets.only_sql(target, exchange);
+    plan.only_sql = node_.store.syntax().single_writer && node_.targets.only_sql(target, exchange);
     if (plan.only_sql) entry.emplace(RouteUnits::of(node_.shard.io), exchange, plan);
     attach(exchange, std::make_shared<FinalUnit>(
                          FinalUnit{&unit, node_.store.database().sends() != nullptr}));

@@ -12,7 +12,7 @@ constexpr const char* kSignals = R"(SELECT body, message_id, created_at FROM dro
 WHERE service = $1{text} AND name = $2{text} AND correlation = $3{text} AND event = $4{text}
   AND $5{bigint} <= (SELECT count(*) FROM drom_saga_event WHERE service = $1{text}
     AND name = $2{text} AND correlation = $3{text} AND event = $4{text})
-ORDER BY created_at, message_id LIMIT $5{bigint})";
+ORDER BY created_at, message_id {LIMIT $5{bigint}})";
 
 }  // namespace
 

@@ -82,19 +82,20 @@ constexpr const char* kEventsPart =
     "WHERE service = #{text} AND name = #{text} AND correlation = #{text}{if_won})";
 constexpr std::string_view kDivisionByZero = "22012", kConflict = "SagaConflict";
 
-std::string merged_text(unsigned parts, size_t head_parameters) {
+std::string merged_text(const sql::Syntax& syntax, unsigned parts, size_t head_parameters) {
   const auto part = [parts](MergedPart which, const char* text, const char* other = "") {
     return std::string((parts & which) != 0 ? text : other);
   };
-  std::string out = sql::fill("WITH head AS (" + part(kNew, kInsert, kUpdate) + " RETURNING id)" +
-                                  part(kChanges, kChangePart) + part(kAdds, kAddPart) +
-                                  part(kEnds, kErasePart) + part(kHasEvents, kEventsPart) +
-                                  " SELECT " + part(kMustWin, "1 / ") + "count(*) FROM head",
-                              {{"insert", "INSERT INTO"},
-                               {"unless_known", " ON CONFLICT DO NOTHING"},
-                               {"still_due", kStillDue},
-                               {"old_input", part(kEnds, "NULL", "input")},
-                               {"if_won", part(kMustWin, "", " AND EXISTS (SELECT 1 FROM head)")}});
+  std::string out =
+      sql::fill("WITH head AS (" + part(kNew, kInsert, kUpdate) + syntax.returning("id") + ")" +
+                    part(kChanges, kChangePart) + part(kAdds, kAddPart) + part(kEnds, kErasePart) +
+                    part(kHasEvents, kEventsPart) + " SELECT " + part(kMustWin, "1 / ") +
+                    "count(*) FROM head",
+                {{"insert", syntax.insert_new()},
+                 {"unless_known", syntax.unless_known()},
+                 {"still_due", kStillDue},
+                 {"old_input", part(kEnds, "NULL", "input")},
+                 {"if_won", part(kMustWin, "", " AND EXISTS (SELECT 1 FROM head)")}});
   for (size_t at = out.find('#'); at != std::string::npos; at = out.find('#', at))
     out.replace(at, 1, "$" + std::to_string(++head_parameters));
   return out;
@@ -186,8 +187,8 @@ sql::Command Store::command(const char* text, List params) {
   std::string& sql = statements_[text];
   if (sql.empty())
     sql = durable::statement(syntax_, text,
-                             {{"insert", syntax_.mysql() ? "INSERT IGNORE INTO" : "INSERT INTO"},
-                              {"unless_known", syntax_.mysql() ? "" : " ON CONFLICT DO NOTHING"},
+                             {{"insert", syntax_.insert_new()},
+                              {"unless_known", syntax_.unless_known()},
                               {"still_due", ""},
                               {"expired", syntax_.is_past("expires_at")},
                               {"expires", syntax_.after_ms("$2")},
@@ -375,7 +376,7 @@ std::vector<sql::Command> Store::writes(Record& record) {
 }
 
 std::optional<sql::Command> Store::merged_write(Record& record, bool must_win) {
-  if (!syntax_.postgres()) return std::nullopt;
+  if (!syntax_.writable_ctes) return std::nullopt;
   const std::vector<Entry>& entries = record.state.entries;
   const size_t known = record.state.saved;
   const bool ends = ended(record.state.status);
@@ -403,7 +404,8 @@ std::optional<sql::Command> Store::merged_write(Record& record, bool must_win) {
   const Address& at = record.address;
   if (ends && record.definition->waits()) add(kHasEvents, {at.service, at.name, at.correlation});
   std::string& text = merged_[parts];
-  if (text.empty()) text = durable::statement(syntax_, merged_text(parts, head_parameters), {});
+  if (text.empty())
+    text = durable::statement(syntax_, merged_text(syntax_, parts, head_parameters), {});
   out.sql = text;
   return out;
 }

@@ -224,7 +224,9 @@ async<Result<std::set<std::string>>> services_in(sql::Database& database) {
   if (!names) co_return names;
   durable::Trip trip(database.dialect());
   for (const std::string& name : *names)
-    trip.add("SELECT service FROM drom_saga WHERE name = $1 ORDER BY correlation LIMIT 1", {name});
+    trip.add("SELECT service FROM drom_saga WHERE name = $1 ORDER BY correlation" +
+                 sql::Syntax::of(database.dialect()).limit(1),
+             {name});
   const Result<std::vector<List>> rows = co_await trip.read(database);
   if (!rows) co_return rows.error();
   for (const List& row : *rows) out->insert(row[0].to_text());

@@ -47,7 +47,7 @@ async<Result<int64_t>> tally(sql::Database& database, const std::string& service
   const std::string text =
       std::string("SELECT phase, count(*), min(since) FROM (SELECT ") + kPhaseOfRow +
       " AS phase, CASE WHEN runner = 'stopped' AND wake_at BETWEEN created_at AND {now} THEN wake_at ELSE created_at END AS since" +
-      in_phase(select, service, phase) + " LIMIT " + std::to_string(work::kCountMax) +
+      in_phase(select, service, phase) + select.syntax().limit(work::kCountMax) +
       ") AS w GROUP BY phase";
   const Result<std::vector<List>> rows = co_await select.rows(text);
   if (!rows) co_return rows.error();
@@ -66,19 +66,19 @@ async<Result<char>> choose_order(sql::Database& database, const std::string& ser
                                  const work::Query& query) {
   if (query.phase == Phase::done) co_return kByEnd;
   Select select(database);
-  const std::string text = "SELECT 1" + selected(select, service, query) + " LIMIT 1 OFFSET " +
-                           std::to_string(work::kCountMax);
+  const std::string text = "SELECT 1" + selected(select, service, query) +
+                           select.syntax().row_after(std::to_string(work::kCountMax));
   const Result<std::vector<List>> beyond = co_await select.rows(text);
   if (!beyond) co_return beyond.error();
   co_return beyond->empty() ? kByAge : kByIndex;
 }
 
 // Selects the id, and the number that the order has before it.
-std::string page_statement(Select& select, sql::Dialect dialect, const std::string& service,
-                           const work::Query& query, const Cursor& after) {
+std::string page_statement(Select& select, const std::string& service, const work::Query& query,
+                           const Cursor& after) {
   const std::string from = selected(select, service, query);
   // SQLite's indexes end in the rowid, which also is the order of age. MySQL's end in the id.
-  if (after.order == kByIndex && dialect == sql::Dialect::sqlite)
+  if (after.order == kByIndex && select.syntax().rowids)
     return "SELECT id, rowid" + from + " AND rowid > " + select.bind(after.number) +
            " ORDER BY rowid";
   if (after.order == kByIndex)
@@ -137,8 +137,8 @@ async<Result<IdPage>> page_of_ids(sql::Database& database, std::string service, 
   }
   const size_t size = durable::page_size(query);
   Select select(database);
-  std::string text = page_statement(select, database.dialect(), service, query, *after);
-  text += " LIMIT " + select.bind(static_cast<int64_t>(size) + 1);
+  std::string text = page_statement(select, service, query, *after);
+  text += select.syntax().limit(select.bind(static_cast<int64_t>(size) + 1));
   const Result<std::vector<List>> rows = co_await select.rows(text);
   if (!rows) co_return rows.error();
   for (size_t i = 0; i < std::min(size, rows->size()); ++i)

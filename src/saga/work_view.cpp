@@ -29,7 +29,7 @@ constexpr const char* kSagas =
   t.seq, t.state, t.attempts, t.error, t.targets
 FROM drom_saga AS s LEFT JOIN drom_saga_step AS t ON t.saga_id = s.id AND t.seq = (
   SELECT x.seq FROM drom_saga_step AS x WHERE x.saga_id = s.id AND x.seq >= 0 AND x.step = s.step
-    AND x.state NOT IN ('refused', 'undone', 'completed') ORDER BY x.seq DESC LIMIT 1)
+    AND x.state NOT IN ('refused', 'undone', 'completed') ORDER BY x.seq DESC {LIMIT 1})
 WHERE s.service = $1{text} AND s.id IN ()";
 
 struct SagaRow {
@@ -338,7 +338,7 @@ void WorkView::add_branches(Saga& saga, const Record& record, std::optional<Wall
 async<Result<Value>> WorkView::input(const Saga& saga, UnitOfWork* unit) {
   const sql::Command select = store_.command(
       "SELECT input FROM drom_saga_step WHERE saga_id = $1{text} AND seq >= 0 AND "
-      "seq <= $2{bigint} ORDER BY seq DESC LIMIT 1",
+      "seq <= $2{bigint} ORDER BY seq DESC {LIMIT 1}",
       {saga.item.id, saga.step.value_or(INT64_MAX)});
   const Result<sql::Rows> found = co_await store_.query(select, unit);
   if (!found) co_return found.error();
@@ -350,15 +350,17 @@ async<Result<void>> WorkView::add_steps(const Saga& saga, work::Detail& detail) 
   const std::string& id = saga.item.id;
   const std::string columns =
       "SELECT seq, step, state, attempts, error, changed_at FROM drom_saga_step WHERE saga_id = $1";
-  const std::string most = std::to_string(work::kPageMax);
+  const sql::Syntax& syntax = store_.syntax();
   // A compensation can be far from the last step, and its own step matters most.
   const int64_t last = saga.step ? *saga.step + (int64_t{work::kPageMax} / 2) : INT64_MAX;
-  durable::Trip trip(store_.syntax().dialect);
-  trip.add(columns + " AND seq >= 0 AND seq <= $2 ORDER BY seq DESC LIMIT " + most, {id, last});
-  trip.add(columns + " AND seq < 0 ORDER BY seq LIMIT 100", {id});
+  durable::Trip trip(syntax.dialect);
+  trip.add(columns + " AND seq >= 0 AND seq <= $2 ORDER BY seq DESC" + syntax.limit(work::kPageMax),
+           {id, last});
+  trip.add(columns + " AND seq < 0 ORDER BY seq" + syntax.limit(100), {id});
   trip.add(
       "SELECT NULL, event, NULL, NULL, message_id, created_at FROM drom_saga_event "
-      "WHERE name = $1 AND correlation = $2 AND service = $3 LIMIT 100",
+      "WHERE name = $1 AND correlation = $2 AND service = $3" +
+          syntax.limit(100),
       {saga.item.type, saga.item.key, service_});
   Result<std::vector<List>> rows = co_await trip.read(store_.database());
   if (!rows) co_return rows.error();

@@ -5,6 +5,7 @@
 #include "drom/base/json.hpp"
 #include "sql/column.hpp"
 #include "sql/dialect/catalog.hpp"
+#include "sql/dialect/table.hpp"
 #include "sql/storable_error.hpp"
 
 namespace drom::sql {
@@ -13,39 +14,10 @@ namespace {
 constexpr size_t kActionNameMax = 250;  // three such names fit into an index of MySQL
 constexpr int kOriginalsMax = 100;
 
-constexpr const char* kActionsDdl = R"(CREATE TABLE IF NOT EXISTS drom_actions (
-  id {counter},
-  kind {word} NOT NULL,
-  store {name} NOT NULL,
-  item {name} NOT NULL,
-  event_id {name},
-  action {word} NOT NULL,
-  target {name},
-  actor text NOT NULL,
-  reason text NOT NULL,
-  at_ms bigint NOT NULL,
-  original_body {bytes},
-  original_headers {long}{end};
-)";
-
 constexpr const char* kActionsInsert =
     "INSERT INTO drom_actions (kind, store, action, target, actor, reason, at_ms, original_body, "
     "original_headers, item, event_id) SELECT $1{text}, $2{text}, $3{text}, $4{text}, $5{text}, "
     "$6{text}, {now}, $7{bytea}, $8{text}, j.item, j.event FROM {items}";
-
-// The JSON list $9 of {item, event} as a table `j`.
-const char* acted_items(Dialect dialect) {
-  switch (dialect) {
-    case Dialect::postgres:
-      return "jsonb_to_recordset($9::text::jsonb) AS j(item text, event text)";
-    case Dialect::mysql:
-      return "JSON_TABLE($9, '$[*]' COLUMNS (item varchar(250) CHARACTER SET utf8mb4 PATH "
-             "'$.item', event varchar(250) CHARACTER SET utf8mb4 PATH '$.event')) AS j";
-    case Dialect::sqlite: break;
-  }
-  return "(SELECT json_extract(value, '$.item') AS item, json_extract(value, '$.event') AS event "
-         "FROM json_each($9)) AS j";
-}
 
 // A name that an index cannot hold or compare exactly becomes its beginning and a hash.
 std::string indexed_name(const std::string& name) {
@@ -59,7 +31,8 @@ std::string indexed_name(const std::string& name) {
 Command insert_actions(Dialect dialect, const work::Info& store, const work::Order& order,
                        const std::optional<work::StoredMessage>& original, List items) {
   const Syntax& syntax = Syntax::of(dialect);
-  return {syntax.fill(kActionsInsert, {{"now", syntax.now_ms()}, {"items", acted_items(dialect)}}),
+  return {syntax.fill(kActionsInsert,
+                      {{"now", syntax.now_ms()}, {"items", syntax.stores.acted_items()}}),
           {store.kind, indexed_name(store.name), order.action,
            order.target.empty() ? Value() : Value(indexed_name(order.target)),
            storable_error(order.actor), storable_error(order.reason),
@@ -113,26 +86,18 @@ void merge_events(std::vector<work::Event> recorded, work::Detail& detail) {
 }  // namespace
 
 std::string action_log_ddl(Dialect dialect) {
-  if (dialect == Dialect::mysql)
-    return fill(kActionsDdl, {{"counter", "bigint NOT NULL AUTO_INCREMENT PRIMARY KEY"},
-                              {"word", "varchar(32)"},
-                              {"name", "varchar(250)"},
-                              {"bytes", "longblob"},
-                              {"long", "longtext"},
-                              {"end",
-                               ",\n  INDEX drom_actions_item (kind, store, item, id)\n) "
-                               "ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin"}});
-  const bool postgres = dialect == Dialect::postgres;
-  return fill(kActionsDdl,
-              {{"counter", postgres ? "bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY"
-                                    : "INTEGER PRIMARY KEY"},
-               {"word", "text"},
-               {"name", "text"},
-               {"bytes", postgres ? "bytea" : "blob"},
-               {"long", "text"},
-               {"end",
-                "\n);\nCREATE INDEX IF NOT EXISTS drom_actions_item ON drom_actions (kind, store, "
-                "item, id)"}});
+  const Syntax& syntax = Syntax::of(dialect);
+  const StoreSql& types = syntax.stores;
+  const std::string word = types.text("32"), name = types.text("250");
+  return table_ddl(
+      syntax, {.name = "drom_actions",
+               .columns = {"id " + types.counter(), "kind " + word + " NOT NULL",
+                           "store " + name + " NOT NULL", "item " + name + " NOT NULL",
+                           "event_id " + name, "action " + word + " NOT NULL", "target " + name,
+                           "actor text NOT NULL", "reason text NOT NULL", "at_ms bigint NOT NULL",
+                           "original_body {blob}", "original_headers {long}"},
+               .indexes = {{"item", "kind, store, item, id"}},
+               .options = types.plain_table() + types.charset()});
 }
 
 async<Result<bool>> prepare_action_log(Database& database) {
@@ -194,21 +159,20 @@ async<Result<void>> add_recorded_orders(Database& database, const work::Info& st
   Result<bool> exists = co_await table_exists(database, std::move(table));
   if (!exists) co_return std::move(exists.error());
   if (!*exists) co_return Result<void>();
-  const std::string of_item =
-      Syntax::of(database.dialect())
-          .fill(
-              " FROM drom_actions WHERE kind = $1{text} AND store = $2{text} "
-              "AND item = $3{text} AND coalesce(event_id, $4{text}) = $4{text}");
+  const Syntax& syntax = Syntax::of(database.dialect());
+  const std::string of_item = syntax.fill(
+      " FROM drom_actions WHERE kind = $1{text} AND store = $2{text} "
+      "AND item = $3{text} AND coalesce(event_id, $4{text}) = $4{text}");
   const List names{store.kind, indexed_name(store.name), indexed_name(detail.item.id),
                    indexed_name(detail.item.event_id)};
   std::vector<Command> commands;
   commands.push_back({"SELECT at_ms, action, target, actor, reason" + of_item +
-                          " ORDER BY id DESC LIMIT " + std::to_string(work::kPageMax),
+                          " ORDER BY id DESC" + syntax.limit(work::kPageMax),
                       names});
   commands.push_back({"SELECT count(*)" + of_item, names});
   commands.push_back({"SELECT original_body, original_headers" + of_item +
-                          " AND original_headers IS NOT NULL ORDER BY id LIMIT " +
-                          std::to_string(kOriginalsMax),
+                          " AND original_headers IS NOT NULL ORDER BY id" +
+                          syntax.limit(kOriginalsMax),
                       names});
   std::vector<Rows> read;
   for (Command& command : commands) {  // singly, because a transaction of SQLite locks the file

@@ -5,6 +5,7 @@
 #include "spi/placement.hpp"
 #include "spi/rehearsal.hpp"
 #include "sql/checkup/checkup.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/driver.hpp"
 #include "sql/send_keeper.hpp"
 #include "sql/sql.hpp"
@@ -347,7 +348,7 @@ void bind_database(const std::string& name, std::shared_ptr<Database> database,
   add_source_check(context, *database, config);
   Placement& placement = Placement::of(context);
   constexpr size_t kPerShard = 5;  // with fewer connections, nested transactions starve
-  if (database->dialect() == Dialect::sqlite)
+  if (Syntax::of(database->dialect()).embedded)
     placement.pin("the SQLite data source '" + name + "'");
   else
     placement.limit(static_cast<size_t>(config.integer("poolSize")) / kPerShard,

@@ -1,6 +1,7 @@
 #include "drom/sql/database.hpp"
 
 #include "rt/route_units.hpp"
+#include "sql/dialect/syntax.hpp"
 #include "sql/last_statement.hpp"
 #include "sql/replication.hpp"
 #include "sql/route_call.hpp"
@@ -38,7 +39,7 @@ DriverTransaction* open_for_last(const Exchange* exchange, UnitOfWork& unit, Dri
 }
 
 Driver* pipelining_driver(Database& database) {
-  return database.dialect() == Dialect::postgres ? dynamic_cast<Driver*>(&database) : nullptr;
+  return Syntax::of(database.dialect()).pipelines ? dynamic_cast<Driver*>(&database) : nullptr;
 }
 
 // `exchange` is in `unit`, or null if it is not known.
@@ -97,15 +98,6 @@ async<Result<std::vector<Rows>>> start_in(Transaction& transaction, std::vector<
 }
 
 }  // namespace
-
-std::string_view to_string(Dialect dialect) {
-  switch (dialect) {
-    case Dialect::sqlite: return "sqlite";
-    case Dialect::postgres: return "postgres";
-    case Dialect::mysql: return "mysql";
-  }
-  return "";
-}
 
 Object Rows::object(size_t i) const {
   const List& row = rows.at(i);

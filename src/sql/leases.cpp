@@ -9,105 +9,32 @@
 namespace drom::sql {
 namespace {
 
-constexpr std::string_view kSqliteLease = R"(CREATE TABLE IF NOT EXISTS drom_lease (
-  resource TEXT NOT NULL,
-  bucket INTEGER NOT NULL,
-  owner TEXT NOT NULL,
-  token INTEGER NOT NULL,
-  expires_at TEXT NOT NULL,
-  PRIMARY KEY (resource, bucket)
-);
-)";
-
-constexpr std::string_view kPostgresLease = R"(CREATE TABLE IF NOT EXISTS drom_lease (
-  resource text NOT NULL,
-  bucket integer NOT NULL,
-  owner text NOT NULL,
-  token bigint NOT NULL,
-  expires_at timestamptz NOT NULL,
-  PRIMARY KEY (resource, bucket)
-) WITH (fillfactor = 50);
-)";
-
-constexpr std::string_view kMysqlLease = R"(CREATE TABLE IF NOT EXISTS drom_lease (
-  resource varchar(250) NOT NULL,
-  bucket int NOT NULL,
-  owner varchar(100) NOT NULL,
-  token bigint NOT NULL,
-  expires_at datetime(3) NOT NULL,
-  PRIMARY KEY (resource, bucket)
-) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;
-)";
-
-constexpr const char* kOwned = " WHERE resource = $1{text} AND owner = $2{text}";
-
 std::string all_buckets() {
   std::string out;
   for (int b = 0; b < kLeaseBuckets; ++b) out += (b ? "," : "") + std::to_string(b);
   return "'[" + out + "]'";
 }
 
-// Every change of owner raises the bucket's token, which fences the former owner.
-std::string claim_statement(const Syntax& syntax) {
-  const bool postgres = syntax.postgres();
-  // After an outage, each owner has locked its own expired buckets and would wait for the other's.
-  const char* const taken =
-      postgres ? "o.bucket <> ALL (ARRAY(SELECT bucket FROM drom_lease WHERE resource = $1{text} "
-                 "AND bucket >= 0 AND owner <> $2{text} AND ({past} OR $5{integer} = 1) "
-                 "ORDER BY bucket LIMIT $4{bigint} FOR UPDATE SKIP LOCKED))"
-               : "((NOT {past} AND $5{integer} = 0) OR o.owner = $2{text})";
-  const std::string text =
-      R"(INSERT INTO drom_lease AS l (resource, bucket, owner, token, expires_at)
-SELECT $1{text}, f.b, $2{text},
-  (SELECT coalesce(max(x.token), 0) + 1 FROM drom_lease AS x WHERE x.resource = $1{text}), {expires}
-FROM (SELECT b FROM {all} WHERE NOT EXISTS (SELECT 1 FROM drom_lease AS o
-        WHERE o.resource = $1{text} AND o.bucket = b AND {taken})
-      ORDER BY b LIMIT $4{bigint}) AS f
-WHERE true
-ON CONFLICT (resource, bucket) DO UPDATE SET owner = excluded.owner,
-  token = {greatest}(l.token + 1, excluded.token), expires_at = excluded.expires_at
-  WHERE {l_past} OR $5{integer} = 1
-RETURNING bucket, token)";
-  return syntax.fill(
-      text, {{"all", postgres ? "generate_series(0, " + std::to_string(kLeaseBuckets - 1) + ") AS b"
-                              : "(SELECT value AS b FROM json_each(" + all_buckets() + "))"},
-             {"expires", syntax.after_ms("$3")},
-             {"taken", syntax.fill(taken, {{"past", syntax.is_past("expires_at")}})},
-             {"l_past", syntax.is_past("l.expires_at")},
-             {"greatest", postgres ? "greatest" : "max"}});
-}
-
-// A claim that has waited for another one checks the row again and finds it taken.
-constexpr const char* kMysqlClaim =
-    "UPDATE drom_lease SET token = greatest(token + 1, (SELECT m.n FROM (SELECT "
-    "coalesce(max(x.token), 0) + 1 AS n FROM drom_lease AS x WHERE x.resource = $1) AS m)), "
-    "owner = $2, expires_at = {expires} WHERE resource = $1 AND bucket >= 0 AND owner <> $2 AND "
-    "({expired} OR $5 = 1) ORDER BY bucket LIMIT $4";
-constexpr const char* kMysqlSeed =
-    "INSERT IGNORE INTO drom_lease (resource, bucket, owner, token, expires_at) SELECT $1, j.b, "
-    "'', 0, '2000-01-01' FROM JSON_TABLE({all}, '$[*]' COLUMNS (b int PATH '$')) AS j WHERE "
-    "(SELECT count(*) FROM drom_lease AS x WHERE x.resource = $1 AND x.bucket >= 0) < {count}";
-
 }  // namespace
 
 Leases::Statements::Statements(const Syntax& syntax) {
-  const Words words = {{"owned", syntax.fill(kOwned)},
-                       {"member", syntax.mysql() ? "concat($1, '@', $2)"
-                                                 : syntax.fill("$1{text} || '@' || $2{text}")},
+  const StoreSql& own = syntax.stores;
+  const Words words = {{"owned", syntax.fill(" WHERE resource = $1{text} AND owner = $2{text}")},
+                       {"member", own.member()},
                        {"now", syntax.now()},
-                       {"server", "concat(" + server_number(syntax) + ")"},
+                       {"server", "concat(" + own.server_number() + ")"},
                        {"expires", syntax.after_ms("$3")},
-                       {"expired", syntax.is_past("expires_at")}};
-  const auto text = [&](const char* pattern) { return syntax.fill(pattern, words); };
-  renew = text("UPDATE drom_lease SET expires_at = {expires}{owned}");
+                       {"expired", syntax.is_past("expires_at")},
+                       {"l_expired", syntax.is_past("l.expires_at")},
+                       {"all", all_buckets()},
+                       {"last", std::to_string(kLeaseBuckets - 1)},
+                       {"count", std::to_string(kLeaseBuckets)}};
+  const auto text = [&](const std::string& pattern) { return syntax.fill(pattern, words); };
+  renew = text("UPDATE drom_lease SET expires_at = {expires}{owned}") +
+          syntax.returning("bucket, token");
   release_all = text("UPDATE drom_lease SET owner = '', expires_at = {now}{owned}");
   release = release_all + " AND " + syntax.in_ids("bucket", "$3");
-  forget_owners = text("DELETE FROM drom_lease WHERE bucket < 0 AND {expired}");
-  // After an outage, each owner locks its own expired heartbeat and would wait for the other's.
-  if (syntax.postgres())
-    forget_owners += text(
-        " AND resource IN (SELECT resource FROM drom_lease WHERE bucket < 0 AND {expired} "
-        "FOR UPDATE SKIP LOCKED)");
+  forget_owners = text("DELETE FROM drom_lease WHERE bucket < 0 AND {expired}" + own.skip_owners());
   leave = text("DELETE FROM drom_lease WHERE bucket < 0 AND resource IN ({member}, $3{text})");
   set_token = text("UPDATE drom_lease SET token = $3{bigint}{owned}");
   // The witness's row names the server, because it outlives the lease. MySQL needs the inner SELECT.
@@ -117,24 +44,15 @@ Leases::Statements::Statements(const Syntax& syntax) {
       "UPDATE drom_lease SET token = greatest(token, $3{bigint}) + 1{owned} AND (SELECT m.n FROM "
       "(SELECT count(*) AS n FROM drom_lease AS w WHERE w.resource = $4{text} AND w.bucket = -2 "
       "AND w.owner = {server}) AS m) = 0");
-  heartbeat = "INSERT INTO drom_lease (resource, bucket, owner, token, expires_at)";
-  count_owners = "SELECT count(*) FROM drom_lease WHERE bucket = -1 AND ";
-  if (syntax.mysql()) {
-    heartbeat += text(
-        " VALUES ({member}, -1, $4, 0, {expires}) ON DUPLICATE KEY UPDATE expires_at = {expires}");
-    count_owners += text("left(resource, char_length($1) + 1) = concat($1, '@') AND NOT {expired}");
-    seed = fill(kMysqlSeed, {{"all", all_buckets()}, {"count", std::to_string(kLeaseBuckets)}});
-    claim = text(kMysqlClaim);
+  heartbeat =
+      text("INSERT INTO drom_lease (resource, bucket, owner, token, expires_at)" + own.heartbeat());
+  count_owners = text("SELECT count(*) FROM drom_lease WHERE bucket = -1 AND " + own.is_member() +
+                      " AND NOT {expired}");
+  seed = text(own.seed_buckets());
+  claim = text(own.claim_buckets());
+  lock = text(own.lock_buckets());
+  if (!syntax.returning)
     held = text("SELECT bucket, token FROM drom_lease{owned} AND bucket >= 0 AND NOT {expired}");
-    return;
-  }
-  heartbeat += text(R"(
-VALUES ({member}, -1, $4{text}, 0, {expires})
-ON CONFLICT (resource, bucket) DO UPDATE SET expires_at = excluded.expires_at)");
-  count_owners +=
-      text("substr(resource, 1, length($1{text}) + 1) = $1{text} || '@' AND NOT {expired}");
-  renew += " RETURNING bucket, token";
-  claim = claim_statement(syntax);
 }
 
 Leases::Leases(Database& database, std::string resource, std::string owner)
@@ -231,10 +149,8 @@ std::optional<Command> Leases::fence() const {
 }
 
 std::optional<Command> Leases::lock() const {
-  if (!syntax_.postgres()) return std::nullopt;
-  return Command{
-      "SELECT bucket FROM drom_lease" + syntax_.fill(kOwned) + " ORDER BY bucket FOR SHARE",
-      {resource_, owner_}};
+  if (sql_.lock.empty()) return std::nullopt;
+  return Command{sql_.lock, {resource_, owner_}};
 }
 
 async<Result<std::vector<Rows>>> Leases::run(std::vector<Command> commands) {
@@ -271,20 +187,10 @@ async<Result<std::vector<LeaseHolder>>> lease_holders(Database& database) {
   co_return out;
 }
 
-std::string lease_ddl(const Syntax& syntax) {
-  if (syntax.mysql()) return std::string(kMysqlLease);
-  return std::string(syntax.postgres() ? kPostgresLease : kSqliteLease);
-}
-
-// PostgreSQL: as a join it would go through all ids once for each bucket.
 std::string is_leased(const Syntax& syntax, std::string_view bucket) {
-  const bool postgres = syntax.postgres();
-  return syntax.fill(
-      R"({bucket} {begin}SELECT l.bucket FROM drom_lease AS l
-  WHERE l.resource = $2{text} AND l.owner = $3{text} AND l.token = $4{bigint}{end})",
-      {{"bucket", std::string(bucket)},
-       {"begin", postgres ? "= ANY (ARRAY(" : "IN ("},
-       {"end", postgres ? "))" : ")"}});
+  return std::string(bucket) + " " +
+         syntax.in_query(syntax.fill(R"(SELECT l.bucket FROM drom_lease AS l
+  WHERE l.resource = $2{text} AND l.owner = $3{text} AND l.token = $4{bigint})"));
 }
 
 }  // namespace drom::sql

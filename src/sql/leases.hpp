@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "machines/bucket_lease.hpp"
-#include "sql/dialect/syntax.hpp"
+#include "sql/dialect/store_sql.hpp"
 #include "sql/witness.hpp"
 
 namespace drom::sql {
@@ -39,7 +39,7 @@ class Leases {
   // writer, and for MySQL, where each write must join drom_lease and so lock its row.
   std::optional<Command> lock() const;
   // For an owner whose work commits apart from its marks, so that a failover can lose only the work.
-  void bind_to_server() { bound_ = !syntax_.sqlite(); }
+  void bind_to_server() { bound_ = !syntax_.embedded; }
   // If bound: changes the tokens, unless the last update() ran on this server. Goes before marks.
   std::optional<Command> fence() const;
 
@@ -50,9 +50,9 @@ class Leases {
     std::string heartbeat, forget_owners, count_owners, leave;
     std::string renew;  // returns bucket, token
     std::string claim;  // $4 limit, $5 1 for Takeover::any; returns bucket, token
-    std::string seed;   // MySQL: creates the rows that claim updates
-    std::string held;   // MySQL, whose updates return nothing: bucket, token
-    std::string release_all;
+    std::string seed;   // goes before it; can be empty
+    std::string held;   // if updates return nothing: bucket, token
+    std::string lock, release_all;
     std::string release;      // $3 buckets
     std::string set_token;    // $3
     std::string fence;        // $3 the highest token so far, $4 the witness
@@ -79,8 +79,6 @@ struct LeaseHolder {
 // The live owners. One that keeps no heartbeat is listed if it calls itself "ID PID@HOST".
 async<Result<std::vector<LeaseHolder>>> lease_holders(Database& database);
 
-// Creates drom_lease if it does not exist.
-std::string lease_ddl(const Syntax& syntax);
 // The fence of a write: whether the owner $3 of the resource $2 holds `bucket` with the token $4.
 std::string is_leased(const Syntax& syntax, std::string_view bucket);
 

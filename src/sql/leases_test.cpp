@@ -11,7 +11,7 @@ class SqlLeases : public testing::SqlTest {
   void SetUp() override {
     SqlTest::SetUp();
     if (IsSkipped() || HasFatalFailure()) return;
-    ASSERT_TRUE(harness.run(database->script(lease_ddl(Syntax::of(GetParam())))).ok());
+    ASSERT_TRUE(harness.run(database->script(Syntax::of(GetParam()).stores.lease_table())).ok());
   }
   LeaseAnswer update(const char* owner, LeaseRequest request,
                      Leases::Takeover takeover = Leases::Takeover::expired) {
@@ -57,7 +57,7 @@ TEST_P(SqlLeases, ATakeoverFencesTheFormerOwner) {
 TEST_P(SqlLeases, ExpiredOwnersAreForgottenWithoutWaitingForOneThatReturns) {
   for (const char* const owner : {"a", "b", "gone"}) update(owner, {});
   run("UPDATE drom_lease SET expires_at = '2000-01-01'");
-  if (Syntax::of(GetParam()).postgres()) {
+  if (GetParam() == Dialect::postgres) {
     auto other = harness.run(database->begin());
     ASSERT_TRUE(harness.run(
         (*other)->execute("UPDATE drom_lease SET token = 0 WHERE resource = 'sagas@b'", {})));
@@ -75,7 +75,7 @@ TEST_P(SqlLeases, AClaimDoesNotWaitForAnOwnerThatRenewsItsExpiredBuckets) {
   ASSERT_TRUE(harness.run(
       (*other)->execute("UPDATE drom_lease SET expires_at = '2999-01-01' WHERE owner = 'b'", {})));
   // Elsewhere a renewal commits before its owner claims.
-  const bool postgres = Syntax::of(GetParam()).postgres();
+  const bool postgres = GetParam() == Dialect::postgres;
   if (!postgres) ASSERT_TRUE(harness.run((*other)->commit()));
   std::set<int> buckets;
   for (const Holding& one : update("a", {{}, 3}).held) buckets.insert(one.bucket);

@@ -13,7 +13,7 @@ namespace drom::sql {
 class SessionZone {
  public:
   SessionZone() = default;  // UTC
-  // The result of zone_rules(): rows of the time of a change (seconds since 1970) and the new
+  // The rules from 1970 to 2037, as a driver reads them: rows of the time of a change (seconds since 1970) and the new
   // offset.
   explicit SessionZone(const Rows& rules);
 
@@ -29,9 +29,5 @@ class SessionZone {
   };
   std::vector<Change> changes_;  // ascending; the first one also applies to all earlier times
 };
-
-// Query for the rules of the current session from 1970 to 2037. The last one applies to later
-// times.
-std::string zone_rules(Dialect dialect);
 
 }  // namespace drom::sql

@@ -116,7 +116,7 @@ TEST_P(DatabaseConformance, RunsANestedBlockBeforeTheOuterOneHasAConnection) {
 TEST_P(DatabaseConformance, ServesStoresAndLeasesWhileATransactionHoldsThePool) {
   if (database->dialect() == Dialect::sqlite) return;  // it has one writer
   run(kItems);
-  ASSERT_TRUE(harness.run(database->script(lease_ddl(Syntax::of(database->dialect())))));
+  ASSERT_TRUE(harness.run(database->script(Syntax::of(database->dialect()).stores.lease_table())));
   Steps steps(harness, connect(1, milliseconds(0)));
   auto open = harness.run(steps.source().begin());
   ASSERT_TRUE(in(**open, "INSERT INTO items VALUES (1, 'n')"));

@@ -5,11 +5,6 @@
 
 namespace drom::sql {
 
-std::string server_number(const Syntax& syntax) {
-  if (syntax.postgres()) return "(extract(epoch FROM pg_postmaster_start_time()) * 1000)::bigint";
-  return syntax.mysql() ? "@@server_id" : "0";
-}
-
 // A statement that has timed out can still run later, and must not lower the serial.
 Command Witness::advance() {
   const Syntax& syntax = Syntax::of(database_->dialect());

@@ -9,9 +9,6 @@
 
 namespace drom::sql {
 
-// SQL for a number that differs between a primary and its standby.
-std::string server_number(const Syntax& syntax);
-
 class Witness {
  public:
   // `name` is the row's resource, and unique among all processes and their restarts.

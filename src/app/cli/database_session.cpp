@@ -28,14 +28,6 @@ int complain(const Error& error) {
   return kFailed;
 }
 
-sql::Dialect dialect_of(const std::string& url) {
-  if (url.starts_with("mysql://") || url.starts_with("mariadb://")) return sql::Dialect::mysql;
-  if (url.starts_with("postgres://") || url.starts_with("postgresql://") ||
-      url.find("host=") != std::string::npos)
-    return sql::Dialect::postgres;
-  return sql::Dialect::sqlite;
-}
-
 DatabaseSession::DatabaseSession() : app_(quiet()) {}
 
 // Runs `work` and reports the holder of any lock that blocks it.
@@ -62,8 +54,8 @@ async<> DatabaseSession::watched(async<> work) {
 }
 
 int build_with_database(App& app, const std::string& url, bool create) {
-  const sql::Dialect dialect = dialect_of(url);
-  const bool file = dialect == sql::Dialect::sqlite;
+  const sql::Dialect dialect = sql::dialect_of_place(url);
+  const bool file = sql::Syntax::of(dialect).embedded;
   if (file && !create && !std::filesystem::exists(url)) {
     std::fprintf(stderr, "error: no such database file: %s\n", url.c_str());
     return kNoInput;

@@ -3,11 +3,11 @@
 
 #include "app/cli/common.hpp"
 #include "drom/sql/database.hpp"
+#include "sql/dialect/syntax.hpp"
 
 namespace drom::cli {
 
 int complain(const Error& error);
-sql::Dialect dialect_of(const std::string& url);
 // Builds `app` with the data source "db". Returns kOk, or an exit code after it has printed the error.
 int build_with_database(App& app, const std::string& url, bool create);
 

@@ -39,7 +39,7 @@ int init_tables(const Call& call) {
     return kOk;
   }
   const sql::Syntax& syntax =
-      sql::Syntax::of(dialect_of(call.url.empty() ? call.dialect + "://" : call.url));
+      sql::Syntax::of(sql::dialect_of_place(call.url.empty() ? call.dialect + "://" : call.url));
   std::fputs(durable::ddl(syntax, durable::group_tables()).c_str(), stdout);
   return kOk;
 }

@@ -32,7 +32,8 @@ async<> close_databases(Engine& engine) {
 // some, unless ours name it.
 async<> add_schemas(Engine& engine, Result<void>& out) {
   sql::Database& database = *admin::databases_of(engine).front();
-  if (database.dialect() == sql::Dialect::sqlite) co_return;
+  const sql::Syntax& syntax = sql::Syntax::of(database.dialect());
+  if (syntax.embedded) co_return;
   Result<sql::SchemaTables> schemas = co_await sql::own_tables(database);
   Result<std::vector<std::string>> leased = std::vector<std::string>();
   if (!schemas) leased = schemas.error();
@@ -44,10 +45,10 @@ async<> add_schemas(Engine& engine, Result<void>& out) {
   }
   std::set<std::string> ours;
   for (const auto& [schema, tables] : *schemas) {
-    const bool postgres = database.dialect() == sql::Dialect::postgres;
     const bool plain = sql::is_table_name(schema, {}) &&
                        std::ranges::none_of(schema, [](char c) { return c >= 'A' && c <= 'Z'; });
-    const bool apart = postgres && !schema.empty() && (tables.contains("drom_lease") || !plain);
+    const bool apart =
+        syntax.search_path && !schema.empty() && (tables.contains("drom_lease") || !plain);
     std::set<std::string> theirs;
     for (const std::string& table : tables) {
       const std::string name = schema.empty() ? table : schema + "." + table;
@@ -60,7 +61,7 @@ async<> add_schemas(Engine& engine, Result<void>& out) {
       else
         ours.insert(name);
     }
-    if (!postgres || schema.empty()) continue;
+    if (!syntax.search_path || schema.empty()) continue;
     using Views = std::vector<std::shared_ptr<sql::Database>>;
     sql::Database& view = *engine.context()
                                .shared<Views>([] { return std::make_shared<Views>(); })

@@ -72,11 +72,6 @@ bool resolve(DatabaseSession& session, OutboxTarget& target) {
   return true;
 }
 
-sql::Dialect dialect_named(const std::string& name) {
-  if (name == "postgres") return sql::Dialect::postgres;
-  return name == "mysql" ? sql::Dialect::mysql : sql::Dialect::sqlite;
-}
-
 int show_status(DatabaseSession& session, const OutboxTarget& target,
                 const OutboxOptions& options) {
   const auto result = session.run(outbox::status(session.database(), target.shape));
@@ -232,12 +227,12 @@ int with_session(const OutboxOptions& options, Work work) {
 int init(const OutboxOptions& options) {
   Result<OutboxTarget> target = outbox_target(options.place);
   if (!target) return wrong_call(target.error());
-  sql::Dialect dialect =
-      options.place.url.empty() ? dialect_named(options.dialect) : dialect_of(options.place.url);
+  sql::Dialect dialect = options.place.url.empty() ? sql::dialect_named(options.dialect)
+                                                   : sql::dialect_of_place(options.place.url);
   const bool log = target->mode != outbox::Mode::claim;  // the tables of log mode
   const bool cdc = target->mode == outbox::Mode::cdc;
-  if (log && options.place.url.empty()) dialect = sql::Dialect::postgres;
-  if (log && dialect != sql::Dialect::postgres)
+  if (log && options.place.url.empty()) dialect = outbox::kLogDialect;
+  if (log && !sql::Syntax::of(dialect).replicates)
     return wrong_call(Error(ErrorKind::config,
                             (cdc ? "cdc" : "log") + std::string(" mode needs PostgreSQL"),
                             "name one with --url, or leave --mode out"));

@@ -129,7 +129,8 @@ int with_store(Arguments given, const SagaWork& work) {
 
 int init_sagas(const Arguments& given) {
   if (given.apply) return with_store(given, nullptr);
-  const sql::Dialect dialect = dialect_of(given.url.empty() ? given.dialect + "://" : given.url);
+  const sql::Dialect dialect =
+      sql::dialect_of_place(given.url.empty() ? given.dialect + "://" : given.url);
   std::fputs(durable::ddl(sql::Syntax::of(dialect), saga::tables()).c_str(), stdout);
   return kOk;
 }

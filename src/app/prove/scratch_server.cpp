@@ -5,9 +5,14 @@
 #include "drom/rt/random.hpp"
 #include "drom/sql/database.hpp"
 #include "observe/spd_log.hpp"
+#include "sql/dialect/catalog.hpp"
 
 namespace drom::prove {
 namespace {
+
+const sql::CatalogSql& catalog_of(std::string_view kind) {
+  return sql::Syntax::of(sql::dialect_named(kind)).catalog;
+}
 
 std::string url_for(const Scenario& scenario, std::string_view kind) {
   for (const std::string& url : scenario.scratch_urls)
@@ -17,9 +22,8 @@ std::string url_for(const Scenario& scenario, std::string_view kind) {
 
 std::string with_database(const std::string& url, const std::string& name) {
   const size_t query = std::min(url.find('?'), url.size());
-  // libpq lets a parameter win over the path and over an earlier parameter.
-  if (kind_of_url(url) == "postgres")
-    return url + (query < url.size() ? "&" : "?") + "dbname=" + name;
+  if (const sql::Piece<1>& parameter = catalog_of(kind_of_url(url)).url_database)
+    return url + (query < url.size() ? "&" : "?") + parameter(name);
   const size_t path = std::min(url.find('/', url.find("//") + 2), query);
   return url.substr(0, path) + "/" + name + url.substr(query);
 }
@@ -53,8 +57,8 @@ Result<void> on_server(const std::string& url, const std::vector<std::string>& s
 
 std::string_view kind_of_url(std::string_view url) {
   if (url.starts_with("jdbc:")) url.remove_prefix(5);
-  if (url.starts_with("postgresql://") || url.starts_with("postgres://")) return "postgres";
-  return url.starts_with("mysql://") || url.starts_with("mariadb://") ? "mysql" : "";
+  const std::optional<sql::Dialect> dialect = sql::dialect_of_url(url);
+  return dialect ? to_string(*dialect) : "";
 }
 
 Result<std::string> scratch_database(World& world, const std::string& data_source,
@@ -63,8 +67,7 @@ Result<std::string> scratch_database(World& world, const std::string& data_sourc
   if (url.empty())
     return Error(ErrorKind::config, "a proof never uses the server of a data source",
                  "name one on which it may create databases: --scratch-url " +
-                     std::string(kind == "postgres" ? "postgresql" : "mariadb") +
-                     "://user@localhost/database");
+                     catalog_of(kind).url_scheme() + "://user@localhost/database");
   if (!world.databases.contains(data_source)) {
     const std::string name = "drom_prove_" + std::to_string(entropy_seed());
     const Result<void> made = on_server(url, {"CREATE DATABASE " + name});
@@ -81,14 +84,9 @@ Result<void> drop_scratch_databases(const Trial& trial) {
   Result<void> out;
   for (const Event& event : read_journal(trial.journal())) {
     if (event.kind != Event::Kind::database) continue;
-    std::vector<std::string> statements = {"DROP DATABASE " + event.what};
-    if (event.target == "postgres") {
-      statements[0] += " WITH (FORCE)";
-      statements.insert(statements.begin(),
-                        "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots "
-                        "WHERE NOT active AND database = '" +
-                            event.what + "'");
-    }
+    const sql::CatalogSql& catalog = catalog_of(event.target);
+    std::vector<std::string> statements = {catalog.drop_database(event.what)};
+    if (catalog.before_drop) statements.insert(statements.begin(), catalog.before_drop(event.what));
     const Result<void> dropped = on_server(url_for(*trial.scenario, event.target), statements);
     if (!dropped)
       out = Error(dropped.error().kind,

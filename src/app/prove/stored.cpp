@@ -35,16 +35,7 @@ std::vector<sql::Database*> databases_of(BuildContext& context) {
 
 async<Result<std::vector<StoredTable>>> tables_of(sql::Database& database) {
   const sql::Syntax& syntax = sql::Syntax::of(database.dialect());
-  const std::string of_server = sql::fill(
-      "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "
-      "WHERE table_schema {own} AND (table_schema, table_name) IN (SELECT table_schema, table_name "
-      "FROM information_schema.tables WHERE table_schema {own} AND table_type = 'BASE TABLE') "
-      "ORDER BY 1, 2",
-      {{"own", syntax.mysql() ? "= database()" : "NOT IN ('pg_catalog', 'information_schema')"}});
-  const std::string of_file =
-      "SELECT 'main', t.name, (SELECT max(name) FROM pragma_table_info(t.name) WHERE pk > 0 HAVING "
-      "count(*) = 1 AND upper(max(type)) = 'INTEGER'), 'rowid' FROM sqlite_master AS t WHERE type = 'table' ORDER BY 2";
-  Result<sql::Rows> rows = co_await database.execute(syntax.sqlite() ? of_file : of_server, List());
+  Result<sql::Rows> rows = co_await database.execute(syntax.catalog.all_columns(), List());
   if (!rows) co_return std::move(rows.error());
   std::vector<StoredTable> out;
   for (const List& row : rows->rows) {
@@ -146,13 +137,12 @@ void record_files(Stage& stage) {
 // The assignments of an UPDATE.
 std::string aging_of(const StoredTable& table, const sql::Syntax& syntax, milliseconds passed) {
   std::string changes;
-  const auto change = [&](const std::string& column, const char* to) {
-    changes += sql::fill((changes.empty() ? "{c} = " : ", {c} = ") + std::string(to),
+  const auto change = [&](const std::string& column, const std::string& to) {
+    changes += sql::fill((changes.empty() ? "{c} = " : ", {c} = ") + to,
                          {{"n", std::to_string(passed.count())}, {"c", syntax.quoted(column)}});
   };
   for (const std::string& column : table.times)
-    change(column, syntax.mysql() ? "IF({c} < '9000-01-01', {c} - INTERVAL {n}000 MICROSECOND, {c})"
-                                  : "{c} - interval '{n} milliseconds'");
+    change(column, syntax.catalog.earlier("{c}", "{n}"));
   // Counters are smaller than these years, and hashes larger.
   for (const std::string& column : table.numbers)
     if (!table.name.starts_with("outbox_"))
@@ -197,7 +187,7 @@ async<bool> has_moving_work(BuildContext& context) {
 async<> age_tables(const Scenario& scenario, BuildContext& context, milliseconds passed) {
   for (sql::Database* const database : databases_of(context)) {
     const sql::Syntax& syntax = sql::Syntax::of(database->dialect());
-    if (syntax.sqlite()) continue;
+    if (syntax.embedded) continue;
     const Result<std::vector<StoredTable>> tables = co_await tables_of(*database);
     if (!tables) continue;
     for (const StoredTable& table : *tables) {
@@ -213,20 +203,15 @@ async<> age_tables(const Scenario& scenario, BuildContext& context, milliseconds
 async<> skip_generated_ids(const Scenario& scenario, BuildContext& context) {
   for (sql::Database* const database : databases_of(context)) {
     const sql::Syntax& syntax = sql::Syntax::of(database->dialect());
-    if (syntax.sqlite()) continue;
-    const Result<sql::Rows> counters = co_await database->execute(
-        syntax.mysql() ? "SELECT table_name, table_name FROM information_schema.tables WHERE "
-                         "table_schema = database() AND auto_increment IS NOT NULL"
-                       : "SELECT relname, oid::bigint FROM pg_class WHERE relkind = 'S'",
-        List());
+    if (syntax.embedded) continue;
+    const Result<sql::Rows> counters =
+        co_await database->execute(syntax.catalog.counters(), List());
     if (!counters) continue;
     for (const List& row : counters->rows) {
       if (is_engines(scenario, row[0].to_text())) continue;
       const std::string name = row[1].to_text();
       const Result<sql::Rows> ignored = co_await database->execute(
-          syntax.mysql() ? "ALTER TABLE " + syntax.quoted(name) + " AUTO_INCREMENT = 10000"
-                         : "SELECT setval(" + name + ", nextval(" + name + ") + 10000)",
-          List());
+          syntax.catalog.skip_numbers(name, syntax.quoted(name)), List());
     }
   }
 }

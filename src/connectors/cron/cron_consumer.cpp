@@ -155,7 +155,7 @@ class CronConsumer final : public Consumer, public ReportsReads {
     if (!record_ || !recorded) co_return recorded;
     Result<RunRecord::Latest> latest = co_await record_->read();
     if (latest && latest->state == State::abandoned &&
-        t_.database->dialect() == sql::Dialect::sqlite)
+        sql::Syntax::of(t_.database->dialect()).single_writer)
       latest = co_await record_->read_after_writer(s_.clock, std::min(t_.lease / 3, kRenewalGrace));
     if (!latest) co_return std::move(latest.error());
     const bool behind = latest->time < stored_max_;

@@ -1,5 +1,6 @@
 #include "connectors/cron/run_record.hpp"
 
+#include "sql/dialect/store_sql.hpp"
 #include "sql/driver.hpp"
 #include "sql/leases.hpp"
 
@@ -30,7 +31,7 @@ async<Result<void>> RunRecord::prepare(WallTime now) {
   Result<sql::Rows> inserted = co_await database_.execute(insert, values);
   if (!inserted && inserted.error().refused()) {
     // This fails if another process creates the table at the same time, so the insert decides.
-    Result<void> created = co_await database_.script(sql::lease_ddl(syntax_));
+    Result<void> created = co_await database_.script(syntax_.stores.lease_table());
     inserted = co_await database_.execute(insert, values);
     if (!inserted && !created) co_return created;
   }

@@ -263,14 +263,15 @@ Result<std::unique_ptr<Endpoint>> make_outbox(const Config& config, BuildContext
   Result<sql::Database*> database =
       sql::find_data_source(context.registry(), config.text("dataSource"));
   if (!database) return std::move(database.error());
-  if (options->mode != outbox::Mode::claim && (*database)->dialect() != sql::Dialect::postgres)
+  const bool replicates = sql::Syntax::of((*database)->dialect()).replicates;
+  if (options->mode != outbox::Mode::claim && !replicates)
     return Error(ErrorKind::config,
                  "mode=" + config.text("mode") + " needs PostgreSQL, and data source '" +
                      (*database)->name() + "' is " +
                      std::string(sql::to_string((*database)->dialect())),
                  "use mode=claim, which works on every database");
   if (Rehearsal::of(context)) options->standbys_min = 0;  // a scratch database has none
-  if (options->standbys_min > 0 && (*database)->dialect() != sql::Dialect::postgres)
+  if (options->standbys_min > 0 && !replicates)
     return Error(
         ErrorKind::config, "minStandbys needs PostgreSQL",
         "remove it; on MariaDB and MySQL, semi-synchronous replication with the wait point AFTER_SYNC has that effect");

@@ -3,7 +3,7 @@
 #include "spi/step_support.hpp"
 #include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
-#include "sql/dialect/syntax.hpp"
+#include "sql/dialect/store_sql.hpp"
 #include "sql/driver.hpp"
 #include "sql/inbox/inbox_janitor.hpp"
 
@@ -16,8 +16,8 @@ constexpr milliseconds kCloseLimit{5000};
 constexpr const char* kRead =
     "SELECT fingerprint, running_until - {now_ms}, status, headers, body FROM {table} WHERE {key}";
 constexpr const char* kInsert =
-    "INSERT {ignore} INTO {table} (scope, request_key, runner, fingerprint, running_until, "
-    "created_at) VALUES ($1, $2, $3, $4, {lease_end}, {now}) {on_conflict}";
+    "{insert} {table} (scope, request_key, runner, fingerprint, running_until, "
+    "created_at) VALUES ($1, $2, $3, $4, {lease_end}, {now}){unless_known}";
 constexpr const char* kTakeOver =
     "UPDATE {table} SET runner = $3, running_until = {lease_end}, created_at = {now} "
     "WHERE {key} AND fingerprint = $4 AND status IS NULL AND running_until <= {now_ms}";
@@ -29,22 +29,14 @@ constexpr const char* kStore =
 
 std::string table_ddl(const sql::Syntax& syntax, const std::string& table) {
   const std::string columns =
-      "CREATE TABLE IF NOT EXISTS {table} (scope varchar(64) NOT NULL, request_key {key} NOT NULL, "
+      "(scope varchar(64) NOT NULL, request_key {key} NOT NULL, "
       "fingerprint varchar(64) NOT NULL, runner varchar(36) NOT NULL, running_until bigint NOT NULL, "
       "status integer, headers {blob}, body {blob}, created_at {time} NOT NULL, "
       "PRIMARY KEY (scope, request_key)";
-  if (syntax.mysql())
-    return sql::fill(columns + ", INDEX (created_at)) ENGINE=InnoDB;", {{"table", table},
-                                                                        {"key", "varbinary(255)"},
-                                                                        {"blob", "longblob"},
-                                                                        {"time", "datetime(3)"}});
+  const sql::StoreSql& types = syntax.stores;
   return sql::fill(
-      columns + "); CREATE INDEX IF NOT EXISTS {name}_created ON {table} (created_at);",
-      {{"table", table},
-       {"name", sql::without_schema(table)},
-       {"key", "text"},
-       {"blob", syntax.postgres() ? "bytea" : "blob"},
-       {"time", syntax.postgres() ? "timestamptz" : "text"}});
+      types.create_table(table, columns + types.request_index(table, sql::without_schema(table))),
+      {{"key", types.request_key()}, {"blob", types.bytes()}, {"time", types.time()}});
 }
 
 List key_of(const KeyClaim& claim) { return {Value(claim.scope), Value(claim.key)}; }
@@ -143,8 +135,8 @@ std::string KeyStore::statement(const char* text) const {
   return syntax.fill(text, {{"table", options_.table},
                             {"ours", "{key} AND runner = $3 AND status IS NULL"},
                             {"key", "scope = $1 AND request_key = $2"},
-                            {"ignore", syntax.mysql() ? "IGNORE" : ""},
-                            {"on_conflict", syntax.mysql() ? "" : "ON CONFLICT DO NOTHING"},
+                            {"insert", syntax.insert_new()},
+                            {"unless_known", syntax.unless_known()},
                             {"lease_end", "{now_ms} + " + std::to_string(options_.lease.count())},
                             {"now_ms", syntax.now_ms()},
                             {"now", syntax.now()}});

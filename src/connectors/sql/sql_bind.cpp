@@ -109,20 +109,15 @@ std::string for_array(std::string_view before) {
 
 // Writes an empty set after the `IN (` or `NOT IN (` that ends `before`, so that IN is false and
 // NOT IN is true. `IN (NULL)` would be neither true nor false.
-void add_empty_set(std::string& before, sql::Dialect dialect) {
-  if (dialect == sql::Dialect::sqlite) return;  // takes `IN ()`
-  if (dialect == sql::Dialect::mysql) {
-    before += "SELECT NULL FROM dual WHERE FALSE";
-    return;
-  }
-  before = for_array(before) + "'{}'";
+void add_empty_set(std::string& before, const sql::Syntax& syntax) {
+  before = (syntax.arrays ? for_array(before) : before) + syntax.empty_set();
 }
 
 // Drivers and servers have limits for the number of parameters, and SQLite takes long to read many.
 // A long list is therefore one parameter where the database can unpack it.
-bool goes_as_one(const SqlParameter& parameter, const List& parts, sql::Dialect dialect) {
+bool goes_as_one(const SqlParameter& parameter, const List& parts, const sql::Syntax& syntax) {
   constexpr size_t kSpreadMax = 1000;
-  return parameter.alone_in && parts.size() > kSpreadMax && dialect != sql::Dialect::mysql &&
+  return parameter.alone_in && parts.size() > kSpreadMax && (syntax.arrays || syntax.unpack) &&
          std::ranges::all_of(parts, [](const Value& part) {
            return part.is_null() || part.is_number() || part.is_readable();
          });
@@ -130,6 +125,7 @@ bool goes_as_one(const SqlParameter& parameter, const List& parts, sql::Dialect 
 
 // One value per element of a list.
 Statement spread(const SqlText& text, List values, char separator) {
+  const sql::Syntax& syntax = sql::Syntax::of(text.dialect);
   Statement out;
   out.pieces.push_back(text.pieces.front());
   for (size_t i = 0; i < text.parameters.size(); ++i) {
@@ -140,14 +136,14 @@ Statement spread(const SqlText& text, List values, char separator) {
     else
       parts.push_back(std::move(values[i]));
     if (parts.empty() && text.parameters[i].alone_in && !was_null) {
-      add_empty_set(out.pieces.back(), text.dialect);
+      add_empty_set(out.pieces.back(), syntax);
       out.pieces.back() += text.pieces[i + 1];
       continue;
     }
-    if (goes_as_one(text.parameters[i], parts, text.dialect)) {
-      const bool array = text.dialect == sql::Dialect::postgres;
+    if (goes_as_one(text.parameters[i], parts, syntax)) {
+      const bool array = syntax.arrays;
       std::string& before = out.pieces.back();
-      before = array ? for_array(before) : before + "SELECT value FROM json_each(";
+      before = array ? for_array(before) : before + syntax.unpack();
       out.values.emplace_back(std::move(parts));
       out.pieces.push_back((array ? "" : ")") + text.pieces[i + 1]);
       continue;
@@ -198,7 +194,8 @@ Result<sql::Command> bind_sql(const SqlText& text, const SqlInput& input) {
     out.params = std::move(values);
   }
   const std::vector<std::string>& pieces = has_list ? spread_out.pieces : text.pieces;
-  if (text.dialect == sql::Dialect::sqlite && std::ranges::any_of(out.params, wants_conversion))
+  if (sql::Syntax::of(text.dialect).dynamic_types &&
+      std::ranges::any_of(out.params, wants_conversion))
     out.sql = sqlite_statement(pieces, out.params);
   else
     out.sql = has_list ? join(pieces) : text.fixed;

@@ -3,19 +3,10 @@
 #include "drom/rt/body_stream.hpp"
 #include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
-#include "sql/dialect/syntax.hpp"
+#include "sql/dialect/store_sql.hpp"
 
 namespace drom::sqlc {
 namespace {
-
-std::string columns(sql::Dialect dialect) {
-  if (dialect == sql::Dialect::mysql)
-    return "(ticket varchar(64) CHARACTER SET ascii COLLATE ascii_bin PRIMARY KEY, "
-           "label blob NOT NULL, payload longblob NOT NULL) ENGINE=InnoDB";
-  if (dialect == sql::Dialect::postgres)
-    return "(ticket text COLLATE \"C\" PRIMARY KEY, label bytea NOT NULL, payload bytea NOT NULL)";
-  return "(ticket text PRIMARY KEY, label blob NOT NULL, payload blob NOT NULL)";
-}
 
 class SqlClaimStore final : public ClaimStore {
  public:
@@ -29,8 +20,8 @@ class SqlClaimStore final : public ClaimStore {
     Result<sql::Rows> there = co_await execute(probe, "");
     if (there) co_return Result<void>();
     if (!creates_ || !there.error().refused()) co_return std::move(there.error());
-    const std::string create =
-        "CREATE TABLE IF NOT EXISTS " + table_ + " " + columns(database_.dialect());
+    const sql::StoreSql& types = sql::Syntax::of(database_.dialect()).stores;
+    const std::string create = types.create_table(table_, types.claim_columns());
     const Result<void> created = co_await database_.script(create);
     there = co_await execute(probe, "");  // another process may have been faster
     if (there) co_return Result<void>();
@@ -76,7 +67,7 @@ class SqlClaimStore final : public ClaimStore {
   async<Result<void>> purge(std::string bound) override {
     while (true) {
       const Result<sql::Rows> old = co_await execute(
-          "SELECT ticket FROM {table} WHERE ticket < $1 ORDER BY ticket LIMIT 100", bound);
+          "SELECT ticket FROM {table} WHERE ticket < $1 ORDER BY ticket {LIMIT 100}", bound);
       if (!old) co_return old.error();
       if (old->rows.empty()) co_return Result<void>();
       std::vector<sql::Command> commands;

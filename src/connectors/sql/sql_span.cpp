@@ -42,11 +42,6 @@ std::string table_of(std::string_view text, std::string_view operation) {
   return operation == "UPDATE" ? name_after(text, "update") : "";
 }
 
-std::string_view system_of(sql::Dialect dialect) {
-  if (dialect == sql::Dialect::postgres) return "postgresql";
-  return dialect == sql::Dialect::mysql ? "mysql" : "sqlite";
-}
-
 }  // namespace
 
 SpanFacts statement_facts(const SqlText& text, const std::string& data_source) {
@@ -54,10 +49,10 @@ SpanFacts statement_facts(const SqlText& text, const std::string& data_source) {
   std::string operation = name_after(shown, "");
   for (char& c : operation) c = static_cast<char>(std::toupper(static_cast<unsigned char>(c)));
   const std::string table = table_of(shown, operation);
-  SpanFacts out{operation.empty() ? std::string(system_of(text.dialect)) : operation,
-                SpanKind::client};
+  const std::string system = sql::Syntax::of(text.dialect).telemetry_name();
+  SpanFacts out{operation.empty() ? system : operation, SpanKind::client};
   if (!table.empty()) out.name += " " + table;
-  out.attributes.set("db.system.name", Value(system_of(text.dialect)));
+  out.attributes.set("db.system.name", Value(system));
   if (!operation.empty()) out.attributes.set("db.operation.name", operation);
   if (!table.empty()) out.attributes.set("db.collection.name", table);
   out.attributes.set("db.query.summary", out.name);

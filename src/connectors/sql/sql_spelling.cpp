@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "drom/model/headers.hpp"
+#include "sql/dialect/syntax.hpp"
 
 namespace drom::sqlc {
 namespace {
@@ -41,10 +42,10 @@ SqlDoubt no_parameter(const std::string& found, const std::string& instead) {
   return {"'" + found + "' is no parameter here", "write " + instead};
 }
 
-std::optional<SqlDoubt> question_mark(std::string_view sql, size_t at, Dialect dialect) {
+std::optional<SqlDoubt> question_mark(std::string_view sql, size_t at, const sql::Syntax& syntax) {
   const char next = at_or_blank(sql, at + 1);
   // Operators of jsonb: doc ? 'key', ?| and ?&, @?
-  if (dialect == Dialect::postgres) {
+  if (syntax.sign_operators) {
     const size_t after = next_after(sql, at + 1);
     const bool ends = after == sql.size() || is_one_of(sql[after], "),;");
     if (next == '|' || next == '&' || (at > 0 && sql[at - 1] == '@')) return std::nullopt;
@@ -57,17 +58,17 @@ std::optional<SqlDoubt> question_mark(std::string_view sql, size_t at, Dialect d
 
 std::optional<SqlDoubt> foreign_parameter(std::string_view sql, size_t at, bool in_brackets,
                                           Dialect dialect) {
+  const sql::Syntax& syntax = sql::Syntax::of(dialect);
   const char before = at > 0 ? sql[at - 1] : ' ';
   const char next = at_or_blank(sql, at + 1);
   const std::string name = name_at(sql, at + 1);
   switch (sql[at]) {
     case '@':  // as in SQL Server; `<@` and `@@` are operators, `@@x` is a setting
-      if (name.empty() || dialect == Dialect::mysql || is_word(before) || is_one_of(before, "@<"))
+      if (name.empty() || syntax.user_variables || is_word(before) || is_one_of(before, "@<"))
         return std::nullopt;
       return no_parameter(
           "@" + name,
-          ":#" + name +
-              (dialect == Dialect::postgres ? "; the absolute value is abs(" + name + ")" : ""));
+          ":#" + name + (syntax.sign_operators ? "; the absolute value is abs(" + name + ")" : ""));
     case ':':  // as in JPA and Oracle
       if (name.empty() || in_brackets || before == ':') return std::nullopt;
       if (at_or_blank(sql, at + 1 + name.size()) == '[')  // `:body[customer]`
@@ -77,7 +78,7 @@ std::optional<SqlDoubt> foreign_parameter(std::string_view sql, size_t at, bool 
       if (next == '{') return no_parameter("${...}", ":#${...}");
       if (next >= '0' && next <= '9' && !is_word(before))
         return no_parameter("$" + std::string(1, next), ":#name, or # for values by position");
-      if (name.empty() || dialect == Dialect::mysql || is_word(before)) return std::nullopt;
+      if (name.empty() || syntax.user_variables || is_word(before)) return std::nullopt;
       return no_parameter("$" + name, ":#" + name);
     case '#':  // as in MyBatis
       if (next != '{') return std::nullopt;
@@ -87,7 +88,7 @@ std::optional<SqlDoubt> foreign_parameter(std::string_view sql, size_t at, bool 
       if (next == '(' || name == "s" || name == "d")
         return no_parameter("%" + std::string(1, next), ":#name, or # for values by position");
       return std::nullopt;
-    case '?': return question_mark(sql, at, dialect);
+    case '?': return question_mark(sql, at, syntax);
     default: return std::nullopt;
   }
 }

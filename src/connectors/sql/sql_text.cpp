@@ -29,7 +29,7 @@ class Parser {
       if (std::optional<SqlDoubt> found =
               foreign_parameter(text_, at_, brackets_ > 0, options_.dialect))
         return problem(std::move(found->what), std::move(found->hint));
-      if (text_[at_] == '@' && is_mysql()) doubt(unset_variable(text_, at_));
+      if (text_[at_] == '@' && syntax().user_variables) doubt(unset_variable(text_, at_));
       if (text_[at_] == '[') ++brackets_;
       if (text_[at_] == ']') --brackets_;
       piece_ += text_[at_++];
@@ -50,7 +50,7 @@ class Parser {
       while (!quoted && (is_word(c) || c == '$') && at_ < text_.size() &&
              (is_word(text_[at_]) || (number && text_[at_] == '.')))
         ++at_;
-      const bool name = c == '`' || (c == '"' && !is_mysql());
+      const bool name = c == '`' || (c == '"' && syntax().quote == '"');
       if (is_blank(c) || (quoted && (c == '-' || c == '/'))) {
         if (!out.empty() && out.back() != ' ') out += ' ';
       } else if (number || (quoted && !name)) {
@@ -81,7 +81,7 @@ class Parser {
     return found == std::string_view::npos ? text_.size() : found + mark.size();
   }
 
-  bool is_mysql() const { return options_.dialect == sql::Dialect::mysql; }
+  const sql::Syntax& syntax() const { return sql::Syntax::of(options_.dialect); }
 
   void doubt(std::optional<SqlDoubt> found) {
     if (found) out_.doubts.push_back(std::move(*found));
@@ -91,10 +91,10 @@ class Parser {
   bool skip_quoted() {
     const char c = text_[at_];
     const std::string_view rest = text_.substr(at_);
-    if (c == '\'' || (c == '"' && is_mysql())) {
-      const bool escapes =
-          is_mysql() || (at_ > 0 && (text_[at_ - 1] == 'E' || text_[at_ - 1] == 'e') &&
-                         (at_ == 1 || !is_word(text_[at_ - 2])));
+    if (c == '\'' || (c == '"' && syntax().quote != '"')) {
+      const bool escapes = syntax().backslash_escapes ||
+                           (at_ > 0 && (text_[at_ - 1] == 'E' || text_[at_ - 1] == 'e') &&
+                            (at_ == 1 || !is_word(text_[at_ - 2])));
       size_t end = at_ + 1;
       while (end < text_.size() && text_[end] != c) end += escapes && text_[end] == '\\' ? 2 : 1;
       doubt(quoted_parameter(text_.substr(at_, end - at_)));

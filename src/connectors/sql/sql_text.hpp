@@ -13,6 +13,7 @@
 #include "drom/config/language.hpp"
 #include "drom/expr/expression.hpp"
 #include "drom/sql/database.hpp"
+#include "sql/dialect/syntax.hpp"
 
 namespace drom::sqlc {
 
@@ -30,13 +31,13 @@ struct SqlText {
   std::vector<SqlParameter> parameters;
   std::string fixed;             // the statement with $1 ..., one value for each parameter
   std::vector<SqlDoubt> doubts;  // reported as warnings
-  sql::Dialect dialect = sql::Dialect::sqlite;
+  sql::Dialect dialect = {};
 };
 
 struct SqlTextOptions {
   bool named = true;  // allowNamedParameters
   char placeholder = '#';
-  sql::Dialect dialect = sql::Dialect::sqlite;
+  sql::Dialect dialect = {};
   const Languages* languages = &Languages::builtin();
   Location where = {};
 };

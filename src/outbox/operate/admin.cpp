@@ -5,6 +5,7 @@
 #include <span>
 
 #include "outbox/operate/selection.hpp"
+#include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/row_ids.hpp"
 #include "outbox/table/sql.hpp"
 #include "outbox/table/subscribers.hpp"
@@ -21,7 +22,6 @@ using sql::Dialect;
 constexpr const char* kListColumns =
     "v.id, v.event_id, v.key, v.type, v.state, v.attempts, v.created_at, v.available_at, "
     "v.next_attempt_at, v.sent_at, v.last_error";
-constexpr int kQueryShown = 200;
 
 std::vector<Object> objects(const sql::Rows& rows) {
   std::vector<Object> out;
@@ -31,8 +31,7 @@ std::vector<Object> objects(const sql::Rows& rows) {
 }
 
 std::vector<sql::Command> backlog_commands(const Syntax& syntax, const TableShape& shape) {
-  const std::string oldest =
-      " ORDER BY " + view_columns(shape).place + " LIMIT " + std::to_string(kLagRows);
+  const std::string oldest = " ORDER BY " + view_columns(shape).place + syntax.limit(kLagRows);
   std::vector<sql::Command> out;
   out.push_back({"SELECT d.bucket, count(*), min(d.id), max(" + syntax.age_ms("d.created_at") +
                      ") FROM (SELECT v.bucket, v.id, v.created_at FROM " +
@@ -52,15 +51,8 @@ std::vector<sql::Command> backlog_commands(const Syntax& syntax, const TableShap
                                        ") FROM " + shape.sql_table +
                                        " WHERE status = 'parked' AND next_attempt_at IS NOT NULL",
                  {}});
-  if (syntax.postgres())
-    out.push_back(
-        {"SELECT pid, (extract(epoch FROM now() - xact_start) * 1000)::bigint, state, "
-         "left(query, " +
-             std::to_string(kQueryShown) +
-             ") FROM pg_stat_activity WHERE (backend_xmin IS NOT NULL OR backend_xid IS "
-             "NOT NULL) AND pid <> pg_backend_pid() AND datname = current_database() AND "
-             "xact_start < now() - interval '1 second' ORDER BY xact_start LIMIT 1",
-         {}});
+  if (const Piece<0>& oldest_open = OutboxSql::of(syntax).oldest_transaction)
+    out.push_back({oldest_open(), {}});
   return out;
 }
 
@@ -119,7 +111,7 @@ async<Result<Status>> status(sql::Database& database, TableShape shape) {
   for (const List& row : (*results)[own + 1].rows)
     out.relays.push_back({row[0].to_text(), sql::integer(row[1])});
   if (shape.foreign()) co_return out;
-  if (syntax.postgres()) {
+  if (syntax.replicates) {
     Result<std::optional<LogStatus>> log =
         co_await log_status(database, shape.table, std::numeric_limits<int64_t>::max());
     if (!log) co_return std::move(log.error());
@@ -151,14 +143,14 @@ async<Result<Backlog>> backlog(sql::Database& database, TableShape shape) {
 async<Result<bool>> has_relay(sql::Database& database, std::string table) {
   const Syntax& syntax = Syntax::of(database.dialect());
   std::string text = "SELECT 1 FROM drom_lease WHERE resource = " + syntax.cast("$1", "text") +
-                     " AND owner <> '' AND NOT " + syntax.is_past("expires_at") + " LIMIT 1";
+                     " AND owner <> '' AND NOT " + syntax.is_past("expires_at") + syntax.limit(1);
   const std::string bare = table.substr(0, table.find(':'));  // of a log_resource()
   const Result<std::string> prefix = co_await sql::lease_prefix_in_use(database, bare, bare);
   if (!prefix) co_return prefix.error();
   List params{*prefix + table};
   const Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(params));
   if (!rows) co_return rows.error();
-  if (rows->rows.empty() || !syntax.sqlite()) co_return !rows->rows.empty();
+  if (rows->rows.empty() || !syntax.embedded) co_return !rows->rows.empty();
   const Result<std::string> file = co_await sql::sqlite_file(database);
   if (!file) co_return file.error();
   if (file->empty()) co_return true;
@@ -196,8 +188,8 @@ async<Result<std::vector<Object>>> list(sql::Database& database, TableShape shap
   std::string text = std::string("SELECT ") + kListColumns + ", CASE WHEN v.state = 'due' THEN " +
                      blocker_sql(syntax, shape, "NOT " + syntax.is_past("w.next_attempt_at")) +
                      " END AS waits_for" + from_view(syntax, shape) + where.text + " ORDER BY " +
-                     view_columns(shape).place + " LIMIT " +
-                     syntax.cast(where.bind(limit), "bigint");
+                     view_columns(shape).place +
+                     syntax.limit(syntax.cast(where.bind(limit), "bigint"));
   Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(where.params));
   if (!rows) co_return std::move(rows.error());
   co_return objects(*rows);
@@ -209,7 +201,7 @@ async<Result<Object>> show(sql::Database& database, TableShape shape, Selection 
   add_selection(syntax, where, selection);
   std::string text = std::string("SELECT ") + kListColumns +
                      ", v.bucket, v.headers, v.payload, v.payload_bytes" +
-                     from_view(syntax, shape) + where.text + " ORDER BY v.id LIMIT 1";
+                     from_view(syntax, shape) + where.text + " ORDER BY v.id" + syntax.limit(1);
   Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(where.params));
   if (!rows) co_return std::move(rows.error());
   const std::string named = selection.ids.empty() ? "event '" + selection.event_id + "'"

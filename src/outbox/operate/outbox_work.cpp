@@ -6,6 +6,7 @@
 #include "base/moment.hpp"
 #include "drom/base/json.hpp"
 #include "outbox/operate/row_message.hpp"
+#include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/foreign_table.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/message.hpp"
@@ -61,7 +62,7 @@ std::string first_blocker_sql(const Syntax& syntax, const TableShape& shape) {
            shape.trouble_name() + "' AND w.next_attempt_at IS NOT NULL)";
   return "(SELECT min(w.id + 0) FROM " + shape.sql_table +
          " AS w WHERE w.next_attempt_at IS NOT NULL" +
-         (syntax.mysql() ? " AND w.status IN ('due', 'parked'))" : ")");
+         (syntax.partial_indexes ? ")" : " AND w.status IN ('due', 'parked'))");
 }
 
 work::Wait wait_of(const WorkRow& row, const WorkTable& table, bool relay_runs, WallTime now) {
@@ -134,9 +135,10 @@ std::string OutboxWork::select_list(bool in_log, bool with_payload) const {
 }
 
 async<Result<sql::Rows>> OutboxWork::read(sql::Command command) {
-  if (!syntax_.postgres()) co_return co_await database_.run(std::move(command));
+  const Piece<0>& follow_indexes = OutboxSql::of(syntax_).follow_indexes;
+  if (!follow_indexes) co_return co_await database_.run(std::move(command));
   std::vector<sql::Command> commands;
-  commands.push_back({kFollowIndexes, {}});
+  commands.push_back({follow_indexes(), {}});
   commands.push_back(std::move(command));
   Result<std::vector<sql::Rows>> results = co_await database_.execute_all(std::move(commands));
   if (!results) co_return std::move(results.error());
@@ -186,7 +188,7 @@ std::string OutboxWork::name_list(const std::vector<std::string>& ids) const {
   for (const std::string& id : ids) {
     if (shape_.id_of_name.ends_with(" AS uuid)") && !is_guid(id)) continue;
     for (const std::string& name : spellings(store_key(id).to_text())) {
-      if (!syntax_.sqlite()) {
+      if (!syntax_.dynamic_types) {
         names.emplace_back(name);
         continue;
       }
@@ -251,8 +253,8 @@ async<Result<void>> OutboxWork::explain_waits(WorkRows& rows) {
   if (!shape_.by_name() || blockers.empty()) co_return Result<void>();
   // drom_trouble has only the hashes of their names.
   sql::Command command{"SELECT v.id, v.event_id" + from(false, unsent_sql(syntax_, shape_, "t")) +
-                           " WHERE " + syntax_.in_ids("v.id", "$1") + " LIMIT " +
-                           syntax_.cast("$2", "bigint"),
+                           " WHERE " + syntax_.in_ids("v.id", "$1") +
+                           syntax_.limit(syntax_.cast("$2", "bigint")),
                        {sql::id_list(syntax_.dialect, blockers), int64_t{std::ssize(blockers)}}};
   const Result<sql::Rows> found = co_await read(std::move(command));
   if (!found) co_return found.error();

@@ -115,7 +115,7 @@ async<Result<sql::Rows>> next_rows(sql::Database& database, const TableShape& sh
   std::string text = "SELECT v.id, v.state, " + syntax.age_ms("v.created_at") + ", " +
                      columns.entry + ", v.event_id, v.fingerprint FROM " + view + " AS v" +
                      where.text + " AND " + columns.lookup + " IS NOT NULL ORDER BY " +
-                     columns.lookup + " LIMIT " + std::to_string(kChunk);
+                     columns.lookup + syntax.limit(kChunk);
   return database.execute(std::move(text), std::move(where.params));
 }
 
@@ -191,7 +191,7 @@ std::string_view name_of(Action action) {
 }
 
 std::vector<std::string> states_for(Action action) {
-  return rule_of(sql::kSqlite, own_shape("any"), action).states;
+  return rule_of(Syntax::of({}), own_shape("any"), action).states;
 }
 
 std::vector<std::string> statements_for(const Syntax& syntax, const TableShape& shape,

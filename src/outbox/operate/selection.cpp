@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <cctype>
 
+#include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/message.hpp"
 #include "outbox/table/view.hpp"
 #include "sql/column.hpp"
@@ -39,9 +40,9 @@ std::string blocker_sql(const Syntax& syntax, const TableShape& shape, const std
            syntax.quoted("key") + " AND w." + syntax.quoted("key") +
            " <> '' AND w.status <> 'dead' AND w.row_id " + (shape.by_name() ? "<>" : "<") +
            " v.id AND " + waits + ")";
-  const bool mysql = syntax.mysql();  // by its index
+
   return "(SELECT min(w.id) FROM " + shape.sql_table + " AS w WHERE w." +
-         (mysql ? "waiting_key" : "key") + " = v." + syntax.quoted("key") + " AND w." +
+         OutboxSql::of(syntax).waiting_key() + " = v." + syntax.quoted("key") + " AND w." +
          syntax.quoted("key") + " <> '' AND w.next_attempt_at IS NOT NULL AND w.id < v.id AND " +
          waits + ")";
 }

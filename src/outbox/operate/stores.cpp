@@ -72,17 +72,18 @@ void add_finder(Lifetime& engine, Clock& clock, std::string name, work::WorkBoar
 }
 
 async<Result<bool>> has_log(sql::Database& database, std::string table) {
-  if (database.dialect() != sql::Dialect::postgres) co_return false;
+  if (!Syntax::of(database.dialect()).replicates) co_return false;
   co_return co_await sql::table_exists(database, log_table(table) + "_mark", table);
 }
 
 // The catalogue of MySQL also hides a table for which the login has no grant.
 async<Result<bool>> is_created(sql::Database& database, std::string table) {
+  const Syntax& syntax = Syntax::of(database.dialect());
   Result<bool> there = co_await sql::table_exists(database, table);
-  if (!there || *there || database.dialect() != sql::Dialect::mysql) co_return there;
-  sql::Command command{"SELECT 1 FROM " + table + " LIMIT 0", {}};
+  if (!there || *there || !syntax.catalog.no_such_table) co_return there;
+  sql::Command command{"SELECT 1 FROM " + table + syntax.limit("0"), {}};
   const Result<sql::Rows> probe = co_await database.run(std::move(command));
-  if (!probe && probe.error().type != "42S02") co_return probe.error();
+  if (!probe && probe.error().type != syntax.catalog.no_such_table()) co_return probe.error();
   co_return probe.ok();
 }
 
@@ -152,7 +153,7 @@ async<Result<std::set<std::string>>> candidate_tables(sql::Database& database) {
     if (!names) co_return std::move(names.error());
     // A lease has the spelling of the route, and the catalogue that of the database.
     for (const std::string& name : *names) {
-      if (database.dialect() != sql::Dialect::mysql)
+      if (Syntax::of(database.dialect()).catalog.ignores_case)
         std::erase_if(out, [&](const std::string& other) { return iequals(other, name); });
       out.insert(name);
     }

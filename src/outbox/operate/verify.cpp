@@ -5,6 +5,7 @@
 
 #include "outbox/operate/admin.hpp"
 #include "outbox/table/check.hpp"
+#include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/row_ids.hpp"
 #include "outbox/table/row_order.hpp"
 #include "outbox/table/sql.hpp"
@@ -13,11 +14,11 @@
 #include "sql/column.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "sql/lease_names.hpp"
+#include "sql/relay_lock.hpp"
 
 namespace drom::outbox {
 namespace {
 
-using sql::Dialect;
 using Level = Finding::Level;
 
 std::string count_of(int64_t n, const std::string& noun) {
@@ -82,10 +83,10 @@ class Verifier {
       const bool leads = first == column;
       ordered = ordered || leads;
       due = due || (leads && partial) || orders_due_rows(shape_, index);
-      // MySQL has no partial indexes, so an index on the marker column is enough.
-      if (syntax_.mysql()) {
+      // Without partial indexes, one on the marker column is enough.
+      if (!syntax_.partial_indexes) {
         due = due || first == marked_by;
-        waiting = waiting || first == "waiting_key";
+        waiting = waiting || first == OutboxSql::of(syntax_).waiting_key();
       }
       waiting = waiting || (first == "key" && partial);
     }
@@ -94,10 +95,7 @@ class Verifier {
   }
 
   std::string create_index(const std::string& columns) const {
-    // Only PostgreSQL makes up a name. Those of SQLite are unique in the database.
-    const std::string name = syntax_.postgres() ? ""
-                             : syntax_.mysql()  ? "drom_due "
-                                                : sql::without_schema(shape_.table) + "_due ";
+    const std::string name = OutboxSql::of(syntax_).due_index(sql::without_schema(shape_.table));
     return "CREATE INDEX " + name + "ON " + shape_.sql_table + " " + columns + ";";
   }
 
@@ -111,7 +109,7 @@ class Verifier {
           create_index("(" + syntax_.quoted(column) + ")"));
     } else if (!due && shape_.marks() && sent_ == SentPolicy::mark) {
       add(Level::warning, "indexes", "every read walks over the rows that have been sent",
-          syntax_.mysql()
+          !syntax_.partial_indexes
               ? create_index("(" +
                              syntax_.quoted((shape_.sent ? shape_.sent : shape_.status).name) +
                              ", " + syntax_.quoted(column) + ")")
@@ -210,12 +208,10 @@ class Verifier {
 
   // Reads succeed on a full disk. The disk of a server cannot be seen from here.
   async<Result<void>> disk() {
-    if (database_.dialect() != Dialect::sqlite) co_return Result<void>();
-    List none;
-    Result<sql::Rows> rows =
-        co_await ask("SELECT file FROM pragma_database_list WHERE name = 'main'", std::move(none));
-    if (!rows) co_return std::move(rows.error());
-    const std::string file = rows->rows.at(0)[0].to_text();
+    if (!syntax_.embedded) co_return Result<void>();
+    const Result<std::string> found = co_await sql::sqlite_file(database_);
+    if (!found) co_return found.error();
+    const std::string& file = *found;
     std::error_code no_file;  // a database in memory
     const uintmax_t left = std::filesystem::space(file, no_file).available;
     if (!no_file && left < limits_.free_bytes_min)
@@ -255,7 +251,7 @@ class Verifier {
   }
 
   void report_holder(const Status& now) {
-    if (!syntax_.postgres()) return;
+    if (!OutboxSql::of(syntax_).oldest_transaction) return;
     if (!now.backlog.holder || now.backlog.holder->age < limits_.transaction) {
       add(Level::ok, "transactions", "no transaction has been open for long");
       return;
@@ -264,8 +260,8 @@ class Verifier {
     add(Level::warning, "transactions",
         "process " + std::to_string(holder.pid) + " has had a transaction open for " +
             shown(holder.age) + " (" + holder.state + "): " + holder.query,
-        "rows that were sent cannot be cleaned away until it ends; SELECT pg_terminate_backend(" +
-            std::to_string(holder.pid) + ") ends it");
+        "rows that were sent cannot be cleaned away until it ends; " +
+            OutboxSql::of(syntax_).end_session(std::to_string(holder.pid)) + " ends it");
   }
 
   sql::Database& database_;

@@ -7,6 +7,7 @@
 #include "outbox/operate/outbox_work.hpp"
 #include "outbox/operate/replay.hpp"
 #include "outbox/operate/row_message.hpp"
+#include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/message.hpp"
 #include "outbox/table/subscribers.hpp"
 #include "sql/action_log.hpp"
@@ -34,20 +35,14 @@ void add_sentence(std::string& text, const std::string& sentence) {
   if (!sentence.empty()) text += (text.empty() ? "" : "; ") + sentence;
 }
 
-// The assignment of a text to a column of any type. Text that SQLite holds as a blob stays one.
+// The assignment of a text to a column of any type.
 std::string assignment(const Syntax& syntax, const sql::CatalogColumn& column,
                        const std::string& text, Where& values) {
   const std::string name = syntax.quoted(column.name);
-  if (syntax.sqlite()) {
-    const std::string bytes = values.bind(Bytes(text));
-    return name + " = CASE WHEN typeof(" + name + ") = 'blob' OR " +
-           (column.kind == ColumnKind::bytes ? name + " IS NULL" : "false") + " THEN " + bytes +
-           " ELSE CAST(" + bytes + " AS TEXT) END";
-  }
-  if (column.kind == ColumnKind::bytes)
-    return name + " = " + syntax.cast(values.bind(Bytes(text)), "bytea");
-  if (syntax.mysql()) return name + " = " + values.bind(text);
-  return name + " = CAST(" + values.bind(text) + "::text AS " + column.type + ")";
+  const OutboxSql& own = OutboxSql::of(syntax);
+  if (column.kind == ColumnKind::bytes) return own.assign_bytes(name, values.bind(Bytes(text)));
+  return own.assign_text(name, values.bind(syntax.dynamic_types ? Value(Bytes(text)) : Value(text)),
+                         column.type);
 }
 
 // The SET list of an edit; empty if nothing changes.
@@ -233,9 +228,10 @@ async<Result<OutboxWork::Outcome>> OutboxWork::attempt(work::Order order, bool r
 
   const List names{name_list(order.ids)};
   std::vector<sql::Command> commands;
-  if (syntax_.postgres()) commands.push_back({kFollowIndexes, {}});
+  if (const Piece<0>& follow = OutboxSql::of(syntax_).follow_indexes)
+    commands.push_back({follow(), {}});
   // A lock needs the grant to update, which the login for a table without a sent mark can lack.
-  if (!syntax_.sqlite() && (edits || !shape_.foreign() || shape_.marks()))
+  if (!syntax_.single_writer && (edits || !shape_.foreign() || shape_.marks()))
     commands.push_back({lock_listed(syntax_, shape_.sql_table, named_rows("")), names});
   commands.push_back(
       {select_list(false, edits) + from(false, is_listed(syntax_, named_rows("t"))), names});

@@ -5,6 +5,7 @@
 
 #include "drom/base/json.hpp"
 #include "outbox/operate/outbox_work.hpp"
+#include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/message.hpp"
 #include "sql/column.hpp"
@@ -32,19 +33,15 @@ void add_phases(const std::string& phase_sql, const WorkLane& lane, Where& where
 std::string time_bound(const Syntax& syntax, const char* sign, WallTime time, Where& where) {
   constexpr WallTime kLast{std::chrono::seconds(253'402'300'799)};  // the end of the year 9999
   std::string text = to_iso8601(std::clamp(time, WallTime(), kLast));
-  if (syntax.sqlite())
-    return std::string("drom_time(v.created_at)") + sign + "drom_time(" + where.bind(text) + ")";
-  if (syntax.postgres())
-    return std::string("v.created_at") + sign + where.bind(text) + "::text::timestamptz";
+  const OutboxSql& own = OutboxSql::of(syntax);
   text.pop_back();
-  return std::string("v.created_at") + sign + "CAST(" + where.bind(text) + " AS datetime(6))";
+  return own.compare_time("v.created_at", sign, where.bind(text + own.utc_suffix()));
 }
 
 // Sorts the rows of a table without a counter by their time of creation, and is unique.
 std::string place_sql(const Syntax& syntax) {
   const std::string time = "coalesce(" + syntax.as_text("v.place") + ", '')";
-  if (syntax.mysql()) return "concat(" + time + ", ' ', v.entry)";
-  return "(" + time + " || ' ' || v.entry)" + (syntax.postgres() ? " COLLATE \"C\"" : "");
+  return OutboxSql::of(syntax).sort_key(time, "v.entry");
 }
 
 // Over the rows `d`: the age of the oldest one that should move, then the count of each phase, and
@@ -116,7 +113,7 @@ std::vector<WorkLane> OutboxWork::lanes_for(std::optional<Phase> phase, bool sea
   } else if (shape_.foreign()) {
     const bool failed = phase == retrying || phase == parked || phase == dead;
     out = {{{scheduled, due, retrying, parked, dead}, failed ? "" : unsent, "", failed}};
-  } else if (syntax_.mysql()) {
+  } else if (!syntax_.partial_indexes) {
     out = {{{scheduled, due, retrying}, unsent},
            {{parked}, status("parked")},
            {{dead}, status("dead")}};
@@ -125,12 +122,12 @@ std::vector<WorkLane> OutboxWork::lanes_for(std::optional<Phase> phase, bool sea
     out = {
         {{scheduled, due, retrying}, unsent, phase == retrying ? waits + "<> 'parked'" : ""},
         {{parked}, "", waits + "= 'parked'"},
-        syntax_.sqlite() ? WorkLane{{dead}, status("dead")} : WorkLane{{dead}, "", status("dead")}};
+        syntax_.rowids ? WorkLane{{dead}, status("dead")} : WorkLane{{dead}, "", status("dead")}};
   }
   if (table_.logged)
     out.push_back({{scheduled, due}, "", log_as_table(shape_.table).due, false, true});
   if ((searches || phase == done) && (!shape_.foreign() || shape_.marks()))
-    out.push_back({{done}, syntax_.mysql() && !shape_.foreign() ? status("sent") : ""});
+    out.push_back({{done}, !syntax_.partial_indexes && !shape_.foreign() ? status("sent") : ""});
   if (!phase) return out;
   std::erase_if(out, [&](const WorkLane& lane) { return !covers(lane, *phase); });
   for (WorkLane& lane : out) lane.phases = {*phase};
@@ -176,7 +173,7 @@ async<Result<Value>> OutboxWork::edge_of(WorkLane lane, Value after, bool backwa
   where.add(beyond(column, backwards ? " < " : " > ", after, where));
   const std::string skipped = syntax_.cast(where.bind(rows - 1), "bigint");
   sql::Command command{"SELECT " + entry + " FROM " + table + " AS t" + where.text + " ORDER BY " +
-                           column + (backwards ? " DESC" : "") + " LIMIT 1 OFFSET " + skipped,
+                           column + (backwards ? " DESC" : "") + syntax_.row_after(skipped),
                        std::move(where.params)};
   Result<sql::Rows> found = co_await read(std::move(command));
   if (!found) co_return std::move(found.error());
@@ -184,10 +181,10 @@ async<Result<Value>> OutboxWork::edge_of(WorkLane lane, Value after, bool backwa
 }
 
 async<Result<bool>> OutboxWork::has_few(WorkLane lane) {
-  sql::Command command{
-      "SELECT 1 FROM " + (lane.in_log ? log_as_table(shape_.table).table : shape_.sql_table) +
-          " AS t WHERE " + lane.few + " LIMIT 1 OFFSET " + std::to_string(kWalkMax),
-      {}};
+  sql::Command command{"SELECT 1 FROM " +
+                           (lane.in_log ? log_as_table(shape_.table).table : shape_.sql_table) +
+                           " AS t WHERE " + lane.few + syntax_.row_after(std::to_string(kWalkMax)),
+                       {}};
   const Result<sql::Rows> found = co_await read(std::move(command));
   if (!found) co_return found.error();
   const bool few = found->rows.empty();
@@ -205,7 +202,7 @@ sql::Command OutboxWork::page_command(const WorkLane& lane, const work::Query& q
   std::string condition = edge ? lane.walk : lane.few;
   // To read backwards, MariaDB would ignore the range of ids and scan all rows of the status.
   const bool sorts_window =
-      edge && !lane.trouble && syntax_.mysql() && stretch.backwards && !lane.walk.empty();
+      edge && !lane.trouble && !syntax_.partial_indexes && stretch.backwards && !lane.walk.empty();
   if (stretch.by_place) {
     order = place_sql(syntax_);
     if (!stretch.after.is_null())
@@ -215,9 +212,9 @@ sql::Command OutboxWork::page_command(const WorkLane& lane, const work::Query& q
     std::string range = beyond(column, past, stretch.after, where);
     if (edge) range += " AND " + beyond(column, stretch.backwards ? " >= " : " <= ", *edge, where);
     if (lane.trouble)
-      condition = id_sql(syntax_, shape_, "t") + (syntax_.postgres() ? " = ANY(ARRAY" : " IN ") +
-                  "(SELECT y.row_id FROM drom_trouble AS y WHERE y.resource = '" +
-                  shape_.trouble_name() + "' AND " + range + (syntax_.postgres() ? "))" : ")");
+      condition = id_sql(syntax_, shape_, "t") + " " +
+                  syntax_.in_query("SELECT y.row_id FROM drom_trouble AS y WHERE y.resource = '" +
+                                   shape_.trouble_name() + "' AND " + range);
     else
       where.add(range);
   }
@@ -228,7 +225,7 @@ sql::Command OutboxWork::page_command(const WorkLane& lane, const work::Query& q
       syntax_.cast(where.bind(static_cast<int64_t>(query.limit - stretch.rows.size())), "bigint");
   return {select_list(lane.in_log, false) + (stretch.by_place ? ", " + order + " AS place" : "") +
               from(lane.in_log, condition) + where.text + " ORDER BY " + order +
-              (stretch.backwards ? " DESC" : "") + " LIMIT " + limit,
+              (stretch.backwards ? " DESC" : "") + syntax_.limit(limit),
           std::move(where.params)};
 }
 
@@ -368,12 +365,12 @@ async<Result<work::Counts>> OutboxWork::count_lane(WorkLane lane) {
     sql::Command command{"SELECT " + sums + " FROM (SELECT " + columns +
                              from(lane.in_log, condition) + where.text +
                              (walks ? " ORDER BY " + columns_.lookup + (last ? " DESC" : "") : "") +
-                             " LIMIT " + std::to_string(limit) + ") AS d",
+                             syntax_.limit(std::to_string(limit)) + ") AS d",
                          std::move(where.params)};
     // Skipping rows is cheaper than counting them.
     if (exact)
       command.sql = "SELECT NULL, coalesce((SELECT " + std::to_string(limit) +
-                    from(lane.in_log, condition) + " LIMIT 1 OFFSET " + std::to_string(limit - 1) +
+                    from(lane.in_log, condition) + syntax_.row_after(std::to_string(limit - 1)) +
                     "), (" + command.sql + "))";
     const Result<sql::Rows> found = co_await read(std::move(command));
     if (!found) co_return found.error();

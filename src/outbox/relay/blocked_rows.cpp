@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "drom/base/json.hpp"
+#include "outbox/table/dialect/outbox_sql.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -23,13 +24,6 @@ bool among(const Texts& texts, const std::string& text) {
   return std::ranges::find(texts, text) != texts.end();
 }
 
-// An INSERT takes this lock before it draws an id. A prepared transaction has no process, and no
-// longer the name by which it was known.
-constexpr const char* kPostgresWriters =
-    "SELECT CASE WHEN pid IS NULL THEN '' ELSE virtualtransaction END FROM pg_locks WHERE relation "
-    "= to_regclass($1::text) AND mode = 'RowExclusiveLock' AND database = (SELECT oid FROM "
-    "pg_database WHERE datname = current_database())";
-
 }  // namespace
 
 BlockedRows::BlockedRows(sql::Database& database, Clock& clock, const TableShape& shape)
@@ -39,7 +33,7 @@ BlockedRows::BlockedRows(sql::Database& database, Clock& clock, const TableShape
       table_(shape.sql_table),
       failed_keys_(syntax_.fill(
           "SELECT DISTINCT {key} FROM {table} AS t WHERE t.next_attempt_at IS NOT NULL AND {key} > ''",
-          {{"key", syntax_.mysql() ? "t.waiting_key" : "t.key"}, {"table", table_}})) {}
+          {{"key", "t." + OutboxSql::of(syntax_).waiting_key()}, {"table", table_}})) {}
 
 async<Result<Texts>> BlockedRows::column(std::string text, List params) {
   const Result<sql::Rows> rows = co_await database_.execute(std::move(text), std::move(params));
@@ -53,21 +47,20 @@ async<Result<void>> BlockedRows::advance_horizon() {
   const Result<Texts> highest = co_await column("SELECT max(id) FROM " + table_, List());
   if (!highest) co_return highest.error();
   const int64_t top = first_number(*highest);
-  if (syntax_.sqlite()) {  // one writer at a time
+  const OutboxSql& own = OutboxSql::of(syntax_);
+  if (syntax_.single_writer) {
     horizon_ = top;
-  } else if (syntax_.mysql()) {
+  } else if (own.lock_range) {
     // The row of an open transaction is locked. An id is drawn a moment before its row is there,
     // so only the ids of the previous survey are checked.
-    std::string text = "SELECT count(*) FROM " + table_ + " FORCE INDEX (" +
-                       sql::without_schema(table_) +
-                       "_due) WHERE status = 'due' AND id > $1 AND id <= $2 FOR UPDATE NOWAIT";
+    std::string text = own.lock_range(table_, sql::without_schema(table_));
     List range{horizon_, next_horizon_};
     const Result<Texts> unlocked = co_await column(std::move(text), std::move(range));
     if (unlocked) horizon_ = next_horizon_;
     next_horizon_ = top;
   } else {
     List name{table_};
-    const Result<Texts> writers = co_await column(kPostgresWriters, std::move(name));
+    const Result<Texts> writers = co_await column(own.writers(), std::move(name));
     if (!writers) co_return writers.error();
     const auto was_open = [&](const std::string& one) {
       return one.empty() || writers_.contains(one);
@@ -82,11 +75,10 @@ async<Result<void>> BlockedRows::advance_horizon() {
 
 async<Result<std::optional<BlockedRows::Jump>>> BlockedRows::survey(const ReadRequest& read) {
   std::optional<Jump> out;
-  Result<Texts> keys =
-      co_await column(failed_keys_ + " LIMIT " + std::to_string(kKeysMax + 1), List());
+  Result<Texts> keys = co_await column(failed_keys_ + syntax_.limit(kKeysMax + 1), List());
   if (!keys) co_return keys.error();
   const std::string due = " FROM " + table_ + " AS t WHERE t.status = 'due'";
-  std::string text = "SELECT t.id, t.key" + due + " ORDER BY t.id LIMIT 1";
+  std::string text = "SELECT t.id, t.key" + due + " ORDER BY t.id" + syntax_.limit(1);
   const Result<sql::Rows> oldest = co_await database_.execute(std::move(text), List());
   if (!oldest) co_return oldest.error();
   if (oldest->rows.empty()) co_return out;
@@ -100,7 +92,7 @@ async<Result<std::optional<BlockedRows::Jump>>> BlockedRows::survey(const ReadRe
   if (horizon_ < floor_min) co_return out;
   text = "SELECT t.id" + due + " AND coalesce(t.key, '') NOT IN " + syntax_.in_texts("$1") +
          " AND (t.available_at IS NULL OR t.available_at < " + syntax_.after_ms("$2") +
-         ") ORDER BY t.id LIMIT 1";
+         ") ORDER BY t.id" + syntax_.limit(1);
   List params{to_json(Value(List(keys->begin(), keys->end()))), int64_t{kJumpLife.count()}};
   const Result<Texts> other = co_await column(std::move(text), std::move(params));
   if (!other) co_return other.error();

@@ -6,6 +6,7 @@
 #include "outbox/relay/sql_store.hpp"
 #include "outbox/relay/stranded.hpp"
 #include "outbox/table/check.hpp"
+#include "outbox/table/sql.hpp"
 #include "outbox/table/trouble_name.hpp"
 #include "sql/lease_names.hpp"
 
@@ -71,9 +72,12 @@ class ClaimWork {
   Machine make_machine() {
     RelayPolicy policy = r_.options.policy;
     if (store_->guarded()) policy.lease = kGuardedLease;
-    if (r_.options.foreign || r_.database.dialect() != sql::Dialect::postgres) policy.ahead_max = 0;
+    const Syntax& syntax = Syntax::of(r_.database.dialect());
+    if (r_.options.foreign ||
+        make_statements(syntax.dialect, r_.options.table, SentPolicy::mark).read_ahead.empty())
+      policy.ahead_max = 0;
     // A deletion holds SQLite's only writer, so the same rows go in smaller parts.
-    if (r_.database.dialect() == sql::Dialect::sqlite) {
+    if (syntax.single_writer) {
       policy.purge_max = std::min<size_t>(policy.purge_max, 200);
       policy.purge_again = milliseconds(10);
     }

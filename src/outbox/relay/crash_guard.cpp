@@ -29,14 +29,11 @@ int64_t row_of(const Exchange& exchange) {
 
 // $1 resource, $2 rows, $3 crashes if the process dies now, $4 life in ms.
 std::string note_statement(const Syntax& syntax) {
-  const char* rows = "json_each($2) AS j";
-  if (syntax.postgres()) rows = "unnest($2::text::bigint[]) AS j(value)";
-  if (syntax.mysql()) rows = "JSON_TABLE($2, '$[*]' COLUMNS (value int PATH '$')) AS j";
   return syntax.fill(
       "INSERT INTO drom_lease (resource, bucket, owner, token, expires_at) SELECT DISTINCT "
       "$1{text}, j.value, '', $3{bigint}, {expires} FROM {rows} WHERE true {on_conflict} token = "
       "{token}, expires_at = {expires}",
-      {{"rows", rows},
+      {{"rows", syntax.ids_table("$2", "j", "int")},
        {"expires", syntax.after_ms("$4")},
        {"on_conflict", syntax.on_conflict("resource, bucket")},
        {"token", syntax.inserted("token")}});

@@ -58,7 +58,7 @@ async<> RecentSends::report_log() {
   for (const Send& send : sends) ids.push_back(send.entry);
   if (ids.empty()) co_return;
   sql::Command ask{sql::fill(kStillLogged, {{"log", log_table(options_.table)}}),
-                   {row_list(sql::Dialect::postgres, std::move(ids))}};
+                   {row_list(kLogDialect, std::move(ids))}};
   const Result<sql::Rows> found = co_await s_.database.run(std::move(ask));
   if (!found)
     co_return s_.log.warn(options_.uri,

@@ -27,7 +27,7 @@ SentPurge::SentPurge(sql::Database& database, const TableShape& shape, milliseco
     const std::string lookup = lookup_sql(syntax, shape, "");
     const auto look = [&](const std::string& where) {
       return syntax.fill(
-          "SELECT {name}, CASE WHEN {old} THEN 1 ELSE 0 END FROM {table} WHERE {where} ORDER BY {lookup} LIMIT $2{bigint}",
+          "SELECT {name}, CASE WHEN {old} THEN 1 ELSE 0 END FROM {table} WHERE {where} ORDER BY {lookup} {LIMIT $2{bigint}}",
           {{"name", entry_sql(syntax, shape, "")},
            {"old", old},
            {"table", shape.sql_table},
@@ -49,8 +49,8 @@ SentPurge::SentPurge(sql::Database& database, const TableShape& shape, milliseco
       {"created_aged", created ? aged(syntax, created) : syntax.fill("$3{bigint} >= 0")}};
   look_ = syntax.fill(
       "SELECT count(*), max(s.id), max(s.aged) FROM (SELECT {id} AS id, CASE WHEN {created_aged} "
-      "THEN 1 ELSE 0 END AS aged FROM {table} WHERE {id} > $1{bigint} ORDER BY {id} LIMIT "
-      "$2{bigint}) AS s",
+      "THEN 1 ELSE 0 END AS aged FROM {table} WHERE {id} > $1{bigint} ORDER BY {id} "
+      "{LIMIT $2{bigint}}) AS s",
       words);
   remove_ = syntax.fill(
       "DELETE FROM {table} WHERE {id} > $1{bigint} AND {id} <= $2{bigint} AND {sent} AND "

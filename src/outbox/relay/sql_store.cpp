@@ -124,7 +124,7 @@ class OutboxStore final : public RelayStore {
 };
 
 async<Result<void>> OutboxStore::open() {
-  if (!syntax_.sqlite()) co_return Result<void>();
+  if (!syntax_.embedded) co_return Result<void>();
   const Result<std::string> file = co_await sql::sqlite_file(database_);
   if (!file) co_return file.error();
   // A database in memory belongs to this process; its leases are enough.
@@ -457,7 +457,7 @@ async<relay::DataAnswer> OutboxStore::mark_and_read(DataTrip trip, Error* failur
     co_return answer;
   }
   answer.rows.reserve(rows.size());
-  if (options_.shape.by_name() && syntax_.sqlite()) sort_by_creation(rows);
+  if (options_.shape.by_name() && syntax_.dynamic_types) sort_by_creation(rows);
   for (List& row : rows) {
     RelayRow out;
     out.id = sql::integer(row[kColId]);

@@ -11,7 +11,7 @@ namespace {
 async<int64_t> unsent_events(sql::Database& database, std::string table) {
   const Result<Backlog> found = co_await backlog(database, own_shape(table));
   if (!found) co_return 0;
-  if (database.dialect() != sql::Dialect::postgres) co_return found->unsent;
+  if (!Syntax::of(database.dialect()).replicates) co_return found->unsent;
   const Result<std::optional<LogStatus>> log = co_await log_status(database, table, kLagRows);
   co_return found->unsent + (log && *log ? (*log)->due : 0);
 }

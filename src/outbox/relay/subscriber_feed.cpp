@@ -34,8 +34,8 @@ async<Result<void>> SubscriberFeed::copy_logged(sql::Command guard, std::vector<
   commands.push_back(std::move(guard));
   for (const std::string& queue : queues)
     commands.push_back(
-        {copy_rows_statement(sql::kPostgres, log_table(options_.table), log_table(queue)),
-         {id_list(sql::Dialect::postgres, ids)}});
+        {copy_rows_statement(Syntax::of(kLogDialect), log_table(options_.table), log_table(queue)),
+         {id_list(kLogDialect, ids)}});
   Result<std::vector<sql::Rows>> done = co_await s_.database.execute_all(std::move(commands));
   if (!done) {
     Error error = std::move(done.error());

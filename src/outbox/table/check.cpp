@@ -4,6 +4,7 @@
 #include <functional>
 #include <optional>
 
+#include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/local_times.hpp"
 #include "outbox/table/prepare.hpp"
 #include "outbox/table/row_ids.hpp"
@@ -11,42 +12,40 @@
 #include "outbox/table/sql.hpp"
 #include "outbox/table/trouble_name.hpp"
 #include "sql/dialect/catalog.hpp"
+#include "sql/dialect/store_sql.hpp"
 
 namespace drom::outbox {
 namespace {
 
 using sql::CatalogColumn;
 using sql::CatalogTable;
-using sql::Dialect;
 
-// A required column of our table, with the type to use when adding it.
-struct OwnColumn {
-  std::string_view name;
-  std::string_view postgres;
-  std::string_view sqlite;  // empty: cannot be added to a table that exists
-  std::string_view mysql;
-};
-constexpr OwnColumn kOwnColumns[] = {
-    {"id", "bigserial PRIMARY KEY", "", "bigint NOT NULL AUTO_INCREMENT PRIMARY KEY"},
-    {"event_id", "text NOT NULL DEFAULT gen_random_uuid()::text", "",
-     "varchar(255) NOT NULL DEFAULT (uuid())"},
-    {"key", "text", "TEXT", "varchar(512)"},
-    {"type", "text", "TEXT", "varchar(255)"},
-    {"payload", "text", "TEXT", "longtext"},
-    {"payload_bytes", "bytea", "BLOB", "longblob"},
-    {"headers", "text", "TEXT", "longtext"},
-    {"created_at", "timestamptz NOT NULL DEFAULT now()", "",
-     "timestamp(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3)"},
-    {"available_at", "timestamptz", "TEXT", "timestamp(3) NULL DEFAULT NULL"},
-    {"expires_at", "timestamptz", "TEXT", "timestamp(3) NULL DEFAULT NULL"},
-    {"status", "text NOT NULL DEFAULT 'due'", "TEXT NOT NULL DEFAULT 'due'",
-     "varchar(8) NOT NULL DEFAULT 'due'"},
-    {"attempts", "integer NOT NULL DEFAULT 0", "INTEGER NOT NULL DEFAULT 0",
-     "int NOT NULL DEFAULT 0"},
-    {"next_attempt_at", "timestamptz", "TEXT", "datetime(3)"},
-    {"last_error", "text", "TEXT", "text"},
-    {"sent_at", "timestamptz", "TEXT", "datetime(3)"},
-};
+constexpr std::string_view kOwnColumns[] = {"id",
+                                            "event_id",
+                                            "key",
+                                            "type",
+                                            "payload",
+                                            "payload_bytes",
+                                            "headers",
+                                            "created_at",
+                                            "available_at",
+                                            "expires_at",
+                                            "status",
+                                            "attempts",
+                                            "next_attempt_at",
+                                            "last_error",
+                                            "sent_at"};
+
+// The type with which a column of our table is added to one that exists; empty if it cannot be.
+std::string added_type(const Syntax& syntax, std::string_view column) {
+  std::string ddl = outbox_ddl(syntax.dialect, "t");
+  std::erase(ddl, syntax.quote);
+  const std::string line = "\n  " + std::string(column) + " ";
+  std::string type = ddl.substr(ddl.find(line) + line.size());
+  type.resize(std::min({type.find(",\n"), type.find('\n'), type.find(" CHECK")}));
+  const bool computed = column == "id" || type.find("DEFAULT (") != std::string::npos;
+  return computed && !OutboxSql::of(syntax).adds_computed ? "" : type;
+}
 
 std::string alter(const Syntax& syntax, const CatalogTable& table, std::string_view column,
                   std::string_view type) {
@@ -64,8 +63,7 @@ class Resolver {
  public:
   Resolver(const Syntax& syntax, const CatalogTable& table) : syntax_(syntax), table_(table) {}
 
-  void take(Column& column, std::string_view postgres_type, std::string_view sqlite_type,
-            std::string_view mysql_type) {
+  void take(Column& column, std::string_view type) {
     if (!column) return;
     const CatalogColumn* found = table_.find(column.name);
     if (found) {
@@ -78,11 +76,7 @@ class Resolver {
       return;
     }
     missing_ += (missing_.empty() ? "" : ", ") + column.name;
-    ddl_ += alter(syntax_, table_, column.name,
-                  syntax_.postgres() ? postgres_type
-                  : syntax_.mysql()  ? mysql_type
-                                     : sqlite_type) +
-            " ";
+    ddl_ += alter(syntax_, table_, column.name, type) + " ";
   }
 
   // The counter: the column named, else an integer id, else `seq`, else none.
@@ -96,13 +90,12 @@ class Resolver {
       return std::nullopt;
     }
     if (!shape.sequence && id) {
-      name_rows_by(syntax_, *id, shape);
+      OutboxSql::of(syntax_).name_rows_by(*id, shape);
       return std::nullopt;
     }
-    const std::string ddl = counter_ddl(syntax_, table_.sql_name,
-                                        !found                 ? name
-                                        : found->name == "seq" ? "seq2"
-                                                               : "seq");
+    const std::string unused = !found ? name : found->name == "seq" ? "seq2" : "seq";
+    const std::string ddl =
+        OutboxSql::of(syntax_).add_counter(table_.sql_name, syntax_.quoted(unused));
     if (found)
       return Error(
           ErrorKind::config,
@@ -132,14 +125,12 @@ class Resolver {
 Result<TableShape> resolve_own(const Syntax& syntax, TableShape shape, const CatalogTable& table) {
   std::string missing, ddl;
   bool addable = true;
-  for (const OwnColumn& column : kOwnColumns) {
-    if (table.find(column.name)) continue;
-    const std::string_view type = syntax.postgres() ? column.postgres
-                                  : syntax.mysql()  ? column.mysql
-                                                    : column.sqlite;
-    missing += (missing.empty() ? "" : ", ") + std::string(column.name);
+  for (const std::string_view column : kOwnColumns) {
+    if (table.find(column)) continue;
+    const std::string type = added_type(syntax, column);
+    missing += (missing.empty() ? "" : ", ") + std::string(column);
     addable = addable && !type.empty();
-    ddl += (ddl.empty() ? "" : " ") + alter(syntax, table, column.name, type);
+    ddl += (ddl.empty() ? "" : " ") + alter(syntax, table, column, type);
   }
   if (missing.empty()) return shape;
   return Error(ErrorKind::config,
@@ -172,20 +163,18 @@ Result<TableShape> resolve(const Syntax& syntax, TableShape shape, const Catalog
   if (table.sql_name.empty()) return no_table(shape.table);
   shape.sql_table = table.sql_name;
   Resolver resolver(syntax, table);
-  resolver.take(shape.event_id, "text", "TEXT", "varchar(255)");
-  resolver.take(shape.key, "text", "TEXT", "varchar(255)");
-  resolver.take(shape.type, "text", "TEXT", "varchar(255)");
-  resolver.take(shape.payload, "text", "TEXT", "longtext");
-  resolver.take(shape.headers, "text", "TEXT", "longtext");
-  resolver.take(shape.created, "timestamptz NOT NULL DEFAULT now()", "TEXT",
-                "timestamp(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3)");
-  resolver.take(shape.available, "timestamptz", "TEXT", "timestamp(3) NULL DEFAULT NULL");
-  resolver.take(shape.sent, "timestamptz", "TEXT", "datetime(3)");
+  const std::string word = added_type(syntax, "type"), text = added_type(syntax, "payload");
+  const std::string time = added_type(syntax, "sent_at"),
+                    created = added_type(syntax, "created_at");
+  for (Column* column : {&shape.event_id, &shape.key, &shape.type}) resolver.take(*column, word);
+  for (Column* column : {&shape.payload, &shape.headers}) resolver.take(*column, text);
+  resolver.take(shape.created, created.empty() ? time : created);
+  resolver.take(shape.available, added_type(syntax, "available_at"));
+  resolver.take(shape.sent, time);
   const std::string due = shape.due_values.empty() ? "due" : shape.due_values.front();
-  resolver.take(shape.status, "text NOT NULL DEFAULT '" + due + "'",
-                "TEXT NOT NULL DEFAULT '" + due + "'",
-                "varchar(20) NOT NULL DEFAULT '" + due + "'");
-  for (Column& column : shape.extras) resolver.take(column, "text", "TEXT", "longtext");
+  resolver.take(shape.status,
+                OutboxSql::of(syntax).status_type() + " NOT NULL DEFAULT '" + due + "'");
+  for (Column& column : shape.extras) resolver.take(column, text);
   if (std::optional<Error> error = resolver.error()) return std::move(*error);
   if (std::optional<Error> error = resolver.take_sequence(shape)) return std::move(*error);
   assign_zone(syntax, shape, table);
@@ -203,23 +192,13 @@ Result<TableShape> resolve(const Syntax& syntax, TableShape shape, const Catalog
 }
 
 std::string archive_ddl(const Syntax& syntax, const CatalogTable& table) {
-  std::string out = "CREATE TABLE IF NOT EXISTS " + archive_table(table.sql_name) + " (";
-  for (const CatalogColumn& column : table.columns) {
-    if (column.generated) continue;
-    out += "\n  " + syntax.quoted(column.name) + " " + column.type +
-           (syntax.mysql() ? " NULL," : ",");  // or MySQL auto-fills the first timestamp
-  }
-  out += "\n  drom_archived_at ";
-  switch (syntax.dialect) {
-    case Dialect::postgres: out += "timestamptz NOT NULL DEFAULT now()"; break;
-    case Dialect::mysql: out += "timestamp(3) NOT NULL DEFAULT CURRENT_TIMESTAMP(3)"; break;
-    case Dialect::sqlite: out += "TEXT NOT NULL DEFAULT (" + syntax.now() + ")"; break;
-  }
-  // Managed MySQL servers often require a primary key.
-  if (syntax.mysql())
-    out += "\n  /*!80023 , drom_archive_id bigint NOT NULL AUTO_INCREMENT INVISIBLE PRIMARY KEY */";
-  return out + (syntax.mysql() ? "\n) ENGINE=InnoDB CHARACTER SET utf8mb4 COLLATE utf8mb4_bin;\n"
-                               : "\n);\n");
+  const OutboxSql& own = OutboxSql::of(syntax);
+  std::string body = "(\n  ";
+  for (const CatalogColumn& column : table.columns)
+    if (!column.generated)
+      body += own.archive_column(syntax.quoted(column.name), column.type) + ",\n  ";
+  return syntax.stores.create_table(archive_table(table.sql_name), body + own.archive_end()) +
+         ";\n";
 }
 
 bool tells_of_schema(const Error& failure) {
@@ -356,7 +335,7 @@ Error counter_warning(sql::Dialect dialect, const TableShape& shape) {
           ": after a failover or a restore they come again, and an inbox will drop a new "
           "event as a duplicate",
       std::string("name a column of UUIDs as idColumn, and the counter as sequenceColumn") +
-          (dialect == Dialect::postgres ? "; against a failover, minStandbys=1 also helps" : ""));
+          (Syntax::of(dialect).replicates ? "; against a failover, minStandbys=1 also helps" : ""));
 }
 
 async<Error> explain(sql::Database& database, TableShape shape, SentPolicy sent, Error failure) {

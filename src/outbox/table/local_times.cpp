@@ -4,6 +4,7 @@
 #include <array>
 
 #include "expr/regex.hpp"
+#include "outbox/table/dialect/outbox_sql.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -19,13 +20,9 @@ bool names_utc(std::string_view zone) {
 
 // The zone in which the database's clients write now(); empty for UTC and for SQLite.
 async<std::string> clients_zone(sql::Database& database) {
-  const Syntax& syntax = Syntax::of(database.dialect());
-  if (syntax.sqlite()) co_return std::string();
-  sql::Command command{syntax.postgres()
-                           ? "SELECT current_setting('TimeZone')"
-                           : "SELECT if(@@time_zone = 'SYSTEM', @@system_time_zone, @@time_zone)",
-                       {},
-                       true};
+  const OutboxSql& own = OutboxSql::of(Syntax::of(database.dialect()));
+  if (!own.clients_zone) co_return std::string();
+  sql::Command command{own.clients_zone(), {}, true};
   const Result<sql::Rows> rows = co_await database.run(std::move(command));
   if (!rows || rows->rows.empty()) co_return std::string();
   std::string zone = rows->rows[0].at(0).to_text();
@@ -35,12 +32,12 @@ async<std::string> clients_zone(sql::Database& database) {
 async<bool> newest_row_is_ahead(sql::Database& database, const TableShape& shape) {
   const Syntax& syntax = Syntax::of(database.dialect());
   if (!is_local_time(syntax, shape.created)) co_return false;
-  Column created = shape.created;
-  if (syntax.postgres()) created.zone = "UTC";
-  std::string text =
-      "SELECT " + syntax.age_ms(time_sql(syntax, created, "")) + " FROM " + shape.sql_table +
-      (shape.by_name() ? " WHERE " + unsent_sql(syntax, shape, "") : "") + " ORDER BY " +
-      column_sql(syntax, shape.by_name() ? created : shape.sequence, "") + " DESC LIMIT 1";
+  const std::string created = OutboxSql::of(syntax).from_utc(time_sql(syntax, shape.created, ""));
+  std::string text = "SELECT " + syntax.age_ms(created) + " FROM " + shape.sql_table +
+                     (shape.by_name() ? " WHERE " + unsent_sql(syntax, shape, "") : "") +
+                     " ORDER BY " +
+                     column_sql(syntax, shape.by_name() ? shape.created : shape.sequence, "") +
+                     " DESC" + syntax.limit(1);
   List none;
   const Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(none));
   co_return rows && !rows->rows.empty() && rows->rows[0].at(0).to_int().value_or(0) < -kAheadMinMs;
@@ -60,8 +57,7 @@ Result<std::string> checked_zone(const std::string& text) {
 async<Result<void>> require_zone(sql::Database& database, TableShape shape) {
   if (shape.time_zone.empty() || shape.time_zone == "UTC") co_return Result<void>();
   const Syntax& syntax = Syntax::of(database.dialect());
-  const std::string time =
-      std::string(syntax.sqlite() ? "" : "TIMESTAMP ") + "'2020-01-01 00:00:00'";
+  const std::string time = OutboxSql::of(syntax).time_literal("2020-01-01 00:00:00");
   std::string text = "SELECT " + syntax.from_zone(time, syntax.zone(shape.time_zone));
   List none;
   Result<sql::Rows> rows = co_await database.execute(std::move(text), std::move(none));
@@ -69,9 +65,7 @@ async<Result<void>> require_zone(sql::Database& database, TableShape shape) {
   if (rows && !rows->rows.at(0).at(0).is_null()) co_return Result<void>();
   co_return Error(ErrorKind::config,
                   "timeZone: the database does not know the zone " + shape.time_zone,
-                  syntax.mysql() ? "check its spelling, and load the server's time zone tables "
-                                   "(mysql_tzinfo_to_sql); an offset like +02:00 needs none"
-                                 : "write a name like Europe/Berlin, or an offset like +02:00");
+                  OutboxSql::of(syntax).unknown_zone());
 }
 
 async<std::optional<Error>> zone_warning(sql::Database& database, TableShape shape) {

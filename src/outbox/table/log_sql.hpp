@@ -12,6 +12,9 @@
 
 namespace drom::outbox {
 
+// The one with Syntax::replicates, for which these statements are written.
+inline constexpr sql::Dialect kLogDialect = sql::Dialect::postgres;
+
 // The insert-only part of an outbox in log mode, beside what outbox_ddl() creates: {table}_log,
 // partitioned into three tables that are filled in turn and truncated when all their rows are
 // delivered. Producers insert into {table}_log; which of the three is filled is the value of the

@@ -1,6 +1,6 @@
 #include "outbox/table/prepare.hpp"
 
-#include "outbox/table/sql.hpp"
+#include "outbox/table/dialect/outbox_sql.hpp"
 #include "sql/dialect/catalog.hpp"
 
 namespace drom::outbox {
@@ -10,32 +10,6 @@ Error unusable_table(const std::string& table, const Error& cause) {
   return Error(ErrorKind::config,
                "table " + table + " is not an outbox that we can work with: " + cause.what,
                "`drom outbox init` prints the table definition");
-}
-
-// The meaning of a `timestamp` column depends on the time zone of the session, so it works only in
-// UTC.
-async<Result<void>> check_zone(sql::Database& database, std::string table) {
-  if (database.dialect() != sql::Dialect::postgres) co_return Result<void>();
-  List params{table};
-  Result<sql::Rows> rows = co_await database.execute(
-      "SELECT quote_ident(attname), current_setting('TimeZone') FROM pg_attribute WHERE attrelid = "
-      "to_regclass($1::text) AND atttypid = 'timestamp'::regtype AND NOT attisdropped AND "
-      "current_setting('TimeZone') NOT IN ('UTC', 'Etc/UTC', 'GMT', 'Etc/GMT') ORDER BY attnum",
-      std::move(params));
-  if (!rows) co_return std::move(rows.error());
-  if (rows->rows.empty()) co_return Result<void>();
-  std::string names, changes;
-  for (const List& row : rows->rows) {
-    const std::string name = row[0].to_text();
-    names += (names.empty() ? "" : ", ") + name;
-    changes += (changes.empty() ? " ALTER COLUMN " : ", ALTER COLUMN ") + name +
-               " TYPE timestamptz USING " + name + " AT TIME ZONE 'UTC'";
-  }
-  co_return Error(ErrorKind::config,
-                  "table " + table + " has times without a zone (" + names +
-                      "), which mean other moments in this database's zone " +
-                      rows->rows[0][1].to_text(),
-                  "ALTER TABLE " + table + changes);
 }
 
 }  // namespace
@@ -61,8 +35,10 @@ async<Result<void>> prepare_tables(sql::Database& database, std::string table, b
       if (!*there) co_return created;
     }
   }
-  Result<void> zoned = co_await check_zone(database, table);
-  if (!zoned) co_return zoned;
+  if (const auto check = OutboxSql::of(Syntax::of(database.dialect())).check_table) {
+    Result<void> fits = co_await check(database, table);
+    if (!fits) co_return fits;
+  }
   // An empty read checks that all columns exist.
   List params;
   params.push_back(id_list(database.dialect(), {}));

@@ -25,17 +25,14 @@ std::string event_id_sql(const Syntax& syntax, const TableShape& shape, std::str
 // A hash of a row's id and event. A database that goes back in time gives its ids out again, so only
 // this tells whether a row is the one that was read.
 std::string fingerprint_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias);
-// Whether the fingerprint is in the fingerprint_list() $5. Not for MySQL.
+// Whether the fingerprint is in the fingerprint_list() $5. Not with OutboxSql::join_list.
 std::string was_read(const Syntax& syntax, const TableShape& shape, std::string_view alias);
-// MySQL would parse a second list again for each row, so it gets pairs of entry and fingerprint.
+// A join would parse a second list again for each row, so it gets pairs of entry and fingerprint.
 std::string fingerprint_list(sql::Dialect dialect, const List& entries,
                              const std::vector<int64_t>& fingerprints);
 
-// Makes `shape` one without a counter, with this id column.
-void name_rows_by(const Syntax& syntax, const sql::CatalogColumn& column, TableShape& shape);
-
-// Finds the rows of such a shape by SQLite's rowid, which saves a random read of an index for each.
-// A rowid can pass to another row, so a name is ROWID:HASH, and both must match.
+// Finds the rows of a table without a counter by SQLite's rowid, which saves a random read of an
+// index for each. A rowid can pass to another row, so a name is ROWID:HASH, and both must match.
 void find_rows_by_rowid(TableShape& shape);
 
 // A column, to be matched with the list of rows in $1.
@@ -54,13 +51,8 @@ std::string delete_listed(const Syntax& syntax, const std::string& table, const 
                           const std::string& condition);
 std::string update_listed(const Syntax& syntax, const std::string& table, const Listed& listed,
                           const std::string& changes, const std::string& condition);
-// Locks the listed rows until the end of the transaction. Not for SQLite.
+// Locks the listed rows until the end of the transaction. Not with a single writer.
 std::string lock_listed(const Syntax& syntax, const std::string& table, const Listed& listed);
-// Ends a SELECT and locks the rows of these aliases. MySQL refuses to lock a JSON_TABLE, and
-// MariaDB has no OF.
-std::string mysql_for_update(const std::string& tables);
-// The type of an entry in a JSON_TABLE of MySQL.
-std::string mysql_entry_type(bool by_name);
 
 // The value to bind for $1, from entries: ids or names.
 std::string row_list(sql::Dialect dialect, List entries);

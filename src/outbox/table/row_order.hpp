@@ -20,7 +20,4 @@ bool orders_due_rows(const TableShape& shape, const sql::CatalogIndex& index);
 // What the table cannot guarantee: an order, or that an id names one row.
 async<std::vector<Error>> order_warnings(sql::Database& database, TableShape shape);
 
-// The DDL that adds a counter column.
-std::string counter_ddl(const Syntax& syntax, const std::string& sql_table, std::string_view name);
-
 }  // namespace drom::outbox

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "outbox/table/mysql.hpp"
+#include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/row_ids.hpp"
 #include "outbox/table/sql.hpp"
 
@@ -40,9 +40,8 @@ std::string sent_value(const Syntax& syntax, const TableShape& shape, const Colu
     return literal(shape.status, shape.sent_value);
   }
   const std::string value = column_sql(syntax, of, alias);
-  // A strict session cannot copy the zero dates that other programs store.
   const bool time = of.kind == ColumnKind::instant || of.kind == ColumnKind::local_time;
-  return syntax.mysql() && time ? "nullif(" + value + ", 0)" : value;
+  return time ? OutboxSql::of(syntax).copied_time(value) : value;
 }
 
 }  // namespace
@@ -73,12 +72,12 @@ std::string column_sql(const Syntax& syntax, const Column& column, std::string_v
 std::string text_sql(const Syntax& syntax, const Column& column, std::string_view alias) {
   if (!column) return "NULL";
   const std::string name = column_sql(syntax, column, alias);
-  const bool binary_id = syntax.mysql() && column.kind == ColumnKind::bytes;  // BINARY(16)
-  return binary_id ? "lower(hex(" + name + "))" : syntax.as_text(name);
+  return column.kind == ColumnKind::bytes ? OutboxSql::of(syntax).bytes_text(name)
+                                          : syntax.as_text(name);
 }
 
 bool is_local_time(const Syntax& syntax, const Column& column) {
-  if (!syntax.sqlite()) return column.kind == ColumnKind::local_time;
+  if (!syntax.dynamic_types) return column.kind == ColumnKind::local_time;
   return column && (column.kind == ColumnKind::instant || column.kind == ColumnKind::unknown);
 }
 
@@ -90,7 +89,7 @@ std::string time_sql(const Syntax& syntax, const Column& column, std::string_vie
 
 std::string past_sql(const Syntax& syntax, const Column& column, std::string_view alias) {
   // The servers compare local times, because they take a time that occurs twice for the later one.
-  if (column.kind == ColumnKind::integer || !syntax.sqlite())
+  if (column.kind == ColumnKind::integer || !syntax.dynamic_types)
     return "(" + column_sql(syntax, column, alias) + " <= " + now_sql(syntax, column) + ")";
   return syntax.is_past(time_sql(syntax, column, alias));
 }
@@ -159,17 +158,8 @@ std::pair<std::string, std::string> archive_insert(const Syntax& syntax, const T
 std::string bucket_sql(const Syntax& syntax, const TableShape& shape, std::string_view alias) {
   if (!shape.foreign()) return prefix(alias) + "bucket";
   const std::string id = id_sql(syntax, shape, alias);
-  const std::string key = text_sql(syntax, shape.key, alias);
-  if (syntax.postgres()) {
-    if (!shape.key) return "(" + id + "::bigint & 63)::integer";
-    return "(CASE WHEN coalesce(" + key + ", '') = '' THEN (" + id +
-           "::bigint & 63)::integer ELSE hashtext(" + key + ") & 63 END)";
-  }
-  if (syntax.mysql()) return mysql_bucket(key, id);
-  if (!shape.key) return "(" + id + " & 63)";
-  return "(CASE WHEN coalesce(" + key + ", '') = '' THEN " + id + " & 63 ELSE (unicode(" + key +
-         ") * 31 + unicode(substr(" + key + ", -1)) * 7 + unicode(substr(" + key +
-         ", -2)) * 131 + length(" + key + ") * 17) & 63 END)";
+  if (!shape.key) return OutboxSql::of(syntax).keyless_bucket(id);
+  return OutboxSql::of(syntax).bucket(text_sql(syntax, shape.key, alias), id);
 }
 
 }  // namespace drom::outbox

@@ -1,4 +1,4 @@
-// The SQL of an outbox in all dialects, in one place: the public table contract (DDL), and the
+// The SQL of an outbox as its dialect writes it: the public table contract (DDL), and the
 // statements of producer, relay and admin. Table names are checked before they get into a text;
 // values are always bound. Pure; any thread.
 #pragma once
@@ -25,12 +25,6 @@ std::string outbox_ddl(sql::Dialect dialect, std::string_view table);
 // The channel of wake-up hints between writers and relays of one table.
 std::string wake_channel(std::string_view table);
 
-// Without fresh statistics PostgreSQL would collect and sort the whole backlog for every read. This
-// statement prevents it until the end of the transaction.
-inline constexpr const char* kFollowIndexes =
-    "SELECT set_config('enable_sort', 'off', true), set_config('enable_bitmapscan', 'off', "
-    "true), set_config('enable_seqscan', 'off', true), set_config('jit', 'off', true)";
-
 struct Statements {
   // $1 event id or null, $2 key, $3 type, $4 payload text, $5 payload bytes, $6 headers JSON,
   // $7 delay in ms or null, $8 time to live in ms or null.
@@ -47,11 +41,10 @@ struct Statements {
   std::string copy_sent;    // goes before mark_sent, same parameters; "" where not needed
   std::string mark_sent;    // $1 rows (row_ids.hpp), $2 resource, $3 owner, $4 token, $5 was_read()
   std::string end_trouble;  // goes after mark_sent, $1 rows; "" where rows keep their own state
-  std::string mark_failed;  // $1 JSON for failed_marks_table(), $2, $3
+  std::string mark_failed;  // $1 a JSON list of marks, $2, $3
 };
 
-Statements make_statements(sql::Dialect dialect, const std::string& table, SentPolicy sent,
-                           Ordering ordering = Ordering::key);
+Statements make_statements(sql::Dialect dialect, const std::string& table, SentPolicy sent);
 // `shape` must be resolved (check.hpp).
 Statements make_statements(sql::Dialect dialect, const TableShape& shape, SentPolicy sent);
 
@@ -83,23 +76,9 @@ enum RowColumn : size_t {
   kColExtras,     // the first of them
 };
 
-// Parts of the read of a foreign table `t`: the columns after RowColumn, the condition that the
-// failed row `w` comes first, and what follows the conditions, up to LIMIT.
-std::string foreign_extras(const Syntax& syntax, const TableShape& shape);
-std::string foreign_is_before(const Syntax& syntax, const TableShape& shape);
-std::string foreign_order(const Syntax& syntax, const TableShape& shape);
 // As Syntax::in_ids, for a condition that is checked on every row of a read.
 std::string among_ids(const Syntax& syntax, std::string_view column, std::string_view parameter);
-// Whether a read leaves out the row with this id and key because of the busy ids in $1.
-std::string is_busy(const Syntax& syntax, Ordering ordering, std::string_view id,
-                    const std::string& key);
-// Whether row `w` is one that row `t` has to wait for, given their keys; `keyed` compares these.
-std::string waits_for(Ordering ordering, std::string_view keyed);
-// The list of marks of mark_failed as a table `m`, and the status that a mark gives its row.
-std::string failed_marks_table(const Syntax& syntax, bool by_name = false);
+// The status that a mark gives its row.
 std::string_view status_of(FailedMark::To to);
-// Which rows a read selects. retry_past() is its condition for a retry that is due.
-enum class Reading : uint8_t { all, some, untried };
-std::string retry_past(Reading reading, const Syntax& syntax, std::string_view column);
 
 }  // namespace drom::outbox

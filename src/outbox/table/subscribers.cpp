@@ -3,12 +3,10 @@
 #include <algorithm>
 #include <set>
 
+#include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/log_sql.hpp"
-#include "outbox/table/mysql.hpp"
-#include "outbox/table/row_ids.hpp"
 #include "sql/dialect/catalog.hpp"
 #include "sql/lease_names.hpp"
-#include "sql/leases.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -17,7 +15,6 @@ using sql::Dialect;
 
 constexpr std::string_view kBetween = "__";
 constexpr std::string_view kRegistered = ":subscriber";
-constexpr std::string_view kNoSuchTable = "42S02";  // MySQL's SQLSTATE
 constexpr size_t kNameMax = 20;
 
 // The name as used in a table name. It has no underscores, so that a subscriber's log tables
@@ -51,12 +48,13 @@ std::string insert(const Syntax& syntax, const std::string& to) {
 
 // Succeeds if a table that the catalogue does not show has been dropped.
 async<Result<void>> require_dropped(sql::Database& database, std::string queue) {
-  if (database.dialect() != Dialect::mysql) co_return Result<void>();
+  const Syntax& syntax = Syntax::of(database.dialect());
+  if (!syntax.catalog.no_such_table) co_return Result<void>();
   List none;
-  std::string text = "SELECT 1 FROM " + queue + " LIMIT 0";
+  std::string text = "SELECT 1 FROM " + queue + syntax.limit("0");
   const Result<sql::Rows> probe = co_await database.execute(std::move(text), std::move(none));
   if (probe) co_return Error(ErrorKind::transient, "table " + queue + " has just been created");
-  if (probe.error().type == kNoSuchTable) co_return Result<void>();
+  if (probe.error().type == syntax.catalog.no_such_table()) co_return Result<void>();
   if (probe.error().kind != ErrorKind::denied) co_return probe.error();
   co_return Error(
       ErrorKind::denied, "events cannot be copied to " + queue + ": " + probe.error().what,
@@ -115,7 +113,7 @@ async<Result<std::vector<std::string>>> subscriber_tables(sql::Database& databas
   const std::string prefix = subscriber_table(table, "");
   const bool all = listing == Listing::all;
   Result<std::vector<std::string>> resources = std::vector<std::string>();
-  if (!all || database.dialect() == Dialect::mysql)
+  if (!all || Syntax::of(database.dialect()).catalog.no_such_table)
     resources = co_await lease_resources(database, prefix);
   if (!resources) co_return resources;
   std::set<std::string> known;
@@ -143,13 +141,7 @@ async<Result<std::vector<std::string>>> subscriber_tables(sql::Database& databas
 }
 
 std::string copy_statement(const Syntax& syntax, const TableShape& from, const std::string& to) {
-  // Lock the rows until they are marked, so that both statements affect the same ones.
-  if (syntax.mysql())
-    return insert(syntax, to) + mysql_leased_rows(from) + " WHERE t.status = 'due' ORDER BY t.id" +
-           mysql_for_update("t, l");
-  return insert(syntax, to) + from.sql_table + " AS t WHERE " + syntax.in_ids("t.id", "$1") +
-         " AND t.status = 'due' AND " + is_leased(syntax, "t.bucket") + " AND " +
-         was_read(syntax, from, "t") + " ORDER BY t.id";
+  return insert(syntax, to) + OutboxSql::of(syntax).rows_to_mark(syntax, from);
 }
 
 std::string copy_rows_statement(const Syntax& syntax, const std::string& from,
@@ -159,8 +151,9 @@ std::string copy_rows_statement(const Syntax& syntax, const std::string& from,
 }
 
 async<Result<void>> drop_queue(sql::Database& database, std::string queue) {
+  const Syntax& syntax = Syntax::of(database.dialect());
   std::string text = "DROP TABLE IF EXISTS " + queue + ";\n";
-  if (database.dialect() == Dialect::postgres)
+  if (syntax.replicates)
     text = "DROP TABLE IF EXISTS " + log_table(queue) + ";\nDROP TABLE IF EXISTS " +
            log_table(queue) + "_mark;\nDROP SEQUENCE IF EXISTS " + log_table(queue) + "_slot;\n" +
            text;
@@ -172,8 +165,7 @@ async<Result<void>> drop_queue(sql::Database& database, std::string queue) {
   text += forget + leased + "';\n" + forget + log_resource(leased) + "';\n";
   text += forget + queue + std::string(kRegistered) + "'";
   // The registration has no prefix, so it serves the subscribers of that name in all schemas.
-  if (database.dialect() == Dialect::postgres && queue.find('.') == std::string::npos)
-    text += " AND NOT EXISTS (SELECT 1 FROM pg_class WHERE relname = lower('" + queue + "'))";
+  if (queue.find('.') == std::string::npos) text += OutboxSql::of(syntax).unless_namesake(queue);
   text += ";\n";
   Result<void> done = co_await database.script(std::move(text));
   co_return done;

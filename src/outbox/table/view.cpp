@@ -1,7 +1,6 @@
 #include "outbox/table/view.hpp"
 
-#include "outbox/table/row_ids.hpp"
-#include "outbox/table/sql.hpp"
+#include "outbox/table/dialect/outbox_sql.hpp"
 
 namespace drom::outbox {
 namespace {
@@ -25,17 +24,17 @@ std::string own_view(const Syntax& syntax, const TableShape& shape, const std::s
 
 // A column as a time that can be compared and shown; NULL if it holds no time.
 std::string instant(const Syntax& syntax, const Column& column) {
-  const std::string none = syntax.postgres() ? "NULL::timestamptz" : "NULL";
+  const std::string none = OutboxSql::of(syntax).no_time();
   if (!column) return none;
   const std::string name = time_sql(syntax, column, "t");
   if (!column.zone.empty()) return name;
   switch (column.kind) {
     case ColumnKind::instant: return name;
-    case ColumnKind::local_time: return syntax.mysql() ? name : "(" + name + " AT TIME ZONE 'UTC')";
+    case ColumnKind::local_time: return OutboxSql::of(syntax).from_utc(name);
     case ColumnKind::integer: return syntax.from_ms(name);
     case ColumnKind::boolean:
     case ColumnKind::bytes: return none;
-    case ColumnKind::unknown: return syntax.sqlite() ? name : none;
+    case ColumnKind::unknown: return syntax.dynamic_types ? name : none;
   }
   return none;
 }

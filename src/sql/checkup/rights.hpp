@@ -20,6 +20,25 @@ struct Promised {
   std::set<std::string> tables;
 };
 
+// How the server of a dialect is asked, as Syntax::checks.
+struct ServerChecks {
+  // Version, user, time zone, whether it is read-only, whether commits are durable, the connections
+  // that the user can have.
+  Piece<0> facts;
+  Piece<0> durable_commits;  // the setting that makes them so
+  Piece<0> grantee;
+  async<bool> (&allows)(Database&, const CatalogTable&, const std::string& right);
+  // Where a GRANT must allow the creation of a table; empty if none is needed. The error is about
+  // a missing schema.
+  async<Result<std::string>> (&lacks_create)(Database&, const std::string& table);
+  // Further checks, each null if there is none.
+  Required<Error (*)(Error)> with_login_cure;
+  Required<async<> (*)(Database&, Findings&)> check_server;
+  Required<async<> (*)(Database&, const CatalogTable&, Findings&)> check_insert;
+  Required<async<> (*)(Database&, const Rows& plan, Findings&)> check_plan;
+};
+extern const ServerChecks kPostgresChecks, kMysqlChecks;
+
 // The first row of a query; empty if it fails.
 async<List> first_row(Database& database, std::string query, List params = {});
 // EXPLAIN in a transaction that is rolled back: MySQL can run functions while it plans.

@@ -11,22 +11,6 @@ namespace drom::sql {
 namespace {
 
 constexpr milliseconds kSkewMax{5000};
-constexpr int64_t kIdleSlotBytesMax = int64_t{1} << 30;
-
-// Version, user, time zone, whether it is read-only, whether commits are durable, the connections
-// that the user can have.
-constexpr const char* kPostgresFacts =
-    "SELECT 'PostgreSQL ' || split_part(current_setting('server_version'), ' ', 1), "
-    "current_user::text, current_setting('TimeZone'), current_setting('transaction_read_only') = "
-    "'on', current_setting('synchronous_commit') <> 'off', least(current_setting("
-    "'max_connections')::integer, (SELECT nullif(rolconnlimit, -1) FROM pg_roles WHERE rolname = "
-    "session_user AND NOT rolsuper))";
-constexpr const char* kMysqlFacts =
-    "SELECT concat(if(version() LIKE '%MariaDB%', 'MariaDB ', 'MySQL '), substring_index(version(), "
-    "'-', 1)), current_user(), if(@@global.time_zone = 'SYSTEM', @@system_time_zone, "
-    "@@global.time_zone), @@read_only NOT IN ('0', 'OFF'), @@innodb_flush_log_at_trx_commit NOT IN "
-    "(0, 2), cast(least(@@max_connections, coalesce(nullif(@@max_user_connections, 0), "
-    "@@max_connections)) AS signed)";
 
 struct ExaminedSource {
   Database& database;
@@ -50,56 +34,14 @@ async<> check_clock(const ExaminedSource& source, Findings& out) {
               "delays and leases by the server's");
 }
 
-async<> check_postgres(Database& database, Findings& out) {
-  if (dynamic_cast<Driver&>(database).behind_pooler()) {
-    const Command nothing{"SELECT 1", {}};
-    const Result<Rows> in_transaction = co_await explain_only(database, nothing);
-    if (in_transaction)
-      out.ok("through a connection pooler: no prepared statements, and relays poll");
-    else
-      out.error(ailment::kSetting,
-                "the pooler refuses a transaction: " + in_transaction.error().what,
-                "set pool_mode to transaction or session");
-  }
-  const List limit(1, Value(kIdleSlotBytesMax));
-  const List slot = co_await first_row(
-      database,
-      "SELECT slot_name::text, pg_size_pretty(kept) FROM pg_replication_slots, pg_wal_lsn_diff("
-      "pg_current_wal_lsn(), restart_lsn) AS kept WHERE NOT active AND kept > $1::bigint ORDER BY "
-      "kept DESC",
-      limit);
-  if (!slot.empty())
-    out.warning(ailment::kSetting,
-                "the replication slot " + slot[0].to_text() + " has no reader and retains " +
-                    slot[1].to_text() + " of write-ahead log",
-                "start its reader, or if it has none: SELECT pg_drop_replication_slot('" +
-                    slot[0].to_text() + "')");
-}
-
-// libpq gives no code for a refused login, and the engine waits for it as for an outage.
-Error with_login_cure(Error error) {
-  for (const auto& [words, cure] :
-       {std::pair{"pg_hba.conf",
-                  "add a line for this host and user to pg_hba.conf, or change sslmode"},
-        {"password", "check the user and the password"},
-        {"role \"", "correct the user, or CREATE ROLE it with LOGIN"},
-        {"database \"", "correct the name of the database, or create it and GRANT CONNECT on it"},
-        {"certificate",
-         "name the server's authority with sslrootcert, and its host as in the certificate"},
-        {"SSL", "switch TLS on at the server, or change sslmode"}})
-    if (error.what.find(words) != std::string::npos &&
-        error.what.find("too many") == std::string::npos)
-      return {ErrorKind::denied, error.what, cure};
-  return error;
-}
-
 async<> examine_server_source(ExaminedSource source, Findings& out) {
   Database& database = source.database;
-  const bool postgres = database.dialect() == Dialect::postgres;
+  const ServerChecks* const checks = Syntax::of(database.dialect()).checks;
   const Result<void> opened = co_await database.open();
   if (!opened)
-    co_return out.cannot_connect(postgres ? with_login_cure(opened.error()) : opened.error());
-  const List facts = co_await first_row(database, postgres ? kPostgresFacts : kMysqlFacts);
+    co_return out.cannot_connect(checks->with_login_cure ? checks->with_login_cure(opened.error())
+                                                         : opened.error());
+  const List facts = co_await first_row(database, checks->facts());
   if (facts.empty()) {
     out.skip("the server does not show its settings");
   } else {
@@ -108,9 +50,8 @@ async<> examine_server_source(ExaminedSource source, Findings& out) {
       out.warning(ailment::kSetting, "the server is read-only, so routes can only query it",
                   "connect to the primary");
     if (!facts[4].to_bool().value_or(true))
-      out.warning(
-          ailment::kSetting, "a crash of the server can undo commits that it has confirmed",
-          postgres ? "set synchronous_commit = on" : "set innodb_flush_log_at_trx_commit = 1");
+      out.warning(ailment::kSetting, "a crash of the server can undo commits that it has confirmed",
+                  "set " + checks->durable_commits());
     if (integer(facts[5]) < source.pool_size && !dynamic_cast<Driver&>(database).behind_pooler())
       out.warning(ailment::kSetting,
                   "poolSize is " + std::to_string(source.pool_size) +
@@ -118,7 +59,7 @@ async<> examine_server_source(ExaminedSource source, Findings& out) {
                   "lower poolSize, or raise the limit of the server or the user");
   }
   co_await check_clock(source, out);
-  if (postgres) co_await check_postgres(database, out);
+  if (checks->check_server) co_await checks->check_server(database, out);
   // IF NOT EXISTS needs the right too. A schema in the script can have other rights.
   const Promised& promised = source.promised;
   if (promised.init_has("CREATE") && promised.init_has("TABLE") &&
@@ -184,14 +125,14 @@ void add_source_check(BuildContext& context, Database& database, const Config& c
   if (!Checkup::of(context)) return;
   Promised& promised = Promised::of(context, database.name());
   promised.init = config.text("init");
-  const bool sqlite = database.dialect() == Dialect::sqlite;
+  const bool file = Syntax::of(database.dialect()).embedded;
   const ExaminedSource source{database, context.clock(), promised,
-                              sqlite ? 0 : config.integer("poolSize")};
+                              file ? 0 : config.integer("poolSize")};
   add_check(
       context,
-      database_check(
-          database, std::bind_front(sqlite ? examine_sqlite_source : examine_server_source, source),
-          "data source '" + database.name() + "'", config.where()));
+      database_check(database,
+                     std::bind_front(file ? examine_sqlite_source : examine_server_source, source),
+                     "data source '" + database.name() + "'", config.where()));
 }
 
 }  // namespace drom::sql

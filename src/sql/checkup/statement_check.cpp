@@ -29,9 +29,9 @@ std::string name_after(std::string_view text, std::string_view marker) {
   return name.substr(name.rfind('.') + 1);
 }
 
-bool is_promised(const Error& error, Dialect dialect, const Promised& promised) {
+bool is_promised(const Error& error, const Syntax& syntax, const Promised& promised) {
   const auto named = [&](std::string_view marker) { return name_after(error.what, marker); };
-  if (dialect == Dialect::sqlite) return promised.has_table(named("no such table: "));
+  if (!syntax.sqlstates) return promised.has_table(named("no such table: "));
   if (error.type == "42P01") return promised.has_table(named("relation "));
   if (error.type == "42S02") return promised.has_table(named("Table "));
   if (error.type == "42703" || error.type == "42S22")
@@ -41,23 +41,9 @@ bool is_promised(const Error& error, Dialect dialect, const Promised& promised) 
 }
 
 // False for an error that the NULLs in place of the parameters can cause.
-bool is_of_the_statement(const Error& error, Dialect dialect) {
-  if (dialect == Dialect::sqlite) return error.type == "SQLITE_ERROR";
+bool is_of_the_statement(const Error& error, const Syntax& syntax) {
+  if (!syntax.sqlstates) return error.type == "SQLITE_ERROR";
   return error.type.starts_with("42") || error.type == "3F000" || error.type == "21S01";
-}
-
-async<> check_sequences(Database& database, const Rows& plan, Findings& out) {
-  constexpr std::string_view kCall = "nextval('";
-  for (const List& row : plan.rows) {
-    const std::string line = row.at(0).to_text();
-    for (size_t at = line.find(kCall); at != std::string::npos; at = line.find(kCall, at)) {
-      at += kCall.size();
-      const size_t end = line.find('\'', at);
-      // That of an identity column has no cast, and needs no right.
-      if (end != std::string::npos && line.compare(end, 11, "'::regclass") == 0)
-        co_await check_sequence(database, line.substr(at, end - at), "USAGE", out);
-    }
-  }
 }
 
 async<> report_refusal(Database& database, const Error& error, Findings& out) {
@@ -75,18 +61,19 @@ async<> report_refusal(Database& database, const Error& error, Findings& out) {
 
 async<> examine_statements(Database& database, const Promised& promised,
                            std::vector<Command> statements, Findings& out) {
-  const Dialect dialect = database.dialect();
+  const Syntax& syntax = Syntax::of(database.dialect());
+  const ServerChecks* const checks = syntax.checks;
   for (const Command& statement : statements) {
     if (!can_be_explained(statement.sql)) {
       out.skip("the database cannot check this kind of statement without running it");
       continue;
     }
     const Result<Rows> plan = co_await explain_only(database, statement);
-    if (plan && dialect == Dialect::postgres) co_await check_sequences(database, *plan, out);
+    if (plan && checks && checks->check_plan) co_await checks->check_plan(database, *plan, out);
     if (plan) continue;
-    if (is_promised(plan.error(), dialect, promised))
+    if (is_promised(plan.error(), syntax, promised))
       out.skip("it needs what the start creates");
-    else if (is_of_the_statement(plan.error(), dialect))
+    else if (is_of_the_statement(plan.error(), syntax))
       co_await report_refusal(database, plan.error(), out);
     else
       out.skip(plan.error().what);

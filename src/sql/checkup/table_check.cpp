@@ -4,16 +4,16 @@ namespace drom::sql {
 namespace {
 
 async<> examine_missing(Database& database, const std::vector<TableNeed>& tables, Findings& out) {
+  const bool hides(Syntax::of(database.dialect()).catalog.no_such_table);
   std::string created;
   for (const TableNeed& table : tables) {
     if (table.creates)
       created += (created.empty() ? "" : ", ") + table.name;
     else
-      out.error(
-          ailment::kMissing,
-          "table " + table.name + " does not exist" +
-              (database.dialect() == Dialect::mysql ? ", or the user has no right on it" : ""),
-          table.cure);
+      out.error(ailment::kMissing,
+                "table " + table.name + " does not exist" +
+                    (hides ? ", or the user has no right on it" : ""),
+                table.cure);
   }
   if (created.empty()) co_return;
   const TableNeed& first = *std::ranges::find_if(tables, &TableNeed::creates);

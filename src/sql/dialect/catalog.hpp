@@ -33,6 +33,41 @@ struct CatalogIndex {
   std::string second_column;
 };
 
+// `name` or `schema.name`, without the character `quote`.
+struct TableName {
+  explicit TableName(std::string table, char quote = '\0');
+  Value schema;  // null if it has none
+  std::string name;
+};
+
+// The queries of a dialect, as Syntax::catalog. The functions below explain their arguments.
+struct CatalogSql {
+  ColumnKind (&kind)(std::string_view type);
+  Command (&exists)(const std::string& table, const std::string& owner);
+  Command (&tables)(const std::string& prefix, const std::string& owner);
+  // Returns the table as `found`, and name, type, whether it is generated, collation.
+  Command (&columns)(const std::string& table);
+  std::string (&sql_name)(const std::string& table, const std::string& found);
+  // Returns name, condition or null, first column, whether that alone is unique, second column.
+  Command (&indexes)(std::string sql_name);
+  // If the catalog hides tables without a grant: the type of the error for one that is missing.
+  Piece<0> no_such_table;
+  Flag ignores_case;    // of the names of tables
+  Piece<0> own_tables;  // schema and name, for own_tables()
+  Piece<1> explain;
+
+  // For `drom prove`. An embedded database needs only the first.
+  Piece<0> all_columns;   // schema, table, column, type
+  Piece<2> earlier;       // the time {0} less {1} milliseconds, unless it is `never`
+  Piece<0> counters;      // the name and the handle of all that generates ids
+  Piece<2> skip_numbers;  // advances the one with the handle {0}, which is {1} in quotes
+  Piece<0> url_scheme;
+  Piece<1> url_database;  // a parameter that names the database; else the path does
+  Piece<1> before_drop;
+  Piece<1> drop_database;
+};
+extern const CatalogSql kSqliteCatalog, kPostgresCatalog, kMysqlCatalog;
+
 // `owner` is the table that it serves, if any. PostgreSQL's search path can also lead to a table
 // that serves the owner's namesake in another schema, and that one does not count.
 async<Result<bool>> table_exists(Database& database, std::string table,

@@ -1,17 +1,19 @@
-// The pieces of SQL that differ between dialects, as one constant table per dialect. All three
-// exist in every build, with or without their drivers. Arguments are SQL: checked names,
+// What a database can do and how it is written, as one constant table in the folder of each dialect.
+// All exist in every build, with or without their drivers. Arguments are SQL: checked names,
 // expressions or parameters such as $1, never values. Pure; any thread.
 #pragma once
 
-#include <initializer_list>
-#include <string>
-#include <string_view>
-#include <utility>
+#include <optional>
 #include <vector>
 
 #include "drom/sql/database.hpp"
+#include "sql/dialect/piece.hpp"
 
 namespace drom::sql {
+
+struct CatalogSql;
+struct ServerChecks;
+struct StoreSql;
 
 enum class ColumnKind : uint8_t {
   unknown,  // not resolved yet, or of no further interest
@@ -20,28 +22,6 @@ enum class ColumnKind : uint8_t {
   bytes,
   instant,     // a time with its zone
   local_time,  // a time without one: UTC is meant, unless a zone is named
-};
-
-using Words = std::initializer_list<std::pair<std::string_view, std::string>>;
-// Replaces every {word}, in the order of `words`: a value can contain later words.
-std::string fill(std::string text, Words words);
-
-// A text that is called like a function: {0} and {1} are its arguments. It has no default, so a
-// dialect that lacks a piece does not compile.
-template <int Arguments>
-class Piece {
- public:
-  constexpr Piece(const char* text) : text_(text) {}  // NOLINT(*-explicit-*)
-
-  template <class... Texts>
-  std::string operator()(const Texts&... texts) const {
-    static_assert(sizeof...(texts) == Arguments);
-    const std::string given[2] = {std::string(texts)...};
-    return fill(text_, {{"0", given[0]}, {"1", given[1]}});
-  }
-
- private:
-  const char* text_;
 };
 
 // One clock reading for a whole SELECT. SQLite reads the clock again for each row that it returns,
@@ -55,49 +35,104 @@ struct OneMoment {
 struct Syntax {
   static const Syntax& of(Dialect dialect);
 
-  bool sqlite() const { return dialect == Dialect::sqlite; }
-  bool postgres() const { return dialect == Dialect::postgres; }
-  bool mysql() const { return dialect == Dialect::mysql; }
-
-  std::string quoted(std::string_view name) const;
-  // Gives a parameter a PostgreSQL type. The other databases take the type from the bound value.
-  std::string cast(std::string_view parameter, std::string_view type) const;
-  // sql::fill(), with casts written as $1{text}, {integer}, {bigint} or {bytea}.
+  std::string quoted(std::string_view word) const;
+  // sql::fill(), with casts written as $1{text}, {integer}, {bigint} or {bytea}, and limit() as
+  // {LIMIT count}.
   std::string fill(std::string text, Words words = {}) const;
+  // The end of a SELECT, with a space before it.
+  std::string limit(std::string_view count) const { return " " + first_rows(count); }
+  std::string limit(uint64_t count) const { return limit(std::to_string(count)); }
   // A checked name or offset of a time zone, as an argument of from_zone and now_in_zone.
-  std::string zone(const std::string& name) const;
+  std::string zone(const std::string& text) const;
   // The current time as a value for a column; true for a boolean column.
   std::string now_for(ColumnKind kind) const;
   std::string older_than_ms(const std::string& column, ColumnKind kind,
                             const std::string& parameter) const;
 
   Dialect dialect;
+  Required<const char*> name;  // in options, and in the type of its bean
+  Piece<0> telemetry_name;     // db.system.name of OpenTelemetry
+  const CatalogSql& catalog;
+  const StoreSql& stores;
+  Required<const ServerChecks*> checks;  // null if it is embedded
+
+  Flag embedded;       // runs in this process, on a file or in memory, and has no users
+  Flag single_writer;  // a transaction that writes locks the whole database
+  Flag pipelines;      // the statements of a transaction can share a round trip
   // Each statement takes a round trip, so a frozen client would keep the locks of a transaction.
-  bool one_statement_per_trip;
+  Flag one_statement_per_trip;
+  Flag replicates;       // has what log mode, CDC and minStandbys of the outbox need
+  Flag search_path;      // a name without a schema can mean a table in one of several
+  Flag sqlstates;        // the type of an error is its SQLSTATE
+  Flag dynamic_types;    // any column can hold any value, and times are texts
+  Flag rowids;           // rows have a rowid, with which all indexes end
+  Flag partial_indexes;  // else indexes are a part of CREATE TABLE, and hold all rows
+  Flag compares_pairs;   // an index serves (a, b) > (x, y)
+  Flag writable_ctes;    // WITH can insert, update and delete
+  Flag arrays;           // a parameter can be an array, for = ANY
+
+  // How the statements of routes are read.
+  Required<char> quote;    // of names; unless it is ", that one encloses a text
+  Flag backslash_escapes;  // in every text
+  Flag user_variables;     // @name is a variable, and $ can begin a name
+  Flag sign_operators;     // ? and @ are operators
 
   Piece<0> now;
-  Piece<0> now_ms;    // since 1970
-  Piece<0> never;     // later than every other time
-  Piece<1> after_ms;  // the time so many milliseconds from now; null for null
-  Piece<1> from_ms;   // the time so many milliseconds after 1970
+  Piece<0> now_ms;            // since 1970
+  Piece<0> statement_now_ms;  // advances inside a transaction, and can be compared by an index
+  Piece<0> now_utc;           // as a value for a column of local times
+  Piece<0> never;             // later than every other time
+  Piece<1> after_ms;          // the time so many milliseconds from now; null for null
+  Piece<1> from_ms;           // the time so many milliseconds after 1970
   Piece<1> is_past;
+  Piece<3> is_older;  // whether {0} is more than {2} milliseconds before {1}, which is now
   Piece<1> ms_until;  // null for a time that is null or infinitely far ahead
   Piece<1> age_ms;    // null for a time that is null or infinite
   OneMoment one_moment;
+  Piece<1> zone_offset;  // a zone that is written like +02:00
   Piece<2> from_zone;  // the moment of the local time {0} in the zone {1}; null in an unknown zone
   Piece<1> now_in_zone;  // as a value for a column of local times
 
-  Piece<0> uuid;         // a new one, as a text
-  Piece<1> as_text;      // compares byte by byte
-  Piece<2> in_ids;       // whether {0} is in the parameter {1}, an id_list()
-  Piece<1> in_texts;     // the right side of IN, from a parameter with a JSON list of texts
-  Piece<1> on_conflict;  // between an INSERT and its assignments; takes the columns of the key
-  Piece<1> inserted;     // in these assignments: the value that the INSERT had for a column
+  Piece<2> cast;  // gives the parameter {0} the PostgreSQL type {1}, if its value does not say it
+  Piece<0> yes;   // as a value for a boolean column
+  Piece<0> uuid;  // a new one, as a text
+  Piece<1> as_text;   // compares byte by byte
+  Piece<2> contains;  // whether the bytes {0} contain the bytes {1}
+
+  Piece<2> in_ids;     // whether {0} is in the parameter {1}, an id_list()
+  Piece<3> ids_table;  // the id_list() {0} as the table {1}, with the column `value` of type {2}
+  Piece<1> in_texts;   // the right side of IN, from a parameter with a JSON list of texts
+  Piece<1> in_query;   // IN with a short SELECT, which runs first and once
+  Piece<0> empty_set;  // inside of IN ()
+  Piece<0> unpack;     // inside of IN (), before a parameter with a JSON list and a ")"
+
+  Piece<1> first_rows;
+  Piece<1> row_after;     // ends a SELECT that skips {0} rows and returns one
+  Piece<1> returning;     // ends an INSERT, UPDATE or DELETE
+  Piece<0> insert_new;    // begins an INSERT that skips rows whose key exists
+  Piece<0> unless_known;  // ends it
+  Piece<1> on_conflict;   // between an INSERT and its assignments; takes the columns of the key
+  Piece<1> inserted;      // in these assignments: the value that the INSERT had for a column
+  Piece<3> delete_some;   // from the table {0} with the key {1}, the rows "FROM {2}", with a limit
+  Piece<0> for_update;    // ends a SELECT that locks its rows
+  Piece<0> latest_rows;  // ends a SELECT of locked rows, if its snapshot can be older than they are
+  Piece<1> force_index;  // follows a table
+  // A table whose rows are locked by primary key, and "DELETE FROM" it. A scan of a small table
+  // would wait for the rows of unrelated transactions.
+  Piece<1> by_key;
+  Piece<1> delete_by_key;
 };
 
 extern const Syntax kSqlite, kPostgres, kMysql;
 
-// The value to bind for Syntax::in_ids: an array literal for PostgreSQL, JSON for the others.
+// By Syntax::name, else the embedded one.
+Dialect dialect_named(std::string_view name);
+// By the scheme of a server's URL.
+std::optional<Dialect> dialect_of_url(std::string_view url);
+// The same for --url, which can also be a connection string of libpq or a file.
+Dialect dialect_of_place(std::string_view place);
+
+// The value to bind for Syntax::in_ids: an array literal, or else JSON.
 std::string id_list(Dialect dialect, const std::vector<int64_t>& ids);
 
 struct NameRules {

@@ -10,6 +10,18 @@ TEST(SqlSyntax, DoublesTheQuotesInAName) {
   EXPECT_EQ(kMysql.quoted("a\"b`"), "`a\"b```");
 }
 
+// So a table of a dialect that leaves out a member does not compile.
+static_assert(!std::is_default_constructible_v<Piece<0>> && !std::is_default_constructible_v<Flag>);
+
+TEST(SqlSyntax, APieceTakesItsArgumentsAsTheyAre) {
+  EXPECT_EQ(Piece<2>("{1} {0}{0} {2} {x} '{}' {")("{1}", "b"), "b {1}{1} {2} {x} '{}' {");
+}
+
+TEST(SqlSyntax, WritesALimitAfterItsCastsAndWords) {
+  EXPECT_EQ(kPostgres.fill("(a {LIMIT $1{bigint}}) {LIMIT {n}}", {{"n", "2"}}),
+            "(a LIMIT $1::bigint) LIMIT 2");
+}
+
 TEST(SqlSyntax, ATableNameIsOneOrTwoPlainWords) {
   for (const char* good : {"t", "_T1", "sales.orders"})
     EXPECT_TRUE(is_table_name(good, {})) << good;

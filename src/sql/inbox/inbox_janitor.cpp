@@ -15,14 +15,11 @@ constexpr milliseconds kStopLimit{5000};
 std::string purge_statement(const sql::Syntax& syntax, const std::string& table,
                             const std::string& key) {
   // SQLite: all times in this table have one format, and a comparison of texts uses the index.
-  const std::string old = syntax.sqlite()
+  const std::string old = syntax.dynamic_types
                               ? "created_at < " + syntax.after_ms("-$1")
                               : syntax.older_than_ms("created_at", sql::ColumnKind::instant, "$1");
-  const std::string oldest =
-      table + " WHERE " + old + " ORDER BY created_at LIMIT " + std::to_string(kChunk);
-  if (syntax.mysql()) return "DELETE FROM " + oldest;  // it cannot read the table it deletes from
-  return "DELETE FROM " + table + " WHERE (" + key + ") IN (SELECT " + key + " FROM " + oldest +
-         ")";
+  return syntax.delete_some(
+      table, key, table + " WHERE " + old + " ORDER BY created_at" + syntax.limit(kChunk));
 }
 
 async<Result<milliseconds>> purge_round(InboxJanitor janitor) {

@@ -1,15 +1,14 @@
 #include "sql/inbox/retention.hpp"
 
-#include "sql/dialect/syntax.hpp"
+#include "sql/dialect/store_sql.hpp"
 
 namespace drom {
 namespace {
 
 // The row of the inbox itself has an empty consumer.
-constexpr const char* kCreate =
-    "CREATE TABLE IF NOT EXISTS drom_inbox_info (inbox varchar(63) NOT NULL, consumer {text} NOT "
-    "NULL, source {text} NOT NULL, retention_ms bigint NOT NULL, PRIMARY KEY (inbox, consumer))"
-    "{options}";
+constexpr const char* kInfoColumns =
+    "(inbox varchar(63) NOT NULL, consumer {text} NOT NULL, source {text} NOT NULL, "
+    "retention_ms bigint NOT NULL, PRIMARY KEY (inbox, consumer))";
 constexpr const char* kRetentions =
     "SELECT inbox, retention_ms FROM drom_inbox_info WHERE consumer = '' ORDER BY inbox";
 
@@ -39,10 +38,9 @@ async<Result<std::vector<InboxRetention>>> inbox_retentions(sql::Database& datab
 async<Result<void>> prepare_inbox_info(sql::Database& database) {
   const Result<sql::Rows> there = co_await database.execute(kRetentions, List());
   if (there) co_return Result<void>();
-  const bool mysql = database.dialect() == sql::Dialect::mysql;
-  const std::string create =
-      sql::fill(kCreate, {{"text", mysql ? "varchar(200)" : "text"},
-                          {"options", mysql ? " CHARACTER SET utf8mb4 COLLATE utf8mb4_bin" : ""}});
+  const sql::StoreSql& types = sql::Syntax::of(database.dialect()).stores;
+  const std::string create = types.create_table(
+      "drom_inbox_info", sql::fill(kInfoColumns, {{"text", types.text("200")}}) + types.charset());
   co_return co_await database.script(create);
 }
 

@@ -9,26 +9,12 @@
 #include "spi/stored_keys.hpp"
 #include "sql/checkup/checkup.hpp"
 #include "sql/data_source.hpp"
-#include "sql/dialect/syntax.hpp"
+#include "sql/dialect/table.hpp"
 #include "sql/inbox/inbox_janitor.hpp"
 #include "sql/inbox/retention.hpp"
 
 namespace drom {
 namespace {
-
-// affected == 1 means a new key. MySQL's INSERT IGNORE would truncate long keys, so there a
-// duplicate increments `deliveries`, which MySQL counts as two rows.
-std::string insert_statement(sql::Dialect dialect, const std::string& table) {
-  return "INSERT INTO " + table + " (consumer, message_id) VALUES ($1, $2) ON " +
-         (dialect == sql::Dialect::mysql ? "DUPLICATE KEY UPDATE deliveries = deliveries + 1"
-                                         : "CONFLICT DO NOTHING");
-}
-
-// A text that no setting of the session changes.
-std::string created_text(sql::Dialect dialect) {
-  if (dialect == sql::Dialect::postgres) return "extract(epoch FROM created_at)::text";
-  return dialect == sql::Dialect::mysql ? "hex(concat(created_at))" : "CAST(created_at AS text)";
-}
 
 constexpr size_t kInboxClaimsMax = 100'000;
 
@@ -40,9 +26,11 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
   SqlIdempotentRepository(sql::Database& database, const std::string& table,
                           std::string consumer = {})
       : database_(database),
+        syntax_(sql::Syntax::of(database.dialect())),
         table_(table),
         consumer_(std::move(consumer)),
-        insert_(insert_statement(database.dialect(), table)),
+        insert_("INSERT INTO " + table + " (consumer, message_id) VALUES ($1, $2)" +
+                syntax_.stores.inbox_duplicate()),
         remove_("DELETE FROM " + table + " WHERE consumer = $1 AND message_id = $2"),
         contains_("SELECT 1 FROM " + table + " WHERE consumer = $1 AND message_id = $2") {}
 
@@ -95,7 +83,7 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
     List params = parameters(consumer, key);
     std::string text = remove_;
     if (const auto own = claims_.extract(Claim(exchange.serial, consumer, key))) {
-      text += " AND " + created_text(database_.dialect()) + " = $3";
+      text += " AND " + syntax_.stores.inbox_created() + " = $3";
       params.emplace_back(own.mapped());
     }
     Result<sql::Rows> rows = co_await sql::execute(exchange, database_, text, std::move(params));
@@ -114,7 +102,7 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
   bool captures_sends() const override { return database_.sends() != nullptr; }
 
   async<Result<std::optional<bool>>> has_keys(std::string consumer) override {
-    const Result<sql::Rows> rows = co_await keys_of(consumer, " LIMIT 1");
+    const Result<sql::Rows> rows = co_await keys_of(consumer, syntax_.limit(1));
     if (!rows) co_return rows.error();
     co_return std::optional(!rows->rows.empty());
   }
@@ -163,23 +151,21 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
   using Claim = std::tuple<uint64_t, std::string, std::string>;  // exchange, consumer, key
 
   std::string select_created() const {
-    return "SELECT " + created_text(database_.dialect()) + " FROM " + table_ +
+    return "SELECT " + syntax_.stores.inbox_created() + " FROM " + table_ +
            " WHERE consumer = $1 AND message_id = $2";
   }
 
   // Outside of a transaction, a failover can lose the key and another delivery store it again. Its
   // time keeps remove() from that row.
   async<Result<bool>> claim(std::string_view consumer, std::string_view key, Exchange& exchange) {
-    const bool returns = database_.dialect() != sql::Dialect::mysql;
-    const std::string insert =
-        returns ? insert_ + " RETURNING " + created_text(database_.dialect()) : insert_;
+    const std::string insert = insert_ + syntax_.returning(syntax_.stores.inbox_created());
     const List params = parameters(consumer, key);
     const Claim own(exchange.serial, consumer, key);
     Result<sql::Rows> rows = co_await sql::execute(exchange, database_, insert, params);
     if (!rows && rows.error().refused()) has_times_.reset();  // the table can have changed
     if (!rows) co_return std::move(rows.error());
     if (rows->affected != 1) co_return false;
-    if (!returns) rows = co_await database_.execute(select_created(), params);
+    if (!syntax_.returning) rows = co_await database_.execute(select_created(), params);
     claims_.erase(own);
     if (claims_.size() == kInboxClaimsMax) claims_.erase(claims_.begin());
     // Without the time, remove() goes by the key alone.
@@ -194,7 +180,7 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
   }
 
   // The order keeps the planner on the primary key.
-  async<Result<sql::Rows>> keys_of(std::string_view consumer, const char* limit) {
+  async<Result<sql::Rows>> keys_of(std::string_view consumer, const std::string& limit) {
     return database_.execute(
         "SELECT message_id FROM " + table_ + " WHERE consumer = $1 ORDER BY message_id" + limit,
         List(1, Value(consumer)));
@@ -208,13 +194,14 @@ class SqlIdempotentRepository final : public IdempotentRepository, public Stored
   }
 
   sql::Database& database_;
+  const sql::Syntax& syntax_;
   std::string table_;
   std::string consumer_;  // empty: each step has its own
   std::string insert_;
   std::string remove_;
   std::string contains_;
   std::optional<bool> has_times_;        // a table of the user's can lack created_at
-  std::map<Claim, std::string> claims_;  // created_text() of the keys in flight
+  std::map<Claim, std::string> claims_;  // the times of the keys in flight
 };
 
 ConfigSpec bean_spec() {
@@ -294,7 +281,7 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   const bool creates =
       config.flag(config.has("createTableIfNotExists") ? "createTableIfNotExists" : "createTable");
   std::vector<std::string> rights = {"SELECT", "INSERT", "DELETE"};
-  if ((*database)->dialect() == sql::Dialect::mysql) rights.emplace_back("UPDATE");
+  if (sql::Syntax::of((*database)->dialect()).stores.inbox_counter) rights.emplace_back("UPDATE");
   sql::add_table_check(context, **database, "inbox " + name, config.where(),
                        {{.name = table,
                          .creates = creates,
@@ -314,36 +301,26 @@ Result<void> make_bean(const std::string& name, const Config& config, BuildConte
   return {};
 }
 
-// MySQL: keys compare byte by byte, also their trailing blanks, which utf8mb4_bin would not see.
-std::string mysql_inbox_ddl(const std::string& table, const std::string& index_name) {
-  const std::string exact =
-      " CHARACTER SET utf8mb4 /*M! COLLATE utf8mb4_nopad_bin */ /*!80017 COLLATE utf8mb4_0900_bin "
-      "*/ NOT NULL";
-  return "CREATE TABLE IF NOT EXISTS " + table + " (\n  consumer varchar(200)" + exact +
-         ",\n  message_id varchar(500)" + exact +
-         ",\n  created_at datetime(3) NOT NULL DEFAULT (utc_timestamp(3))"
-         ",\n  deliveries bigint NOT NULL DEFAULT 1"
-         ",\n  PRIMARY KEY (consumer, message_id),\n  INDEX " +
-         index_name + "_created (created_at)\n) ENGINE=InnoDB;\n";
-}
-
 }  // namespace
 
 std::string inbox_ddl(sql::Dialect dialect, const std::string& table) {
-  const bool postgres = dialect == sql::Dialect::postgres;
-  const std::string index_name = sql::without_schema(table);
-  if (dialect == sql::Dialect::mysql) return mysql_inbox_ddl(table, index_name);
-  return "CREATE TABLE IF NOT EXISTS " + table +
-         " (\n  consumer text NOT NULL,\n  message_id text NOT NULL,\n  created_at " +
-         (postgres ? "timestamptz NOT NULL DEFAULT now()"
-                   : "text NOT NULL DEFAULT (" + sql::kSqlite.now() + ")") +
-         ",\n  PRIMARY KEY (consumer, message_id)\n)" + (postgres ? "" : " WITHOUT ROWID") +
-         ";\nCREATE INDEX IF NOT EXISTS " + index_name + "_created ON " + table +
-         " (created_at);\n";
+  const sql::Syntax& syntax = sql::Syntax::of(dialect);
+  const sql::StoreSql& types = syntax.stores;
+  sql::Table inbox{
+      .name = table,
+      .columns = {"consumer " + types.inbox_text("200") + types.exact() + " NOT NULL",
+                  "message_id " + types.inbox_text("500") + types.exact() + " NOT NULL",
+                  "created_at " + types.time() + " NOT NULL DEFAULT " + types.inbox_default()},
+      .primary_key = "consumer, message_id",
+      .indexes = {{"created", "created_at"}},
+      .options = types.clustered()};
+  if (types.inbox_counter) inbox.columns.push_back(types.inbox_counter());
+  return table_ddl(syntax, inbox);
 }
 
 async<Result<void>> prepare_inbox(sql::Database& database, std::string table) {
-  const std::string probe = "SELECT consumer, message_id FROM " + table + " LIMIT 0";
+  const std::string probe =
+      "SELECT consumer, message_id FROM " + table + sql::Syntax::of(database.dialect()).limit("0");
   List none;
   Result<sql::Rows> there = co_await database.execute(probe, std::move(none));
   if (there) co_return Result<void>();

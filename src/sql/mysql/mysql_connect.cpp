@@ -14,6 +14,18 @@
 namespace drom::sql {
 namespace {
 
+// Finds the days on which the offset changes, then the quarter of an hour.
+constexpr const char* kMysqlZone =
+    R"(WITH RECURSIVE n (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 999),
+d (t) AS (SELECT (a.i * 1000 + b.i) * 86400 FROM n AS a CROSS JOIN n AS b
+  WHERE a.i < 25 AND a.i * 1000 + b.i < 24835
+    AND timestampdiff(SECOND, from_unixtime((a.i * 1000 + b.i) * 86400),
+                      from_unixtime((a.i * 1000 + b.i + 1) * 86400)) <> 86400),
+c (t) AS (SELECT 0 UNION ALL SELECT d.t + n.i * 900 FROM d CROSS JOIN n WHERE n.i BETWEEN 1 AND 96
+  AND timestampdiff(SECOND, from_unixtime(d.t + n.i * 900 - 900),
+                    from_unixtime(d.t + n.i * 900)) <> 900)
+SELECT t, timestampdiff(SECOND, '1970-01-01', from_unixtime(t)) - t FROM c ORDER BY t)";
+
 unsigned whole_seconds(milliseconds time) {
   return static_cast<unsigned>(std::chrono::ceil<std::chrono::seconds>(time).count());
 }
@@ -159,7 +171,7 @@ Result<void> MysqlConnection::enter_zone(bool of_server) {
   if (Result<void> set = run_text("SET time_zone = '" + name + "'"); !set) return set;
   zone_ = wanted;
   if (wanted == Zone::utc || rules_) return {};
-  const Result<Rows> rules = run_unprepared(Command{zone_rules(Dialect::mysql), {}});
+  const Result<Rows> rules = run_unprepared(Command{kMysqlZone, {}});
   if (!rules) return rules.error();
   rules_.emplace(*rules);
   return {};

@@ -11,6 +11,18 @@
 namespace drom::sql {
 namespace {
 
+// Finds the days on which the offset changes, then the quarter of an hour. The LIMIT lowers the row
+// estimate of PostgreSQL, which would otherwise compile the statement first (JIT).
+constexpr const char* kPostgresZone = R"(WITH d AS MATERIALIZED (
+  SELECT t FROM generate_series(0, 2145830400, 86400) AS t
+  WHERE to_timestamp(t + 86400)::timestamp - to_timestamp(t)::timestamp <> interval '86400 seconds'
+  LIMIT 500),
+q AS (SELECT t + n * 900 AS t FROM d, generate_series(1, 96) AS n)
+SELECT t, extract(epoch FROM to_timestamp(t)::timestamp)::bigint - t FROM (
+  SELECT 0 AS t UNION ALL SELECT t FROM q
+  WHERE to_timestamp(t)::timestamp - to_timestamp(t - 900)::timestamp <> interval '900 seconds') AS c
+ORDER BY t)";
+
 std::string key_of(const std::string& sql, const std::vector<Oid>& declared) {
   std::string out = sql;
   for (const Oid type : declared) out += '\0' + std::to_string(type);
@@ -199,7 +211,7 @@ async<Result<void>> PgConnection::learn_zone(const std::vector<Command>& command
   if (is_utc(name)) co_return Result<void>();
   auto known = core_.zones.find(name);
   if (known == core_.zones.end()) {
-    const PgTrip ask({Command{zone_rules(Dialect::postgres), {}}}, false, false);
+    const PgTrip ask({Command{kPostgresZone, {}}}, false, false);
     const Result<std::vector<Rows>> rules = co_await run(ask);
     if (!rules) co_return rules.error();
     busy_ = true;

@@ -1,11 +1,12 @@
 #include "sql/lease_names.hpp"
 
+#include "sql/dialect/syntax.hpp"
 #include "sql/driver.hpp"
 
 namespace drom::sql {
 
 async<Result<std::string>> lease_prefix(Database& database, std::string table) {
-  if (database.dialect() != Dialect::postgres || table.find('.') != std::string::npos)
+  if (!Syntax::of(database.dialect()).search_path || table.find('.') != std::string::npos)
     co_return std::string();
   Command ask{
       "SELECT t.relnamespace::regnamespace::text || '.' FROM pg_class AS t, pg_class AS l WHERE "

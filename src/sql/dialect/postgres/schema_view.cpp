@@ -1,19 +1,8 @@
-#include "sql/schemas.hpp"
-
 #include "sql/dialect/syntax.hpp"
+#include "sql/schemas.hpp"
 
 namespace drom::sql {
 namespace {
-
-constexpr const char* kPostgresOwnTables =
-    "SELECT CASE WHEN pg_table_is_visible(c.oid) THEN '' ELSE n.nspname::text END, c.relname::text "
-    "FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', "
-    "'p') AND NOT c.relispartition AND c.relpersistence <> 't' AND has_schema_privilege(n.oid, 'USAGE') AND "
-    "has_table_privilege(c.oid, 'SELECT') AND (left(c.relname, 5) = 'drom_' OR EXISTS (SELECT 1 FROM "
-    "pg_attribute WHERE attrelid = c.oid AND attname = 'payload_bytes'))";
-constexpr const char* kMysqlOwnTables =
-    "SELECT DISTINCT if(table_schema = database(), '', table_schema), table_name FROM "
-    "information_schema.columns WHERE (column_name = 'payload_bytes' AND privileges LIKE '%select%') OR table_name = 'drom_lease'";
 
 // The path is set for each transaction, which also works behind a pooler.
 class SchemaView final : public Database {
@@ -72,20 +61,6 @@ class SchemaView final : public Database {
 };
 
 }  // namespace
-
-async<Result<SchemaTables>> own_tables(Database& database) {
-  const Syntax& syntax = Syntax::of(database.dialect());
-  const char* const query = syntax.postgres() ? kPostgresOwnTables : kMysqlOwnTables;
-  const Result<Rows> rows = co_await database.execute(query, List());
-  if (!rows) co_return rows.error();
-  SchemaTables out;
-  for (const List& row : rows->rows) out[row[0].to_text()].insert(row[1].to_text());
-  if (syntax.mysql())
-    std::erase_if(out, [](const auto& one) {
-      return !one.first.empty() && one.second.contains("drom_lease");
-    });
-  co_return out;
-}
 
 std::shared_ptr<Database> in_schema(Database& database, const std::string& schema) {
   return std::make_shared<SchemaView>(database, schema);

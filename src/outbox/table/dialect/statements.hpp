@@ -1,0 +1,25 @@
+// The parts from which a dialect can build the relay's statements. Pure; any thread.
+#pragma once
+
+#include "outbox/table/dialect/outbox_sql.hpp"
+
+namespace drom::outbox {
+
+// Sets read_all, read_some and read_untried. `text` is the read of the table `t`. It has the words
+// of statements.cpp. `in_buckets` is the condition that the bucket of the row is in $4.
+void add_reads(const Syntax& syntax, const TableShape& shape, const std::string& text,
+               const std::string& in_buckets, Statements& out);
+// Whether row `w` is one that row `t` has to wait for, given their keys; `keyed` compares these.
+std::string waits_for(Ordering ordering, std::string_view keyed);
+
+// For a database with ON CONFLICT and UPDATE FROM, whose marks run in one transaction.
+struct StandardParts {
+  std::string failed_marks;  // the list $1 of mark_failed as a table `m`
+  std::string payload;       // of a foreign table `t`
+  std::string fence;         // ends a subquery that has to run for each row
+};
+Statements standard_statements(const Syntax& syntax, const TableShape& shape, SentPolicy sent,
+                               const StandardParts& parts);
+std::string standard_rows_to_mark(const Syntax& syntax, const TableShape& shape);
+
+}  // namespace drom::outbox

@@ -1,0 +1,114 @@
+#include "sql/dialect/catalog.hpp"
+
+namespace drom::sql {
+namespace {
+
+ColumnKind postgres_kind(std::string_view type) {
+  if (type == "smallint" || type == "integer" || type == "bigint") return ColumnKind::integer;
+  if (type == "boolean") return ColumnKind::boolean;
+  if (type == "bytea") return ColumnKind::bytes;
+  if (type.starts_with("timestamp") && type.ends_with("without time zone"))
+    return ColumnKind::local_time;
+  if (type.starts_with("timestamp")) return ColumnKind::instant;
+  return ColumnKind::unknown;
+}
+
+// Of the table c: its schema has no other table with the name of $2.
+constexpr const char* kServesOwner =
+    " AND NOT EXISTS (SELECT 1 FROM pg_class AS o JOIN pg_class AS other ON other.relname = o.relname "
+    "AND other.oid <> o.oid WHERE o.oid = to_regclass($2::text) AND other.relnamespace = c.relnamespace)";
+
+bool can_have_namesake(const std::string& owner) {
+  return !owner.empty() && owner.find('.') == std::string::npos;
+}
+
+Command postgres_exists(const std::string& table, const std::string& owner) {
+  if (!can_have_namesake(owner))
+    return {"SELECT 1 WHERE to_regclass($1::text) IS NOT NULL", {table}};
+  return {
+      std::string("SELECT 1 FROM pg_class AS c WHERE c.oid = to_regclass($1::text)") + kServesOwner,
+      {table, owner}};
+}
+
+Command postgres_tables(const std::string& prefix, const std::string& owner) {
+  const auto [schema, name] = TableName(prefix);
+  Command out{
+      "SELECT c.relname::text FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = "
+      "c.relnamespace WHERE c.relkind = 'r' AND left(c.relname::text, length($1::text)) = "
+      "lower($1::text) AND ",
+      {name}};
+  out.sql += schema.is_null() ? "pg_table_is_visible(c.oid)" : "n.nspname = lower($2::text)";
+  if (!schema.is_null()) out.params.push_back(schema);
+  if (can_have_namesake(owner)) {
+    out.sql += kServesOwner;
+    out.params.emplace_back(owner);
+  }
+  out.sql += " ORDER BY 1";
+  return out;
+}
+
+Command postgres_columns(const std::string& table) {
+  const auto [schema, name] = TableName(table);
+  std::string exact =
+      (schema.is_null() ? "" : kPostgres.quoted(schema.raw()) + ".") + kPostgres.quoted(name);
+  if (table.find('"') != std::string::npos) exact = table;
+  // With -1 a char(36) is a bpchar. Without it, it is a character, which holds only one.
+  return {
+      "SELECT coalesce(to_regclass($1::text), to_regclass($2::text))::text, a.attname::text, "
+      "format_type(a.atttypid, -1), a.attgenerated <> '', NULL FROM pg_attribute AS a WHERE "
+      "a.attrelid = coalesce(to_regclass($1::text), to_regclass($2::text)) AND a.attnum > 0 AND "
+      "NOT a.attisdropped ORDER BY a.attnum",
+      {exact, table}};
+}
+
+std::string postgres_sql_name(const std::string& /*table*/, const std::string& found) {
+  return found;
+}
+
+Command postgres_indexes(std::string table) {
+  return {
+      "SELECT i.indexrelid::regclass::text, pg_get_expr(i.indpred, i.indrelid), a.attname::text, "
+      "i.indisunique AND i.indnkeyatts = 1, (SELECT b.attname::text FROM pg_attribute AS b WHERE "
+      "b.attrelid = i.indrelid AND b.attnum = i.indkey[1] AND i.indnkeyatts > 1) FROM pg_index AS "
+      "i JOIN pg_attribute AS a ON a.attrelid = i.indrelid AND a.attnum = i.indkey[0] WHERE "
+      "i.indrelid = to_regclass($1::text) AND i.indisvalid",
+      {std::move(table)}};
+}
+
+}  // namespace
+
+constexpr CatalogSql kPostgresCatalog = {
+    .kind = postgres_kind,
+    .exists = postgres_exists,
+    .tables = postgres_tables,
+    .columns = postgres_columns,
+    .sql_name = postgres_sql_name,
+    .indexes = postgres_indexes,
+    .no_such_table = "",
+    .ignores_case = true,
+    .own_tables =
+        "SELECT CASE WHEN pg_table_is_visible(c.oid) THEN '' ELSE n.nspname::text END, c.relname::text "
+        "FROM pg_class AS c JOIN pg_namespace AS n ON n.oid = c.relnamespace WHERE c.relkind IN ('r', "
+        "'p') AND NOT c.relispartition AND c.relpersistence <> 't' AND has_schema_privilege(n.oid, 'USAGE') AND "
+        "has_table_privilege(c.oid, 'SELECT') AND (left(c.relname, 5) = 'drom_' OR EXISTS (SELECT 1 FROM "
+        "pg_attribute WHERE attrelid = c.oid AND attname = 'payload_bytes'))",
+    .explain = "EXPLAIN VERBOSE {0}",
+    .all_columns =
+        "SELECT table_schema, table_name, column_name, data_type FROM information_schema.columns "
+        "WHERE table_schema NOT IN ('pg_catalog', 'information_schema') AND (table_schema, "
+        "table_name) IN (SELECT table_schema, table_name FROM information_schema.tables WHERE "
+        "table_schema NOT IN ('pg_catalog', 'information_schema') AND table_type = 'BASE TABLE') "
+        "ORDER BY 1, 2",
+    .earlier = "{0} - interval '{1} milliseconds'",
+    .counters = "SELECT relname, oid::bigint FROM pg_class WHERE relkind = 'S'",
+    .skip_numbers = "SELECT setval({0}, nextval({0}) + 10000)",
+    .url_scheme = "postgresql",
+    // libpq lets a parameter win over the path and over an earlier parameter.
+    .url_database = "dbname={0}",
+    .before_drop =
+        "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active "
+        "AND database = '{0}'",
+    .drop_database = "DROP DATABASE {0} WITH (FORCE)",
+};
+
+}  // namespace drom::sql

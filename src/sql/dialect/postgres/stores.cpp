@@ -1,0 +1,91 @@
+#include "sql/dialect/store_sql.hpp"
+
+namespace drom::sql {
+
+constexpr StoreSql kPostgresStores = {
+    .create_table = "CREATE TABLE IF NOT EXISTS {0} {1}",
+    .text = "text",
+    .exact = "",
+    .long_text = "text",
+    .short_bytes = "bytea",
+    .bytes = "bytea",
+    .time = "timestamptz",
+    .serial = "bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY",
+    .counter = "bigint GENERATED ALWAYS AS IDENTITY PRIMARY KEY",
+    .row_number = "bigint",
+    .plain_table = "",
+    .charset = "",
+    .clustered = "",
+    .busy_table = " WITH (fillfactor = 70, autovacuum_vacuum_scale_factor = 0.02)",
+    .lease_table = R"(CREATE TABLE IF NOT EXISTS drom_lease (
+  resource text NOT NULL,
+  bucket integer NOT NULL,
+  owner text NOT NULL,
+  token bigint NOT NULL,
+  expires_at timestamptz NOT NULL,
+  PRIMARY KEY (resource, bucket)
+) WITH (fillfactor = 50);
+)",
+    .server_number = "(extract(epoch FROM pg_postmaster_start_time()) * 1000)::bigint",
+    .member = "$1::text || '@' || $2::text",
+    .member_of = "{0} || '@' || {1}",
+    .is_member = "substr(resource, 1, length($1::text) + 1) = $1::text || '@'",
+    .heartbeat =
+        "\nVALUES ({member}, -1, $4{text}, 0, {expires})\nON CONFLICT (resource, bucket) DO UPDATE "
+        "SET expires_at = excluded.expires_at",
+    // After an outage, each owner locks its own expired rows and would wait for the other's.
+    .skip_owners =
+        " AND resource IN (SELECT resource FROM drom_lease WHERE bucket < 0 AND {expired} FOR "
+        "UPDATE SKIP LOCKED)",
+    .seed_buckets = "",
+    // Skips locked rows for the same reason.
+    .claim_buckets =
+        R"(INSERT INTO drom_lease AS l (resource, bucket, owner, token, expires_at)
+SELECT $1{text}, f.b, $2{text},
+  (SELECT coalesce(max(x.token), 0) + 1 FROM drom_lease AS x WHERE x.resource = $1{text}), {expires}
+FROM (SELECT b FROM generate_series(0, {last}) AS b WHERE NOT EXISTS (SELECT 1 FROM drom_lease AS o
+        WHERE o.resource = $1{text} AND o.bucket = b AND )"
+        "o.bucket <> ALL (ARRAY(SELECT bucket FROM drom_lease WHERE resource = $1{text} "
+        "AND bucket >= 0 AND owner <> $2{text} AND ({expired} OR $5{integer} = 1) "
+        R"(ORDER BY bucket LIMIT $4{bigint} FOR UPDATE SKIP LOCKED)))
+      ORDER BY b LIMIT $4{bigint}) AS f
+WHERE true
+ON CONFLICT (resource, bucket) DO UPDATE SET owner = excluded.owner,
+  token = greatest(l.token + 1, excluded.token), expires_at = excluded.expires_at
+  WHERE {l_expired} OR $5{integer} = 1
+RETURNING bucket, token)",
+    .lock_buckets = "SELECT bucket FROM drom_lease{owned} ORDER BY bucket FOR SHARE",
+    .inbox_text = "text",
+    .inbox_default = "now()",
+    .inbox_counter = "",
+    .inbox_duplicate = " ON CONFLICT DO NOTHING",
+    .inbox_created = "extract(epoch FROM created_at)::text",
+    // These tables swing between empty and full, and the plan for the empty one would stay.
+    // The timeout frees the locks of a frozen process.
+    .follow_indexes =
+        "SELECT 1 WHERE concat(set_config('enable_seqscan', 'off', true), "
+        "set_config('enable_sort', 'off', true), set_config('enable_bitmapscan', 'off', true), "
+        "set_config('jit', 'off', true), "
+        "set_config('idle_in_transaction_session_timeout', '60s', true)) = ''",
+    .only_lock = " WHERE false",
+    // The shared lock keeps out release 0.2.0.
+    .take_turn =
+        "SELECT 1 FROM pg_advisory_xact_lock_shared($1::bigint), "
+        "pg_advisory_xact_lock('drom_group'::regclass::oid::integer, hashint8($1::bigint))",
+    .turn_by_number = true,
+    .delete_members =
+        "DELETE FROM drom_group_member WHERE group_id = ANY (ARRAY(SELECT id FROM drom_timer{0}))",
+    .dead_order = "due_at, seq",
+    .history_term = "(t.value >> 16)",
+    .history_join = "CROSS JOIN",
+    .history_keys =
+        "LATERAL (SELECT * FROM drom_history_key WHERE part = p.part AND term = t.value OFFSET 0)",
+    .history_row_bytes = 90,
+    .acted_items = "jsonb_to_recordset($9::text::jsonb) AS j(item text, event text)",
+    .claim_columns =
+        "(ticket text COLLATE \"C\" PRIMARY KEY, label bytea NOT NULL, payload bytea NOT NULL)",
+    .request_key = "text",
+    .request_index = "); CREATE INDEX IF NOT EXISTS {1}_created ON {0} (created_at);",
+};
+
+}  // namespace drom::sql

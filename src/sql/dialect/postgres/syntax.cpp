@@ -1,0 +1,76 @@
+#include "sql/checkup/rights.hpp"
+#include "sql/dialect/catalog.hpp"
+#include "sql/dialect/store_sql.hpp"
+
+namespace drom::sql {
+
+constexpr Syntax kPostgres = {
+    .dialect = Dialect::postgres,
+    .name = "postgres",
+    .telemetry_name = "postgresql",
+    .catalog = kPostgresCatalog,
+    .stores = kPostgresStores,
+    .checks = &kPostgresChecks,
+    .embedded = false,
+    .single_writer = false,
+    .pipelines = true,
+    .one_statement_per_trip = false,
+    .replicates = true,
+    .search_path = true,
+    .sqlstates = true,
+    .dynamic_types = false,
+    .rowids = false,
+    .partial_indexes = true,
+    .compares_pairs = true,
+    .writable_ctes = true,
+    .arrays = true,
+    .quote = '"',
+    .backslash_escapes = false,
+    .user_variables = false,
+    .sign_operators = true,
+    .now = "now()",
+    .now_ms = "(extract(epoch FROM now()) * 1000)::bigint",
+    .statement_now_ms = "(extract(epoch FROM statement_timestamp()) * 1000)::bigint",
+    .now_utc = "(now() AT TIME ZONE 'UTC')",
+    .never = "'infinity'::timestamptz",
+    .after_ms = "(now() + {0}::float8 * interval '1 millisecond')",
+    .from_ms = "to_timestamp({0} / 1000.0)",
+    .is_past = "({0} <= now())",
+    .is_older = "{0} < {1} - {2}::float8 * interval '1 millisecond'",
+    // PostgreSQL cannot subtract infinite times.
+    .ms_until =
+        "(CASE WHEN isfinite({0}) THEN ceil(extract(epoch FROM {0} - now()) * 1000)::bigint "
+        "WHEN {0} < now() THEN 0 END)",
+    .age_ms = "(CASE WHEN isfinite({0}) THEN (extract(epoch FROM now() - {0}) * 1000)::bigint END)",
+    .one_moment = {"", "({0} <= now())"},
+    // As a text, +02:00 would be two hours west of Greenwich.
+    .zone_offset = "INTERVAL '{0}'",
+    .from_zone = "({0} AT TIME ZONE {1})",
+    .now_in_zone = "(now() AT TIME ZONE {0})",
+    .cast = "{0}::{1}",
+    .yes = "true",
+    .uuid = "gen_random_uuid()::text",
+    .as_text = "{0}::text",
+    .contains = "position({1} IN {0}) > 0",
+    .in_ids = "({0} = ANY({1}::text::bigint[]))",
+    .ids_table = "unnest({0}::text::bigint[]) AS {1}(value)",
+    .in_texts = "(SELECT x FROM jsonb_array_elements_text({0}::text::jsonb) AS x)",
+    .in_query = "= ANY (ARRAY({0}))",
+    .empty_set = "'{}'",
+    .unpack = "",
+    .first_rows = "LIMIT {0}",
+    .row_after = " LIMIT 1 OFFSET {0}",
+    .returning = " RETURNING {0}",
+    .insert_new = "INSERT INTO",
+    .unless_known = " ON CONFLICT DO NOTHING",
+    .on_conflict = "ON CONFLICT ({0}) DO UPDATE SET",
+    .inserted = "excluded.{0}",
+    .delete_some = "DELETE FROM {0} WHERE ({1}) IN (SELECT {1} FROM {2})",
+    .for_update = " FOR UPDATE",
+    .latest_rows = "",
+    .force_index = "",
+    .by_key = "{0}",
+    .delete_by_key = "DELETE FROM {0}",
+};
+
+}  // namespace drom::sql
