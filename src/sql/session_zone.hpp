@@ -13,8 +13,8 @@ namespace drom::sql {
 class SessionZone {
  public:
   SessionZone() = default;  // UTC
-  // The rules from 1970 to 2037, as a driver reads them: rows of the time of a change (seconds since 1970) and the new
-  // offset.
+  // Rows of the time of a change (seconds since 1970) and the new offset (seconds east), from 1970
+  // to 2037. The last one applies to later times.
   explicit SessionZone(const Rows& rules);
 
   // The local time, in a WallTime whose year, hour etc. are those of a clock there.
