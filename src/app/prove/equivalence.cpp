@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "app/prove/faults.hpp"
+#include "app/prove/request.hpp"
 
 namespace drom::prove {
 namespace {
@@ -31,7 +32,8 @@ Behaviour behaviour_of(const std::vector<Event>& events) {
   out.answers = answers_of(events);
   for (const Event& event : events) {
     if (is_effect(event)) out.calls.push_back(event);
-    if (event.kind == Kind::fact) out.effects.push_back(with_lengths(event));
+    if (event.kind == Kind::fact)
+      out.effects.push_back(event.key.empty() ? with_lengths(event) : Effect::of(event));
     if (event.kind != Kind::sent || !is_effect(event)) continue;
     Effect send = with_lengths(event);
     send.event.ids.clear();  // so that no send passes for a repeat
@@ -42,10 +44,10 @@ Behaviour behaviour_of(const std::vector<Event>& events) {
     send.items.resize(send.fields.size());
     send.masked.resize(send.fields.size());
     out.effects.push_back(std::move(send));
-    for (const auto& [name, value] : *event.detail.as_object()->find("ids")->as_object())
-      out.ids.push_back(Effect::of({.kind = Kind::sent,
-                                    .target = "the " + name + " for " + event.target,
-                                    .body = value.to_text()}));
+    for (const auto& [name, value] : *event.detail.as_object()->find("labels")->as_object())
+      out.labels.push_back(Effect::of({.kind = Kind::sent,
+                                       .target = "the " + name + " for " + event.target,
+                                       .body = value.to_text()}));
   }
   return out;
 }
@@ -76,17 +78,23 @@ std::string change_of(const Effect& usual, const std::vector<const Effect*>& oth
 }
 
 std::optional<std::string> without_fault(const Behaviour& original, const Behaviour& cured,
-                                         const Remedy& remedy) {
+                                         Remedy& remedy) {
   const Comparison effects = compare(original.effects, cured.effects);
   if (!effects.missing.empty()) return change_of(*effects.missing.front(), effects.extra);
   for (const Effect* const effect : effects.extra)
     if (!is_stored_work(*effect) || effect->event.flag)
       return "change what " + effect->event.target + " gets";
   const Comparison answers = compare(original.answers, cured.answers),
-                   ids = compare(original.ids, cured.ids);
+                   labels = compare(original.labels, cured.labels);
   if (!answers.missing.empty()) return "change " + answers.missing.front()->event.target;
-  for (const Effect* const id : ids.missing)
-    if (!remedy.changes_ids && !id->masked.front()) return "change " + id->event.target;
+  const auto is_type = [](const Effect* label) {
+    return label->event.target.starts_with("the " + std::string(kContentType));
+  };
+  for (const Effect* const label : labels.missing)
+    if (is_type(label) || (!remedy.changes_ids && !label->masked.front()))
+      return "change " + label->event.target;
+  if (std::ranges::any_of(labels.extra, is_type))
+    remedy.needs.emplace_back("a JSON body without a content type then gets application/json");
   return std::nullopt;
 }
 
@@ -112,7 +120,7 @@ Result<std::vector<Behaviour>> Equivalence::run(const std::vector<Document>& rou
   });
   if (ended < trials.size()) return Error(ErrorKind::config, "not run");
   for (size_t i = 0; i < all.size(); i += twice ? 2 : 1) {
-    for (const auto part : {&Behaviour::effects, &Behaviour::ids, &Behaviour::answers})
+    for (const auto part : {&Behaviour::effects, &Behaviour::labels, &Behaviour::answers})
       if (twice && mask(all[i].*part, all[i + 1].*part))
         return Error(ErrorKind::config, "depends on chance");
     out.push_back(std::move(all[i]));

@@ -20,7 +20,7 @@ class Equivalence {
   // All that can be seen of a run from outside.
   struct Behaviour {
     std::vector<Effect> effects;  // sends in their order, then rows and stored work
-    std::vector<Effect> ids, answers;
+    std::vector<Effect> labels, answers;
     std::vector<Event> calls;  // sends and writes
   };
 

@@ -22,28 +22,30 @@ Value request_of(const Exchange& exchange, Scope& scope, Producer& real, const D
                  const std::string& content_type) {
   const Conduct& conduct = endpoint.conduct;
   const auto* const receiver = interface_of<Receiver>(real);
-  Object parts, ids;
+  Object parts, labels;
   for (const Headers::Entry& header : exchange.message.headers) {
     const std::string& name = header.first;
     if (!is_seen(header, conduct) || (!content_type.empty() && iequals(name, "Content-Type")))
       continue;
     if (receiver && receiver->is_third_party() && !is_set_by_route(header, exchange, *receiver))
       continue;
+    const bool is_type = iequals(name, "Content-Type");
     const bool is_id = iequals(name, kEventId) || iequals(name, kIdempotencyKey) ||
                        iequals(name, conduct.id_header);
-    (is_id ? ids : parts).set("header " + name, digest(header.second.to_text()));
+    (is_id || is_type ? labels : parts)
+        .set(is_type ? kContentType : "header " + name, digest(header.second.to_text()));
   }
   for (const Described::Option& option : endpoint.options) {
     const Result<Value> value = option.expression
                                     ? option.expression->evaluate(exchange, scope.eval())
                                     : Value(option.text);
-    (option.is_id ? ids : parts)
+    (option.is_id ? labels : parts)
         .set("option " + option.name, digest(value ? value->to_text() : value.error().what));
   }
   if (!conduct.key && (conduct.inherited_key || !conduct.key_header.empty()))
     parts.set("key", digest(conduct.inherited_key ? conduct.inherited_key(exchange).to_text()
                                                   : own_key(exchange)));
-  parts.set("content type", content_type);
+  parts.set(kContentType, content_type);
   // Such a target tells a map or a list from its text.
   if (const auto* const form = interface_of<KeptForm>(real)) {
     Message kept = exchange.message;
@@ -53,7 +55,7 @@ Value request_of(const Exchange& exchange, Scope& scope, Producer& real, const D
   }
   Object out;
   out.set("parts", std::move(parts));
-  out.set("ids", std::move(ids));
+  out.set("labels", std::move(labels));
   out.set("answers", interface_of<RemoteCall>(real) != nullptr);
   return out;
 }

@@ -5,8 +5,10 @@
 
 namespace drom::prove {
 
-// An object with `parts` and `ids`, each of texts by name, and with `answers` if the route waits for
-// what the target says. A cure can add an id. The texts are digests, since some are secrets.
+inline constexpr const char* kContentType = "content type";
+
+// An object with `parts` and `labels`, each of texts by name, and with `answers` if the route waits for
+// what the target says. A cure can add a label: an id, or a content type. The texts are digests, since some are secrets.
 Value request_of(const Exchange& exchange, Scope& scope, Producer& real, const Described& endpoint,
                  const std::string& content_type);
 

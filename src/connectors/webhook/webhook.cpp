@@ -73,10 +73,19 @@ class WebhookProducer final : public Producer, public Receiver, public Foreseein
   Result<Foreseen> foresee(const Exchange& exchange, Scope& scope) const override {
     Result<std::string> id = id_of(exchange, scope);
     if (!id) return std::move(id.error());
-    return Foreseen{.ids = {std::move(*id)}};
+    return Foreseen{.ids = {std::move(*id)},
+                    .content_type = type_of(exchange.message,
+                                            to_wire_body(exchange.message.body).content_type)};
   }
 
  private:
+  static std::string type_of(const Message& message, std::string_view of_body) {
+    std::string out(message.headers.text("Content-Type"));
+    if (out.empty() || has_header_injection(out))
+      out = of_body.empty() ? "application/json" : of_body;
+    return out;
+  }
+
   async<Result<void>> deliver(Exchange& exchange, Scope& scope) {
     const std::shared_ptr<SentRequest> span = SentRequest::begin(exchange, options_.url, spans_);
     if (span) span->method = "POST";
@@ -148,9 +157,7 @@ class WebhookProducer final : public Producer, public Receiver, public Foreseein
         CallSites::step_key(scope.route, scope.step) ^ std::hash<std::string>()(options_.url.path);
     WireBody wire = to_wire_body(exchange.message.body);
     out.body = std::move(wire.body);
-    std::string type(exchange.message.headers.text("Content-Type"));
-    if (type.empty() || has_header_injection(type))
-      type = wire.content_type.empty() ? "application/json" : wire.content_type;
+    std::string type = type_of(exchange.message, wire.content_type);
     if (std::optional<Value> fitting = fit_charset(out.body, type)) out.body = std::move(*fitting);
     const auto now = std::chrono::floor<std::chrono::seconds>(scope.clock.wall());
     const std::string timestamp = std::to_string(now.time_since_epoch().count());

@@ -69,7 +69,7 @@ class Routes(Case):
                 self.assertGreater(self.prove(cured, *BODY, "--no-cure", code=0)["proofs"][0]["kills"], 3)
 
     def test_each_flaw_without_a_cure_is_found_at_its_line(self):
-        objections = {"late_action": "let the compensation", "sent_before_commit": "change the header content-type"}
+        objections = {"late_action": "let the compensation", "sent_before_commit": "go on to table orders"}
         for file in sorted((HERE / "advised").iterdir()):
             with self.subTest(file.name):
                 report = self.prove(file, *BODY, code=1)
@@ -226,7 +226,7 @@ class Reports(Case):
         out = self.drom("prove", file, code=0).stdout
         self.assertIn("warning: trip_test.yaml:13: this action writes", out)
         self.assertRegex(out, "warning: the test fails without a fault: .*compensated")
-        lost = "- from: { uri: direct:a, steps: [to: seda:b] }\n- from: { uri: seda:b, steps: [throwException: { message: no tea }] }\n"
+        lost = "- from: { uri: direct:a, steps: [to: 'seda:b?waitForTaskToComplete=Never'] }\n- from: { uri: seda:b, steps: [throwException: { message: no tea }] }\n"
         self.assertRegex(self.drom("prove", self.write("lost.yaml", lost), *BODY, code=0).stdout, "warning: the routes log an error.*no tea")
 
     def test_rows_with_swapped_values_differ(self):
