@@ -17,7 +17,8 @@ HIGHEST_LIBRARY = "saga"
 PURE = {"machines": {"base", "machines"}, "outbox/machine": {"base", "machines", "outbox/machine"}}
 # A library can use the name of the connector that is built on it.
 OWN_NAMES = {"net": {"http", "amqp"}, "sql": {"sql"}, "outbox": {"outbox"}, "saga": {"saga"},
-             "durable": {"dead-letters"}}
+             "durable": {"dead-letters"},
+             "prove": {"log", "mock", "outbox", "saga", "seda", "sql"}}  # none is an outside system
 # Also words of the middle: keys of the schema, placeholders, options of polling sources.
 COMMON_WORDS = {"bean", "language", "scheduler"}
 NAMING_FILES = {"src/expr/outer_values.cpp": "the table of ${file:...}, which belongs to the simple language",
@@ -77,8 +78,8 @@ def check_step_names(path: str, text: str, steps: set[str]) -> Iterator[tuple[in
 
 def check_plugin_names(path: str, text: str, connectors: set[str]) -> Iterator[tuple[int, str, str]]:
     """Literals in the middle that begin as a connector's URIs or headers do. Examples of specs are exempt."""
-    layer = layer_of(path)
-    if layer is None or layer not in MIDDLE or path in NAMING_FILES:
+    layer = "prove" if path.startswith("src/app/prove/") else layer_of(path)
+    if layer is None or layer not in (*MIDDLE, "prove") or path in NAMING_FILES:
         return
     names = "|".join(sorted(connectors - COMMON_WORDS - OWN_NAMES.get(layer.partition("/")[0], set())))
     if not names:

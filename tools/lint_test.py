@@ -45,6 +45,7 @@ BAD = [
     ("plugin-name", "src/engine/a.cpp", '  if (spec.name == "split") f();\n'),
     ("plugin-name", "src/spi/a.hpp", HEADER + '  f(steps, "split");\n'),
     ("plugin-name", "src/engine/a.cpp", 'f("http:");\n'),
+    ("plugin-name", "src/app/prove/a.cpp", 'f("http:");\n'),
     ("plugin-name", "src/sql/a.cpp", 'f("http.status");\n'),
     ("plugin-name", "src/eip/steps/a.cpp", 'f("CamelHttpPath");\n'),
     ("dialect", "src/saga/a.cpp", "  if (database.dialect() == sql::Dialect::mysql) f();\n"),

@@ -197,6 +197,13 @@ const std::vector<YamlEntry>& entries(const YamlNode* node) {
   return node ? node->entries : kNone;
 }
 
+bool expects_failure(const YamlNode& expected) {
+  const YamlNode* const headers = expected.find("headers");
+  const YamlNode* const code = headers ? headers->find("CamelHttpResponseCode") : nullptr;
+  const std::string status = code ? code->text : "";
+  return expected.find("error") || status.starts_with('5') || status == "409" || status == "429";
+}
+
 Exchange exchange_of_send(const YamlNode& send) {
   Exchange exchange;
   if (const YamlNode* body = send.find("body")) exchange.message.body = to_value(*body);

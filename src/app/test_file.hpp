@@ -74,5 +74,7 @@ class TestFile {
 std::vector<std::string> texts(const YamlNode* node);
 const std::vector<YamlEntry>& entries(const YamlNode* node);
 Exchange exchange_of_send(const YamlNode& send);
+// Whether the `expect` of a send names an error, or a status after which a caller repeats.
+bool expects_failure(const YamlNode& expected);
 
 }  // namespace drom

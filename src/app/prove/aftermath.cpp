@@ -27,7 +27,7 @@ Events turn_of(const std::vector<Event>& events, const auto& is) {
 }
 
 // What has happened for a request until its last answer.
-Events request_of(const std::vector<Event>& events, int64_t input) {
+Events until_answer(const std::vector<Event>& events, int64_t input) {
   const auto answers = [&](const Event& event) {
     return event.kind == Kind::answered && event.number == input;
   };
@@ -42,8 +42,8 @@ std::string_view step_of(const Event& event, const std::string& role) {
   return at == std::string::npos ? "" : std::string_view(event.call).substr(0, at);
 }
 
-// The table of a statement, the service of a URL, else the target.
-std::string object_of(const Event& effect) {
+// Or else the target.
+std::string table_or_service(const Event& effect) {
   std::istringstream words(effect.kind == Kind::wrote ? effect.what : "");
   for (std::string word; words >> word;)
     if ((iequals(word, "into") || iequals(word, "update") || iequals(word, "from")) &&
@@ -56,7 +56,7 @@ std::string object_of(const Event& effect) {
 
 std::string shown(const Event& effect) {
   return effect.kind == Kind::sent ? effect.target + " has " + Effect::of(effect).shown()
-                                   : "the write to " + object_of(effect) + " stays";
+                                   : "the write to " + table_or_service(effect) + " stays";
 }
 
 bool has_uncompleted_saga(const std::vector<Effect>& effects) {
@@ -91,7 +91,7 @@ bool Aftermath::is_taken_back(const Event& effect, Events later) const {
              reference_.place(event.place).role != StepRole::saga_step ||
              step_of(event, "undo") == step_of(effect, "do");
     return is_effect(event) && !reference_.counts.contains(event.place) &&
-           object_of(event) == object_of(effect);
+           table_or_service(event) == table_or_service(effect);
   });
 }
 
@@ -104,7 +104,7 @@ Refusals Aftermath::refusals() const {
     if (status / 100 != 4 || status == 409 || status == 429 || !usual ||
         status_of(*usual) / 100 != 2)
       continue;
-    const Events request = request_of(events_, input);
+    const Events request = until_answer(events_, input);
     const auto stays = std::ranges::find_if(request, [&](const Event& event) {
       return changes(event) && reference_.counts.contains(event.place) &&
              reference_.same_delivery(event.place).back() == answer.event.place &&
@@ -181,8 +181,8 @@ std::optional<std::string> Aftermath::false_success(bool compensated) const {
     const int64_t status = status_of(answer);
     const Effect* const usual = usual_answer(answer);
     if (status / 100 != 2 || status == 202 || !usual) continue;
-    const Events own = request_of(events_, answer.event.number),
-                 clean = request_of(reference_.events, answer.event.number);
+    const Events own = until_answer(events_, answer.event.number),
+                 clean = until_answer(reference_.events, answer.event.number);
     const auto lacks = [&](const Event& effect) {
       return is_effect(effect) &&
              std::ranges::none_of(

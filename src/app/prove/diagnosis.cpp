@@ -243,7 +243,7 @@ std::string_view advice(Cause cause) {
     case Cause::ignored_status:
       return "The route goes on as if this answer were a success. Let it fail, so that the message comes again.";
     case Cause::clock_id:
-      return "The id or key depends on the clock, so a later repeat has another. Take it from the message.";
+      return "A later repeat is not known again: its id depends on the clock, or is forgotten too soon. Take the id from the message.";
     case Cause::race:
       return "Both processes look before either has acted. Let a unique key decide: put the work behind an inbox, in a `transacted` block.";
     case Cause::handler_drops:

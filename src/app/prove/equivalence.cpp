@@ -175,7 +175,9 @@ std::optional<std::string> Equivalence::after_refusal(const Probe& probe, const 
                                        [&](const Effect& other) { return is_same(effect, other); }))
       return "leave out " + effect.event.target + when;
   }
-  const auto succeeds = [](const Effect& answer) { return answer.event.what.starts_with('2'); };
+  const auto succeeds = [](const Effect& answer) {
+    return answer.event.data.to_int().value_or(0) / 100 == 2;
+  };
   if (probe.tells_caller && std::ranges::count_if(cured.answers, succeeds) >
                                 std::ranges::count_if(original.answers, succeeds))
     return "tell the caller of a success" + when;

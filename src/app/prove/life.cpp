@@ -5,6 +5,7 @@
 #include <thread>
 
 #include "app/prove/expectations.hpp"
+#include "app/prove/midnight.hpp"
 #include "app/prove/stored.hpp"
 #include "app/testing/coverage.hpp"
 #include "app/testing/result_of.hpp"
@@ -33,7 +34,6 @@ constexpr milliseconds kQuiet = seconds(65), kQuietIfBusy = minutes(10),
 constexpr milliseconds kRestless = minutes(120);
 // The day and each part of the time differ.
 constexpr milliseconds kShift = std::chrono::hours(25) + minutes(1) + milliseconds(1'001);
-constexpr milliseconds kDay = std::chrono::hours(24), kDowntime{1'000};
 constexpr size_t kLogLinesMax = 10;
 
 class JournalLog final : public Log {
@@ -114,14 +114,6 @@ class Life final : private Observer {
     world_.record({.kind = Event::Kind::logged});  // the time of its end
   }
 
-  // The day ends half of the downtime after the fault.
-  milliseconds first_time() {
-    const Trial& trial = world_.trial;
-    if (trial.fault.kind != FaultKind::midnight) return trial.shifted ? kShift : milliseconds(0);
-    const auto wall = std::chrono::floor<milliseconds>(engine().clock().wall().time_since_epoch());
-    return kDay - (wall + trial.fault.at + kDowntime / 2) % kDay;
-  }
-
   // No fault strikes the statements of the test and of the proof.
   template <class Function>
   auto undisturbed(Function statements) {
@@ -148,7 +140,10 @@ class Life final : private Observer {
                       .stub_schemes = scenario_.stubs,
                       .manual_time = true,
                       .seed = trial.seed * 2 + (world_.restarted ? 1 : 0)});
-    const milliseconds first = first_time();
+    const milliseconds first = trial.fault.kind == FaultKind::midnight
+                                   ? shift_to_midnight(trial, engine())
+                               : trial.shifted ? kShift
+                                               : milliseconds(0);
     const bool was_down = world_.restarted && trial.fault.kind == FaultKind::midnight;
     engine().manual_clock()->advance(first + world_.last_event +
                                      (was_down ? kDowntime : milliseconds(0)));

@@ -91,12 +91,7 @@ TestStep read_step(const YamlNode& node, TestFile& file) {
   out.message = std::move(exchange.message);
   out.key = exchange.key;
   out.pattern = exchange.pattern;
-  if (const YamlNode* const expected = node.find("expect")) {
-    const YamlNode* const headers = expected->find("headers");
-    const std::string status = headers ? text(*headers, "CamelHttpResponseCode") : "";
-    out.must_fail =
-        expected->find("error") || status.starts_with('5') || status == "409" || status == "429";
-  }
+  out.must_fail = node.find("expect") && expects_failure(*node.find("expect"));
   return out;
 }
 

@@ -267,7 +267,8 @@ void Stage::note_answer(const Letter& letter, const StepPlace* place, const Exch
 
 async<> Stage::acknowledge(Letter& letter, const StepPlace* place, const Exchange* ended) {
   if (letter.settled()) co_return;  // by another process, so a broker refuses its transaction
-  co_await world.approach({kBeforeAck, place});
+  const Boundary boundary{kBeforeAck, place};
+  co_await world.approach(boundary);
   if (world.misses_acknowledgement()) {
     letter.state = Input::State::waiting;
     co_return;

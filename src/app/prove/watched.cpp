@@ -37,7 +37,8 @@ class WatchedSource final : public ForwardingConsumer {
              .flag = true});
     if (done == receipts.end()) co_return co_await inner_->settle(std::move(receipts));
     const StepPlace* const place = stage_.route_place(route_);
-    co_await world.approach({kBeforeAck, place});
+    const Boundary boundary{kBeforeAck, place};
+    co_await world.approach(boundary);
     if (world.misses_acknowledgement())
       for (Receipt& receipt : receipts)
         if (receipt.outcome == Outcome::done) receipt.outcome = Outcome::released;

@@ -229,6 +229,15 @@ class Reports(Case):
         lost = "- from: { uri: direct:a, steps: [to: 'seda:b?waitForTaskToComplete=Never'] }\n- from: { uri: seda:b, steps: [throwException: { message: no tea }] }\n"
         self.assertRegex(self.drom("prove", self.write("lost.yaml", lost), *BODY, code=0).stdout, "warning: the routes log an error.*no tea")
 
+    def test_a_key_of_any_clock_is_found(self):
+        route = ("- beans: [{ name: db, type: drom.sqlite, properties: { file: a.db } }]\n- from:\n    uri: direct:a\n    steps:\n"
+                 """      - to: "sql:SELECT date('now')?outputType=SelectOne&outputHeader=day"\n"""
+                 "      - to: http://payments.invalid/charges?idempotencyKey=${%s}\n")
+        for key in ["date:now:ss", "date:now:yyyyMMdd", "date-with-timezone:now:GMT+8:yyyyMMdd", "header.day"]:
+            with self.subTest(key):
+                report = self.prove(self.write("routes.yaml", route % key), *BODY, "--no-cure", code=1)
+                self.assertEqual(self.findings(report), {("doubled", 6)})
+
     def test_rows_with_swapped_values_differ(self):
         text = (HERE / "flawed/swapped_balances.yaml").read_text().replace("id INTEGER", "id NUMERIC")
         self.assertEqual(self.findings(self.prove(self.write("bank.yaml", text), *BODY, "--no-cure", code=1)), self.marked(text))
