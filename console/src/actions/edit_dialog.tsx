@@ -1,11 +1,13 @@
 // Edits one stored message as text, and retries it.
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import type { Item, StoredMessage } from "../api_types";
 import { asFailure, Failure, get, post } from "../core/api";
+import { formatted } from "../core/body_text";
 import { Dialog, Dismiss, openDialog } from "../ui/dialog";
 import { Icon } from "../ui/icons";
 import { Notice, Problem } from "../ui/notices";
 import { edited, fromStored, toStored } from "./exact_text";
+import { JsonWarning } from "./json_warning";
 import { isActive, Outcome, useJob } from "./progress";
 import { useSending, useSignature } from "./signature";
 
@@ -46,6 +48,7 @@ function Headers({ headers, onChange }: { headers: Header[]; onChange: (headers:
 
 function Editor({ item, message }: { item: Item; message: StoredMessage }) {
   const [body, setBody] = useState(() => fromStored(message.body));
+  const indented = useMemo(() => formatted(body.shown), [body]);
   const [headers, setHeaders] = useState<Header[]>();
   const { job, setJob, lost } = useJob();
   const { signed, fields } = useSignature();
@@ -87,7 +90,13 @@ function Editor({ item, message }: { item: Item; message: StoredMessage }) {
             value={body.shown}
             onInput={({ currentTarget: { value } }) => setBody((old) => edited(old, value))}
           />
+          <JsonWarning text={body.shown} before={message.body} />
           <p class="faint">
+            {indented !== body.shown && (
+              <button type="button" class="small" onClick={() => setBody(edited(body, indented))}>
+                Format
+              </button>
+            )}{" "}
             The original is kept. A secret that you leave as <code>***</code> keeps its stored value.
           </p>
           <Headers headers={headers ?? Object.entries(message.headers)} onChange={setHeaders} />

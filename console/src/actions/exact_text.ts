@@ -1,5 +1,6 @@
 // A textarea turns each CRLF and CR into LF. This keeps the line ends beside its text, so that an
-// edit changes no other byte.
+// edit changes no other byte. Direction controls are shown as marks, and stored as they were.
+import { marked, unmarked } from "../core/body_text";
 
 export interface ExactText {
   /** As the textarea has it. */
@@ -8,6 +9,8 @@ export interface ExactText {
   ends: string[];
   /** For new lines: that of the first line. */
   usual: string;
+  /** False if the stored text has such a mark of its own, which must not become a control. */
+  marks: boolean;
 }
 
 const LINE_END = /\r\n?|\n/g;
@@ -15,7 +18,8 @@ const countLines = (text: string) => text.split("\n").length - 1;
 
 export function fromStored(stored: string): ExactText {
   const ends = stored.match(LINE_END) ?? [];
-  return { shown: stored.replace(LINE_END, "\n"), ends, usual: ends[0] ?? "\n" };
+  const marks = unmarked(stored) === stored;
+  return { shown: (marks ? marked(stored) : stored).replace(LINE_END, "\n"), ends, usual: ends[0] ?? "\n", marks };
 }
 
 /** One input replaces one stretch of the text. The lines before and after it keep their ends. */
@@ -30,10 +34,10 @@ export function edited(old: ExactText, shown: string): ExactText {
   const replaced = old.ends.slice(before.length, old.ends.length - after.length);
   const count = countLines(shown) - before.length - after.length;
   const middle = count === replaced.length ? replaced : Array<string>(count).fill(old.usual);
-  return { shown, ends: [...before, ...middle, ...after], usual: old.usual };
+  return { ...old, shown, ends: [...before, ...middle, ...after] };
 }
 
-export function toStored({ shown, ends }: ExactText): string {
+export function toStored({ shown, ends, marks }: ExactText): string {
   let index = 0;
-  return shown.replace(/\n/g, () => ends[index++] ?? "\n");
+  return (marks ? unmarked(shown) : shown).replace(/\n/g, () => ends[index++] ?? "\n");
 }

@@ -105,7 +105,9 @@ export function JobDialog({ store, action, which }: { store: Store; action: stri
               Choose a subscriber
             </option>
             {targets.map((name) => (
-              <option key={name}>{name}</option>
+              <option key={name} value={name}>
+                {name}
+              </option>
             ))}
           </select>
         </label>

@@ -4,6 +4,7 @@ import type { Item } from "../api_types";
 import { post } from "../core/api";
 import { Dialog, Dismiss } from "../ui/dialog";
 import { Problem } from "../ui/notices";
+import { JsonWarning } from "./json_warning";
 import { isActive, Outcome, useJob } from "./progress";
 import { useSending, useSignature } from "./signature";
 
@@ -42,7 +43,9 @@ export function SignalDialog({ item }: { item: Item }) {
                 Choose an event
               </option>
               {item.signals.map((name) => (
-                <option key={name}>{name}</option>
+                <option key={name} value={name}>
+                  {name}
+                </option>
               ))}
             </select>
           </label>
@@ -54,6 +57,7 @@ export function SignalDialog({ item }: { item: Item }) {
             value={body}
             onInput={(event) => setBody(event.currentTarget.value)}
           />
+          <JsonWarning text={body} />
           {fields}
         </>
       )}

@@ -1,4 +1,4 @@
-// Requests to the admin API. Payloads are strings inside its JSON and are never parsed.
+// Requests to the admin API. Payloads are strings inside its JSON, and stay strings.
 import type * as Api from "../api_types";
 import { query, type Values } from "./address";
 import { logOut, token } from "./session";

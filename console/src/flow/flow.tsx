@@ -4,7 +4,9 @@ import type { Figures, Route, Routes, Step } from "../api_types";
 import { changed } from "../core/address";
 import { duration, plural, rate } from "../core/format";
 import { meanOf, type Pick, type Rate, recent } from "../core/rates";
-import { BOX, draw, labelWidth } from "./layout";
+import { Icon } from "../ui/icons";
+import { BOX, draw, ENDING, labelWidth } from "./layout";
+import { forwardSteps } from "./saga_calls";
 
 const SLOW_SECONDS = 0.005;
 const SLOW_SHARE = 0.3;
@@ -25,17 +27,19 @@ function Box(props: {
   now?: Rate;
   slow: boolean;
   chosen: boolean;
+  ending: string;
 }) {
   const { figures, now } = props;
   return (
     <a
-      class={`box ${figures.errors ? "bad" : props.slow ? "warn" : "plain"}`}
+      class={`box ${props.ending} ${figures.errors ? "bad" : props.slow ? "warn" : "plain"}`}
       href={props.href}
       title={props.label}
       aria-current={props.chosen}
     >
       <span>
-        <b>{props.name}</b>
+        {props.ending === "compensation" && <Icon name="undo" />}
+        <b class="clip">{props.name}</b>
         {figures.errors > 0 && <span class="count bad">{plural(figures.errors, "error")}</span>}
         {props.slow && <span class="count warn">slow</span>}
         <small>{figures.count ? `${rate(now?.perSecond)} · ${duration(meanOf(figures, now))}` : "idle"}</small>
@@ -47,23 +51,38 @@ function Box(props: {
 
 export function Flow({ route, readings, chosen }: { route: Route; readings: Routes[]; chosen: string }) {
   const steps = route.steps ?? [];
+  const shown = forwardSteps(steps);
   const shape = steps.map(({ place, parent, branch, name }) => [place, parent, branch, name]).join();
   // biome-ignore lint/correctness/useExhaustiveDependencies: figures do not move the boxes
-  const { width, height, boxes, frames, arrows } = useMemo(() => draw(route), [route.place, shape]);
+  const { width, height, boxes, frames, arrows } = useMemo(() => draw(route.place, shown), [route.place, shape]);
   const view = useRef<HTMLDivElement>(null);
   // Of a flow that is wider than its card, the source is shown first.
   useLayoutEffect(() => {
     const source = view.current?.querySelector(".box")?.getBoundingClientRect();
-    const shown = view.current?.getBoundingClientRect();
-    if (source && shown) view.current?.scrollBy(source.x + source.width / 2 - shown.x - shown.width / 2, 0);
+    const card = view.current?.getBoundingClientRect();
+    if (source && card) view.current?.scrollBy(source.x + source.width / 2 - card.x - card.width / 2, 0);
   }, []);
-  const slow = slowSteps(steps);
+  const slow = slowSteps(shown.flatMap((step) => [step, ...step.endings]));
   const pick =
-    (index: number): Pick =>
+    (place: string): Pick =>
     (routes) => {
       const read = routes.find(({ id }) => id === route.id);
-      return index ? read?.steps?.[index - 1] : read;
+      return place === route.place ? read : read?.steps?.find((step) => step.place === place);
     };
+  const box = (one: Figures & { place: string; title: string; label: string }, area: object, ending = "") => (
+    <foreignObject key={one.place} {...area}>
+      <Box
+        name={one.title}
+        label={one.label}
+        href={changed({ step: one.place === route.place ? "" : one.place })}
+        figures={one}
+        now={recent(readings, pick(one.place))}
+        slow={slow.some(({ place }) => place === one.place)}
+        chosen={one.place === chosen}
+        ending={ending}
+      />
+    </foreignObject>
+  );
   return (
     <div ref={view} class="flow">
       <svg viewBox={`0 0 ${width} ${height}`} style={{ "--width": `${width}px` }}>
@@ -86,19 +105,17 @@ export function Flow({ route, readings, chosen }: { route: Route; readings: Rout
               </g>
             ),
         )}
-        {[{ ...route, name: "from", label: route.from }, ...steps].map((one, index) => (
-          <foreignObject key={one.place} {...boxes.get(one.place)} {...BOX}>
-            <Box
-              name={one.name}
-              label={one.label}
-              href={changed({ step: index ? one.place : "" })}
-              figures={one}
-              now={recent(readings, pick(index))}
-              slow={slow.some(({ place }) => place === one.place)}
-              chosen={one.place === chosen}
-            />
-          </foreignObject>
-        ))}
+        {box({ ...route, title: "from", label: route.from }, { ...boxes.get(route.place), ...BOX })}
+        {shown.flatMap((step) => {
+          const { x = 0, y = 0 } = boxes.get(step.place) ?? {};
+          const below = (index: number) => ({
+            x: x + ENDING.indent,
+            y: y + (index + 1) * (BOX.height + ENDING.gap),
+            width: BOX.width - ENDING.indent,
+            height: BOX.height,
+          });
+          return [box(step, { x, y, ...BOX }), ...step.endings.map((one, index) => box(one, below(index), one.branch))];
+        })}
       </svg>
     </div>
   );

@@ -1,12 +1,15 @@
 // Turns the tree of a route's steps into boxes and arrows, placed by dagre.
 import { type EdgeLabel, Graph, type GraphLabel, layout, type NodeLabel, type Point } from "@dagrejs/dagre";
-import type { Route, Step } from "../api_types";
+import type { Step } from "../api_types";
+import type { Shown } from "./saga_calls";
 
 export const BOX = { width: 272, height: 50 };
+/** A compensation or completion lies below its step, indented. */
+export const ENDING = { indent: 20, gap: 4 };
 const MARGIN = 12;
 const LABEL_CHARACTERS = 36;
 /** Branches from which a message does not come back to the next step. */
-const SIDE_WAY = /^(deadLetterChannel|onException|onCompletion|intercept)/;
+const SIDE_WAY = /^(deadLetterChannel|onException|onCompletion|intercept|reminder )/;
 
 export const labelWidth = (label: string) => label.length * 6.6 + 14;
 
@@ -20,8 +23,8 @@ export interface Drawing {
   arrows: (Point & { path: string; label: string })[];
 }
 
-function groupBy(steps: Step[], key: (step: Step) => string): Map<string, Step[]> {
-  const groups = new Map<string, Step[]>();
+function groupBy(steps: Shown[], key: (step: Step) => string): Map<string, Shown[]> {
+  const groups = new Map<string, Shown[]>();
   for (const step of steps) groups.set(key(step), [...(groups.get(key(step)) ?? []), step]);
   return groups;
 }
@@ -39,31 +42,42 @@ function curve(points: Point[]): string {
     .join("");
 }
 
-export function draw(route: Route): Drawing {
+export function draw(source: string, steps: Shown[]): Drawing {
   const graph = new Graph<GraphLabel, NodeLabel, EdgeLabel>({ compound: true });
   graph.setGraph({ nodesep: 16, edgesep: 12, ranksep: 24, marginx: MARGIN, marginy: MARGIN });
-  const inside = groupBy(route.steps ?? [], ({ parent }) => parent);
+  const inside = groupBy(steps, ({ parent }) => parent);
   const labels = new Map<string, string>();
+  /** Edges that only hold a step below the one before it. */
+  const unseen = new Set<string>();
+
+  const placesIn = (step?: Step): string[] =>
+    step ? [step.place, ...(inside.get(step.place) ?? []).flatMap(placesIn)] : [];
 
   /** Connects the steps of one branch after `ends`, and returns the places at which it ends. */
-  const addSequence = (ends: string[], branch: string, listed: Step[], frame?: string): string[] => {
+  const addSequence = (ends: string[], branch: string, sequence: Shown[], frame?: string): string[] => {
     const label = branch.length > LABEL_CHARACTERS ? `${branch.slice(0, LABEL_CHARACTERS - 1)}…` : branch;
-    // A saga goes back from its last step.
-    const sequence = branch === "compensation" ? listed.toReversed() : listed;
     return sequence.reduce((before, step, index) => {
-      graph.setNode(step.place, { ...BOX });
+      // dagre would put it beside a branch of the step before that leads nowhere.
+      const deadEnds = placesIn(sequence[index - 1]).filter(
+        (place) => !before.includes(place) && !graph.outEdges(place)?.length,
+      );
+      graph.setNode(step.place, { ...BOX, height: BOX.height + step.endings.length * (ENDING.gap + BOX.height) });
       const labelled = label && !index ? before.slice(0, 1) : [];
       for (const end of before) {
         const room = labelled.includes(end) && { width: labelWidth(label), height: 18, labelpos: "c" as const };
         graph.setEdge(end, step.place, { weight: before.length > 1 ? 1 : 4, ...room });
         if (room) labels.set(`${end} ${step.place}`, label);
       }
+      for (const end of deadEnds) {
+        graph.setEdge(end, step.place, { weight: 1 });
+        unseen.add(`${end} ${step.place}`);
+      }
       return addStep(step, frame);
     }, ends);
   };
 
-  const addBranches = (place: string, steps: Step[], frame?: string): string[] => {
-    const branches = groupBy(steps, ({ branch }) => branch);
+  const addBranches = (place: string, children: Shown[], frame?: string): string[] => {
+    const branches = groupBy(children, ({ branch }) => branch);
     // dagre puts the branch that was added last on the left.
     const ends = [...branches]
       .filter(([branch]) => branch !== "doFinally")
@@ -77,20 +91,22 @@ export function draw(route: Route): Drawing {
     return addSequence(onlySideWays ? [place] : ends, "doFinally", branches.get("doFinally") ?? [], frame);
   };
 
-  const addStep = (step: Step, outer?: string): string[] => {
+  const addStep = (step: Shown, outer?: string): string[] => {
     const children = inside.get(step.place);
     const frame = children ? `frame ${step.place}` : outer;
     if (children && frame) graph.setNode(frame, { width: 0, height: 0 });
     if (children && frame && outer) graph.setParent(frame, outer);
     if (frame) graph.setParent(step.place, frame);
-    if (!children) return step.name === "stop" ? [] : [step.place];
+    if (!children) return step.name === "stop" || step.name === "sagaReject" ? [] : [step.place];
     const ends = addBranches(step.place, children, frame);
     const branches = children.map(({ branch }) => branch);
+    // The API lists no branch for an event without steps.
+    if (step.name === "sagaWait" && !ends.length) return [step.place];
     return canSkip(step, branches) ? [...ends, step.place] : ends;
   };
 
-  graph.setNode(route.place, { ...BOX });
-  addBranches(route.place, inside.get("") ?? []);
+  graph.setNode(source, { ...BOX });
+  addBranches(source, inside.get("") ?? []);
   layout(graph);
 
   const corner = (name: string) => {
@@ -104,17 +120,20 @@ export function draw(route: Route): Drawing {
     height: graph.graph().height ?? 0,
     boxes: new Map(places.map((place) => [place, corner(place)])),
     frames: graph.nodes().filter(isFrame).map(corner),
-    arrows: graph.edges().map((edge) => {
-      const { points = [], x = 0, y = 0 } = graph.edge(edge);
-      const [from, to] = [corner(edge.v), corner(edge.w)];
-      const start = { x: from.x + BOX.width / 2, y: from.y + BOX.height };
-      const end = { x: to.x + BOX.width / 2, y: to.y - 1 };
-      return {
-        x,
-        y,
-        path: curve([start, ...points.slice(1, -1), end]),
-        label: labels.get(`${edge.v} ${edge.w}`) ?? "",
-      };
-    }),
+    arrows: graph
+      .edges()
+      .filter(({ v, w }) => !unseen.has(`${v} ${w}`))
+      .map((edge) => {
+        const { points = [], x = 0, y = 0 } = graph.edge(edge);
+        const [from, to] = [corner(edge.v), corner(edge.w)];
+        const start = { x: from.x + BOX.width / 2, y: from.y + from.height };
+        const end = { x: to.x + BOX.width / 2, y: to.y - 1 };
+        return {
+          x,
+          y,
+          path: curve([start, ...points.slice(1, -1), end]),
+          label: labels.get(`${edge.v} ${edge.w}`) ?? "",
+        };
+      }),
   };
 }

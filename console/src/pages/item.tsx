@@ -4,6 +4,7 @@ import type { Detail } from "../api_types";
 import { link, type Params } from "../core/address";
 import { capital, dateTime, titleOf } from "../core/format";
 import { useLive } from "../core/live";
+import { stepName } from "../core/names";
 import { useProcess } from "../core/process";
 import { FailuresOnly } from "../ui/filters";
 import { Events, SagaSteps, State, Waiting } from "../ui/item_parts";
@@ -20,6 +21,7 @@ const toTimeline = (q: string) =>
 
 function Body({ detail, params }: { detail: Detail; params: Params }) {
   const { item, messages, originals } = detail;
+  const { definition: _hash, step = "", ...more } = detail.more;
   return (
     <>
       <Card title="State" of="database">
@@ -40,7 +42,8 @@ function Body({ detail, params }: { detail: Detail; params: Params }) {
               ["Created", item.created !== null && dateTime(item.created)],
               ["Event id", toTimeline(item.eventId)],
               ["Trace id", toTimeline(item.traceId)],
-              ...Object.entries(detail.more).map(([name, value]): [string, string] => [capital(name), value]),
+              ["Step", step.split(", ").map(stepName).join(", ")],
+              ...Object.entries(more).map(([name, value]): [string, string] => [capital(name), value]),
             ]}
           />
         </div>

@@ -9,6 +9,9 @@ import { Attention } from "./attention";
 import { BreakersCard } from "./breakers";
 import { StoresCard } from "./stores";
 
+/** A saga service has a second lease, named by the hash of its definitions. */
+const VERSION_LEASE = /saga:.*\/\d+$/;
+
 function NodesCard() {
   return (
     <Card title="Nodes" of="database">
@@ -21,7 +24,7 @@ function NodesCard() {
                   {node.host || node.owner} {node.self && <Badge word="this one" />}
                 </td>
                 <td class="figure">{node.pid || "–"}</td>
-                <td class="faint">{node.holds.join(", ") || "–"}</td>
+                <td class="faint">{node.holds.filter((name) => !VERSION_LEASE.test(name)).join(", ") || "–"}</td>
               </tr>
             ))}
           </Table>

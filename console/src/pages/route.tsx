@@ -3,6 +3,7 @@ import type { Route, Routes } from "../api_types";
 import { link, type Params } from "../core/address";
 import { duration, number } from "../core/format";
 import { useLive } from "../core/live";
+import { isGenerated, stepName } from "../core/names";
 import { useProcess } from "../core/process";
 import { meanOf, ofRoute, useReadings } from "../core/rates";
 import { Flow } from "../flow/flow";
@@ -39,13 +40,13 @@ function Body({ route, readings, place }: { route: Route; readings: Routes[]; pl
         <div class="beside">
           <Card title={step ? `Step ${step.name}` : "The whole route"} of="process">
             <div class="content">
-              <p class="mono">{step ? step.label : route.from}</p>
+              <p class="mono">{step ? (step.name === "sagaStep" ? stepName(step.label) : step.label) : route.from}</p>
               <Facts
                 facts={[
                   ["Exchanges", number(chosen.count)],
                   ["Errors", number(chosen.errors)],
                   ["Mean time", duration(meanOf(chosen))],
-                  ["Id", step?.id],
+                  ["Id", step && !isGenerated(step.id, step.name) && stepName(step.id) === step.id && step.id],
                   ["Defined at", step?.location.replace(/.*\//, "")],
                   ["Sends to", !step && routeLinks(route.calls)],
                   ["Called by", !step && routeLinks(callers.map(({ id }) => id))],

@@ -17,6 +17,7 @@ const PATHS = {
   play: "M8 6v12l10-6z",
   leave: "M10 4H5v16h5M10 12h10M17 8l4 4-4 4",
   close: "M6 6l12 12M18 6L6 18",
+  undo: "M9 14L4 9l5-5M4 9h10a6 6 0 0 1 0 12h-3",
   next: "M9 6l6 6-6 6",
   wait: "M21 12a9 9 0 1 1-18 0 9 9 0 0 1 18 0zM12 7v5l3 2",
   good: "M21 12a9 9 0 1 1-18 0 9 9 0 0 1 18 0zM8 12l3 3 5-6",

@@ -2,6 +2,7 @@
 import type { Detail, Item, ItemEvent } from "../api_types";
 import { link } from "../core/address";
 import { capital, clock, dateTime, number, relative } from "../core/format";
+import { stepName } from "../core/names";
 import { Icon } from "./icons";
 import { Badge, Table, toneOf } from "./parts";
 
@@ -13,15 +14,22 @@ export const State = ({ item }: { item: Item }) => {
   return <Badge word={item.state || item.phase} tone={undone ? "plain" : toneOf(item.phase)} />;
 };
 
+/** The item counts the attempts that have ended. The number of the next one would be a second count. */
+const withoutNumber = (text: string) =>
+  text
+    .replace(/^attempt \d+/, "the next attempt")
+    .replace(/(?<=^its turn for )attempt \d+ of |(?<='), attempt \d+/, "");
+
 export function Waiting({ item: { wait, store } }: { item: Item }) {
   if (!wait) return null;
+  const text = withoutNumber(wait.text);
   return (
     <div class="wait">
       {" "}
       <Icon name="wait" />{" "}
       <div>
-        <p title={wait.text}>
-          Waits for {wait.text}
+        <p title={text}>
+          Waits for {text}
           {wait.item && (
             <>
               : <a href={itemLink(store, wait.item)}>{wait.item}</a>
@@ -55,8 +63,10 @@ const TONES: Record<string, string> = {
 };
 
 /** The branch that a step has taken, the signal that has counted, and each call that took several attempts. */
-function facts(event: ItemEvent): string {
-  const tries = (count: number, of: string): string => (count > 1 ? `${number(count)} attempts${of}` : "");
+function facts(event: ItemEvent, { item, more }: Detail): string {
+  // The item has the count for the step at which it stands.
+  const counted = item.attempts > 0 && more.step?.split(", ").includes(event.step);
+  const tries = (count: number, of: string): string => (count > 1 && !counted ? `${number(count)} attempts${of}` : "");
   return [
     event.decision,
     event.signal,
@@ -81,8 +91,8 @@ export function SagaSteps({ detail }: { detail: Detail }) {
       {(shown.length < latest.length || detail.eventsBefore > 0) && <li class="plain">…</li>}
       {shown.map((event) => (
         <li key={event.step} class={event.failed ? "bad" : (TONES[event.what] ?? "good")}>
-          <b>{event.step}</b>
-          <small>{[event.what, facts(event)].filter(Boolean).join(": ")}</small>
+          <b>{stepName(event.step)}</b>
+          <small>{[event.what, facts(event, detail)].filter(Boolean).join(": ")}</small>
         </li>
       ))}
     </ol>
@@ -103,11 +113,11 @@ export function Events({ detail, failures }: { detail: Detail; failures: boolean
               <td class="tight faint">
                 {event.at === null ? "–" : <time title={dateTime(event.at)}>{clock(event.at)}</time>}
               </td>
-              {hasSteps && <td class="tight">{event.step}</td>}
+              {hasSteps && <td class="tight">{stepName(event.step)}</td>}
               <td class={event.failed ? "tight error" : "tight"}>{event.what}</td>
               <td class="text">
                 {event.actor && <b>{event.actor} </b>}
-                {[facts(event), event.detail].filter(Boolean).join("; ")}
+                {[facts(event, detail), event.detail].filter(Boolean).join("; ")}
               </td>
             </tr>
           ))}

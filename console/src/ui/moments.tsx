@@ -2,6 +2,7 @@
 import type { Moment } from "../api_types";
 import { link } from "../core/address";
 import { clock, dateTime, duration } from "../core/format";
+import { isGenerated, stepName } from "../core/names";
 import { endOf, nested } from "../core/span_tree";
 import { Message } from "./message";
 import { Badge, Table, toneOf } from "./parts";
@@ -29,12 +30,14 @@ function Trace({ id, moments }: { id: string; moments: Moment[] }) {
               <div class="nested" style={{ "--depth": Math.min(depth, DEPTH_MAX) }}>
                 <span class="kind">{moment.level}</span>{" "}
                 {moment.level === "route" ? <b>{moment.route} </b> : depth === 0 && `${moment.route}: `}
-                {moment.level === "step" ? (
-                  <>
-                    {moment.step} <span class="faint">{moment.what}</span>
-                  </>
-                ) : (
+                {moment.level !== "step" ? (
                   <span class="mono">{moment.what}</span>
+                ) : isGenerated(moment.step, moment.what) ? (
+                  moment.what
+                ) : (
+                  <>
+                    {stepName(moment.step)} <span class="faint">{moment.what}</span>
+                  </>
                 )}
                 {moment.attempt > 1 && <span class="faint"> · attempt {moment.attempt}</span>}
                 {error && <p class="error">{error}</p>}
