@@ -11,7 +11,7 @@ export interface Shown extends Step {
 const isEnding = ({ branch }: Step) => branch === "compensation" || branch === "completion";
 
 function titleOf(step: Step): string {
-  if (step.name === "sagaStep" && step.id.includes("/")) return stepName(step.id);
+  if (step.name === "sagaStep") return stepName(step.label) || step.name;
   if (!isEnding(step)) return step.name;
   return step.branch === "compensation" ? "undo" : "complete";
 }
@@ -23,8 +23,8 @@ export function forwardSteps(steps: Step[]): Shown[] {
   for (const step of steps) {
     if (merged.has(step)) continue;
     const one: Shown = { ...step, title: titleOf(step), endings: [] };
-    if (step.name === "sagaStep" && step.id.includes("/")) {
-      const [first, second] = steps.filter(({ parent }) => parent === step.place);
+    if (step.name === "sagaStep") {
+      const [first, second] = steps.filter((child) => child.parent === step.place && !isEnding(child));
       const send = first?.name === "to" && !second ? first : undefined;
       if (send) merged.add(send);
       one.label = send?.label ?? "";
