@@ -61,7 +61,7 @@ struct StepPlace {
   // route gets its spans too.
   bool apart = false;
   StepTraits traits{};
-  bool uncompensated = false;  // the action of a saga that can turn back and would not undo it
+  bool uncompensated = false;  // an action or block of a saga that would not be undone
 };
 
 enum class SpanEnd : uint8_t {

@@ -134,7 +134,9 @@ std::vector<Difference> Aftermath::not_undone() const {
     const std::set<int64_t> undoing = reference_.downstream(undo.place),
                             acting = of_block ? reference_.downstream(owner) : undoing;
     const auto undoes = [&](const Event& event) {
-      return of_block ? undoing.contains(event.place) : step_of(event, "undo") == step;
+      // A copy, as that of a wire tap, has no key either.
+      return of_block || event.call.empty() ? undoing.contains(event.place)
+                                            : step_of(event, "undo") == step;
     };
     const auto acts = [&](const Event& event) {
       return of_block ? acting.contains(event.place) : step_of(event, "do") == step;

@@ -134,12 +134,15 @@ Result<void> Equivalence::probe_original() {
   std::vector<Probe> probes{{{}, std::move(clean->front())}};
   std::vector<Probing> refusals;
   std::map<std::string, std::set<std::string>> seen;
-  for (const Event& call : std::vector(probes.front().behaviour.calls)) {
+  const std::vector<Event> all = probes.front().behaviour.calls;
+  for (size_t position = 0; position < all.size(); ++position) {
+    const Event& call = all[position];
     std::set<std::string>& calls = seen[call.target];
     if (!calls.insert(call.what + call.body).second || calls.size() > kOccurrencesMax) continue;
     refusals.push_back({call.target, calls.size() - 1});
     probes.push_back({refusals.back(),
                       {},
+                      std::ssize(all) - static_cast<std::ptrdiff_t>(position) - 1,
                       call.kind == Kind::wrote
                           ? !call.flag
                           : *call.detail.as_object()->find("answers")->as_bool()});
@@ -158,7 +161,8 @@ std::optional<std::string> Equivalence::after_refusal(const Probe& probe, const 
   const std::string when = " when " + probe.probing.refuses + " refuses";
   for (const Effect& effect : cured.effects) {
     if (find_like(original.effects, effect)) continue;
-    if (!is_stored_work(effect)) return "go on to " + effect.event.target + when;
+    if (!is_stored_work(effect) || find_like(clean.effects, effect))
+      return "go on to " + effect.event.target + when;
     if (effect.event.flag && effect.event.key != "saga") remedy.needs.emplace_back(kDeadEvents);
   }
   const auto is_reaction = [&](const Event& call) {
@@ -167,10 +171,17 @@ std::optional<std::string> Equivalence::after_refusal(const Probe& probe, const 
   const bool writes = std::ranges::any_of(original.calls, [&](const Event& call) {
     return call.kind == Kind::wrote && is_reaction(call);
   });
+  const bool carries_on = std::any_of(
+      clean.calls.end() - probe.calls_after, clean.calls.end(), [&](const Event& later) {
+        return std::ranges::any_of(original.calls, [&](const Event& call) {
+          return call.place == later.place && call.body == later.body;
+        });
+      });
   for (const Effect& effect : original.effects) {
-    const bool reacts =
-        effect.is_send() ? is_reaction(effect.event)
-                         : writes || (is_stored_work(effect) && !find_like(clean.effects, effect));
+    const bool reacts = (carries_on && !is_stored_work(effect)) ||
+                        (effect.is_send() ? is_reaction(effect.event)
+                                          : writes || (is_stored_work(effect) &&
+                                                       !find_like(clean.effects, effect)));
     if (reacts && std::ranges::none_of(cured.effects,
                                        [&](const Effect& other) { return is_same(effect, other); }))
       return "leave out " + effect.event.target + when;

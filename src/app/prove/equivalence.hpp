@@ -28,7 +28,8 @@ class Equivalence {
   struct Probe {
     Probing probing;
     Behaviour behaviour;
-    bool tells_caller = false;  // the route waits for what the refused target says
+    std::ptrdiff_t calls_after = 0;  // the refused one, in the run without a refusal
+    bool tells_caller = false;       // the route waits for what the refused target says
   };
 
   Result<std::vector<Behaviour>> run(const std::vector<Document>& routes,

@@ -78,17 +78,27 @@ class Campaign {
 
   void warn_of_actions() {
     const std::vector<Event>& events = reference.events;
+    const auto warn = [&](const Place& action) {
+      if (action.uncompensated)
+        add_once(
+            proof.warnings,
+            action.where() +
+                ": this action writes, and stays if its saga turns back. Give it a `compensation`" +
+                (action.role == StepRole::saga_step ? ", or make it `forwardOnly`" : ""));
+    };
     for (const Event& call : events) {
       const auto writes = [&](const Event& event) {
         return is_effect(event) && event.call.starts_with(call.call);
       };
-      const Place& action = reference.place(call.place);
-      if (call.kind == Event::Kind::saga_call && action.uncompensated &&
-          std::ranges::any_of(events, writes))
-        add_once(
-            proof.warnings,
-            action.where() +
-                ": this action writes, and stays if its saga turns back. Give it a `compensation`, or make it `forwardOnly`");
+      if (call.kind == Event::Kind::saga_call && std::ranges::any_of(events, writes))
+        warn(reference.place(call.place));
+    }
+    for (const auto& [place, effect] : reference.steps) {
+      const std::vector<int64_t> way = reference.same_delivery(place);
+      const auto block = std::ranges::find(way, StepRole::saga,
+                                           [&](int64_t one) { return reference.place(one).role; });
+      if (block != way.end() && reference.place(place).branch.empty())
+        warn(reference.place(*block));
     }
   }
 

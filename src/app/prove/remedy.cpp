@@ -394,20 +394,23 @@ class Surgeon {
       return has_effect(step, sends_ == Sends::stay);
     });
     if (!begin || last == steps.rend()) return;
-    if (!inbox_.is_map()) {
-      const std::string id = message_id();
-      if (id.empty()) return;
-      inbox_ = parsed("simple: " + in_quotes(id));
-    }
-    for (const char* const option : {"eager", "skipDuplicate"}) drop(inbox_, option);
-    put(inbox_, "idempotentRepository", text_node(bean("inbox", "drom.sqlIdempotentRepository")));
     const auto first = steps.begin() + static_cast<std::ptrdiff_t>(*begin);
     const auto end = std::max(first, last.base());
-    YamlNode inner = parsed("[]"), outer = parsed("[{idempotentConsumer: {}}]");
+    YamlNode inner = parsed("[]");
     inner.items.assign(first, end);
-    put(inbox_, "steps", std::move(inner));
-    put(outer.items[0], "idempotentConsumer", inbox_);
-    put(block_, "steps", std::move(outer));
+    // An inbox deeper inside keeps its place and its key.
+    if (inbox_.is_map() || to_yaml(inner).find("idempotentConsumer:") == std::string::npos) {
+      if (!inbox_.is_map()) {
+        const std::string id = message_id();
+        if (id.empty()) return;
+        inbox_ = parsed("simple: " + in_quotes(id));
+      }
+      for (const char* const option : {"eager", "skipDuplicate"}) drop(inbox_, option);
+      put(inbox_, "idempotentRepository", text_node(bean("inbox", "drom.sqlIdempotentRepository")));
+      put(inbox_, "steps", std::exchange(inner, parsed("[{idempotentConsumer: {}}]")));
+      put(inner.items[0], "idempotentConsumer", inbox_);
+    }
+    put(block_, "steps", std::move(inner));
     YamlNode block;
     put(block, "transacted", block_);
     steps.insert(steps.erase(first, end), std::move(block));

@@ -1,6 +1,7 @@
 // Boundaries around the endpoints that run for real: tables, outboxes and files.
 #include "app/prove/effects.hpp"
 #include "app/prove/stage.hpp"
+#include "drom/rt/unit_of_work.hpp"
 #include "spi/call_id.hpp"
 #include "spi/capabilities.hpp"
 #include "sql/route_call.hpp"
@@ -88,7 +89,11 @@ class WatchedTarget final : public ForwardingProducer {
     std::vector<std::string> bodies;
     for (const Exchange& exchange : batch)
       bodies.push_back(world.trial.scenario->probing ? exchange.message.body.to_text() : "");
-    if (world.refuses(uri_, bodies.front())) error = refused_call();
+    if (world.refuses(uri_, bodies.front())) {
+      error = refused_call();
+      if (!is_file) error->type = "23000";  // a constraint
+      if (!is_file && batch.front().unit) batch.front().unit->mark_rollback_only();
+    }
     if (error) {
       for (Exchange& exchange : batch) exchange.fail(*error);
       co_return;

@@ -331,6 +331,9 @@ Step make_saga(const StepSpec& spec, const Config& config, BuildContext& context
   parts.join_id = config.expression("joinId");
   parts.join_routes = config.list("joinRoutes");
   check_combination(parts, config, context.diagnostics());
+  if (Probe* const own = Places::of(context).innermost())
+    own->place.uncompensated = !parts.lists_steps && !parts.step.compensation &&
+                               parts.propagation < SagaPropagation::not_supported;
   parts.children = parts.lists_steps ? saga::build_unnamed_steps(spec, context)
                                      : context.build_pipeline(spec.steps);
   const Result<SagaService*> service =

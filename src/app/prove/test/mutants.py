@@ -84,8 +84,11 @@ def mutants(subject):
                 if safeguard == "outbox" and found.groups():  # the relay becomes a route that is called
                     relay = rf"uri: outbox:{found[1]}\b.*((?:\n +parameters:.*(?:\n {{8}}.*)*)?)"
                     mutant = re.sub(relay, lambda old, name=found[1]: f"uri: direct:relay-{name}" + "\n" * old[1].count("\n"), mutant)
-                mutant = mutant.replace("durable=true", "durable=false") if "durable=" in found[0] else mutant
                 line = text.count("\n", 0, found.start()) + 1
                 same = len(re.findall(pattern, text[:found.start()]))
+                if found[0] == "durable=true":  # all endpoints of a queue must agree
+                    mutant = mutant.replace("durable=true", "durable=false")
+                    if same > 0:
+                        continue
                 word = re.search(r"[A-Za-z]+(?: [A-Z]+)?", found[0])[0]
                 yield Mutant(subject, file, safeguard, line, mutant, f"{subject.name}/{file} {word} {same + 1}")

@@ -141,6 +141,17 @@ class Cures(Case):
         self.assertTrue(proof["cure"])
         self.assertFalse(self.moves(proof))
 
+    def test_an_event_for_another_program_is_not_written_after_a_refusal(self):
+        proof = self.proof("to: { uri: 'http://payments.invalid/a', variableReceive: charge }", "to: outbox:shipments")
+        self.assertTrue(proof["cure"])
+        self.assertNotIn("outbox:events", json.dumps(proof["cure"]))
+
+    def test_a_route_that_goes_on_after_a_refused_statement_still_does(self):
+        caught = "doTry: { steps: [to: 'sql:INSERT INTO orders VALUES (1, 2)'], doCatch: [{ exception: [rejected], steps: [] }] }"
+        proof = self.proof(caught, 'to: "sql:INSERT INTO orders VALUES (:#id, :#item)"')
+        self.assertEqual(proof["cure"], [])
+        self.assertIn("leave out table orders when sql:INSERT INTO orders VALUES (1, 2) refuses", proof["cureObjection"])
+
     def test_a_time_is_not_replaced_by_an_id(self):
         proof = self.proof('setHeader: { name: at, simple: "${date:now:yyyyMMddHHmmssSSS}" }', 'setHeader: { name: Idempotency-Key, header: at }',
                            'to: "sql:INSERT OR IGNORE INTO orders SELECT :#id, :#at WHERE NOT EXISTS (SELECT 1 FROM orders)"', "to: http://payments.invalid/a")

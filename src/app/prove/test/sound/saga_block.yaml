@@ -7,11 +7,6 @@
     steps:
       - unmarshal: { json: {} }
       - saga:
-          compensation: direct:cancel
-          option: [{ key: id, simple: "${body[id]}" }]
+          compensation: http://a.invalid/cancel?httpMethod=POST
       - toD: http://a.invalid/x/${body[id]}?httpMethod=PUT
       - toD: http://b.invalid/x/${body[id]}?httpMethod=PUT
-- from:
-    uri: direct:cancel
-    steps:
-      - toD: http://a.invalid/x/${header.id}?httpMethod=DELETE
