@@ -171,7 +171,7 @@ class Life final : private Observer {
     world_.mask = Places::of(engine().context()).mask;
     board.add(*this);
     if (!world_.trial.baseline) record_places(board.places());
-    if (world_.trial.is_second) stage_->limit_lock_waits();
+    if (world_.trial.is_second) Stage::limit_lock_waits();
     const Result<void> started = engine().start_now();
     if (!started && world_.restarted && !world_.skips_init) {
       world_.record({.kind = Event::Kind::start_failed, .what = started.error().message()});
@@ -249,7 +249,7 @@ class Life final : private Observer {
       if (idle >= kCalm && begin >= attentive_until_ && !has_messages())
         engine().manual_clock()->advance(
             std::clamp(end - begin - kStride, milliseconds(0), idle / 2));
-      if (world_.trial.is_second) stage_->limit_lock_waits();
+      if (world_.trial.is_second) Stage::limit_lock_waits();
       const bool on_servers = !world_.databases.empty();
       if (on_servers && world_.now() > aged_)
         undisturbed([&] {

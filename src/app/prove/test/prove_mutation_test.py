@@ -181,7 +181,8 @@ class Real(Mutation):
                     accused = self.drom("prove", *subject.arguments, "--no-cure").returncode == 1
                     self.assertEqual(accused, bool(changes))
                     # A kill seldom hits a short window, so it gets more chances where it must.
-                    rounds = (self.place(subject, changes) or self.is_harmed(file, path, database, query, 10) for _ in range(20 if accused else 1))
+                    rounds = (self.place(subject, changes) or self.is_harmed(file, path, database, query, 10)
+                              for _ in range(20 if accused else 1))
                     self.assertEqual(any(rounds), accused)
 
     def calls(self, name, cure, status):

@@ -114,7 +114,8 @@ class Routes(Case):
 class Cures(Case):
     def proof(self, *steps, source="rabbitmq:shop?addresses=broker.invalid&queues=orders"):
         database = {"file": "shop.db", "init": "CREATE TABLE IF NOT EXISTS orders (id, item)"}
-        text = (f"- beans: [{{ name: db, type: drom.sqlite, properties: {json.dumps(database)} }}]\n- from:\n    uri: {source}\n    steps:\n" +
+        text = (f"- beans: [{{ name: db, type: drom.sqlite, properties: {json.dumps(database)} }}]\n"
+                f"- from:\n    uri: {source}\n    steps:\n" +
                 "".join(f"      - {step}\n" for step in ["unmarshal: { json: {} }", *steps]))
         return self.prove(self.write("routes.yaml", text), *BODY, code=1)["proofs"][0]
 
@@ -128,7 +129,8 @@ class Cures(Case):
         self.assertIn("the publisher must give each message its own id, ${header[rabbitmq.messageId]}", plain["cureNeeds"])
         item = 'simple: "${body[item]}"'
         for name, steps in {
-                "a property in an option": [f"setProperty: {{ name: item, {item} }}", insert, f'to: "{kafka}&key=${{exchangeProperty.item}}"'],
+                "a property in an option": [f"setProperty: {{ name: item, {item} }}", insert,
+                                            f'to: "{kafka}&key=${{exchangeProperty.item}}"'],
                 "a header that names the key": [f"setHeader: {{ name: CamelKafkaKey, {item} }}", insert, f"to: {kafka}"],
                 "a credential": ["setHeader: { name: Authorization, constant: Bearer a }", insert, "to: http://payments.invalid/a"],
                 "an answer that is stored": ["to: http://payments.invalid/a", insert]}.items():
@@ -136,8 +138,8 @@ class Cures(Case):
                 self.assertFalse(self.moves(self.proof(*steps)))
 
     def test_a_caller_still_learns_that_a_service_has_refused(self):
-        proof = self.proof('to: "sql:INSERT INTO orders VALUES (:#id, :#item)"', "to: http://payments.invalid/a", "setBody: { constant: ok }",
-                           source="platform-http:/orders")
+        proof = self.proof('to: "sql:INSERT INTO orders VALUES (:#id, :#item)"', "to: http://payments.invalid/a",
+                           "setBody: { constant: ok }", source="platform-http:/orders")
         self.assertTrue(proof["cure"])
         self.assertFalse(self.moves(proof))
 
@@ -153,13 +155,16 @@ class Cures(Case):
         self.assertIn("leave out table orders when sql:INSERT INTO orders VALUES (1, 2) refuses", proof["cureObjection"])
 
     def test_a_time_is_not_replaced_by_an_id(self):
-        proof = self.proof('setHeader: { name: at, simple: "${date:now:yyyyMMddHHmmssSSS}" }', 'setHeader: { name: Idempotency-Key, header: at }',
-                           'to: "sql:INSERT OR IGNORE INTO orders SELECT :#id, :#at WHERE NOT EXISTS (SELECT 1 FROM orders)"', "to: http://payments.invalid/a")
+        proof = self.proof('setHeader: { name: at, simple: "${date:now:yyyyMMddHHmmssSSS}" }',
+                           'setHeader: { name: Idempotency-Key, header: at }',
+                           'to: "sql:INSERT OR IGNORE INTO orders SELECT :#id, :#at WHERE NOT EXISTS (SELECT 1 FROM orders)"',
+                           "to: http://payments.invalid/a")
         self.assertEqual(proof["cure"], [])
 
     def test_no_step_is_enclosed_that_no_trial_has_reached(self):
         insert = 'to: "sql:INSERT INTO orders VALUES (:#id, :#item)"'
-        proof = self.proof(insert, 'filter: { simple: "${body[id]} > 100", steps: [to: "kafka:large?brokers=broker.invalid:9092"] }', insert)
+        large = 'filter: { simple: "${body[id]} > 100", steps: [to: "kafka:large?brokers=broker.invalid:9092"] }'
+        proof = self.proof(insert, large, insert)
         self.assertEqual((proof["cure"], proof["cureObjection"]), ([], "enclose the step at routes.yaml:7, which this test does not reach"))
 
 
@@ -237,8 +242,10 @@ class Reports(Case):
         out = self.drom("prove", file, code=0).stdout
         self.assertIn("warning: trip_test.yaml:13: this action writes", out)
         self.assertRegex(out, "warning: the test fails without a fault: .*compensated")
-        lost = "- from: { uri: direct:a, steps: [to: 'seda:b?waitForTaskToComplete=Never'] }\n- from: { uri: seda:b, steps: [throwException: { message: no tea }] }\n"
-        self.assertRegex(self.drom("prove", self.write("lost.yaml", lost), *BODY, code=0).stdout, "warning: the routes log an error.*no tea")
+        lost = ("- from: { uri: direct:a, steps: [to: 'seda:b?waitForTaskToComplete=Never'] }\n"
+                "- from: { uri: seda:b, steps: [throwException: { message: no tea }] }\n")
+        self.assertRegex(self.drom("prove", self.write("lost.yaml", lost), *BODY, code=0).stdout,
+                         "warning: the routes log an error.*no tea")
 
     def test_a_key_of_any_clock_is_found(self):
         route = ("- beans: [{ name: db, type: drom.sqlite, properties: { file: a.db } }]\n- from:\n    uri: direct:a\n    steps:\n"
@@ -385,7 +392,7 @@ ON_SERVER = """
 """
 
 
-RACE = """- beans: [{ name: shop, type: drom.%s, properties: { host: production.invalid, init: CREATE TABLE IF NOT EXISTS orders (id INT) } }]
+RACE = """- beans: [{ name: shop, type: drom.%s, properties: { host: prod.invalid, init: CREATE TABLE IF NOT EXISTS orders (id INT) } }]
 - from:
     uri: rabbitmq:shop?addresses=broker.invalid&queues=orders
     steps:
