@@ -154,6 +154,24 @@ class Cures(Case):
         self.assertEqual(proof["cure"], [])
         self.assertIn("leave out table orders when sql:INSERT INTO orders VALUES (1, 2) refuses", proof["cureObjection"])
 
+    def test_an_inbox_inside_another_step_gets_a_transaction_and_no_second_inbox(self):
+        text = """- beans:
+    - { name: db, type: drom.sqlite, properties: { file: shop.db, init: CREATE TABLE IF NOT EXISTS orders (id) } }
+    - { name: inbox, type: drom.sqlIdempotentRepository }
+- from:
+    uri: platform-http:/orders
+    steps:
+      - unmarshal: { json: {} }
+      - pipeline:
+          steps:
+            - idempotentConsumer:
+                simple: "${body[id]}"
+                idempotentRepository: inbox
+                steps: [to: "sql:INSERT INTO orders VALUES (:#id)"]
+"""
+        cured = self.cured(text, self.prove(self.write("routes.yaml", text), *BODY, code=1)["proofs"][0]["cure"])
+        self.assertEqual([cured.count(word) for word in ("transacted:", "idempotentConsumer:", "${body[id]}", "Key")], [1, 1, 1, 0], cured)
+
     def test_a_time_is_not_replaced_by_an_id(self):
         proof = self.proof('setHeader: { name: at, simple: "${date:now:yyyyMMddHHmmssSSS}" }',
                            'setHeader: { name: Idempotency-Key, header: at }',
