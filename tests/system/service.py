@@ -97,3 +97,9 @@ class Service:
 
 def data_folder():
     return tempfile.TemporaryDirectory(prefix="drom-system-")
+
+
+def dropping(database):
+    """The statements that drop a PostgreSQL database. FORCE does not end a session that still streams from a slot."""
+    return [f"SELECT pg_terminate_backend(active_pid, {PATIENCE_S * 1000}) FROM pg_replication_slots WHERE database = '{database}'",
+            f"DROP DATABASE {database} WITH (FORCE)"]

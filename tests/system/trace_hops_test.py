@@ -11,7 +11,7 @@ from unittest import mock
 
 from amqp_peer.case import PeerCase, main, route
 from kafka_topics import make_topic
-from service import free_port
+from service import dropping, free_port
 
 sys.path.append(str(Path(__file__).resolve().parents[2] / "src/connectors/azure_servicebus/test"))
 from servicebus_mock import ServiceBus
@@ -71,16 +71,8 @@ class Hops(PeerCase):
         def sql(text):
             subprocess.run(["psql", "-q", "-v", "ON_ERROR_STOP=1", "-d", server, "-c", text], check=True, capture_output=True)
 
-        def slots_are_dropped():
-            try:
-                sql(f"SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE database = '{self.name}'")
-            except subprocess.CalledProcessError:
-                return False  # the server has not noticed the end of its reader yet
-            return True
-
         sql(f"CREATE DATABASE {self.name}")
-        self.addCleanup(sql, f"DROP DATABASE {self.name} WITH (FORCE)")
-        self.addCleanup(lambda: self.drom.until(slots_are_dropped, "the slots are dropped"))
+        self.addCleanup(lambda: list(map(sql, dropping(self.name))))
         return bean("postgres", url=f"{server} dbname={self.name}")
 
     def test_webhook(self):

@@ -7,7 +7,7 @@ import unittest
 import uuid
 from pathlib import Path
 
-from service import PATIENCE_S, Service, data_folder
+from service import PATIENCE_S, Service, data_folder, dropping
 
 PROGRAM = ""
 
@@ -19,7 +19,7 @@ class ServerChanges(unittest.TestCase):
         self.name = "changes" + uuid.uuid4().hex[:8]
         self.port = re.search(r"port=(\d+)", os.environ["DROM_TEST_POSTGRES"])[1]
         self.sql(f"CREATE DATABASE {self.name}", database="postgres")
-        self.addCleanup(self.sql, f"DROP DATABASE {self.name} WITH (FORCE)", database="postgres")
+        self.addCleanup(self.sql, *dropping(self.name), database="postgres")
 
     def sql(self, *statements, database=None):
         return subprocess.run(["psql", "-qtAX", "-h127.0.0.1", "-p", self.port, "-Upostgres", database or self.name,
@@ -49,7 +49,6 @@ class ServerChanges(unittest.TestCase):
         self.sql("INSERT INTO outbox_x_log (payload) VALUES ('later')")
         relay.until(lambda: "got later" in relay.log() and streams(), "a new stream")
         self.assertEqual(relay.terminate(), 0)
-        relay.until(lambda: not streams(), "a slot that can be dropped")
 
     def test_a_restored_checkpoint_is_known_after_the_counter_has_passed_it(self):
         relay = self.relay("log")

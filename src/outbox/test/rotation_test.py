@@ -14,7 +14,7 @@ import urllib.parse
 import uuid
 from pathlib import Path
 
-from service import PATIENCE_S, Service, data_folder
+from service import PATIENCE_S, Service, data_folder, dropping
 
 PROGRAM = ""
 EVENTS = 100  # before the rotation, and again after it
@@ -156,7 +156,7 @@ class Postgres(Database):
         self.place = f"127.0.0.1:{self.port}/{self.name}"
         self.sql("DO $$ BEGIN CREATE ROLE with_password; EXCEPTION WHEN duplicate_object THEN END $$",
                  f"CREATE ROLE {self.name} LOGIN SUPERUSER IN ROLE with_password", f"CREATE DATABASE {self.name}", database="postgres")
-        self.addCleanup(self.sql, f"DROP DATABASE {self.name} WITH (FORCE)", database="postgres")
+        self.addCleanup(self.sql, *dropping(self.name), database="postgres")
 
     def sql(self, *statements, database=None):
         return output("psql", "-qtAX", "-h127.0.0.1", "-p", self.port, "-Upostgres", database or self.name,

@@ -13,7 +13,7 @@ from contextlib import closing
 from pathlib import Path
 
 from doctor import doctor, reading, sending
-from service import PATIENCE_S, Service, data_folder, free_port
+from service import PATIENCE_S, Service, data_folder, dropping, free_port
 
 PROGRAM = ""
 LOCAL = ("-D", "drom.http.host=127.0.0.1", "-D", "drom.http.port={{port:0}}")
@@ -225,7 +225,7 @@ class Postgres(Server, Case):
     def setUp(self):
         super().setUp()
         self.admin(f"CREATE ROLE {self.name} LOGIN", f"CREATE DATABASE {self.name}", database="postgres")
-        self.addCleanup(self.admin, f"DROP DATABASE {self.name} WITH (FORCE)", f"DROP ROLE {self.name}", database="postgres")
+        self.addCleanup(self.admin, *dropping(self.name), f"DROP ROLE {self.name}", database="postgres")
         self.admin("CREATE TABLE orders (id serial, item text)")
 
     def admin(self, *statements, database=None):

@@ -105,9 +105,10 @@ constexpr CatalogSql kPostgresCatalog = {
     .url_scheme = "postgresql",
     // libpq lets a parameter win over the path and over an earlier parameter.
     .url_database = "dbname={0}",
+    // A slot stays active for a moment after its reader has gone, and FORCE does not end that.
     .before_drop =
-        "SELECT pg_drop_replication_slot(slot_name) FROM pg_replication_slots WHERE NOT active "
-        "AND database = '{0}'",
+        "DO $$ BEGIN FOR i IN 1..100 LOOP EXIT WHEN NOT EXISTS (SELECT FROM pg_replication_slots "
+        "WHERE active AND database = '{0}'); PERFORM pg_sleep(0.1); END LOOP; END $$",
     .drop_database = "DROP DATABASE {0} WITH (FORCE)",
 };
 
