@@ -5,6 +5,7 @@
 
 #include "base/base64.hpp"
 #include "base/utf8.hpp"
+#include "outbox/operate/replay.hpp"
 
 namespace drom::admin {
 namespace {
@@ -77,6 +78,8 @@ struct Jobs::Job {
   List sample{};
   std::vector<std::string> refused{};
   std::string warning{}, error{};
+  std::vector<milliseconds> ages{};  // of the items that can have run before
+  std::optional<milliseconds> inbox_retention{};
 
   bool busy() const { return state == State::counting || state == State::running; }
   bool open() const { return busy() || state == State::planned; }
@@ -94,7 +97,15 @@ struct Jobs::Job {
   // A discard of dead items must spare one that somebody has retried since the count.
   void saw(const work::Item& item, work::Phase phase) {
     order.seen_as[item.id] = work::Order::identity_of(item);
-    if (destroys && std::ranges::count(order.seen_in, phase) == 0) order.seen_in.push_back(phase);
+    if (item.created && phase != work::Phase::scheduled)
+      ages.push_back(std::chrono::floor<milliseconds>(at - *item.created));
+    if (!destroys || std::ranges::count(order.seen_in, phase) > 0) return;
+    order.seen_in.push_back(phase);
+    // An item that fails goes round these by itself.
+    if (phase == work::Phase::running || phase == work::Phase::retrying ||
+        phase == work::Phase::due)
+      order.seen_in.insert(order.seen_in.end(),
+                           {work::Phase::due, work::Phase::running, work::Phase::retrying});
   }
   void refuse(std::string why) {
     if (refused.size() < kExamples) refused.push_back(std::move(why));
@@ -198,6 +209,8 @@ async<Result<Value>> Jobs::add(Arguments given, Signature by) {
   job->destroys = action->destroys;
   job->order.ids = distinct_ids(given);
   job->order.target = given.text("target");
+  if (given.has("inboxRetention"))
+    job->inbox_retention = milliseconds(*given.fields().find("inboxRetention")->as_int());
   if (given.has("replacement")) {
     const Result<void> edit = co_await prepare_edit(*job, given.part("replacement"));
     if (!edit) co_return edit.error();
@@ -260,9 +273,24 @@ async<Result<void>> Jobs::preview(Job& job) const {
   co_return Result<void>();
 }
 
+// An error only costs the warning.
+async<> Jobs::warn_of_repeats(Job& job) const {
+  const std::vector<milliseconds> ages = std::exchange(job.ages, {});
+  const std::string& action = job.order.action;
+  if (action != "retry" && action != "unpark" && action != "edit" && action != "replay") co_return;
+  const std::string& source = job.store.work->info().source;
+  for (sql::Database* const database : databases_of(engine_)) {
+    if (database->name() != source && !source.starts_with('@')) continue;
+    const Result<std::string> text =
+        co_await outbox::replay_warning(*database, ages, job.inbox_retention);
+    if (text) job.warning = *text;
+  }
+}
+
 async<> Jobs::plan(Shared job, std::optional<Filter> filter, bool dry_run) {
   async<Result<void>> work = filter ? collect(*job, *filter) : preview(*job);
   const Result<void> planned = co_await std::move(work);
+  co_await warn_of_repeats(*job);
   if (!planned) job->error = planned.error().message();
   if (!planned || job->cancelled) co_return end(*job, planned ? State::cancelled : State::failed);
   if (!dry_run) co_return co_await run(job);
@@ -292,7 +320,8 @@ async<> Jobs::run(Shared job) {
     job->handled += next.size();
     job->changed += changed->count;
     for (std::string& why : changed->refused) job->refuse(std::move(why));
-    if (job->warning.empty()) job->warning = changed->warning;
+    if (job->warning.find(changed->warning) == std::string::npos)
+      job->warning += (job->warning.empty() ? "" : "; ") + changed->warning;
     // Leaves the database to the routes for half of the time.
     const auto took = std::chrono::ceil<milliseconds>(engine_.clock().steady() - began);
     if (job->handled < ids.size()) co_await engine_.clock().sleep(std::min(took, kRest));

@@ -43,6 +43,7 @@ class Jobs {
   async<Result<void>> prepare_edit(Job& job, Arguments replacement) const;
   async<Result<void>> collect(Job& job, Filter filter) const;
   async<Result<void>> preview(Job& job) const;
+  async<> warn_of_repeats(Job& job) const;
   async<> plan(Shared job, std::optional<Filter> filter, bool dry_run);
   async<> run(Shared job);
   void end(Job& job, State state);

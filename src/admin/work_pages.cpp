@@ -11,6 +11,12 @@ namespace {
 
 constexpr size_t kCauseSample = 1000;
 constexpr int kPagesPerRequest = 10;
+constexpr size_t kSimilarKeysMax = 10;
+
+bool has_part(std::string_view text, std::string_view part) {
+  const auto same = [](char a, char b) { return iequals({&a, 1}, {&b, 1}); };
+  return part.empty() || !std::ranges::search(text, part, same).empty();
+}
 
 std::string short_id(const work::Info& info) { return info.kind + ":" + info.name; }
 
@@ -52,8 +58,10 @@ Filter Filter::of(const Arguments& given) {
            .type = given.text("type"),
            .phase = work::parse_phase(given.text("phase")),
            .from = given.time("from"),
-           .to = given.time("to")},
-          given.text("cause")};
+           .to = given.time("to"),
+           .search = given.text("search")},
+          given.text("cause"),
+          given.text("state")};
 }
 
 std::vector<sql::Database*> databases_of(Engine& engine) {
@@ -112,10 +120,32 @@ async<Result<Value>> WorkPages::stores(Arguments) const {
 
 async<Result<work::Page>> WorkPages::page(work::StoredWork& store, Filter filter) const {
   Result<work::Page> page = co_await store.list(filter.query);
-  if (page && !filter.cause.empty())
-    std::erase_if(page->items,
-                  [&](const work::Item& item) { return show_.cause(item) != filter.cause; });
+  if (!page) co_return page;
+  std::erase_if(page->items, [&](const work::Item& item) {
+    return (!filter.cause.empty() && show_.cause(item) != filter.cause) ||
+           (!filter.state.empty() && item.state != filter.state) ||
+           !has_part(item.key, filter.query.search);
+  });
   co_return page;
+}
+
+async<std::set<std::string>> WorkPages::keys_with(const Stores& stores, std::string part) const {
+  std::set<std::string> out;
+  for (const NamedStore& store : stores.all) {
+    for (const bool done : {false, true}) {
+      Filter filter{{.limit = work::kPageMax, .search = part}};
+      if (done) filter.query.phase = work::Phase::done;
+      for (int i = 0; i < kPagesPerRequest && out.size() < kSimilarKeysMax; ++i) {
+        const Result<work::Page> read = co_await page(*store.work, filter);
+        if (!read) break;  // the timeline has reported this store
+        for (const work::Item& item : read->items)
+          if (out.size() < kSimilarKeysMax) out.insert(item.key);
+        filter.query.after = read->next;
+        if (read->next.empty()) break;
+      }
+    }
+  }
+  co_return out;
 }
 
 async<Result<Value>> WorkPages::items(Arguments given) const {
@@ -189,13 +219,28 @@ async<Result<Value>> WorkPages::dead_letters(Arguments) const {
 }
 
 async<Result<Value>> WorkPages::timeline(Arguments given) const {
+  if (given.has("q") == given.has("search"))
+    co_return problem(400, "bad_request", "expected either the field q or search");
   Stores stores = co_await find();
   work::WorkBoard::Stores all;
   std::ranges::transform(stores.all, std::back_inserter(all), &NamedStore::work);
-  const history::Search search{given.text("q"), given.time("from"), given.time("to"),
-                               given.flag("failures")};
-  const Timeline line = co_await read_timeline(all, databases_of(engine_), search,
-                                               history::is_on(engine_), engine_.clock().wall());
+  history::Search search{given.text(given.has("q") ? "q" : "search"), given.time("from"),
+                         given.time("to"), given.flag("failures")};
+  const auto read = [&] {
+    return read_timeline(all, databases_of(engine_), search, history::is_on(engine_),
+                         engine_.clock().wall());
+  };
+  Timeline line = co_await read();
+  std::set<std::string> keys;
+  if (given.has("search") && line.stored.empty() && line.moments.empty())
+    keys = co_await keys_with(stores, search.text);
+  if (keys.size() == 1) {
+    search.text = *keys.begin();
+    line = co_await read();
+  }
+  if (keys.size() > 1) line.summary = "Several keys have this in them:";
+  for (const std::string& key : keys)
+    if (keys.size() > 1) line.summary += (key == *keys.begin() ? " " : ", ") + key;
   List stored, moments;
   for (const auto& [store, detail] : line.stored)
     stored.push_back(
@@ -203,6 +248,7 @@ async<Result<Value>> WorkPages::timeline(Arguments given) const {
   for (const history::Moment& moment : line.moments) moments.push_back(show_.moment(moment));
   stores.problems.insert(stores.problems.end(), line.notes.begin(), line.notes.end());
   co_return json({{"summary", show_.text(line.summary)},
+                  {"keys", show_.texts({keys.begin(), keys.end()})},
                   {"stored", stored},
                   {"moments", moments},
                   {"capped", line.capped},

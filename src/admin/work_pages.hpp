@@ -2,6 +2,8 @@
 // thread only.
 #pragma once
 
+#include <set>
+
 #include "admin/api_json.hpp"
 #include "admin/api_spec.hpp"
 #include "drom/sql/database.hpp"
@@ -17,6 +19,7 @@ struct Filter {
   static Filter of(const Arguments& given);
   work::Query query;
   std::string cause{};
+  std::string state{};  // the store's own word
 };
 
 std::vector<sql::Database*> databases_of(Engine& engine);
@@ -32,7 +35,7 @@ class WorkPages {
   async<Result<Value>> timeline(Arguments given) const;
 
   async<Result<NamedStore>> store(std::string id) const;
-  // One page of the store, without the items of other causes.
+  // One page of the store, without the items of other causes and states.
   async<Result<work::Page>> page(work::StoredWork& store, Filter filter) const;
 
  private:
@@ -41,6 +44,8 @@ class WorkPages {
     std::vector<std::string> problems;
   };
   async<Stores> find() const;
+  // A few stored keys that have `part` in them.
+  async<std::set<std::string>> keys_with(const Stores& stores, std::string part) const;
   async<Result<void>> add_causes(const NamedStore& store, work::Phase phase, List& groups) const;
 
   Engine& engine_;

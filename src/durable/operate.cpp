@@ -2,6 +2,7 @@
 
 #include "durable/batch_sql.hpp"
 #include "durable/stored_message.hpp"
+#include "durable/work_rows.hpp"
 #include "machines/group_ledger.hpp"
 #include "spi/shown_message.hpp"
 
@@ -26,12 +27,29 @@ sql::Command command(const sql::Database& database, const Selection& selection, 
   };
   require("name", selection.name);
   require("correlation", blob(selection.key));
-  require("{state}", selection.state);
-  require("id", selection.id);
+  require("{state}", selection.state == "scheduled" ? "waiting"
+                     : selection.state == "done"    ? "closed"
+                                                    : selection.state);
+  require("{type}", selection.type);
+  const RowAddress address(selection.id);
+  if (address.seq) where += " AND {seq} = " + std::to_string(*address.seq);
+  if (!address.seq) require("id", address.group.empty() ? selection.id : address.group);
+  if (selection.older_than)
+    where += " AND {age} > " + std::to_string(selection.older_than->count());
+  if (selection.newer_than)
+    where += " AND {age} <= " + std::to_string(selection.newer_than->count());
+  const std::string heads = sql::fill(where, {{"state", kHeadState},
+                                              {"type", "''"},
+                                              {"seq", "-1"},
+                                              {"age", "{now} - nullif(opened_at, 0)"}});
+  const std::string rows = sql::fill(where, {{"state", kRowState},
+                                             {"type", "completed_by"},
+                                             {"seq", "seq"},
+                                             {"age", "{now} - created_at"}});
   out.sql = statement(sql::Syntax::of(database.dialect()), std::move(text),
                       {{"all", kAll},
-                       {"heads", sql::fill(where, {{"state", kHeadState}})},
-                       {"rows", sql::fill(where, {{"state", kRowState}})},
+                       {"heads", heads},
+                       {"rows", rows},
                        {"head_state", kHeadState},
                        {"row_state", kRowState},
                        {"limit", std::to_string(selection.limit)}});
@@ -47,40 +65,6 @@ Value shown(std::string_view stored) {
   out.append("body", exchange->message.body);
   out.append("headers", std::move(headers));
   return out;
-}
-
-// One row at a time, in a transaction with its members. The row is checked again, because a process
-// can have changed it since it was read.
-async<Result<int64_t>> discard(sql::Database& database, const Selection& selection, bool heads) {
-  std::string from = heads ? " FROM drom_group WHERE {heads}" : " FROM drom_timer WHERE {rows}";
-  if (!heads && selection.state != "running") from += " AND owner IS NULL";
-  const std::string columns =
-      heads ? "SELECT id, name, correlation" : "SELECT id, name, correlation, seq";
-  const Result<sql::Rows> found =
-      co_await database.run(command(database, selection, columns + from));
-  if (!found) co_return found.error();
-  int64_t count = 0;
-  for (const List& row : found->rows) {
-    Selection one = selection;
-    one.id = row[0].raw();
-    one.name = row[1].raw();
-    one.key = row[2].raw();
-    const std::string text = "DELETE" + from + (heads ? "" : " AND seq = " + row[3].to_text());
-    UnitOfWork unit;
-    Exchange member;
-    member.unit = &unit;
-    Result<sql::Rows> done = co_await sql::run(member, database, command(database, one, text));
-    if (done && done->affected > 0) {
-      ++count;
-      List id{one.id};
-      done = co_await sql::execute(
-          member, database, "DELETE FROM drom_group_member WHERE group_id = $1", std::move(id));
-    }
-    if (!done) co_return done.error();
-    const Result<void> committed = co_await unit.commit();
-    if (!committed) co_return committed.error();
-  }
-  co_return count;
 }
 
 }  // namespace
@@ -116,23 +100,6 @@ async<Result<List>> messages(sql::Database& database, Selection selection) {
   List out;
   for (const List& row : rows->rows) out.push_back(shown(row[0].raw()));
   co_return out;
-}
-
-async<Result<int64_t>> repair(sql::Database& database, Selection selection, Repair action) {
-  if (action == Repair::discard) {
-    Result<int64_t> heads = co_await discard(database, selection, true);
-    if (!heads) co_return heads;
-    Result<int64_t> rows = co_await discard(database, selection, false);
-    if (rows) *rows += *heads;
-    co_return rows;
-  }
-  const std::string text =
-      action == Repair::complete
-          ? ask_completion() + " WHERE {heads} AND size > 0"
-          : "UPDATE drom_timer SET due_at = {now}, failures = 0 WHERE {rows} AND owner IS NULL AND (due_at IS NULL OR due_at > {now})";
-  const Result<sql::Rows> done = co_await database.run(command(database, selection, text));
-  if (!done) co_return done.error();
-  co_return done->affected;
 }
 
 }  // namespace drom::durable

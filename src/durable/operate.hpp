@@ -1,5 +1,5 @@
-// What an operator sees of stored groups and timers, and does to them. Safe while processes work on
-// the tables. Event loop thread.
+// What an operator sees in the tables of groups and timers. Safe while processes work on them.
+// Event loop thread.
 #pragma once
 
 #include "drom/sql/database.hpp"
@@ -16,7 +16,9 @@ std::string ask_completion();
 // Empty fields select everything.
 struct Selection {
   bool timers = false;  // the messages of durable queues instead of groups
-  std::string name, key, state, id;
+  std::string name, key, state, type;
+  std::string id;  // the column, or the id of an item (work_rows.hpp)
+  std::optional<milliseconds> older_than, newer_than;
   int64_t limit = 100;
 };
 
@@ -25,13 +27,5 @@ async<Result<sql::Rows>> summarize(sql::Database& database, Selection selection)
 async<Result<sql::Rows>> list(sql::Database& database, Selection selection);
 // Body and headers of the first `limit` messages under the id, with credentials masked.
 async<Result<List>> messages(sql::Database& database, Selection selection);
-
-enum class Repair : uint8_t {
-  complete,  // open groups; a running process does it
-  retry,     // makes dead, retrying and waiting rows due
-  discard,   // running rows only if the selection names that state
-};
-// Returns how many rows it has changed.
-async<Result<int64_t>> repair(sql::Database& database, Selection selection, Repair action);
 
 }  // namespace drom::durable

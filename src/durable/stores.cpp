@@ -15,21 +15,34 @@ using work::Phase;
 using Kind = WorkRows::Kind;
 using Stores = work::WorkBoard::Stores;
 
+// `discard` leaves running rows and closed keys alone, so that a filter cannot reach them by mistake.
 work::Info info_of(Kind kind, const std::string& name, const std::string& source) {
-  if (kind == Kind::groups) return {"group", name, source, group_actions()};
+  using enum Phase;
+  const work::Action discard_running{"discard-running", {running}, true, false};
+  if (kind == Kind::groups)
+    return {"group",
+            name,
+            source,
+            {{"retry", {scheduled, retrying, dead}},
+             {"discard", {open, scheduled, due, retrying, dead}, true},
+             {"complete", {open}},
+             {"reopen", {done}, true, false},
+             discard_running}};
   if (kind == Kind::timers)
     return {"timer",
             name,
             source,
-            {{"retry", {Phase::scheduled, Phase::retrying, Phase::dead}},
-             {"edit", {Phase::retrying, Phase::dead}},
-             {"discard", {Phase::scheduled, Phase::due, Phase::retrying, Phase::dead}, true}}};
+            {{"retry", {scheduled, retrying, dead}},
+             {"edit", {retrying, dead}},
+             {"discard", {scheduled, due, retrying, dead}, true},
+             discard_running}};
   return {"dead-letters",
           name.substr(kLetterPrefix.size()),
           source,
-          {{"retry", {Phase::dead}},
-           {"edit", {Phase::dead}},
-           {"discard", {Phase::due, Phase::retrying, Phase::dead}, true}}};
+          {{"retry", {dead}},
+           {"edit", {dead}},
+           {"discard", {due, retrying, dead}, true},
+           discard_running}};
 }
 
 class QueueWork final : public work::StoredWork {
@@ -116,7 +129,8 @@ class QueueWork final : public work::StoredWork {
     std::erase_if(rows, [&](const Row& row) {
       missing.erase(row.item.id);
       std::string refusal = refusal_of(info_, order, row.item);
-      if (rows_.kind() == Kind::letters && row.item.type.empty() && order.action != "discard")
+      if (rows_.kind() == Kind::letters && row.item.type.empty() &&
+          !order.action.starts_with("discard"))
         refusal = "cannot " + order.action + " " + row.item.id +
                   ": no route has received it in this form";
       if (!refusal.empty()) out.refused.push_back(refusal);
@@ -143,13 +157,14 @@ class QueueWork final : public work::StoredWork {
   void change(const std::string& action, const std::vector<Row>& rows, Trip& trip) const {
     List seqs, keys, groups;
     for (const Row& row : rows) {
-      if (row.item.phase == Phase::open) keys.push_back(blob(row.item.key));
-      if (row.item.phase != Phase::open) seqs.emplace_back(seq_of(row));
-      if (rows_.kind() == Kind::groups) groups.emplace_back(row.id);
+      const bool is_head = row.item.phase == Phase::open || row.item.phase == Phase::done;
+      if (is_head) keys.push_back(blob(row.item.key));
+      if (!is_head) seqs.emplace_back(seq_of(row));
+      if (rows_.kind() == Kind::groups && action != "reopen") groups.emplace_back(row.id);
     }
     const char* const heads = " WHERE name = $1 AND correlation IN (";
     if (action == "complete") return trip.add({ask_completion() + heads}, {rows_.name()}, keys);
-    if (action == "discard") {
+    if (action.starts_with("discard") || action == "reopen") {
       trip.add({syntax_.delete_by_key("drom_group") + heads}, {rows_.name()}, keys);
       trip.add({syntax_.delete_by_key("drom_timer") + " WHERE seq IN ("}, {}, seqs);
       trip.add({syntax_.delete_by_key("drom_group_member") + " WHERE group_id IN ("}, {}, groups);

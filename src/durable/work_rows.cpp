@@ -38,7 +38,14 @@ WorkRows::Row head_row(const List& columns) {
   head.opened_at = integer(columns[3]);
   head.idle_at = integer(columns[4]);
   head.wake_at = integer(columns[5]);
-  return {open_group_item(head), head.id, head.size};
+  work::Item item = open_group_item(head);
+  if (head.size == 0)
+    item = {.id = item.id,
+            .key = head.key,
+            .state = "closed",
+            .phase = Phase::done,
+            .event_id = head.id};
+  return {std::move(item), head.id, head.size};
 }
 
 // The part of the index on due_at that has a phase.
@@ -175,8 +182,7 @@ async<Result<std::vector<WorkRows::Row>>> WorkRows::read(std::vector<std::string
   Trip trip(syntax_.dialect);
   List blobs;
   for (const std::string& key : keys) blobs.push_back(blob(key));
-  trip.add({kHeadColumns + syntax_.by_key("drom_group") +
-                " WHERE name = $1 AND size > 0 AND correlation IN (",
+  trip.add({kHeadColumns + syntax_.by_key("drom_group") + " WHERE name = $1 AND correlation IN (",
             "?", ") ORDER BY correlation" + lock},
            {name_}, std::move(blobs));
   // As an expression, the name leaves the choice to the primary key.
@@ -273,7 +279,7 @@ std::string WorkRows::filter(Select& select, const work::Query& query) const {
 }
 
 async<Result<char>> WorkRows::first_section(const work::Query& query) {
-  if (query.phase == Phase::open) co_return kOpenGroups;
+  if (query.phase == Phase::open || query.phase == Phase::done) co_return kOpenGroups;
   if (query.phase == Phase::dead) co_return kDeadRows;
   Select select(database_);
   const std::string text = "SELECT 1 FROM " + select.by_index("drom_timer", "due") +
@@ -329,8 +335,9 @@ async<Result<void>> WorkRows::add_rows(const work::Query& query, Cursor after, w
 async<Result<void>> WorkRows::add_open_groups(const work::Query& query, Cursor after,
                                               work::Page& page) {
   Select select(database_);
-  std::string text = kHeadColumns + select.by_index("drom_group", "") +
-                     " WHERE size > 0 AND name = " + select.bind(name_);
+  std::string text = kHeadColumns + select.by_index("drom_group", "") + " WHERE size " +
+                     (query.phase == Phase::done ? "=" : ">") +
+                     " 0 AND name = " + select.bind(name_);
   text += " AND correlation > " + select.bind(blob(after.key));
   if (!query.key.empty()) text += " AND correlation = " + select.bind(blob(query.key));
   // No index has the id, so only a text of its length is compared with all groups.
@@ -341,7 +348,7 @@ async<Result<void>> WorkRows::add_open_groups(const work::Query& query, Cursor a
       text += " OR id = " + select.bind(query.text);
     text += ")";
   }
-  text += select.and_within(query, "opened_at");
+  text += select.and_within(query, "nullif(opened_at, 0)");
   const size_t room = page_size(query) - page.items.size();
   text += " ORDER BY correlation" + syntax_.limit(select.bind(static_cast<int64_t>(room) + 1));
   const Result<std::vector<List>> rows = co_await select.rows(text);
@@ -358,7 +365,7 @@ async<Result<work::Page>> WorkRows::list(work::Query query) {
   Result<Cursor> after = Cursor::read(query.after, "sdlg");
   if (!after) co_return after.error();
   work::Page out;
-  if (query.phase == Phase::parked || query.phase == Phase::done) co_return out;
+  if (query.phase == Phase::parked) co_return out;
   if (after->order == 0) {
     Result<std::vector<Row>> named = std::vector<Row>();
     if (!query.text.empty())
@@ -376,8 +383,9 @@ async<Result<work::Page>> WorkRows::list(work::Query query) {
     if (!out.next.empty() || query.phase) co_return out;
     *after = Cursor{after->order == kDeadRows ? kLiveRows : kOpenGroups};
   }
+  const Phase phase = query.phase.value_or(Phase::open);
   if (kind_ != Kind::groups || !query.type.empty() ||
-      query.phase.value_or(Phase::open) != Phase::open)
+      (phase != Phase::open && phase != Phase::done))
     co_return out;
   const Result<void> added = co_await add_open_groups(query, *after, out);
   if (!added) co_return added.error();

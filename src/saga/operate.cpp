@@ -4,6 +4,7 @@
 #include "saga/node.hpp"
 #include "saga/path.hpp"
 #include "saga/signals.hpp"
+#include "saga/work_view.hpp"
 #include "sql/storable_error.hpp"
 
 namespace drom::saga {
@@ -86,19 +87,28 @@ async<Result<sql::Rows>> count(Store& store) {
 
 async<Result<sql::Rows>> list(Store& store, Filter filter) {
   // replace() finds a text in all dialects, and no character of it is a wildcard.
+  static const std::string kSelect =
+      "SELECT id, name, correlation, status, step, created_at, last_error FROM drom_saga "
+      "WHERE name = coalesce($1{text}, name) AND (status = $2{text} OR ($2{text} IS NULL AND "
+      "(ended_at IS NULL OR $13{text} IS NOT NULL OR $16{text} IS NOT NULL))) "
+      "AND ($4{text} IS NULL OR step = $4{text} OR substr(step, 1, length($5{text})) = $5{text} "
+      "OR step LIKE $8{text} OR step LIKE $9{text} OR step LIKE $10{text}) "
+      "AND ($6{text} IS NULL OR replace(last_error, $6{text}, '') <> last_error) "
+      "AND ($7{bigint} IS NULL OR created_at < {now} - $7{bigint}) "
+      "AND ($11{bigint} IS NULL OR created_at >= {now} - $11{bigint}) "
+      "AND ($12{text} IS NULL OR correlation = $12{text}) "
+      "AND ($13{text} IS NULL OR id = $13{text} OR (name = $14{text} AND correlation = $15{text})) "
+      "AND ($16{text} IS NULL OR status = $16{text} OR " +
+      std::string(kPhaseOfRow) + " = $16{text}) ORDER BY created_at, id {LIMIT $3{bigint}}";
+  const size_t slash = filter.id.find('/');
   return select(
-      store,
-      store.command(
-          "SELECT id, name, correlation, status, step, created_at, last_error FROM drom_saga "
-          "WHERE name = coalesce($1{text}, name) AND (status = $2{text} OR ($2{text} IS NULL AND ended_at IS NULL)) "
-          "AND ($4{text} IS NULL OR step = $4{text} OR substr(step, 1, length($5{text})) = $5{text} "
-          "OR step LIKE $8{text} OR step LIKE $9{text} OR step LIKE $10{text}) "
-          "AND ($6{text} IS NULL OR replace(last_error, $6{text}, '') <> last_error) "
-          "AND ($7{bigint} IS NULL OR created_at < {now} - $7{bigint}) "
-          "ORDER BY created_at, id {LIMIT $3{bigint}}",
-          {or_null(filter.name), or_null(filter.status), filter.limit, or_null(filter.step),
-           filter.step + "[", or_null(filter.error), or_null(filter.older_than),
-           filter.step + ", %", "%, " + filter.step + ", %", "%, " + filter.step}));
+      store, store.command(
+                 kSelect.c_str(),
+                 {or_null(filter.name), or_null(filter.status), filter.limit, or_null(filter.step),
+                  filter.step + "[", or_null(filter.error), or_null(filter.older_than),
+                  filter.step + ", %", "%, " + filter.step + ", %", "%, " + filter.step,
+                  or_null(filter.newer_than), or_null(filter.key), or_null(filter.id),
+                  filter.id.substr(0, slash), filter.id.substr(slash + 1), or_null(filter.phase)}));
 }
 
 async<Result<Value>> show(Store& store, std::string which) {
@@ -197,20 +207,6 @@ async<Result<void>> send_signal(Store& store, UnitOfWork& unit, const Record& re
   if (!lowest) co_return lowest.error();
   const int64_t seq = std::min(durable::integer(lowest->rows.at(0).at(0)), kBelowVersions) - 1;
   co_return co_await remember(store, unit, record.id, seq, "signal " + event, note);
-}
-
-async<Result<Status>> repair(Store& store, std::string which, std::string verb, std::string note) {
-  const Result<Object> head = co_await head_of(store, which);
-  if (!head) co_return head.error();
-  UnitOfWork unit;
-  Result<Record> record = co_await lock_for_repair(store, unit, head->find("id")->to_text(), verb);
-  if (!record) co_return record.error();
-  Result<void> done = decide_repair(*record, verb, note);
-  if (done) done = co_await save_repair(store, unit, *record, verb, note);
-  if (done) done = co_await unit.commit();
-  if (!done) co_return done.error();
-  durable::announce(store.database(), resource_of(record->address.service));
-  co_return record->state.status;
 }
 
 }  // namespace drom::saga

@@ -7,20 +7,19 @@
 namespace drom::saga {
 
 struct Filter {
-  std::string name, status;  // empty: any name, any open status
-  std::string step, error;   // empty: any; a step without its items, and a part of last_error
-  std::optional<milliseconds> older_than;
-  int limit = 100;
+  std::string name, status;    // empty: any name, any open status
+  std::string step, error;     // empty: any; a step without its items, and a part of last_error
+  std::string id, key, phase;  // empty: any; `id` can be NAME/CORRELATION
+  std::optional<milliseconds> older_than, newer_than;
+  int64_t limit = 100;
 };
 
 async<Result<sql::Rows>> count(Store& store);
 async<Result<sql::Rows>> list(Store& store, Filter filter);
 async<Result<Value>> show(Store& store, std::string which);
-// `verb` is retry, compensate or abandon. It goes into the history with `note`.
-async<Result<Status>> repair(Store& store, std::string which, std::string verb, std::string note);
 
-// The three parts of repair(), for several sagas in one unit. They also take the verbs edit, which
-// retries, and discard, which abandons.
+// The three parts of a repair, for several sagas in one unit. `verb` is retry, compensate, abandon,
+// edit, which retries, or discard, which abandons. It goes into the history with `note`.
 async<Result<Record>> lock_for_repair(Store& store, UnitOfWork& unit, std::string id,
                                       std::string verb);
 // Fails with `rejected` if the status does not allow the verb.

@@ -35,6 +35,9 @@ std::string selected(Select& select, const std::string& service, const work::Que
   std::string out = in_phase(select, service, query.phase);
   // As an expression, the name does not lead the planner to the index of all sagas.
   if (!query.type.empty()) out += " AND coalesce(name, '') = " + select.bind(query.type);
+  if (!query.search.empty())
+    out += " AND replace(lower(correlation), lower(" + select.bind(query.search) +
+           "), '') <> lower(correlation)";
   if (query.phase == Phase::done && query.from)
     out += " AND ended_at >= " + select.bind(durable::column_of(*query.from));
   return out + select.and_within(query, "created_at");
@@ -128,7 +131,7 @@ async<Result<IdPage>> page_of_ids(sql::Database& database, std::string service, 
   if (!after) co_return after.error();
   IdPage out;
   if (query.phase == Phase::scheduled || query.phase == Phase::dead ||
-      !durable::is_storable_text(query.type + after->key))
+      !durable::is_storable_text(query.type + query.search + after->key))
     co_return out;
   if (after->order == 0) {
     const Result<char> order = co_await choose_order(database, service, query);

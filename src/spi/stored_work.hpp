@@ -90,6 +90,8 @@ struct Query {
   std::optional<WallTime> to{};  // from <= created < to
   std::string after{};           // Page::next
   size_t limit = 100;
+  // A part of the key, in any case. It only saves reading, so the caller checks each item.
+  std::string search{};
 };
 
 // Oldest first. One call reads a bounded number of rows, so a page can be short and still have a `next`.

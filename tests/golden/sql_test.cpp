@@ -220,12 +220,12 @@ class GoldenSql : public ::testing::TestWithParam<Dialect> {
     Selection selection;
     selection.ids = {1};
     run(show(db, shape, selection));
-    selection.ids = {1, 2};
     for (const Action action :
          {Action::retry, Action::discard, Action::park, Action::unpark, Action::revive})
-      run(change(db, harness.clock(), shape, action, selection));
-    for (const char* state : {"sent", "dead"})
-      run(purge(db, harness.clock(), shape, state, milliseconds(5)));
+      for (const std::string& text : statements_for(Syntax::of(db.dialect()), shape, action))
+        db.record(text);
+    run(revive_dead(db, harness.clock(), shape));
+    run(purge_sent(db, harness.clock(), shape, milliseconds(5)));
   }
 
   void table(const std::string& format, const TableShape& configured) {

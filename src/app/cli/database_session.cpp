@@ -5,7 +5,6 @@
 #include <filesystem>
 
 #include "observe/spd_log.hpp"
-#include "outbox/operate/replay.hpp"
 #include "outbox/relay/lock_watch.hpp"
 #include "rt/task_group.hpp"
 
@@ -78,16 +77,6 @@ std::unique_ptr<DatabaseSession> DatabaseSession::open(const std::string& url, b
   if (started) return session;
   exit_code = complain(started.error());
   return nullptr;
-}
-
-bool DatabaseSession::warn_of_replay(std::vector<milliseconds> ages,
-                                     std::optional<milliseconds> retention) {
-  const Result<std::string> text =
-      run(outbox::replay_warning(database(), std::move(ages), retention));
-  if (!text || text->empty()) return false;
-  std::fflush(stdout);
-  std::fprintf(stderr, "warning: %s\n", escape_controls(*text).c_str());
-  return true;
 }
 
 }  // namespace drom::cli

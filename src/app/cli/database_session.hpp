@@ -28,9 +28,7 @@ class DatabaseSession {
     app_.engine().run_now(watched(store(std::move(work), out)));
     return out;
   }
-  // Warns on stderr of replayed work that is older than an inbox remembers. True if it has.
-  bool warn_of_replay(std::vector<milliseconds> ages, std::optional<milliseconds> retention = {});
-  void sleep(milliseconds duration) { app_.engine().run_now(clock().sleep(duration)); }
+  Engine& engine() { return app_.engine(); }
   sql::Database& database() { return *app_.registry().find<sql::Database>("db"); }
   Clock& clock() { return app_.engine().clock(); }
   WallTime now() { return clock().wall(); }

@@ -39,7 +39,9 @@ void add_doctor(CLI::App& app, int& exit_code) {
   auto options = std::make_shared<DoctorOptions>();
   options->files.log_level = "off";
   add_file_options(*verb, options->files, false);
-  verb->add_option("--timeout", options->timeout_s, "Seconds for each check")
+  verb->add_option("--timeout", options->timeout_s, "Seconds for each check, or a time like 4s")
+      ->transform(
+          CLI::AsNumberWithUnit(std::map<std::string, int>{{"s", 1}, {"m", 60}}).description(""))
       ->check(CLI::Range(1, 3600))
       ->capture_default_str();
   verb->footer(

@@ -1,58 +1,46 @@
-#include "app/cli/groups.hpp"
-
-#include <unistd.h>
-
-#include <CLI/CLI.hpp>
-#include <cstdio>
-
-#include "app/cli/database_session.hpp"
+// `drom groups` and `drom timers`.
+#include "app/cli/operate/stores.hpp"
 #include "app/cli/outbox_print.hpp"
+#include "app/cli/own_tables.hpp"
 #include "durable/batch_sql.hpp"
 #include "durable/operate.hpp"
+#include "durable/stores.hpp"
 
 namespace drom::cli {
 namespace {
 
-using durable::Repair;
+constexpr OwnTables kGroupTables{
+    "drom_timer", "the tables of groups and timers are there\n",
+    [](const sql::Syntax& syntax) { return durable::ddl(syntax, durable::group_tables()); },
+    [](sql::Database& database, bool create) { return durable::prepare_groups(database, create); }};
 
-struct Call {
-  std::string url, dialect = "sqlite";
-  durable::Selection selection;
-  bool json = false, apply = false, all = false, yes = false;
-
-  std::string noun() const { return selection.timers ? "timer" : "group"; }
-};
-
-int wrong_usage(const std::string& what, const std::string& hint) {
-  complain(Error(ErrorKind::config, what, hint));
-  return kUsage;
+std::string noun_of(const operate::Options& given) {
+  return given.scope == operate::Scope::timers ? "timer" : "group";
 }
 
-int init_tables(const Call& call) {
-  if (call.apply) {
-    int code = kOk;
-    const auto session = DatabaseSession::open(call.url, true, code);
-    if (!session) return code;
-    const Result<void> made = session->run(durable::prepare_groups(session->database(), true));
-    if (!made) return complain(made.error());
-    std::puts("the tables of groups and timers are there");
-    return kOk;
-  }
-  const sql::Syntax& syntax =
-      sql::Syntax::of(sql::dialect_of_place(call.url.empty() ? call.dialect + "://" : call.url));
-  std::fputs(durable::ddl(syntax, durable::group_tables()).c_str(), stdout);
-  return kOk;
+durable::Selection rows_of(const operate::Options& given, const Object& times, WallTime now) {
+  const bool timers = given.scope == operate::Scope::timers;
+  const bool is_bare = timers && !given.name.empty() && !given.name.starts_with("seda:");
+  return {.timers = timers,
+          .name = (is_bare ? "seda:" : "") + given.name,
+          .key = given.key,
+          .state = given.state,
+          .type = given.type,
+          .id = given.texts.empty() ? "" : given.texts.front(),
+          .older_than = operate::age_of(times, "to", now),
+          .newer_than = operate::age_of(times, "from", now),
+          .limit = given.limit};
 }
 
 // Columns that end in _ms are durations.
-int print(const Result<sql::Rows>& rows, const Call& call) {
+int print(const Result<sql::Rows>& rows, const operate::Options& given) {
   if (!rows) return complain(rows.error());
   std::vector<std::vector<std::string>> table(1);
   for (const std::string& column : rows->columns)
     table[0].push_back(column.substr(0, column.rfind("_ms")));
   for (size_t i = 0; i < rows->rows.size(); ++i) {
     const Object row = rows->object(i);
-    if (call.json) print_json(row);
+    if (given.json) print_json(row);
     std::vector<std::string>& line = table.emplace_back();
     for (const auto& [column, value] : row) {
       const std::optional<int64_t> ms = column.ends_with("_ms") ? value.to_int() : std::nullopt;
@@ -60,149 +48,80 @@ int print(const Result<sql::Rows>& rows, const Call& call) {
                         : cell(row, column.c_str(), 160));
     }
   }
-  if (rows->rows.empty()) table[0].assign(1, "no " + call.noun() + "s");
-  if (!call.json) print_table(table);
+  if (rows->rows.empty()) table[0].assign(1, "no " + noun_of(given) + "s");
+  if (!given.json) print_table(table);
   return kOk;
 }
 
-int count_groups(DatabaseSession& session, const Call& call) {
-  return print(session.run(durable::summarize(session.database(), call.selection)), call);
+int count_groups(DatabaseSession& session, const operate::Options& given, const Object& times) {
+  const durable::Selection which = rows_of(given, times, session.now());
+  return print(session.run(durable::summarize(session.database(), which)), given);
 }
 
-int list_groups(DatabaseSession& session, const Call& call) {
-  const Result<sql::Rows> rows = session.run(durable::list(session.database(), call.selection));
-  if (rows) note_limit(rows->rows.size(), call.selection.limit);
-  return print(rows, call);
+int list_groups(DatabaseSession& session, const operate::Options& given, const Object& times) {
+  const durable::Selection which = rows_of(given, times, session.now());
+  const Result<sql::Rows> rows = session.run(durable::list(session.database(), which));
+  if (rows) note_limit(rows->rows.size(), which.limit);
+  return print(rows, given);
 }
 
-int none_matches(const Call& call) {
-  return complain(Error(ErrorKind::data,
-                        "no " + call.noun() + " matches in a state that allows this",
-                        "`drom " + call.noun() + "s list` shows ids, keys and states"));
-}
-
-int show_groups(DatabaseSession& session, const Call& call) {
-  const Result<sql::Rows> rows = session.run(durable::list(session.database(), call.selection));
+int show_groups(DatabaseSession& session, const operate::Options& given, const Object& times) {
+  const durable::Selection which = rows_of(given, times, session.now());
+  const Result<sql::Rows> rows = session.run(durable::list(session.database(), which));
   if (!rows) return complain(rows.error());
   for (size_t i = 0; i < rows->rows.size(); ++i) {
     Object row = rows->object(i);
-    durable::Selection one = call.selection;
+    durable::Selection one = which;
     one.id = row.find("id")->raw();
     Result<List> messages = session.run(durable::messages(session.database(), one));
     if (!messages) return complain(messages.error());
     row.append("messages", std::move(*messages));
     print_json(std::move(row));
   }
-  return rows->rows.empty() ? none_matches(call) : kOk;
-}
-
-// The ages of the selected ones that have run before. An error only costs the warning.
-std::vector<milliseconds> ages_of_failed(DatabaseSession& session, durable::Selection which) {
-  std::vector<milliseconds> out;
-  which.limit = INT32_MAX;
-  const Result<sql::Rows> rows = session.run(durable::list(session.database(), which));
-  for (size_t i = 0; rows && i < rows->rows.size(); ++i) {
-    const Object row = rows->object(i);
-    const std::string state = row.find("state")->to_text();
-    if (state == "dead" || state == "retrying")
-      out.emplace_back(row.find("age_ms")->to_int().value_or(0));
-  }
-  return out;
-}
-
-template <Repair action>
-int repair(DatabaseSession& session, const Call& call) {
-  const durable::Selection& which = call.selection;
-  if (!call.all && which.id.empty() && which.key.empty() && which.state.empty())
-    return wrong_usage("nothing is selected", "give an id, --key, --state or --all");
-  if (action == Repair::discard && !call.yes && ::isatty(STDIN_FILENO) != 0)
-    return wrong_usage("this deletes messages for good", "add --yes when that is meant");
-  std::vector<milliseconds> ages;
-  if (action == Repair::retry) ages = ages_of_failed(session, which);
-  const Result<int64_t> count = session.run(durable::repair(session.database(), which, action));
-  if (!count) return complain(count.error());
-  if (*count == 0) return none_matches(call);
-  const char* const done = action == Repair::discard ? "deleted"
-                           : action == Repair::retry ? "made due"
-                                                     : "marked for completion";
-  const std::string number = std::to_string(*count);
-  std::puts((call.json ? "{\"changed\":" + number + "}"
-                       : number + " " + call.noun() + (*count == 1 ? " " : "s ") + done)
-                .c_str());
-  session.warn_of_replay(std::move(ages));
-  return kOk;
-}
-
-using GroupWork = int (*)(DatabaseSession&, const Call&);
-
-int with_tables(Call call, GroupWork work) {
-  std::string& name = call.selection.name;
-  if (call.selection.timers && !name.empty() && !name.starts_with("seda:")) name = "seda:" + name;
-  int code = kOk;
-  const auto session = DatabaseSession::open(call.url, false, code);
-  if (!session) return code;
-  const Result<void> there = session->run(durable::prepare_groups(session->database(), false));
-  session->about("drom_timer");
-  return there ? work(*session, call) : complain(there.error());
+  if (!rows->rows.empty()) return kOk;
+  return complain(Error(ErrorKind::data, "no " + noun_of(given) + " matches",
+                        "`drom " + noun_of(given) + "s list` shows ids, keys and states"));
 }
 
 void add_verbs(CLI::App& parent, bool timers, int& exit_code) {
-  const auto call = std::make_shared<Call>();
-  durable::Selection& which = call->selection;
-  which.timers = timers;
-  const char* const url = "The database: an SQLite file, postgresql://... or mysql://...";
-  std::string examples = "Examples:";
-  const auto verb = [&](const std::string& name, const char* doc, const std::string& arguments) {
-    const std::string line =
-        "\n  drom " + parent.get_name() + " " + name + " --url shop.db" + arguments;
-    examples += line;
-    return parent.add_subcommand(name, doc)->footer("Examples:" + line);
-  };
-  CLI::App* const first = verb("init", "Prints the SQL of the tables, or creates them", " --apply");
-  first->add_flag("--apply", call->apply, "Create them")
-      ->needs(first->add_option("--url", call->url, url));
-  first->add_option("--dialect", call->dialect, "Which SQL to print without --url")
-      ->check(CLI::IsMember({"sqlite", "postgres", "mysql"}))
-      ->capture_default_str();
-  first->callback([call, &exit_code] { exit_code = init_tables(*call); });
-
-  const auto add = [&](const char* name, const char* doc, const char* arguments, GroupWork work) {
-    CLI::App* const one = verb(name, doc, arguments);
-    // An unset shell variable must not widen the selection.
-    const auto filled = [](const std::string& text) {
-      return std::string(text.empty() ? "is empty" : "");
-    };
-    one->add_option("--url", call->url, url)->required();
-    one->add_option("id", which.id, "Only this one")->check(filled);
-    one->add_option("--name", which.name, timers ? "Only of this queue" : "Only of this repository")
-        ->check(filled);
-    one->add_option("--key", which.key, "Only with this key")->check(filled);
-    one->add_option("--state", which.state, "Only in this state")
-        ->check(CLI::IsMember({"open", "closed", "waiting", "due", "running", "retrying", "dead"}));
-    one->add_flag("--json", call->json, "One JSON object per line");
-    if (work == list_groups || work == show_groups) {
-      one->add_option("--limit", which.limit, "At most this many")
-          ->check(CLI::Range(1, 1000000))
-          ->capture_default_str();
-    } else if (work != count_groups) {
-      one->add_flag("--all", call->all, "Without an id, key or state");
+  const std::string start = "Examples:\n  drom " + parent.get_name() + " ";
+  add_table_init(parent, kGroupTables, exit_code);
+  const auto add = [&](const std::string& name, const char* doc, const char* example,
+                       operate::Command command, TableView work) {
+    operate::Verb verb(parent, name, doc, start + name + example + operate::kWhom);
+    verb.options->scope = timers ? operate::Scope::timers : operate::Scope::groups;
+    verb.options->where.stores = durable::add_stores_of;
+    verb.value("--name", verb.options->name, "NAME",
+               timers ? "Only of this queue" : "Only of this repository");
+    if (work) {
+      verb.ids()->expected(1)->allow_extra_args(false);
+      verb.filters();
+      verb.state();
+    } else {
+      verb.selection("All that it applies to");
+      verb.changes();
     }
-    one->callback([call, work, &exit_code] { exit_code = with_tables(*call, work); });
-    return one;
+    verb.asks(std::move(command), exit_code, ask_tables(kGroupTables, work));
+    return verb;
   };
-  add("status", "Counts them by name and state", "", count_groups);
-  add("list", "Lists them, oldest first", " --state dead", list_groups);
-  add("show", "Shows them with their messages, as JSON", " --key 42", show_groups);
+  add("status", "Counts them by name and state", " --url shop.db", operate::show_counts,
+      count_groups);
+  add("list", "Lists them, oldest first", " --state dead", operate::list_dead, list_groups)
+      .limit(100);
+  add("show", "Shows them with their messages", " --key 42", operate::show_dead, show_groups)
+      .limit(100);
   if (!timers)
     add("complete", "Lets a running process complete open groups", " --key 42",
-        repair<Repair::complete>);
-  add("retry", "Makes dead, retrying or waiting ones due now", " --state dead",
-      repair<Repair::retry>);
-  add(timers ? "cancel" : "discard", "Deletes them; running ones only with --state running",
-      " --key 42 --yes", repair<Repair::discard>)
-      ->add_flag("--yes", call->yes, "Do not ask, although this is a terminal");
+        operate::repairs("complete", "marked for completion"), nullptr);
+  add("retry", "Makes dead, retrying or scheduled ones due now", " --state dead",
+      operate::repairs("retry", "made due"), nullptr);
+  const operate::Verb discard =
+      add(timers ? "cancel" : "discard", "Deletes them; running ones only with --state running",
+          " --key 42 --yes", operate::repairs("discard", "deleted"), nullptr);
+  discard.yes();
   parent.require_subcommand(1)->footer(
-      examples + "\n\nExit codes: 0, 1 an error or no match, 64 wrong call, 66 no such file.");
+      start +
+      "list --state dead --url shop.db\n\nExit codes: 0, 1 an error or no match, 64 wrong call, 66 no such file.");
 }
 
 }  // namespace

@@ -89,16 +89,13 @@ std::unique_ptr<App> app_of_database(const std::string& url, const FileOptions& 
   auto app = std::make_unique<App>(std::move(options));
   exit_code = build_with_database(*app, url, false);
   if (exit_code != kOk) return nullptr;
-  Engine& engine = app->engine();
-  for (const auto add : {outbox::add_stores_of, saga::add_stores_of, durable::add_stores_of})
-    add(engine.context(), *admin::databases_of(engine).front(), engine.clock());
   return app;
 }
 
 }  // namespace
 
 std::unique_ptr<OfflineEngine> OfflineEngine::open(const std::string& url, const FileOptions& files,
-                                                   int& exit_code) {
+                                                   int& exit_code, const AddStores& only) {
   EngineOptions options;
   options.will_start = false;
   options.log =
@@ -107,8 +104,13 @@ std::unique_ptr<OfflineEngine> OfflineEngine::open(const std::string& url, const
                                          : app_of_database(url, files, options, exit_code);
   if (!app) return nullptr;
   auto out = std::make_unique<OfflineEngine>(std::move(app));
+  Engine& engine = out->engine();
+  std::vector<AddStores> adders{outbox::add_stores_of, saga::add_stores_of, durable::add_stores_of};
+  if (only) adders = {only};
+  for (const AddStores& add : adders)
+    if (!url.empty()) add(engine.context(), *admin::databases_of(engine).front(), engine.clock());
   Result<void> opened;
-  out->engine().run_now(open_databases(out->engine(), opened));
+  engine.run_now(open_databases(engine, opened));
   if (opened) return out;
   exit_code = complain(opened.error());
   return nullptr;

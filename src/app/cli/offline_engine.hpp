@@ -3,15 +3,19 @@
 #pragma once
 
 #include "app/cli/common.hpp"
+#include "drom/sql/database.hpp"
 
 namespace drom::cli {
 
+// Puts stores of a database on the WorkBoard.
+using AddStores = std::function<void(Lifetime& engine, sql::Database& database, Clock& clock)>;
+
 class OfflineEngine {
  public:
-  // With a `url`: all that this database holds. Else what the route files store. Null: the error
-  // has been printed.
+  // With a `url`: all that this database holds, or `only` some. Else what the route files store.
+  // Null: the error has been printed.
   static std::unique_ptr<OfflineEngine> open(const std::string& url, const FileOptions& files,
-                                             int& exit_code);
+                                             int& exit_code, const AddStores& only = nullptr);
   explicit OfflineEngine(std::unique_ptr<App> app) : app_(std::move(app)) {}
   OfflineEngine(const OfflineEngine&) = delete;
   OfflineEngine& operator=(const OfflineEngine&) = delete;

@@ -1,182 +1,171 @@
-#include <CLI/CLI.hpp>
-
+// The command line of `drom outbox`.
+#include "app/cli/operate/verb.hpp"
+#include "app/cli/operate/words.hpp"
 #include "app/cli/outbox_work.hpp"
+#include "engine/uri.hpp"
+#include "outbox/operate/stores.hpp"
 
 namespace drom::cli {
 namespace {
 
-// Builds the command line.
-class Verbs {
- public:
-  Verbs(CLI::App& parent, int& exit_code) : parent_(parent), exit_code_(exit_code) {}
+using operate::Command;
 
-  CLI::App* add(const char* name, const char* doc, Work work, const char* examples) {
-    CLI::App* verb = parent_.add_subcommand(name, doc);
-    auto* url = verb->add_option("--url", options_->place.url,
-                                 "The database: an SQLite file, postgresql://... or mysql://...");
-    auto* which = verb->add_option_group("which", "Which outbox");
-    which->add_option("--name", options_->place.name,
-                      "The name in outbox:NAME (table outbox_NAME)");
-    which->add_option("--table", options_->place.table, "The table, when the route sets `table`");
-    auto* uri = which->add_option("--uri", options_->place.uri,
-                                  "The URI of the route, when it sets `format` and columns");
-    which->require_option(1);
-    verb->add_option("--subscriber", options_->place.subscriber,
-                     "The events of this subscriber; not with --uri")
-        ->excludes(uri);
-    verb->footer(examples);
-    if (!work) return verb;
-    url->required();
-    auto options = options_;
-    int& exit_code = exit_code_;
-    verb->callback([options, work, &exit_code] { exit_code = with_session(*options, work); });
-    return verb;
-  }
-  void selection(CLI::App* verb) {
-    verb->add_option("ids", options_->ids, "Row ids, or event ids as in the log")->type_name("ID");
-    verb->add_option("--key", options_->key, "Rows of this key");
-    verb->add_option("--type", options_->type, "Rows of this type");
-    state(verb);
-    older(verb, "Rows written longer ago than this (30s, 12h, 7d), or before this moment");
-  }
-  void state(CLI::App* verb) {
-    verb->add_option("--state", options_->state, "Rows in this state")
-        ->type_name("due|waiting|sent|dead|parked");
-  }
-  void older(CLI::App* verb, const char* doc) {
-    verb->add_option("--older-than", options_->older_than, doc)->type_name("DURATION");
-  }
-  void inbox(CLI::App* verb) {
-    verb->add_option("--inbox-retention", options_->inbox_retention,
-                     "How long the inboxes of receivers remember an event (0: for ever); older "
-                     "rows are warned of. By default as the inboxes in this database do, else 30d")
-        ->type_name("DURATION");
-  }
-  void reason(CLI::App* verb) {
-    verb->add_option("--reason", options_->reason, "Kept in drom_actions, with your user name");
-  }
-  void json(CLI::App* verb, const char* doc) { verb->add_flag("--json", options_->json, doc); }
-  void yes(CLI::App* verb) {
-    verb->add_flag("--yes", options_->yes, "Do not ask, although this is a terminal");
-  }
-  std::shared_ptr<OutboxOptions> options() { return options_; }
+constexpr std::string_view kPrefix = "outbox_";  // of a table; the name of its store lacks it
 
- private:
-  CLI::App& parent_;
-  int& exit_code_;
-  std::shared_ptr<OutboxOptions> options_ = std::make_shared<OutboxOptions>();
-};
-
-void add_looking(Verbs& verbs) {
-  auto options = verbs.options();
-  CLI::App* status_verb =
-      verbs.add("status", "Counts rows by state; who works, what lags, what holds back", status,
-                "Examples:\n"
-                "  drom outbox status --name orders --url shop.db\n"
-                "  drom outbox status --name orders --url postgresql://localhost/shop --watch 5\n"
-                "  drom outbox status --name orders --url shop.db --json | jq .dead");
-  verbs.json(status_verb, "For machines, with the lag of each bucket");
-  auto* watch = status_verb->add_option("--watch", options->watch_s,
-                                        "Again and again, every so many seconds");
-  watch->expected(0, 1)
-      ->type_name("[SECONDS]")
-      ->check(CLI::Range(0.1, 86400.0))
-      ->each([options](const std::string&) { options->watch = true; });
-  status_verb->add_option("--times", options->times, "With --watch: end after so many")
-      ->check(CLI::Range(1, 1000000));
-
-  CLI::App* list_verb =
-      verbs.add("list", "Lists rows; without --state those that are not sent", list,
-                "Examples:\n"
-                "  drom outbox list --name orders --url shop.db --state dead\n"
-                "  drom outbox list --name orders --url shop.db --key 42 --json");
-  verbs.selection(list_verb);
-  list_verb->add_option("--limit", options->limit, "At most this many")
-      ->check(CLI::Range(1, 100000))
-      ->capture_default_str();
-  verbs.json(list_verb, "One JSON object per line");
-
-  CLI::App* show_verb = verbs.add("show", "Shows rows with payload and headers, as JSON", show,
-                                  "Examples:\n"
-                                  "  drom outbox show 17 --name orders --url shop.db");
-  show_verb->add_option("ids", options->ids, "Row ids, or event ids as in the log")
-      ->type_name("ID")
-      ->required();
-
-  CLI::App* verify_verb = verbs.add(
-      "verify", "Looks for what is wrong; exit code 1 and advice when it finds something", verify,
-      "Examples:\n"
-      "  drom outbox verify --name orders --url postgresql://localhost/shop\n"
-      "  drom outbox verify --name orders --url shop.db --max-age 30s --json");
-  verify_verb->add_option("--max-age", options->max_age, "How old the oldest due row may be")
-      ->type_name("DURATION")
-      ->capture_default_str();
-  verify_verb
-      ->add_option("--max-transaction", options->max_transaction,
-                   "How long a transaction may be open (PostgreSQL)")
-      ->type_name("DURATION")
-      ->capture_default_str();
-  verbs.json(verify_verb, "One JSON object per line");
+// Asks the store of the outbox that the options name. In a database the table is checked first,
+// because that explains what is missing.
+int ask_outbox(OutboxOptions options, const Command& command) {
+  options.subscriber = options.place.subscriber;
+  options.where.stores = outbox::add_stores_of;
+  if (!options.place.is_named()) return operate::ask_one(options, command);
+  const Result<OutboxTarget> target = outbox_target(options.place);
+  if (!target) return operate::fail({ErrorKind::config, target.error().what, target.error().hint});
+  options.subscriber = target->subscriber;
+  options.name = options.place.name.empty() ? target->outbox : options.place.name;
+  if (!options.place.uri.empty()) options.name = split_uri(options.place.uri).path;
+  if (!options.where.is_database()) return operate::ask_one(options, command);
+  if (const int code = with_session(options, examine); code != kOk) return code;
+  options.name = target->outbox.substr(target->outbox.starts_with(kPrefix) ? kPrefix.size() : 0);
+  const outbox::KnownOutbox known{
+      options.name, target->subscriber.empty() ? target->shape : outbox::own_shape(target->outbox)};
+  options.where.stores = [known](Lifetime& engine, sql::Database& database, Clock& clock) {
+    outbox::add_store(engine, database, clock, known);
+  };
+  return operate::ask_one(options, command);
 }
 
-void add_changing(Verbs& verbs) {
-  auto options = verbs.options();
-  CLI::App* retry_verb = verbs.add("retry", "Makes dead, parked or waiting rows due again", retry,
-                                   "Examples:\n"
-                                   "  drom outbox retry 17 18 --name orders --url shop.db\n"
-                                   "  drom outbox retry --dead --name orders --url shop.db\n"
-                                   "  drom outbox retry --state dead --type order.created "
-                                   "--older-than 1h --name orders --url shop.db");
-  verbs.selection(retry_verb);
-  retry_verb->add_flag("--dead", options->dead, "The same as --state dead");
-  verbs.inbox(retry_verb);
-  verbs.reason(retry_verb);
-  verbs.json(retry_verb, "For machines");
+class OutboxVerb : public operate::Verb {
+ public:
+  OutboxVerb(CLI::App& parent, int& exit_code, const std::string& name, const char* doc,
+             std::initializer_list<const char*> examples)
+      : Verb(parent, name, doc, "", std::make_shared<OutboxOptions>()), exit_code_(exit_code) {
+    std::string footer = "Examples:";
+    for (const char* const example : examples) footer += "\n  drom outbox " + name + " " + example;
+    app->footer(footer);
+    own->scope = operate::Scope::outbox;
+    which_->add_option("--name", own->place.name, "The name in outbox:NAME (table outbox_NAME)");
+    which_->add_option("--table", own->place.table, "The table, when the route sets `table`");
+    auto* const uri = which_->add_option("--uri", own->place.uri,
+                                         "The URI of the route, when it sets `format` and columns");
+    for (const char* const flag : {"--name", "--table", "--uri"})
+      which_->get_option(flag)->check(is_filled);
+    which_->require_option(0, 1);
+    app->add_option("--subscriber", own->place.subscriber,
+                    "The events of this subscriber; not with --uri")
+        ->excludes(uri);
+  }
 
-  CLI::App* discard_verb =
-      verbs.add("discard", "Deletes rows that were never sent", discard,
-                "Examples:\n"
-                "  drom outbox discard 17 --name orders --url shop.db --yes\n"
-                "  drom outbox discard --state dead --type test --name orders --url shop.db --yes");
-  verbs.selection(discard_verb);
-  verbs.yes(discard_verb);
-  verbs.reason(discard_verb);
-  verbs.json(discard_verb, "For machines");
+  // For a verb that needs the tables themselves.
+  CLI::Option* opens(std::function<int(const OutboxOptions&)> run) {
+    which_->require_option(1);
+    app->callback([given = own, run = std::move(run), &code = exit_code_] { code = run(*given); });
+    return app->add_option("--url", own->where.url,
+                           "The database: an SQLite file, postgresql://... or mysql://...");
+  }
+  void works(Work work) {
+    opens([work](const OutboxOptions& given) { return with_session(given, work); })->required();
+  }
+  // A named table of a database is shown with its own columns, by `work`.
+  void runs(Command command, Work work = nullptr) {
+    asks(std::move(command), exit_code_,
+         [given = own, work](const operate::Options&, const Command& chosen) {
+           const bool has_table = given->where.is_database() && given->place.is_named();
+           return work && has_table ? with_session(*given, work) : ask_outbox(*given, chosen);
+         });
+  }
+  void repairs(const char* done) {
+    const std::string action = app->get_name();
+    selection("All that it applies to");
+    changes();
+    if (action == "discard") yes();
+    if (action == "retry" || action == "unpark")
+      app->add_option("--inbox-retention", own->inbox_retention,
+                      "How long the inboxes of receivers remember an event (0: for ever); older "
+                      "rows are warned of. By default as the inboxes in this database do, else 30d")
+          ->type_name("DURATION");
+    runs(operate::repairs(action, done));
+  }
 
-  CLI::App* park_verb = verbs.add("park", "Holds rows back, and their keys with them", park,
-                                  "Examples:\n"
-                                  "  drom outbox park --key 42 --name orders --url shop.db");
-  verbs.selection(park_verb);
-  verbs.reason(park_verb);
-  verbs.json(park_verb, "For machines");
+  std::shared_ptr<OutboxOptions> own = std::static_pointer_cast<OutboxOptions>(options);
 
-  CLI::App* unpark_verb =
-      verbs.add("unpark", "Lets parked rows go", unpark,
-                "Examples:\n"
-                "  drom outbox unpark --key 42 --name orders --url shop.db\n"
-                "  drom outbox unpark --state parked --name orders --url shop.db");
-  verbs.selection(unpark_verb);
-  verbs.inbox(unpark_verb);
-  verbs.reason(unpark_verb);
-  verbs.json(unpark_verb, "For machines");
+ private:
+  static std::string is_filled(const std::string& text) { return text.empty() ? "is empty" : ""; }
 
-  CLI::App* purge_verb = verbs.add(
-      "purge", "Deletes sent rows, or dead ones with --state dead, in chunks", purge,
-      "Examples:\n"
-      "  drom outbox purge --older-than 7d --name orders --url shop.db\n"
-      "  drom outbox purge --state dead --older-than 30d --name orders --url shop.db --yes");
-  purge_verb->add_option("--state", options->state, "sent (default) or dead")
-      ->type_name("sent|dead");
-  verbs.older(purge_verb, "Sent (or, if dead, written) longer ago than this");
-  verbs.reason(purge_verb);
-  verbs.yes(purge_verb);
+  int& exit_code_;
+  CLI::App* which_ = app->add_option_group("which", "Which outbox");
+};
 
-  CLI::App* unsubscribe_verb = verbs.add(
-      "unsubscribe", "Ends a subscriber: deletes its table, whatever is in it", unsubscribe,
-      "Examples:\n"
-      "  drom outbox unsubscribe --subscriber billing --name orders --url shop.db --yes");
-  unsubscribe_verb->get_option("--subscriber")->required();
-  verbs.yes(unsubscribe_verb);
+void add_looking(CLI::App& parent, int& code) {
+  OutboxVerb counts(parent, code, "status",
+                    "Counts rows by state; who works, what lags, what holds back",
+                    {"--name orders --url postgresql://localhost/shop --watch 5",
+                     "--name orders --url shop.db --json | jq .dead"});
+  counts.watches();
+  counts.runs(operate::show_counts, status);
+
+  OutboxVerb rows(parent, code, "list", "Lists rows; without --state those that are not sent",
+                  {"--state retrying", "--name orders --url shop.db --key 42 --json"});
+  rows.ids();
+  rows.filters();
+  rows.state();
+  rows.limit(50);
+  rows.runs(operate::list_dead, list);
+
+  OutboxVerb one(parent, code, "show", "Shows rows with payload and headers",
+                 {"17 --name orders --url shop.db"});
+  one.ids()->required();
+  one.runs(operate::show_dead, show);
+
+  OutboxVerb checks(parent, code, "verify",
+                    "Looks for what is wrong; exit code 1 and advice when it finds something",
+                    {"--name orders --url postgresql://localhost/shop",
+                     "--name orders --url shop.db --max-age 30s --json"});
+  checks.value("--max-age", checks.own->max_age, "DURATION", "How old the oldest due row may be")
+      ->capture_default_str();
+  checks
+      .value("--max-transaction", checks.own->max_transaction, "DURATION",
+             "How long a transaction may be open (PostgreSQL)")
+      ->capture_default_str();
+  checks.works(verify);
+}
+
+void add_changing(CLI::App& parent, int& code) {
+  OutboxVerb retry(parent, code, "retry", "Makes dead, parked or retrying rows due again",
+                   {"17 18", "--state dead --older-than 1h --name orders --url shop.db"});
+  retry.repairs("will be tried again");
+  retry.app->add_flag_callback(
+      "--dead", [given = retry.own] { given->state = "dead"; }, "The same as --state dead");
+  OutboxVerb(parent, code, "discard", "Deletes rows that were never sent",
+             {"17 --yes", "--state dead --type test --name orders --url shop.db --yes"})
+      .repairs("deleted");
+  OutboxVerb(parent, code, "park", "Holds rows back, and their keys with them", {"--key 42"})
+      .repairs("parked");
+  OutboxVerb(parent, code, "unpark", "Lets parked rows go", {"--key 42", "--all --name orders"})
+      .repairs("will be tried again");
+
+  OutboxVerb old(parent, code, "purge",
+                 "Deletes sent rows, or dead ones with --state dead, in chunks",
+                 {"--older-than 7d --name orders --url shop.db"});
+  old.app->remove_option(old.app->get_option("--json"));
+  old.value("--state", old.own->state, "sent|dead", "sent (default) or dead");
+  old.value("--older-than", old.own->older_than, "DURATION",
+            "Sent (or, if dead, written) longer ago than this");
+  old.app->add_option("--reason", old.own->reason, "Is recorded for dead rows");
+  old.yes();
+  old.own->adjective = "dead ";
+  old.opens([](const OutboxOptions& given) {
+       return given.state == "dead" ? ask_outbox(given, operate::repairs("discard", "deleted"))
+                                    : with_session(given, purge);
+     })
+      ->required();
+
+  OutboxVerb end(parent, code, "unsubscribe",
+                 "Ends a subscriber: deletes its table, whatever is in it",
+                 {"--subscriber billing --name orders --url shop.db --yes"});
+  end.app->remove_option(end.app->get_option("--json"));
+  end.app->get_option("--subscriber")->required();
+  end.yes();
+  end.works(unsubscribe);
 }
 
 }  // namespace
@@ -184,24 +173,21 @@ void add_changing(Verbs& verbs) {
 void add_outbox(CLI::App& app, int& exit_code) {
   CLI::App* verb = app.add_subcommand("outbox", "Shows and repairs outbox tables");
   verb->require_subcommand(1);
-  Verbs verbs(*verb, exit_code);
-  auto options = verbs.options();
-  CLI::App* init_verb = verbs.add("init", "Prints the SQL of the tables, or creates them", nullptr,
-                                  "Examples:\n"
-                                  "  drom outbox init --name orders --dialect postgres\n"
-                                  "  drom outbox init --name orders --mode log\n"
-                                  "  drom outbox init --name orders --url shop.db --apply");
-  init_verb->add_option("--dialect", options->dialect, "Which SQL to print without --url")
+  OutboxVerb first(*verb, exit_code, "init", "Prints the SQL of the tables, or creates them",
+                   {"--name orders --dialect postgres", "--name orders --mode log",
+                    "--name orders --url shop.db --apply"});
+  first.app->remove_option(first.app->get_option("--json"));
+  first.app->add_option("--dialect", first.own->dialect, "Which SQL to print without --url")
       ->check(CLI::IsMember({"sqlite", "postgres", "mysql"}))
       ->capture_default_str();
-  init_verb
-      ->add_option("--mode", options->place.mode, "As in the route; log and cdc mean PostgreSQL")
+  first.app
+      ->add_option("--mode", first.own->place.mode, "As in the route; log and cdc mean PostgreSQL")
       ->check(CLI::IsMember({"claim", "log", "cdc"}))
       ->capture_default_str();
-  init_verb->add_flag("--apply", options->apply, "Create them in the database of --url");
-  init_verb->callback([options, &exit_code] { exit_code = init(*options); });
-  add_looking(verbs);
-  add_changing(verbs);
+  first.app->add_flag("--apply", first.own->apply, "Create them in the database of --url");
+  first.opens(init);
+  add_looking(*verb, exit_code);
+  add_changing(*verb, exit_code);
   verb->footer(
       "Examples:\n"
       "  drom outbox init   --name orders --url shop.db --apply\n"

@@ -8,9 +8,10 @@
 
 namespace drom::cli {
 
-// Which outbox: exactly one of name, table and uri.
+// Which outbox: at most one of name, table and uri.
 struct OutboxPlace {
-  std::string url;
+  bool is_named() const { return !name.empty() || !table.empty() || !uri.empty(); }
+
   std::string name;
   std::string table;
   std::string uri;  // of an endpoint, for its format and columns

@@ -5,6 +5,8 @@
 #include <algorithm>
 #include <cstdio>
 
+#include "app/cli/operate/stores.hpp"
+#include "app/cli/operate/words.hpp"
 #include "app/cli/outbox_print.hpp"
 #include "connectors/outbox/kept_headers.hpp"
 #include "drom/base/json.hpp"
@@ -16,7 +18,6 @@
 #include "outbox/table/log_sql.hpp"
 #include "outbox/table/log_status.hpp"
 #include "outbox/table/subscribers.hpp"
-#include "rt/environment.hpp"
 
 namespace drom::cli {
 namespace {
@@ -26,39 +27,19 @@ int wrong_call(const Error& error) {
   return kUsage;
 }
 
-Result<std::optional<milliseconds>> parse_age(const char* option, const std::string& text) {
-  if (text.empty()) return std::optional<milliseconds>();
-  Result<milliseconds> age = parse_duration(text);
-  if (age) return std::optional<milliseconds>(*age);
-  return Error(ErrorKind::data, std::string(option) + ": '" + text + "' is no duration",
-               "write it like 30s, 10m, 12h or 7d");
-}
+using operate::parse_age;
 
 // Without the ids, which add_ids() looks up.
-Result<outbox::Selection> selection_of(const OutboxOptions& options, const Clock& clock) {
-  outbox::Selection out;
-  Result<std::optional<milliseconds>> age = parse_older(options.older_than, clock);
-  if (!age) return std::move(age.error());
-  out.key = options.key;
-  out.type = options.type;
-  out.state = options.dead ? "dead" : options.state;
-  out.older_than = *age;
-  const std::vector<std::string>& states = outbox::states();
-  if (!out.state.empty() && std::ranges::find(states, out.state) == states.end())
-    return Error(ErrorKind::data, "there is no state '" + out.state + "'",
-                 did_you_mean(out.state, states));
-  return out;
+Result<outbox::Selection> selection_of(const OutboxOptions& options, WallTime now) {
+  const Result<Object> filter = operate::filter_of(options, now);
+  if (!filter) return filter.error();
+  return outbox::Selection{.ids = {},
+                           .key = options.key,
+                           .type = options.type,
+                           .state = options.state,
+                           .older_than = operate::age_of(*filter, "to", now),
+                           .newer_than = operate::age_of(*filter, "from", now)};
 }
-
-// At a terminal, deleting requires --yes. Scripts need no confirmation.
-bool must_confirm(const OutboxOptions& options, const char* what) {
-  if (options.yes || ::isatty(STDIN_FILENO) == 0) return false;
-  std::fprintf(stderr, "error: this deletes %s for good\nhint: add --yes when that is meant\n",
-               what);
-  return true;
-}
-
-const char* rows_word(int64_t n) { return n == 1 ? "row" : "rows"; }
 
 // Resolves the shape against the real table. False: the error has been printed.
 bool resolve(DatabaseSession& session, OutboxTarget& target) {
@@ -72,37 +53,18 @@ bool resolve(DatabaseSession& session, OutboxTarget& target) {
   return true;
 }
 
-int show_status(DatabaseSession& session, const OutboxTarget& target,
-                const OutboxOptions& options) {
-  const auto result = session.run(outbox::status(session.database(), target.shape));
-  if (!result) return complain(result.error());
-  if (options.json)
-    print_json(to_value(*result));
-  else
-    print_status(*result);
-  std::fflush(stdout);
-  return kOk;
-}
-
-// Subscribers keep their rows in tables of their own. Names those that have selected rows in one of
-// `states`; `effect` says what the command does with that option.
+// Subscribers keep their rows in tables of their own. Names those that have selected rows; `effect`
+// says what the command does with that option.
 void point_to_subscribers(DatabaseSession& session, const outbox::TableShape& shape,
-                          outbox::Selection selection, const std::vector<std::string>& states,
-                          const char* effect) {
+                          const outbox::Selection& selection, const char* effect) {
   if (shape.foreign()) return;
   std::fflush(stdout);
   const auto names = session.run(outbox::subscribers(session.database(), shape.table));
   if (!names) return;  // an error only costs the hint
-  const std::vector<std::string> wanted =
-      selection.state.empty() ? states : std::vector{selection.state};
   for (const std::string& name : *names) {
     const outbox::TableShape queue = outbox::own_shape(outbox::subscriber_table(shape.table, name));
-    const bool has_rows = std::ranges::any_of(wanted, [&](const std::string& state) {
-      selection.state = state;
-      const auto rows = session.run(outbox::list(session.database(), queue, selection, 1));
-      return rows && !rows->empty();
-    });
-    if (has_rows)
+    const auto rows = session.run(outbox::list(session.database(), queue, selection, 1));
+    if (rows && !rows->empty())
       std::fprintf(stderr, "hint: --subscriber %s %s\n", escape_controls(name).c_str(), effect);
   }
 }
@@ -112,7 +74,7 @@ void point_to_subscribers(DatabaseSession& session, const outbox::TableShape& sh
 int add_ids(DatabaseSession& session, const OutboxTarget& target, const OutboxOptions& options,
             outbox::Selection& selection) {
   constexpr int64_t kRowsOfEventMax = 1000;
-  for (const std::string& text : options.ids) {
+  for (const std::string& text : options.texts) {
     if (const std::optional<int64_t> id = Value(text).to_int()) {
       selection.ids.push_back(*id);
       continue;
@@ -129,15 +91,10 @@ int add_ids(DatabaseSession& session, const OutboxTarget& target, const OutboxOp
         ErrorKind::data,
         "'" + escape_controls(text) + "' is no row id, and no event id in " + target.shape.table,
         "ids are whole numbers; `drom outbox list` shows them"));
-    if (!text.empty()) point_to_subscribers(session, target.shape, event, {""}, "has such a row");
+    if (!text.empty()) point_to_subscribers(session, target.shape, event, "has such a row");
     return kUsage;
   }
   return kOk;
-}
-
-outbox::Signature signature_of(const OutboxOptions& options) {
-  const std::string user = environment_variable("USER").value_or("");
-  return {user.empty() ? "an unknown user" : user, options.reason};
 }
 
 // Fails for a name that is no subscriber's. The usual advice for a missing table, to create it,
@@ -164,57 +121,13 @@ Result<void> require_subscriber(DatabaseSession& session, const OutboxTarget& ta
                              : "its subscribers are " + known);
 }
 
-int change(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options,
-           outbox::Action action, const char* done) {
-  const Result<std::optional<milliseconds>> retention =
-      parse_age("--inbox-retention", options.inbox_retention);
-  if (!retention) return wrong_call(retention.error());
-  Result<outbox::Selection> selection = selection_of(options, session.clock());
-  if (!selection) return wrong_call(selection.error());
-  if (selection->empty() && options.ids.empty())
-    return wrong_call(Error(ErrorKind::config, "say which rows",
-                            "give ids, --key, --type, --state or --older-than"));
-  if (!resolve(session, target)) return kFailed;
-  if (const int code = add_ids(session, target, options, *selection); code != kOk) return code;
-  const auto result = session.run(outbox::change(session.database(), session.clock(), target.shape,
-                                                 action, *selection, signature_of(options)));
-  if (!result) return wrong_call(result.error());
-  if (options.json) {
-    Object out;
-    out.append("rows", result->rows);
-    List refused(result->refused.begin(), result->refused.end());
-    out.append("refused", std::move(refused));
-    print_json(Value(std::move(out)));
-  } else {
-    std::printf("%lld %s %s\n", static_cast<long long>(result->rows), rows_word(result->rows),
-                done);
-  }
-  const bool replays = action == outbox::Action::retry || action == outbox::Action::unpark;
-  if (replays && session.warn_of_replay(result->ages, *retention))
-    std::fputs(
-        "hint: `drom outbox park` holds them back; --inbox-retention says how long your inboxes remember\n",
-        stderr);
-  // Each table has its own ids, so the same id elsewhere matters only if it was of no use here.
-  if (selection->ids.empty() || !result->refused.empty())
-    point_to_subscribers(session, target.shape, *selection, outbox::states_for(action),
-                         "has such rows, which were not changed; repeat the command with it");
-  for (const std::string& why : result->refused) std::fprintf(stderr, "error: %s\n", why.c_str());
-  return result->refused.empty() ? kOk : kFailed;
-}
-
 }  // namespace
-
-Result<std::optional<milliseconds>> parse_older(const std::string& text, const Clock& clock) {
-  const Result<WallTime> moment = parse_iso8601(text);
-  if (!moment) return parse_age("--older-than", text);
-  return std::optional(std::chrono::floor<milliseconds>(clock.wall() - *moment));
-}
 
 int with_session(const OutboxOptions& options, Work work) {
   Result<OutboxTarget> target = outbox_target(options.place);
   if (!target) return wrong_call(target.error());
   int exit_code = kOk;
-  const auto session = DatabaseSession::open(options.place.url, false, exit_code);
+  const auto session = DatabaseSession::open(options.where.url, false, exit_code);
   if (!session) return exit_code;
   session->about(target->shape.table);
   if (!target->subscriber.empty()) {
@@ -227,11 +140,11 @@ int with_session(const OutboxOptions& options, Work work) {
 int init(const OutboxOptions& options) {
   Result<OutboxTarget> target = outbox_target(options.place);
   if (!target) return wrong_call(target.error());
-  sql::Dialect dialect = options.place.url.empty() ? sql::dialect_named(options.dialect)
-                                                   : sql::dialect_of_place(options.place.url);
+  sql::Dialect dialect = options.where.url.empty() ? sql::dialect_named(options.dialect)
+                                                   : sql::dialect_of_place(options.where.url);
   const bool log = target->mode != outbox::Mode::claim;  // the tables of log mode
   const bool cdc = target->mode == outbox::Mode::cdc;
-  if (log && options.place.url.empty()) dialect = outbox::kLogDialect;
+  if (log && options.where.url.empty()) dialect = outbox::kLogDialect;
   if (log && !sql::Syntax::of(dialect).replicates)
     return wrong_call(Error(ErrorKind::config,
                             (cdc ? "cdc" : "log") + std::string(" mode needs PostgreSQL"),
@@ -246,10 +159,10 @@ int init(const OutboxOptions& options) {
       std::fputs(outbox::cdc_ddl(target->shape.table, target->cdc.publication).c_str(), stdout);
     return kOk;
   }
-  if (options.place.url.empty())
+  if (options.where.url.empty())
     return wrong_call(Error(ErrorKind::config, "--apply needs --url", "name the database"));
   int exit_code = kOk;
-  const auto session = DatabaseSession::open(options.place.url, true, exit_code);
+  const auto session = DatabaseSession::open(options.where.url, true, exit_code);
   if (!session) return exit_code;
   const Result<void> done = session->run(outbox::init(session->database(), target->shape));
   if (!done) return complain(done.error());
@@ -278,22 +191,22 @@ int init(const OutboxOptions& options) {
 }
 
 int status(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
-  if (!options.watch) session.fail_when_locked();
+  if (!options.watch_s) session.fail_when_locked();
   if (!resolve(session, target)) return kFailed;
-  if (!options.watch) return show_status(session, target, options);
-  const bool screen = ::isatty(STDOUT_FILENO) != 0 && !options.json;
-  for (int64_t shown = 1;; ++shown) {
-    if (screen) std::fputs("\x1b[H\x1b[J", stdout);
-    const int code = show_status(session, target, options);
-    if (code != kOk || shown == options.times) return code;
-    if (!screen && !options.json) std::printf("\n");
-    session.sleep(milliseconds(static_cast<int64_t>(options.watch_s * 1000)));
-  }
+  return operate::watch(session.engine(), options, [&] {
+    const auto result = session.run(outbox::status(session.database(), target.shape));
+    if (!result) return complain(result.error());
+    if (options.json)
+      print_json(to_value(*result));
+    else
+      print_status(*result);
+    return kOk;
+  });
 }
 
 int list(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   session.fail_when_locked();
-  Result<outbox::Selection> selection = selection_of(options, session.clock());
+  Result<outbox::Selection> selection = selection_of(options, session.now());
   if (!selection) return wrong_call(selection.error());
   if (!resolve(session, target)) return kFailed;
   if (const int code = add_ids(session, target, options, *selection); code != kOk) return code;
@@ -305,7 +218,7 @@ int list(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& op
   else
     print_rows(*result, session.now());
   note_limit(result->size(), options.limit);
-  point_to_subscribers(session, target.shape, *selection, {""}, "lists more rows");
+  point_to_subscribers(session, target.shape, *selection, "lists more rows");
   if (selection->key.empty() || !selection->state.empty() || !selection->ids.empty()) return kOk;
   selection->state = "sent";
   const auto sent = session.run(outbox::list(session.database(), target.shape, *selection, 1));
@@ -318,7 +231,7 @@ int list(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& op
 int show(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
   session.fail_when_locked();
   if (!resolve(session, target)) return kFailed;
-  for (const std::string& text : options.ids) {
+  for (const std::string& text : options.texts) {
     outbox::Selection selection;
     const std::optional<int64_t> id = Value(text).to_int();
     if (id)
@@ -328,7 +241,7 @@ int show(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& op
     auto result = session.run(outbox::show(session.database(), target.shape, selection));
     if (!result) {
       const int code = complain(result.error());
-      point_to_subscribers(session, target.shape, selection, {""}, "has such a row");
+      point_to_subscribers(session, target.shape, selection, "has such a row");
       return id || result.error().kind != ErrorKind::rejected ? code : kUsage;
     }
     if (Value* const headers = result->find("headers")) hide_credentials(*headers);
@@ -337,43 +250,34 @@ int show(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& op
   return kOk;
 }
 
-int retry(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
-  return change(session, target, options, outbox::Action::retry, "will be tried again");
-}
-
-int discard(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
-  if (must_confirm(options, "events that were never sent")) return kUsage;
-  return change(session, target, options, outbox::Action::discard, "deleted");
-}
-
-int park(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
-  return change(session, target, options, outbox::Action::park, "parked");
-}
-
-int unpark(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
-  return change(session, target, options, outbox::Action::unpark, "will be tried again");
+int examine(DatabaseSession& session, OutboxTarget& target, const OutboxOptions&) {
+  return resolve(session, target) ? kOk : kFailed;
 }
 
 int purge(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
-  const Result<outbox::Selection> selection = selection_of(options, session.clock());
+  Result<outbox::Selection> selection = selection_of(options, session.now());
   if (!selection) return wrong_call(selection.error());
-  const std::string state = selection->state.empty() ? "sent" : selection->state;
-  if (state == "dead" && must_confirm(options, "events that were never sent")) return kUsage;
+  if (!options.state.empty() && options.state != "sent" && options.state != "done")
+    return wrong_call(Error(ErrorKind::config,
+                            "purge takes rows that are sent or dead, not " + options.state,
+                            "`drom outbox discard` deletes rows that were never sent"));
   if (!resolve(session, target)) return kFailed;
-  const auto result =
-      session.run(outbox::purge(session.database(), session.clock(), target.shape, state,
-                                selection->older_than, signature_of(options)));
+  const auto result = session.run(
+      outbox::purge_sent(session.database(), session.clock(), target.shape, selection->older_than));
   if (!result) return wrong_call(result.error());
-  std::printf("%lld %s %s deleted\n", static_cast<long long>(*result), state.c_str(),
-              rows_word(*result));
-  point_to_subscribers(session, target.shape, *selection, {state},
+  operate::say(counted(result->rows, "sent row") + " deleted");
+  selection->state = "sent";
+  point_to_subscribers(session, target.shape, *selection,
                        "has such rows, which were not deleted; repeat the command with it");
   return kOk;
 }
 
 int unsubscribe(DatabaseSession& session, OutboxTarget& target, const OutboxOptions& options) {
-  if (must_confirm(options, "a subscriber with the events that it has not been sent"))
-    return kUsage;
+  if (!options.yes && ::isatty(STDIN_FILENO) != 0)
+    return wrong_call(
+        Error(ErrorKind::config,
+              "this deletes a subscriber with the events that it has not been sent for good",
+              "add --yes when that is meant"));
   const Result<void> done = session.run(outbox::drop_queue(session.database(), target.shape.table));
   if (!done) return complain(done.error());
   std::printf("%s gets no more events\n", options.place.subscriber.c_str());

@@ -3,7 +3,6 @@
 #include <cstdio>
 
 #include "app/cli/common.hpp"
-#include "app/cli/groups.hpp"
 #include "generated/commit.hpp"
 
 namespace drom::cli {
@@ -48,6 +47,18 @@ int check_verbs(const CLI::App& app, int argc, char** argv) {
   return 0;
 }
 
+// The help lists the groups in the order in which their first verbs were added.
+void group_by_task(CLI::App& app) {
+  using Names = std::vector<const char*>;
+  for (const auto& [task, names] :
+       {std::pair{"Write routes", Names{"init", "validate", "eval", "doc", "schema"}},
+        {"Test them", {"test", "prove"}},
+        {"Run them", {"run", "doctor", "version"}},
+        {"See what happens", {"console", "health", "ps", "status", "top", "trace"}},
+        {"Repair what is stuck", {"dlq", "breaker", "outbox", "saga", "groups", "timers"}}})
+    for (const char* const name : names) app.get_subcommand(name)->group(task);
+}
+
 }  // namespace
 
 int run_program(int argc, char** argv) {
@@ -63,26 +74,27 @@ int run_program(int argc, char** argv) {
       "  drom prove tests/                    crash the routes at every step\n"
       "  drom status                          what is stuck, and why\n"
       "  drom trace 42                        what happened to this message\n"
-      "  drom doc sql                         what a component or step can do\n"
-      "  drom outbox status --name orders --url shop.db");
+      "  drom dlq retry 42                    try a dead message again\n"
+      "  drom doc sql                         what a component or step can do");
   app.set_version_flag("--version", kVersion);
   int exit_code = kOk;
   add_init(app, exit_code);
-  add_run(app, exit_code);
   add_validate(app, exit_code);
-  add_doctor(app, exit_code);
+  add_eval(app, exit_code);
+  add_doc(app, exit_code);
+  add_schema(app, exit_code);
   add_test(app, exit_code);
   add_prove(app, exit_code);
-  add_eval(app, exit_code);
+  add_run(app, exit_code);
+  add_doctor(app, exit_code);
   add_console(app, exit_code);
-  add_doc(app, exit_code);
   add_breaker(app, exit_code);
-  add_schema(app, exit_code);
   add_groups(app, exit_code);
   add_saga(app, exit_code);
   add_outbox(app, exit_code);
   add_operating(app, exit_code);
   app.add_subcommand("version", "Prints the version")->callback([] { std::puts(kVersion); });
+  group_by_task(app);
   if (const int wrong = check_verbs(app, argc, argv); wrong != 0) return wrong;
   try {
     app.parse(argc, argv);

@@ -9,7 +9,6 @@ import sys
 import unittest
 import uuid
 
-sys.path.append(str(pathlib.Path(__file__).parents[2] / "durable/test"))
 from durable_nodes import Cluster, Node, available
 from service import free_port
 

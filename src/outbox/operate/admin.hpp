@@ -1,4 +1,4 @@
-// Operator actions on an outbox: inspect, retry, park, discard. Used by `drom outbox`; safe while
+// Reads and sweeps the table of an outbox; an operator's repairs are in outbox_work.hpp. Safe while
 // relays run. Shapes must be resolved (table/check.hpp). Event loop thread.
 #pragma once
 
@@ -67,13 +67,10 @@ struct Selection {
   std::string state;
   std::optional<milliseconds> older_than;  // since the row was written
   std::string event_id{};
-  bool empty() const {
-    return ids.empty() && key.empty() && type.empty() && state.empty() && !older_than &&
-           event_id.empty();
-  }
+  std::optional<milliseconds> newer_than{};
 };
 
-// All row states, for validating user input.
+// All row states.
 const std::vector<std::string>& states();
 
 // Counts all rows, which is slow on a large table.
@@ -100,37 +97,23 @@ enum class Action : uint8_t {
   unpark,   // parked rows become due
   revive,   // dead rows that have not expired get one more attempt
 };
-std::string_view name_of(Action action);
-// The states of the rows that an action applies to.
-std::vector<std::string> states_for(Action action);
 // Its statements for the rows $1 (row_ids.hpp). The first one counts them.
 std::vector<std::string> statements_for(const Syntax& syntax, const TableShape& shape,
                                         Action action);
 
-// With an actor, each changed row is recorded in drom_actions, if this login can write there.
-struct Signature {
-  std::string actor;
-  std::string reason;
-};
 // The store and the item under which drom_actions has a row of `shape`.
 work::Info recorded_store(const TableShape& shape);
 std::string item_id(const TableShape& shape, int64_t id, const std::string& event_id);
 
-struct Changed {
+struct Swept {
   int64_t rows = 0;
-  std::vector<std::string> refused;  // of the ids given: why not, one sentence each
-  std::vector<milliseconds> ages;    // of the rows, since they were written, where that is known
+  std::vector<milliseconds> ages;  // of the rows, since they were written, where that is known
 };
-
-// Works in chunks, one transaction each, with a pause between them. A selection without ids matches
-// the rows whose state allows the action.
-async<Result<Changed>> change(sql::Database& database, Clock& clock, TableShape shape,
-                              Action action, Selection selection, Signature by = {});
-// Deletes sent rows (`older_than` counts from the sending) or dead ones (from the writing). Only
-// dead ones are recorded.
-async<Result<int64_t>> purge(sql::Database& database, Clock& clock, TableShape shape,
-                             std::string state, std::optional<milliseconds> older_than,
-                             Signature by = {});
+// These two work in chunks, one transaction each, with a pause between them.
+async<Result<Swept>> revive_dead(sql::Database& database, Clock& clock, TableShape shape);
+// `older_than` counts from the sending.
+async<Result<Swept>> purge_sent(sql::Database& database, Clock& clock, TableShape shape,
+                                std::optional<milliseconds> older_than);
 
 // Creates our tables, or the companions of a foreign table. `init_ddl` returns the SQL.
 std::string init_ddl(sql::Dialect dialect, const TableShape& shape);

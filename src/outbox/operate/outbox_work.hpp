@@ -106,7 +106,7 @@ class OutboxWork final : public work::StoredWork {
   async<Result<void>> rewrite(sql::Transaction& transaction, work::StoredMessage replacement,
                               sql::CatalogTable catalog, Outcome& outcome);
   std::vector<std::string> statements_of(const work::Order& order) const;
-  async<std::string> warning_of(std::string action, WorkRows rows);
+  std::string warning_of(const std::string& action, const WorkRows& rows) const;
 
   sql::Database& database_;
   Clock& clock_;

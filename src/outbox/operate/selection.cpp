@@ -27,10 +27,19 @@ void add_selection(const Syntax& syntax, Where& where, const Selection& selectio
     where.add("v.key = " + syntax.cast(where.bind(selection.key), "text"));
   if (!selection.type.empty())
     where.add("v.type = " + syntax.cast(where.bind(selection.type), "text"));
-  if (!selection.state.empty())
+  if (selection.state == "retrying")
+    where.add("v.state IN ('due', 'waiting') AND v.next_attempt_at IS NOT NULL");
+  else if (selection.state == "scheduled")
+    where.add("v.state = 'waiting' AND v.next_attempt_at IS NULL");
+  else if (selection.state == "done" || selection.state == "copied")
+    where.add("v.state = 'sent'");
+  else if (!selection.state.empty())
     where.add("v.state = " + syntax.cast(where.bind(selection.state), "text"));
   if (!selection.event_id.empty()) where.add(is_event(syntax, where, selection.event_id));
   if (selection.older_than) add_older(syntax, where, "v.created_at", *selection.older_than);
+  if (selection.newer_than)
+    where.add(syntax.age_ms("v.created_at") +
+              " <= " + syntax.cast(where.bind(int64_t{selection.newer_than->count()}), "bigint"));
 }
 
 std::string blocker_sql(const Syntax& syntax, const TableShape& shape, const std::string& waits) {

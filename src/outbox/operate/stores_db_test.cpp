@@ -127,7 +127,6 @@ TEST_P(OutboxStores, ARunningRelaySendsAnEditOnceAndAReplayInOrder) {
             (std::vector<std::string>{
                 "the time to live of event 3 has ended",
                 "there is no event 4: sent events are deleted after 1d (sentRetention)"}));
-  EXPECT_PRED_FORMAT2(IsSubstring, "1 of them was written more than", replayed.warning);
   EXPECT_PRED_FORMAT2(IsSubstring, "drops it as a duplicate", replayed.warning);
   ASSERT_TRUE(until([&] { return orders.count(Phase::done) == 3; }));
   EXPECT_EQ(bodies, (BodyList{"first", "first", "second"}));
@@ -315,25 +314,6 @@ TEST_P(OutboxStores, WithoutARecordOnlyAnEditIsRefused) {
             ErrorKind::denied);
   EXPECT_EQ(client().act({"retry", {"1"}, "ann"}).count, 1);
   EXPECT_EQ(client().show("1").messages.at(0).body, "x");
-}
-
-TEST_P(OutboxStores, CommandsRecordWhoAndWhy) {
-  declare({});
-  add(Phase::dead, "a");
-  add(Phase::dead, "b");
-  ASSERT_TRUE(harness
-                  .run(change(*database, *clock, own_shape("outbox_orders"), Action::park,
-                              {{}, "a", "", "", {}}, {"ann", "a reason"}))
-                  .ok());
-  ASSERT_TRUE(
-      harness.run(purge(*database, *clock, own_shape("outbox_orders"), "dead", {}, {"bob", ""}))
-          .ok());
-  const work::Event last = client().show("1").events.back();
-  EXPECT_EQ(last.what + " " + last.actor + " " + last.detail, "park ann a reason");
-  EXPECT_EQ(
-      number(
-          "SELECT count(*) FROM drom_actions WHERE action = 'discard' AND item = '2' AND actor = 'bob'"),
-      1);
 }
 
 INSTANTIATE_TEST_SUITE_P(Dialects, OutboxStores, ::testing::ValuesIn(testing::all_dialects()),

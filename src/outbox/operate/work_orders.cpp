@@ -5,7 +5,6 @@
 
 #include "drom/base/json.hpp"
 #include "outbox/operate/outbox_work.hpp"
-#include "outbox/operate/replay.hpp"
 #include "outbox/operate/row_message.hpp"
 #include "outbox/table/dialect/outbox_sql.hpp"
 #include "outbox/table/message.hpp"
@@ -212,8 +211,9 @@ std::vector<std::string> OutboxWork::statements_of(const work::Order& order) con
         syntax_, shape_.sql_table, listed_rows(syntax_, shape_, ""),
         unsent_changes(syntax_, shape_),
         shape_.foreign() ? "NOT " + unsent_sql(syntax_, shape_, "") : "status = 'sent'")};
-  for (const Action action : {Action::discard, Action::park, Action::unpark})
-    if (order.action == name_of(action)) return statements_for(syntax_, shape_, action);
+  if (order.action == "discard") return statements_for(syntax_, shape_, Action::discard);
+  if (order.action == "park") return statements_for(syntax_, shape_, Action::park);
+  if (order.action == "unpark") return statements_for(syntax_, shape_, Action::unpark);
   return statements_for(syntax_, shape_, Action::retry);
 }
 
@@ -277,21 +277,14 @@ async<Result<OutboxWork::Outcome>> OutboxWork::attempt(work::Order order, bool r
   co_return out;
 }
 
-async<std::string> OutboxWork::warning_of(std::string action, WorkRows rows) {
-  if (action == "discard" || action == "park" || rows.empty()) co_return std::string();
-  std::vector<milliseconds> ages;
-  for (const WorkRow& row : rows)
-    if (row.item.created)
-      ages.push_back(std::chrono::floor<milliseconds>(clock_.wall() - *row.item.created));
-  // An error only costs this part of the warning.
-  const Result<std::string> forgotten =
-      co_await replay_warning(database_, std::move(ages), std::nullopt);
-  std::string out = forgotten ? *forgotten : "";
+std::string OutboxWork::warning_of(const std::string& action, const WorkRows& rows) const {
+  std::string out;
+  if (action == "discard" || action == "park" || rows.empty()) return out;
   if (std::ranges::any_of(rows, &WorkRow::expired))
     add_sentence(out, "an event whose time to live has ended will be dead again");
   if (action == "edit" && !table_.subscribers.empty())
     add_sentence(out, "this is the outbox itself, so all subscribers get the edited event");
-  if (action != "replay") co_return out;
+  if (action != "replay") return out;
   add_sentence(out,
                "the events keep their ids, so an inbox that remembers one drops it as a duplicate");
   add_sentence(out, "only events that are still in the table are replayed, and " + how_long_kept());
@@ -299,7 +292,7 @@ async<std::string> OutboxWork::warning_of(std::string action, WorkRows rows) {
     add_sentence(
         out,
         "the table has no counter, so a replay in several parts can change the order within a key");
-  co_return out;
+  return out;
 }
 
 async<Result<work::Changed>> OutboxWork::act(work::Order order) {
@@ -325,8 +318,7 @@ async<Result<work::Changed>> OutboxWork::act(work::Order order) {
   if (!outcome) co_return std::move(outcome.error());
   database_.signal(wake_channel(
       order.target.empty() ? shape_.table : subscriber_table(shape_.table, order.target)));
-  const std::string warning = co_await warning_of(order.action, std::move(outcome->rows));
-  add_sentence(outcome->changed.warning, warning);
+  add_sentence(outcome->changed.warning, warning_of(order.action, outcome->rows));
   co_return std::move(outcome->changed);
 }
 

@@ -147,6 +147,9 @@ void OutboxWork::add_filter(const work::Query& query, Where& where) const {
     where.add("(" + any + ")");
   }
   if (!query.key.empty()) where.add(equals("v.key", query.key));
+  if (!query.search.empty())
+    where.add("replace(lower(v.key), lower(" +
+              syntax_.cast(where.bind(store_key(query.search)), "text") + "), '') <> lower(v.key)");
   if (!query.type.empty()) where.add(equals("v.type", query.type));
   if (query.from) where.add(time_bound(syntax_, " >= ", *query.from, where));
   if (query.to) where.add(time_bound(syntax_, " < ", *query.to, where));
@@ -289,7 +292,7 @@ async<Result<Stretch>> OutboxWork::walk_all(std::vector<WorkLane> lanes, work::Q
 
 async<Result<work::Page>> OutboxWork::list(work::Query query) {
   const size_t limit = std::clamp<size_t>(query.limit, 1, work::kPageMax);
-  const bool searches = !query.phase && (!query.text.empty() || !query.key.empty());
+  const bool searches = !query.phase && !(query.text + query.key + query.search).empty();
   std::vector<std::vector<WorkLane>> groups;  // each has one position
   for (WorkLane& lane : lanes_for(query.phase, searches)) {
     if (groups.empty() || searches || lane.in_log) groups.emplace_back();

@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "outbox/operate/admin.hpp"
+#include "outbox/operate/outbox_work.hpp"
 #include "outbox/relay/pump_fixture.hpp"
 #include "outbox/relay/sql_store.hpp"
 #include "support/sql_fixture.hpp"
@@ -421,11 +421,8 @@ TEST_P(OutboxDb, AParkedRowHoldsItsKeyUntilSomebodyRetriesIt) {
   ASSERT_TRUE(until([&] { return in_state("parked") == 1; }));
   EXPECT_EQ(bodies(), std::vector<std::string>{"other"});
   healed = true;
-  Selection first;
-  first.ids = {1};
-  const Result<Changed> retried =
-      harness.run(change(*database, *clock, own_shape("outbox_x"), Action::retry, first));
-  EXPECT_EQ(retried->rows, 1);
+  OutboxWork store(*database, *clock, {own_shape("outbox_x"), "x"});
+  EXPECT_EQ(harness.run(store.act({"retry", {"1"}, "ann"})).value().count, 1);
   ASSERT_TRUE(wait_for(3));
   EXPECT_EQ(bodies(), (std::vector<std::string>{"other", "bad", "good"}));
 }

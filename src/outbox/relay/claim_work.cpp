@@ -279,8 +279,7 @@ class ClaimWork {
   async<Result<milliseconds>> revive() {
     const milliseconds pause = r_.options.retry_dead;
     if (!r_.machine().serves_first()) co_return pause;
-    const Selection all;
-    Result<Changed> done = co_await change(r_.database, r_.clock, shape_, Action::revive, all);
+    Result<Swept> done = co_await revive_dead(r_.database, r_.clock, shape_);
     if (!done)
       r_.log.warn(r_.options.uri, "dead events could not be retried: " + done.error().message());
     else if (done->rows > 0)

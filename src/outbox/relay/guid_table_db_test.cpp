@@ -1,7 +1,7 @@
 // Tables without a counter: a GUID names each row, and at most a time orders them.
 #include <set>
 
-#include "outbox/operate/admin.hpp"
+#include "outbox/operate/outbox_work.hpp"
 #include "outbox/operate/verify.hpp"
 #include "outbox/relay/foreign_table_fixture.hpp"
 #include "outbox/relay/sent_purge.hpp"
@@ -42,11 +42,12 @@ class GuidTableDb : public ForeignDb {
     return harness.run(prepare_shape(*database, shape_of(read(options())), SentPolicy::mark, true))
         .value();
   }
-  int64_t act(Action action, const Selection& selection) {
-    const Result<Changed> done =
-        harness.run(change(*database, *clock, resolved(), action, selection));
+  int64_t act(const std::string& action, const Object& row) {
+    OutboxWork store(*database, *clock, {resolved(), "events"});
+    const Result<work::Changed> done =
+        harness.run(store.act({action, {row.find("event_id")->to_text()}, "ann"}));
     EXPECT_TRUE(done.ok()) << done.error().message();
-    return done ? done->rows : -1;
+    return done ? done->count : -1;
   }
   bool all_marked() { return becomes("SELECT count(*) FROM events WHERE sent IS NULL", 0); }
   std::string warnings(const OptionList& given) {
@@ -169,25 +170,20 @@ TEST_P(GuidTableDb, AnOperatorListsAndRepairsItsRows) {
   EXPECT_EQ(harness.run(given_up(*database, resolved())).value().dead, 1);
   const std::vector<Object> rows = harness.run(list(*database, resolved(), {}, 10)).value();
   ASSERT_EQ(rows.size(), 3U);
-  const auto row = [&](size_t i) {
-    Selection out;
-    out.ids = {rows[i].find("id")->to_int().value()};
-    return out;
-  };
   EXPECT_EQ(rows[0].find("state")->to_text(), "dead");
-  EXPECT_EQ(act(Action::revive, {}), 1);
-  EXPECT_EQ(act(Action::park, row(1)), 1);
-  EXPECT_EQ(act(Action::discard, row(2)), 1);
+  EXPECT_EQ(harness.run(revive_dead(*database, *clock, resolved())).value().rows, 1);
+  EXPECT_EQ(act("park", rows[1]), 1);
+  EXPECT_EQ(act("discard", rows[2]), 1);
   const Result<std::vector<Finding>> findings =
       harness.run(verify(*database, resolved(), SentPolicy::mark, {}));
   const auto index = std::ranges::find(findings.value(), "indexes", &Finding::check);
   ASSERT_TRUE(harness.run(database->script(index->advice)).ok()) << index->advice;
   start(options());
   ASSERT_TRUE(wait_for(1));
-  EXPECT_EQ(act(Action::unpark, row(1)), 1);
+  EXPECT_EQ(act("unpark", rows[1]), 1);
   EXPECT_TRUE(all_marked());
   EXPECT_EQ(bodies, (BodyList{"bad", "held"}));
-  EXPECT_EQ(harness.run(purge(*database, *clock, resolved(), "sent", std::nullopt)).value(), 2);
+  EXPECT_EQ(harness.run(purge_sent(*database, *clock, resolved(), std::nullopt)).value().rows, 2);
 }
 
 TEST_P(GuidTableDb, RetentionDeletesOnlyOldSentRows) {

@@ -1,6 +1,7 @@
 // Log mode on a real PostgreSQL: everything once and in key order, transactions that stay open,
 // rows on hold, take-over, rotation.
 #include "connectors/outbox/outbox.hpp"
+#include "outbox/operate/outbox_work.hpp"
 #include "outbox/relay/log_mode_fixture.hpp"
 #include "support/endpoints.hpp"
 
@@ -164,10 +165,9 @@ TEST_P(LogModeDb, AParkedRowHoldsItsKeyUntilSomebodyRetriesIt) {
   EXPECT_EQ(seen[0].body, "9");
   EXPECT_TRUE(until([&] { return in_state("due") == 3; })) << "they wait behind the parked one";
   works = true;
-  Selection all;
-  all.state = "parked";
-  ASSERT_TRUE(
-      harness.run(change(*database, *clock, own_shape("outbox_x"), Action::unpark, all)).ok());
+  OutboxWork store(*database, *clock, {own_shape("outbox_x"), "x"});
+  const work::Page parked = harness.run(store.list({.phase = work::Phase::parked})).value();
+  ASSERT_TRUE(harness.run(store.act({"unpark", {parked.items.at(0).id}, "ann"})).ok());
   ASSERT_TRUE(wait_for(5));
   EXPECT_TRUE(drained());
   EXPECT_EQ(bodies("a"), (std::vector<std::string>{"1", "2", "3", "4"}));

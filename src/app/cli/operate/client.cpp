@@ -25,7 +25,7 @@ std::unique_ptr<Client> by_address(const Where& where, int& exit_code) {
   std::string url = where.url;
   if (url.ends_with('/')) url.pop_back();
   const std::string token = environment_variable("DROM_MANAGEMENT_TOKEN").value_or("");
-  if (!token.empty()) return remote_client(url, token, where.ca_file);
+  if (!token.empty() || !where.needs_token) return remote_client(url, token, where.ca_file);
   for (const admin::LocalEngine& process : admin::local_engines())
     if (process.url == url) return local_client(process);
   exit_code = fail(Error(ErrorKind::config, "there is no token for " + mask_secrets(url),
@@ -35,9 +35,8 @@ std::unique_ptr<Client> by_address(const Where& where, int& exit_code) {
 
 // The source that --url or route files name.
 std::unique_ptr<Client> named_source(const Where& where, int& exit_code) {
-  const bool is_port = where.url.starts_with("http://") || where.url.starts_with("https://");
   std::unique_ptr<Client> out =
-      is_port ? by_address(where, exit_code) : offline_client(where, exit_code);
+      where.is_port() ? by_address(where, exit_code) : offline_client(where, exit_code);
   if (!out) return nullptr;
   std::string title = mask_secrets(where.url);
   if (!title.empty()) out->flags = " --url " + (title == where.url ? shell_word(title) : "URL");

@@ -6,7 +6,7 @@
 
 #include "admin/api.hpp"
 #include "admin/runtime_file.hpp"
-#include "app/cli/common.hpp"
+#include "app/cli/offline_engine.hpp"
 #include "app/cli/operate/answer.hpp"
 
 namespace drom::cli::operate {
@@ -19,7 +19,9 @@ class Client {
   Result<Answer> get(const std::string& path, Query query = {});
   Result<Answer> post(const std::string& path, Object order);
   // A page of the management port outside the API, such as "/health/live".
-  Result<admin::ApiReply> probe(const std::string& path) { return send({.path = path}); }
+  Result<admin::ApiReply> probe(const std::string& path, const std::string& body = "") {
+    return send({.method = body.empty() ? "GET" : "POST", .path = path, .body = body});
+  }
   virtual Engine& engine() = 0;
   void pause(milliseconds duration) { engine().run_now(engine().clock().sleep(duration)); }
 
@@ -40,11 +42,16 @@ std::unique_ptr<Client> remote_client(const std::string& url, const std::string&
 
 // Whom a command asks. Without any of these, it is a process on this machine.
 struct Where {
+  bool is_port() const { return url.starts_with("http://") || url.starts_with("https://"); }
+  bool is_database() const { return !url.empty() && !is_port(); }
+
   std::string url;      // a database, or a management port
   std::string process;  // a name or a pid
   FileOptions routes;
   std::string ca_file;
   bool all_schemas = false;  // of the database at `url`
+  AddStores stores;          // of that database; null: all that it holds
+  bool needs_token = true;   // false: a port at `url` gets that of the environment, or none
 };
 inline constexpr const char* kHowToOpenThePort =
     "a process is found if this user has started it with --management-port PORT";

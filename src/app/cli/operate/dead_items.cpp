@@ -16,23 +16,46 @@ std::string label_of(const Answer& item) {
   return item["store"].text() + " id " + item["id"].text();
 }
 
-bool is_ambiguous(const std::string& name, const std::vector<Answer>& items) {
+bool in_scope(const Answer& store, const Options& options) {
+  const std::string kind = store["kind"].text(), own = store["name"].text();
+  const std::string& name = options.name;
+  switch (options.scope) {
+    case Scope::dead: return true;
+    case Scope::sagas: return kind == "saga";
+    case Scope::groups: return kind == "group" && (name.empty() || name == own);
+    case Scope::timers:
+      if (name.empty()) return kind == "timer" || kind == "dead-letters";
+      return kind == "timer" && (name == own || "seda:" + name == own);
+    case Scope::outbox: break;
+  }
+  if (kind != "outbox" && kind != "subscriber") return false;
+  const std::string suffix = options.subscriber.empty() ? "" : "." + options.subscriber;
+  if (name.empty()) return own.ends_with(suffix);
+  return (kind == "outbox") == suffix.empty() &&
+         (name + suffix == own || name + suffix == "outbox_" + own);
+}
+
+// `steps` is a list such as "seat[2], pay".
+bool has_step(const std::string& steps, const std::string& wanted) {
+  const std::string list = ", " + steps + ", ";
+  return list.find(", " + wanted + ", ") != std::string::npos ||
+         list.find(", " + wanted + "[") != std::string::npos;
+}
+
+}  // namespace
+
+Result<void> check_meaning(const std::string& name, bool by_id, const std::vector<Answer>& items) {
   const auto all_have = [&](const char* field) {
     return std::ranges::all_of(
         items, [&](const Answer& item) { return iequals(item[field].text(), name); });
   };
-  return items.size() > 1 && !all_have("key") && !all_have("eventId");
-}
-
-Error ambiguity(const std::string& name, const std::vector<Answer>& items) {
+  if (items.size() < 2 || (!by_id && (all_have("key") || all_have("eventId")))) return {};
   std::string meanings;
   for (size_t i = 0; i < std::min<size_t>(items.size(), 5); ++i)
     meanings += (i == 0 ? "" : ", ") + label_of(items[i]) + " (key " + items[i]["key"].text() + ")";
-  return {ErrorKind::config, "'" + name + "' names different items: " + meanings,
-          "choose with --id, --key or --store"};
+  return Error(ErrorKind::config, "'" + name + "' names different items: " + meanings,
+               "choose with --id, --key or --store");
 }
-
-}  // namespace
 
 Result<DeadItems> DeadItems::open(Client& client, const Options& options) {
   DeadItems out(client, options);
@@ -45,15 +68,35 @@ Result<DeadItems> DeadItems::open(Client& client, const Options& options) {
   out.complete_ = out.stores_["problems"].items().empty();
   std::string known;
   for (const Answer& store : out.stores_["stores"].items()) {
-    if (options.sagas && store["kind"].text() != "saga") continue;
+    if (!in_scope(store, options)) continue;
     known += (known.empty() ? "" : ", ") + store["id"].text();
     if (options.store.empty() || options.store == store["id"].text() ||
         options.store == store["name"].text())
       out.selected_.push_back(store);
   }
-  if (options.store.empty() || !out.selected_.empty()) return out;
+  if ((options.store + options.name + options.subscriber).empty() || !out.selected_.empty())
+    return out;
+  if (options.store.empty())
+    return Error(ErrorKind::rejected, client.title + " has no store of this name",
+                 "`drom status" + client.flags + "` lists its stores");
   return Error(ErrorKind::config, "--store: there is no store '" + options.store + "'",
                known.empty() ? client.title + " has no stored work" : "the stores are " + known);
+}
+
+DeadItems DeadItems::within(const Answer& store, const std::string& phase) const {
+  DeadItems out = *this;
+  out.selected_ = {store};
+  if (!phase.empty() && !filter_.find("phase")) out.filter_.set("phase", phase);
+  return out;
+}
+
+Result<bool> DeadItems::fits(const Answer& item) {
+  if (item["error"].text().find(options_.error) == std::string::npos) return false;
+  if (options_.step.empty()) return true;
+  const Result<Answer> detail =
+      client_.get("item", {{"store", item["store"].text()}, {"id", item["id"].text()}});
+  if (!detail) return detail.error();
+  return has_step((*detail)["more"]["step"].text(), options_.step);
 }
 
 bool DeadItems::has_cause(const Answer& item) const {
@@ -63,12 +106,21 @@ bool DeadItems::has_cause(const Answer& item) const {
 
 Result<std::vector<Answer>> DeadItems::find(const std::string& name, bool by_id, bool any_phase) {
   std::vector<Answer> out;
-  Object filter = filter_;
-  filter.set("text", name);
   std::vector<std::string> phases{"dead", "parked"};
-  if (any_phase || options_.sagas) phases = {""};
+  if (any_phase || options_.scope != Scope::dead || !options_.state.empty()) phases = {""};
+  // A search does not list closed keys.
+  if (options_.scope == Scope::groups && options_.state.empty()) phases.emplace_back("done");
+  const bool takes_keys = options_.scope == Scope::dead || options_.scope == Scope::sagas;
   for (const Answer& store : selected_) {
+    // A search would read the whole table.
+    if (options_.scope == Scope::outbox && !has_filter())
+      if (const auto one = client_.get("item", {{"store", store["id"].text()}, {"id", name}})) {
+        out.push_back((*one)["item"]);
+        continue;
+      }
     for (const std::string& phase : phases) {
+      Object filter = filter_;
+      filter.set("text", name);
       if (!phase.empty()) filter.set("phase", phase);
       const auto items = read_items(client_, store["id"].text(), filter, kItemsOfNameMax);
       if (!items) return items;
@@ -76,8 +128,11 @@ Result<std::vector<Answer>> DeadItems::find(const std::string& name, bool by_id,
         return Error(ErrorKind::config,
                      "'" + name + "' names " + counted(kItemsOfNameMax, "item") + " or more",
                      "select them with --key");
-      for (const Answer& item : *items)
-        if (has_cause(item) && (!by_id || item["id"].text() == name)) out.push_back(item);
+      for (const Answer& item : *items) {
+        const bool is_key = item["key"].text() == name && item["eventId"].text() != name;
+        const bool is_named = item["id"].text() == name || (!by_id && (takes_keys || !is_key));
+        if (is_named && has_cause(item)) out.push_back(item);
+      }
     }
   }
   return out;
@@ -89,7 +144,11 @@ Error DeadItems::not_found(const std::string& name, bool by_id) {
                 " '" + name + "'" + (has_filter() ? " and matches the other options" : ""),
             "`drom dlq list" + client_.flags + "` shows what is there");
   out.status = 404;
-  if (options_.sagas) {
+  if (options_.scope != Scope::dead) {
+    out.what = "no item that fits has the id '" + name + "'";
+    out.hint = "a key needs --key; what is done is kept only for its retention";
+  }
+  if (options_.scope == Scope::sagas) {
     out.what = "there is no saga " + name;
     out.hint = "give NAME/CORRELATION, or an id as `drom saga list` shows it";
     return out;
@@ -109,8 +168,8 @@ Result<std::vector<Answer>> DeadItems::named(bool strict, bool any_phase) {
       const Result<std::vector<Answer>> items = find(name, by_id, any_phase);
       if (!items) return items;
       if (strict && items->empty()) return not_found(name, by_id);
-      if (strict && (by_id ? items->size() > 1 : is_ambiguous(name, *items)))
-        return ambiguity(name, *items);
+      if (const Result<void> clear = check_meaning(name, by_id, *items); strict && !clear)
+        return clear.error();
       for (const Answer& item : *items)
         if (seen.insert(label_of(item)).second) out.push_back(item);
     }
@@ -137,6 +196,14 @@ Result<std::vector<Answer>> DeadItems::groups() {
 }
 
 Result<std::vector<Object>> DeadItems::filters() {
+  std::vector<Object> out;
+  if (options_.cause.empty() && (options_.scope != Scope::dead || !options_.state.empty())) {
+    for (const Answer& store : selected_) {
+      out.emplace_back().set("store", store["id"].value());
+      out.back().set("filter", filter_);
+    }
+    return out;
+  }
   const Result<std::vector<Answer>> all = groups();
   if (!all) return all.error();
   std::set<std::string> causes;
@@ -159,8 +226,8 @@ Result<std::vector<Object>> DeadItems::filters() {
   }
   if (capped && (causes.empty() || cause_id(*causes.begin()) != options_.cause))
     note("warning: --cause knows only the causes of the oldest 1,000 items of each store");
-  std::vector<Object> out;
   for (const auto& [store, phase, cause] : wanted) {
+    if (const Value* const only = filter_.find("phase"); only && only->raw() != phase) continue;
     Object filter = filter_;
     filter.set("phase", phase);
     if (!cause.empty()) filter.set("cause", cause);
@@ -170,7 +237,27 @@ Result<std::vector<Object>> DeadItems::filters() {
   return out;
 }
 
+Result<std::vector<Answer>> DeadItems::filtered(size_t limit) {
+  const Result<std::vector<Object>> all = filters();
+  if (!all) return all.error();
+  std::vector<Answer> out;
+  for (const Object& one : *all) {
+    const Answer order{Value(one)};
+    const auto items = read_items(client_, order["store"].text(), order["filter"].fields(),
+                                  checks_each() ? SIZE_MAX : limit - out.size());
+    if (!items) return items;
+    for (const Answer& item : *items) {
+      const Result<bool> wanted = fits(item);
+      if (!wanted) return wanted.error();
+      if (*wanted && out.size() < limit) out.push_back(item);
+    }
+  }
+  return out;
+}
+
 std::string DeadItems::why_none() const {
+  if (options_.scope != Scope::dead || !options_.state.empty())
+    return "no item of " + client_.title + " matches";
   if (selected_.empty())
     return client_.title + " has no outbox, saga, group, timer or stored dead letter";
   int64_t all = 0;

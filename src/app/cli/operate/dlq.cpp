@@ -50,20 +50,6 @@ int list_groups(Client& client, const Options& options, DeadItems& dead) {
   return dead.complete() ? kOk : kFailed;
 }
 
-Result<std::vector<Answer>> filtered_items(Client& client, DeadItems& dead, size_t limit) {
-  const Result<std::vector<Object>> filters = dead.filters();
-  if (!filters) return filters.error();
-  std::vector<Answer> out;
-  for (const Object& one : *filters) {
-    const Answer order{Value(one)};
-    const auto items =
-        read_items(client, order["store"].text(), order["filter"].fields(), limit - out.size());
-    if (!items) return items;
-    out.insert(out.end(), items->begin(), items->end());
-  }
-  return out;
-}
-
 Result<Answer> read_detail(Client& client, const Answer& item) {
   return client.get("item", {{"store", item["store"].text()}, {"id", item["id"].text()}});
 }
@@ -71,10 +57,10 @@ Result<Answer> read_detail(Client& client, const Answer& item) {
 Error not_just_one(const std::vector<Answer>& items, const char* verb, const Options& options) {
   return {ErrorKind::config,
           std::string(verb) + " takes one item, and " + std::to_string(items.size()) + " match",
-          options.sagas ? "give NAME/CORRELATION, or an id"
-                        : "choose with --store and --id, such as --store " +
-                              shell_word(items.front()["store"].text()) + " --id " +
-                              shell_word(items.front()["id"].text())};
+          options.scope == Scope::sagas ? "give NAME/CORRELATION, or an id"
+                                        : "choose with --store and --id, such as --store " +
+                                              shell_word(items.front()["store"].text()) + " --id " +
+                                              shell_word(items.front()["id"].text())};
 }
 
 int print_body(Client& client, const Options& options, const std::vector<Answer>& items) {
@@ -91,17 +77,6 @@ int print_body(Client& client, const Options& options, const std::vector<Answer>
   return written && std::fflush(stdout) == 0 ? kOk : kFailed;
 }
 
-std::vector<Object> orders_by_store(const std::vector<Answer>& items) {
-  std::map<std::string, List> ids;
-  for (const Answer& item : items) ids[item["store"].text()].push_back(item["id"].value());
-  std::vector<Object> out;
-  for (auto& [store, list] : ids) {
-    out.emplace_back().set("store", store);
-    out.back().set("ids", std::move(list));
-  }
-  return out;
-}
-
 int change_dead(Client& client, const Options& options, Change change) {
   Result<DeadItems> dead = DeadItems::open(client, options);
   if (!dead) return fail(dead.error());
@@ -114,8 +89,9 @@ int change_dead(Client& client, const Options& options, Change change) {
     if (!filters) return fail(filters.error());
     change.orders = std::move(*filters);
   } else {
-    return fail(Error(ErrorKind::config, "say which items",
-                      "give ids or keys, --cause, --store, --key, --type, --from, --to or --all"));
+    return fail(
+        Error(ErrorKind::config, "say which items",
+              "give ids or keys, --cause, --store, --key, --type, --state, --from, --to or --all"));
   }
   change.nothing = dead->why_none();
   const int code = carry_out(client, options, change);
@@ -128,11 +104,11 @@ int change_dead(Client& client, const Options& options, Change change) {
 int list_dead(Client& client, const Options& options) {
   Result<DeadItems> dead = DeadItems::open(client, options);
   if (!dead) return fail(dead.error());
-  if (!dead->has_names() && !dead->has_filter() && !options.all)
+  if (options.scope == Scope::dead && !dead->has_names() && !dead->has_filter() && !options.all)
     return list_groups(client, options, *dead);
   const auto limit = static_cast<size_t>(options.limit);
   Result<std::vector<Answer>> items =
-      dead->has_names() ? dead->named(false) : filtered_items(client, *dead, limit + 1);
+      dead->has_names() ? dead->named(false) : dead->filtered(limit + 1);
   if (!items) return fail(items.error());
   const bool more = items->size() > limit;
   if (more) items->resize(limit);
@@ -149,13 +125,16 @@ int list_dead(Client& client, const Options& options) {
 int show_dead(Client& client, const Options& options) {
   Result<DeadItems> dead = DeadItems::open(client, options);
   if (!dead) return fail(dead.error());
-  if (!dead->has_names())
+  if (!dead->has_names() && !dead->has_filter())
     return fail(Error(ErrorKind::config, "say which item", "give its id, event id or key"));
-  Result<std::vector<Answer>> items = dead->named(false);
+  Result<std::vector<Answer>> items =
+      dead->has_names() ? dead->named(false) : dead->filtered(static_cast<size_t>(options.limit));
   // One that was mended still has its record and its original.
   if (items && items->empty()) items = dead->named(false, true);
   if (items && items->empty()) items = dead->named(true);
   if (!items) return fail(items.error());
+  if (items->empty()) note(dead->why_none());
+  if (items->empty()) return kNotFound;
   if (options.body) return print_body(client, options, *items);
   for (const Answer& item : *items) {
     const Result<Answer> detail = read_detail(client, item);
@@ -168,6 +147,22 @@ int show_dead(Client& client, const Options& options) {
     print_detail(*detail, dead->stores()["now"].number());
   }
   return kOk;
+}
+
+int show_counts(Client& client, const Options& options) {
+  return watch(client.engine(), options, [&] {
+    const Result<DeadItems> items = DeadItems::open(client, options);
+    if (!items) return fail(items.error());
+    List stores;
+    for (const Answer& store : items->selected()) stores.push_back(store.value());
+    Object shown = items->stores().fields();
+    shown.set("stores", std::move(stores));
+    if (options.json)
+      print_json(std::move(shown));
+    else
+      print_stores(Answer(std::move(shown)));
+    return items->complete() ? kOk : kFailed;
+  });
 }
 
 int retry_dead(Client& client, const Options& options) {
@@ -194,7 +189,7 @@ int edit_dead(Client& client, const Options& options) {
   Change change{.action = "edit", .done = "edited, and will be tried again; its original is kept"};
   change.orders = orders_by_store(*items);
   change.orders.front().set("replacement", std::move(*replacement));
-  change.nothing = options.sagas
+  change.nothing = options.scope == Scope::sagas
                        ? "only a step that is parked or waits for another attempt can be edited"
                        : "the item has changed meanwhile";
   const int code = carry_out(client, options, change);

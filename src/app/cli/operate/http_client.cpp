@@ -86,9 +86,11 @@ class PortClient final : public Client {
     const bool distrusted = response.error().kind == ErrorKind::denied;
     if (distrusted && port_.pinned)
       response.error().what = "its certificate is not the one in " + port_.ca_file;
-    return Error(ErrorKind::not_connected, title + " cannot be asked: " + response.error().what,
-                 distrusted ? "--url https://HOST:PORT --ca-file FILE names the authority to trust"
-                            : "--url with its database shows the stored work without the process");
+    return Error(
+        ErrorKind::not_connected, title + " cannot be asked: " + response.error().what,
+        distrusted
+            ? "--url https://HOST:PORT --ca-file FILE names the authority to trust"
+            : "the process needs --management-port; --url with its database shows the stored work without it");
   }
 
   Port port_;

@@ -17,6 +17,8 @@ namespace drom::cli::operate {
 namespace {
 
 constexpr size_t kPlannedJobsMax = 8;  // a process cancels the oldest for a further one
+constexpr size_t kIdsPerOrderMax = 10'000;
+constexpr int kRoundsMax = 100;  // of one order; retried items can fail and match again
 
 std::string os_user() {
   const passwd* const user = ::getpwuid(::geteuid());
@@ -58,7 +60,31 @@ class Jobs {
     return code;
   }
 
+  int run_in_turn(std::vector<Answer>& ended) {
+    for (const Object& wanted : change_.orders) {
+      for (int round = 0; round < kRoundsMax && !interrupted(); ++round) {
+        const Result<void> done = add(wanted, false);
+        ended = jobs_;
+        if (!done) return fail(done.error());
+        if (!jobs_.back()["more"].flag()) break;
+      }
+    }
+    return interrupted() ? kInterrupted : kOk;
+  }
+
  private:
+  Result<void> add(Object wanted, bool dry_run) {
+    if (!wanted.find("action")) wanted.set("action", change_.action);
+    wanted.set("dryRun", dry_run);
+    const auto retention = parse_age("--inbox-retention", options_.inbox_retention);
+    if (!retention) return retention.error();
+    if (*retention) wanted.set("inboxRetention", int64_t{(*retention)->count()});
+    const Result<Answer> job = client_.post("jobs", with_signature(std::move(wanted)));
+    if (!job) return job.error();
+    jobs_.push_back(*job);
+    return follow(jobs_.back());
+  }
+
   int plan_and_act() {
     if (const Result<void> planned = plan(); !planned) return fail(planned.error());
     if (interrupted()) return stop("interrupted", kInterrupted);
@@ -90,19 +116,14 @@ class Jobs {
   }
 
   Result<void> plan() {
-    for (Object wanted : change_.orders) {
+    for (const Object& wanted : change_.orders) {
       if (interrupted()) break;
       if (jobs_.size() == kPlannedJobsMax)
         return Error(ErrorKind::config,
                      "this selection spans more than " + std::to_string(kPlannedJobsMax) +
                          " stores or causes",
                      "take them one by one, with --store or the id of a cause");
-      wanted.set("action", change_.action);
-      wanted.set("dryRun", true);
-      const Result<Answer> job = client_.post("jobs", with_signature(std::move(wanted)));
-      if (!job) return job.error();
-      jobs_.push_back(*job);
-      if (Result<void> counted = follow(jobs_.back()); !counted) return counted;
+      if (Result<void> counted = add(wanted, true); !counted) return counted;
       if (jobs_.back()["total"].number() > 0 || !jobs_.back()["refused"].items().empty()) continue;
       (void)order("jobs/cancel", jobs_.back());
       jobs_.pop_back();
@@ -227,6 +248,27 @@ class Jobs {
 };
 
 }  // namespace
+
+std::vector<Object> orders_by_store(const std::vector<Answer>& items) {
+  std::map<std::string, std::vector<List>> ids;
+  for (const Answer& item : items) {
+    std::vector<List>& lists = ids[item["store"].text()];
+    if (lists.empty() || lists.back().size() == kIdsPerOrderMax) lists.emplace_back();
+    lists.back().push_back(item["id"].value());
+  }
+  std::vector<Object> out;
+  for (auto& [store, lists] : ids)
+    for (List& list : lists) {
+      out.emplace_back().set("store", store);
+      out.back().set("ids", std::move(list));
+    }
+  return out;
+}
+
+int carry_out_quietly(Client& client, const Options& options, const Change& change,
+                      std::vector<Answer>& ended) {
+  return Jobs(client, options, change).run_in_turn(ended);
+}
 
 int carry_out(Client& client, const Options& options, const Change& change) {
   return Jobs(client, options, change).run();

@@ -52,7 +52,8 @@ class OfflineClient final : public Client {
 }  // namespace
 
 std::unique_ptr<Client> offline_client(const Where& where, int& exit_code) {
-  std::unique_ptr<OfflineEngine> offline = OfflineEngine::open(where.url, where.routes, exit_code);
+  std::unique_ptr<OfflineEngine> offline =
+      OfflineEngine::open(where.url, where.routes, exit_code, where.stores);
   if (!offline) return nullptr;
   auto client = std::make_unique<OfflineClient>(std::move(offline));
   if (!where.all_schemas || where.url.empty()) return client;

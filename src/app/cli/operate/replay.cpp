@@ -1,4 +1,5 @@
 // `drom outbox replay`: sends events again that were sent.
+#include "app/cli/operate/dead_items.hpp"
 #include "app/cli/operate/jobs.hpp"
 #include "app/cli/operate/stores.hpp"
 #include "app/cli/operate/words.hpp"
@@ -6,12 +7,10 @@
 namespace drom::cli::operate {
 namespace {
 
-Result<Answer> chosen_outbox(Client& client, const std::string& name) {
-  const Result<Answer> stores = read_stores(client);
-  if (!stores) return stores;
+Result<Answer> chosen_outbox(const Client& client, const Answer& stores, const std::string& name) {
   std::vector<Answer> found;
   std::string known;
-  for (const Answer& store : (*stores)["stores"].items()) {
+  for (const Answer& store : stores["stores"].items()) {
     if (store["kind"].text() != "outbox") continue;
     const std::string own = store["name"].text();
     const std::string unique = store["id"].text().substr(store["id"].text().find(':') + 1);
@@ -53,56 +52,36 @@ std::string selection_text(const Answer& filter) {
   return out;
 }
 
-// Row ids, as the other verbs of `drom outbox` take them, or event ids. Never keys.
-Result<List> sent_rows(Client& client, const Answer& outbox, Object filter,
-                       const std::vector<std::string>& ids) {
-  List out;
-  for (const std::string& id : ids) {
-    filter.set("text", id);
-    const auto items = read_items(client, outbox["id"].text(), filter, 10'000);
-    if (!items) return items.error();
-    const size_t before = out.size();
-    for (const Answer& item : *items)
-      if (item["id"].text() == id || iequals(item["eventId"].text(), id))
-        out.push_back(item["id"].value());
-    if (out.size() > before) continue;
-    Error none(ErrorKind::rejected,
-               "no sent event of " + outbox["id"].text() + " has the id '" + id + "'",
-               "a key needs --key; sent events are kept for sentRetention");
-    none.status = 404;
-    return none;
-  }
-  return out;
-}
-
 }  // namespace
 
 int replay_sent(Client& client, const Options& options) {
-  Result<Object> filter = filter_of(client, options);
+  Options sent = options;
+  sent.scope = Scope::outbox;
+  sent.state = "done";
+  sent.name = sent.subscriber = "";
+  const Result<Object> filter = filter_of(client, sent);
   if (!filter) return fail(filter.error());
-  if (filter->empty() && options.ids.empty())
+  if (filter->size() == 1 && options.texts.empty())
     return fail(
         Error(ErrorKind::config, "say which events", "give ids, --key, --type, --from or --to"));
-  const Result<Answer> outbox = chosen_outbox(client, options.outbox);
+  const Result<DeadItems> all = DeadItems::open(client, sent);
+  if (!all) return fail(all.error());
+  const Result<Answer> outbox = chosen_outbox(client, all->stores(), options.name);
   if (!outbox) return fail(outbox.error());
   if (const Result<void> fine = check_replay(*outbox, options.subscriber); !fine)
     return fail(fine.error());
   const std::string selection = selection_text(Answer(*filter));
-  filter->set("phase", "done");
-  Object order;
-  order.set("store", (*outbox)["id"].value());
-  if (!options.subscriber.empty()) order.set("target", options.subscriber);
-  const Result<List> rows = sent_rows(client, *outbox, *filter, options.ids);
-  if (!rows) return fail(rows.error());
-  if (rows->empty())
-    order.set("filter", *filter);
-  else
-    order.set("ids", *rows);
+  DeadItems events = all->within(*outbox, "");
+  const Result<std::vector<Answer>> named = events.named(true);
+  if (!named) return fail(named.error());
+  std::vector<Object> orders = named->empty() ? events.filters().value() : orders_by_store(*named);
+  for (Object& order : orders)
+    if (!options.subscriber.empty()) order.set("target", options.subscriber);
   const std::string to = options.subscriber.empty() ? "" : " to " + options.subscriber;
   return carry_out(client, options,
                    {.action = "replay",
                     .done = "will be sent again" + to,
-                    .orders = {order},
+                    .orders = orders,
                     .selection = selection,
                     .target = to,
                     .nothing = (*outbox)["id"].text() + " has no sent event" + selection +

@@ -6,6 +6,7 @@
 #include "app/cli/operate/words.hpp"
 #include "app/cli/outbox_print.hpp"
 #include "durable/bucket_owner.hpp"
+#include "spi/stored_work.hpp"
 
 namespace drom::cli::operate {
 namespace {
@@ -44,6 +45,27 @@ void print_events(const Answer& detail) {
   }
 }
 
+// The words that only some stores have are compared with an item's own state. So is `due` in an
+// outbox, where it includes the failed events whose pause is over.
+Result<void> add_state(const Options& options, Object& filter) {
+  if (!options.status.empty()) filter.set("state", options.status);
+  const std::string& word = options.state;
+  if (word.empty()) return {};
+  if (word == "waiting" || (word == "due" && options.scope == Scope::outbox)) {
+    filter.set("state", word);
+  } else if (word == "sent" || word == "copied" || word == "closed") {
+    filter.set("phase", "done");
+  } else if (work::parse_phase(word)) {
+    filter.set("phase", word);
+  } else {
+    std::vector<std::string> words{"waiting", "sent", "closed"};
+    for (size_t i = 0; i < work::kPhases; ++i)
+      words.emplace_back(to_string(static_cast<work::Phase>(i)));
+    return Error(ErrorKind::config, "there is no state '" + word + "'", did_you_mean(word, words));
+  }
+  return {};
+}
+
 }  // namespace
 
 Result<Answer> read_stores(Client& client) {
@@ -71,11 +93,36 @@ void print_stores(const Answer& stores) {
   print_columns(std::move(rows));
 }
 
+Result<std::optional<milliseconds>> parse_age(const char* option, const std::string& text) {
+  if (text.empty()) return std::optional<milliseconds>();
+  const Result<milliseconds> age = parse_duration(text);
+  if (age) return std::optional<milliseconds>(*age);
+  return Error(ErrorKind::config, std::string(option) + ": '" + text + "' is no duration",
+               "write it like 30s, 10m, 12h or 7d");
+}
+
+std::optional<milliseconds> age_of(const Object& filter, std::string_view bound, WallTime now) {
+  const Value* const moment = filter.find(bound);
+  if (!moment) return std::nullopt;
+  return milliseconds(epoch_ms(now) - Answer(*moment).number());
+}
+
 Result<Object> filter_of(Client& client, const Options& options) {
+  return filter_of(options, client.engine().clock().wall());
+}
+
+Result<Object> filter_of(const Options& options, WallTime now) {
   Object out;
+  if (const Result<void> known = add_state(options, out); !known) return known.error();
   if (!options.key.empty()) out.set("key", options.key);
   if (!options.type.empty()) out.set("type", options.type);
-  const WallTime now = client.engine().clock().wall();
+  if (const Result<WallTime> moment = parse_iso8601(options.older_than)) {
+    out.set("to", epoch_ms(*moment));
+  } else {
+    const Result<std::optional<milliseconds>> age = parse_age("--older-than", options.older_than);
+    if (!age) return age.error();
+    if (*age) out.set("to", std::max<int64_t>(0, epoch_ms(now) - (*age)->count()));
+  }
   for (const auto& [option, text] : {std::pair{"--from", options.from}, {"--to", options.to}}) {
     if (text.empty()) continue;
     const Result<int64_t> moment = parse_moment(option, text, now);

@@ -12,8 +12,13 @@ void print_stores(const Answer& stores);
 // "17", or "10000+".
 std::string count_text(const Answer& store, std::string_view phase);
 
-// --key, --type, --from and --to as a Filter of the API. Errors: config.
+// --key, --type, --state and the times as a Filter of the API. Errors: config.
+Result<Object> filter_of(const Options& options, WallTime now);
 Result<Object> filter_of(Client& client, const Options& options);
+// How long ago the "from" or "to" of a filter is.
+std::optional<milliseconds> age_of(const Object& filter, std::string_view bound, WallTime now);
+// An empty text has no value. Errors: config.
+Result<std::optional<milliseconds>> parse_age(const char* option, const std::string& text);
 // Follows the pages of GET items until it has `limit` items.
 Result<std::vector<Answer>> read_items(Client& client, const std::string& store,
                                        const Object& filter, size_t limit);

@@ -149,6 +149,19 @@ int show_processes(const Options& options) {
   return kOk;
 }
 
+int watch(Engine& engine, const Options& options, const std::function<int()>& once) {
+  const bool screen = options.watch_s && ::isatty(STDOUT_FILENO) != 0 && !options.json;
+  for (int64_t shown = 1;; ++shown) {
+    if (screen) std::fputs("\x1b[H\x1b[J", stdout);
+    const int code = once();
+    if (code != kOk || !options.watch_s || shown == options.times) return code;
+    if (!screen && !options.json) say("");
+    std::fflush(stdout);
+    const milliseconds pause(static_cast<int64_t>(*options.watch_s * 1000));
+    engine.run_now(engine.clock().sleep(pause));
+  }
+}
+
 int show_top(Client& client, const Options& options) {
   const Result<Answer> info = client.get("info");
   if (!info) return fail(info.error());

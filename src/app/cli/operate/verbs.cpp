@@ -1,31 +1,16 @@
 // The command lines of `drom ps`, `status`, `top`, `trace`, `dlq`, `outbox replay`, `saga edit` and `saga signal`.
-#include <CLI/CLI.hpp>
-
-#include "app/cli/operate/commands.hpp"
+#include "app/cli/operate/verb.hpp"
 #include "app/cli/operate/words.hpp"
 
 namespace drom::cli {
 namespace operate {
 namespace {
 
-using Command = int (*)(Client&, const Options&);
-
-constexpr const char* kWhom =
-    "\n\nWithout --url or route files it asks a process of this user that has --management-port.\n";
 constexpr const char* kChangeCodes =
     "Exit codes: 0, 1 failed or not all were changed, 3 nothing matches, 64 wrong call, 130 "
     "interrupted.";
 
-int ask_one(const Options& options, Command command) {
-  int code = kFailed;
-  // A selection such as --all must not reach the work of other applications.
-  Where where = options.where;
-  if (options.store.find_first_of(":@") != std::string::npos) where.all_schemas = true;
-  const std::unique_ptr<Client> client = connect_one(where, code);
-  return client ? command(*client, options) : code;
-}
-
-int ask_all(const Options& options, Command command) {
+int ask_all(const Options& options, const Command& command) {
   int unconnected = kFailed;
   std::vector<int> codes;
   for (const std::unique_ptr<Client>& client : connect_all(options.where, unconnected)) {
@@ -38,82 +23,23 @@ int ask_all(const Options& options, Command command) {
   return unconnected;
 }
 
-// One verb, with options of its own.
-class Verb {
- public:
-  Verb(CLI::App& parent, const char* name, const char* doc, const std::string& footer)
-      : app(parent.add_subcommand(name, doc)) {
-    app->footer(footer);
-    app->add_flag("--json", options->json, "Prints one JSON object per line");
-  }
+void one_saga(Verb& verb) {
+  verb.options->scope = Scope::sagas;
+  verb.value("saga", verb.options->texts, "ID", "Its id, or NAME/CORRELATION")
+      ->required()
+      ->expected(1)
+      ->allow_extra_args(false);
+}
 
-  // An empty value, as of a shell variable that is not set, would select more than was meant.
-  template <class T>
-  CLI::Option* value(const char* name, T& target, const char* type, const char* doc) {
-    const auto filled = [](const std::string& text) {
-      return text.empty() ? "the value is empty" : "";
-    };
-    CLI::Option* const option = app->add_option(name, target, doc)->type_name(type)->check(filled);
-    return name[0] == '-' ? option->allow_extra_args(false) : option;
-  }
-
-  void asks(Command command, int& exit_code, int (*ask)(const Options&, Command) = ask_one) {
-    Where& where = options->where;
-    value("--url", where.url, "URL",
-          "A database (SQLite file, postgresql://, mysql://), or a management port (http://, "
-          "https://) with DROM_MANAGEMENT_TOKEN");
-    value("--process", where.process, "NAME|PID", "One of the processes that `drom ps` lists");
-    value("--routes", where.routes.files, "FILE|DIR",
-          "The databases of these routes; nothing starts");
-    value("-D,--define", where.routes.defines, "NAME=VALUE", "Sets a property for the routes");
-    value("--ca-file", where.ca_file, "FILE", "The authority of an https:// port");
-    app->callback(
-        [given = options, command, ask, &exit_code] { exit_code = ask(*given, command); });
-  }
-  void times() {
-    value("--from", options->from, "TIME",
-          "Written at or after this: 2026-12-01, 2026-12-01T08:00+01:00, 08:00, today, or an age "
-          "like 90m; UTC without an offset");
-    value("--to", options->to, "TIME", "Written before this");
-  }
-  void filters() {
-    value("--key", options->key, "KEY", "Those of this key");
-    value("--type", options->type, "TYPE", "Those of this type");
-    times();
-  }
-  void names() {
-    value("items", options->texts, "ID|KEY", "Ids, event ids or keys, as the log prints them");
-    value("--id", options->ids, "ID", "An id, where it is also the key of another item");
-    value("--store", options->store, "STORE", "Those of this store, such as outbox:orders");
-  }
-  void dead_letters(const char* doc_of_all) {
-    names();
-    value("--cause", options->cause, "ID|TEXT",
-          "Those of this cause: its id, or a part of its text");
-    filters();
-    app->add_flag("--all", options->all, doc_of_all);
-  }
-  void one_saga() {
-    options->sagas = true;
-    const auto take = [given = options](const std::string& name) { given->texts = {name}; };
-    app->add_option_function<std::string>("saga", take, "Its id, or NAME/CORRELATION")->required();
-  }
-  void edits() {
-    value("--file", options->file, "FILE", "The new body; - is standard input");
-    value("--header", options->headers, "NAME=VALUE", "Sets a header");
-    value("--remove-header", options->removed_headers, "NAME", "Removes a header");
-  }
-  void changes() {
-    app->add_flag("--dry-run", options->dry_run, "Shows what would be changed");
-    value("--reason", options->reason, "TEXT", "Is recorded with your user name");
-  }
-
-  CLI::App* app;
-  std::shared_ptr<Options> options = std::make_shared<Options>();
-};
+void edits(Verb& verb) {
+  Options& options = *verb.options;
+  verb.value("--file", options.file, "FILE", "The new body; - is standard input");
+  verb.value("--header", options.headers, "NAME=VALUE", "Sets a header");
+  verb.value("--remove-header", options.removed_headers, "NAME", "Removes a header");
+}
 
 // `drom status shop.db` means --url.
-int ask_all_of_files(const Options& given, Command command) {
+int ask_all_of_files(const Options& given, const Command& command) {
   Options options = given;
   for (const std::string& name : given.texts) {
     const bool is_url = name.find("://") != std::string::npos || name.ends_with(".db") ||
@@ -201,10 +127,8 @@ void add_dlq(CLI::App& app, int& exit_code) {
 
   Verb list(dlq, "list", "Groups them by cause; with a selection, lists the items",
             "Examples:\n  drom dlq list\n  drom dlq list --cause 5d41402a --limit 200");
-  list.dead_letters("Lists items, not causes");
-  list.app->add_option("--limit", list.options->limit, "At most this many items")
-      ->check(CLI::Range(1, 100000))
-      ->capture_default_str();
+  list.selection("Lists items, not causes");
+  list.limit(50);
   list.asks(list_dead, exit_code);
 
   Verb show(dlq, "show", "Shows items with their messages and their record",
@@ -218,7 +142,7 @@ void add_dlq(CLI::App& app, int& exit_code) {
              std::string("Examples:\n  drom dlq retry 42\n"
                          "  drom dlq retry --cause 5d41402a --dry-run\n\n") +
                  kChangeCodes);
-  retry.dead_letters("All of all stores");
+  retry.selection("All of all stores");
   retry.changes();
   retry.asks(retry_dead, exit_code);
 
@@ -229,7 +153,7 @@ void add_dlq(CLI::App& app, int& exit_code) {
                         "terminal opens $EDITOR.\n") +
                 kChangeCodes);
   edit.names();
-  edit.edits();
+  edits(edit);
   edit.changes();
   edit.asks(edit_dead, exit_code);
 
@@ -237,7 +161,7 @@ void add_dlq(CLI::App& app, int& exit_code) {
                std::string("Examples:\n  drom dlq discard 42 --reason duplicate\n"
                            "  drom dlq discard --store outbox:orders --to 30d --yes\n\n") +
                    kChangeCodes);
-  discard.dead_letters("All of all stores");
+  discard.selection("All of all stores");
   discard.changes();
   discard.app->add_flag("--yes", discard.options->yes, "Do not ask; needed without a terminal");
   discard.asks(discard_dead, exit_code);
@@ -249,8 +173,8 @@ void add_saga_orders(CLI::App& saga, int& exit_code) {
                         "Without --file or a header option it reads standard input, or on a "
                         "terminal opens $EDITOR.") +
                 kWhom + kChangeCodes);
-  edit.one_saga();
-  edit.edits();
+  one_saga(edit);
+  edits(edit);
   edit.changes();
   edit.asks(edit_dead, exit_code);
 
@@ -258,7 +182,7 @@ void add_saga_orders(CLI::App& saga, int& exit_code) {
       saga, "signal", "Sends a signal that a saga waits for, or will wait for",
       std::string("Examples:\n  drom saga signal order/42 approved --body yes --url shop.db") +
           kWhom + kChangeCodes);
-  signal.one_saga();
+  one_saga(signal);
   signal
       .value("event", signal.options->event, "EVENT",
              "The name of the wait or its event; in a split with the item: seat[2]")
@@ -276,8 +200,8 @@ void add_replay(CLI::App& outbox, int& exit_code) {
                           "  drom outbox replay --from 2h --to 30m --subscriber mail --name orders "
                           "--url shop.db --dry-run") +
                   kWhom + kChangeCodes);
-  replay.value("ids", replay.options->ids, "ID", "Row ids, or event ids as in the log");
-  replay.value("--name,--table", replay.options->outbox, "NAME",
+  replay.value("ids", replay.options->texts, "ID", "Row ids, or event ids as in the log");
+  replay.value("--name,--table", replay.options->name, "NAME",
                "The name in outbox:NAME, or its table; needed if there are several");
   replay.value("--subscriber", replay.options->subscriber, "NAME",
                "Who gets them; needed if the outbox has subscribers");

@@ -1,10 +1,8 @@
 """Dead letters in real processes, on each database. Argument: the program."""
 
-import pathlib
 import sys
 import unittest
 
-sys.path.append(str(pathlib.Path(__file__).parents[3] / "durable" / "test"))
 from durable_nodes import Cluster, Node, available
 
 PROGRAM = sys.argv.pop(1)

@@ -1,0 +1,112 @@
+#include "app/cli/operate/verb.hpp"
+
+namespace drom::cli::operate {
+
+int ask_one(const Options& options, const Command& command) {
+  int code = kFailed;
+  // A selection such as --all must not reach the work of other applications.
+  Where where = options.where;
+  if (options.store.find_first_of(":@") != std::string::npos) where.all_schemas = true;
+  const std::unique_ptr<Client> client = connect_one(where, code);
+  return client ? command(*client, options) : code;
+}
+
+Command repairs(std::string action, std::string done) {
+  return
+      [action = std::move(action), done = std::move(done)](Client& client, const Options& options) {
+        return repair(client, options, action, done);
+      };
+}
+
+Verb::Verb(CLI::App& parent, const std::string& name, const char* doc, const std::string& footer,
+           std::shared_ptr<Options> given)
+    : app(parent.add_subcommand(name, doc)), options(std::move(given)) {
+  app->footer(footer);
+  app->add_flag("--json", options->json, "Prints one JSON object per line");
+}
+
+void Verb::asks(Command command, int& exit_code, Ask ask) {
+  Where& where = options->where;
+  value("--url", where.url, "URL",
+        "A database (SQLite file, postgresql://, mysql://), or a management port (http://, "
+        "https://) with DROM_MANAGEMENT_TOKEN");
+  value("--process", where.process, "NAME|PID", "One of the processes that `drom ps` lists");
+  value("--routes", where.routes.files, "FILE|DIR",
+        "The databases of these routes; nothing starts");
+  value("-D,--define", where.routes.defines, "NAME=VALUE", "Sets a property for the routes");
+  value("--ca-file", where.ca_file, "FILE", "The authority of an https:// port");
+  app->callback([given = options, command = std::move(command), ask = std::move(ask), &exit_code] {
+    exit_code = ask(*given, command);
+  });
+}
+
+void Verb::times() {
+  value("--from", options->from, "TIME",
+        "Written at or after this: 2026-12-01, 2026-12-01T08:00+01:00, 08:00, today, or an age "
+        "like 90m; UTC without an offset");
+  value("--to", options->to, "TIME", "Written before this");
+}
+
+void Verb::filters() {
+  value("--key", options->key, "KEY", "Those of this key");
+  value("--type", options->type, "TYPE", "Those of this type");
+  times();
+  value("--older-than", options->older_than, "DURATION", "Like --to")->excludes("--to");
+}
+
+void Verb::state() {
+  value("--state", options->state, "STATE",
+        "Those that are open, scheduled, due, running, retrying, parked, dead or done");
+}
+
+CLI::Option* Verb::ids() {
+  const bool keys = options->scope == Scope::dead || options->scope == Scope::sagas;
+  return value(
+      "items", options->texts, keys ? "ID|KEY" : "ID",
+      keys ? "Ids, event ids or keys, as the log prints them; of a saga also NAME/CORRELATION"
+           : "Ids or event ids, as the log prints them");
+}
+
+void Verb::names() {
+  ids();
+  value("--id", options->ids, "ID", "An id, where it is also the key of another item");
+  value("--store", options->store, "STORE", "Those of this store, such as outbox:orders");
+}
+
+void Verb::selection(const char* doc_of_all) {
+  names();
+  value("--cause", options->cause, "ID|TEXT", "Those of this cause: its id, or a part of its text");
+  filters();
+  state();
+  app->add_flag("--all", options->all, doc_of_all);
+}
+
+void Verb::limit(int64_t by_default) {
+  options->limit = by_default;
+  app->add_option("--limit", options->limit, "At most this many")
+      ->check(CLI::Range(1, 1000000))
+      ->capture_default_str();
+}
+
+void Verb::watches() {
+  const auto take = [given = options](double seconds) { given->watch_s = seconds; };
+  app->add_option_function<double>("--watch", take, "Again and again, every so many seconds")
+      ->expected(0, 1)
+      ->default_str("2")
+      ->type_name("[SECONDS]")
+      ->check(CLI::Range(0.1, 86400.0));
+  app->add_option("--times", options->times, "With --watch: end after so many")
+      ->check(CLI::Range(1, 1000000));
+}
+
+void Verb::changes() {
+  app->add_flag("--dry-run", options->dry_run, "Shows what would be changed");
+  app->add_option("--reason", options->reason, "Is recorded with your user name")
+      ->type_name("TEXT");
+}
+
+void Verb::yes() const {
+  app->add_flag("--yes", options->yes, "Do not ask, although this is a terminal");
+}
+
+}  // namespace drom::cli::operate

@@ -1,0 +1,57 @@
+#include "app/cli/own_tables.hpp"
+
+#include "app/cli/operate/stores.hpp"
+#include "app/cli/operate/words.hpp"
+
+namespace drom::cli {
+namespace {
+
+int with_tables(const OwnTables& tables, const operate::Options& given, bool create,
+                TableView view) {
+  int code = kOk;
+  const auto session = DatabaseSession::open(given.where.url, create, code);
+  if (!session) return code;
+  const Result<Object> filter = operate::filter_of(given, session->now());
+  if (!filter) return operate::fail(filter.error());
+  const Result<void> there = session->run(tables.prepare(session->database(), create));
+  if (!there) return complain(there.error());
+  session->about(tables.main);
+  if (create) std::fputs(tables.ready, stdout);
+  return view ? view(*session, given, *filter) : kOk;
+}
+
+}  // namespace
+
+void add_table_init(CLI::App& parent, const OwnTables& tables, int& exit_code) {
+  CLI::App* const verb =
+      parent.add_subcommand("init", "Prints the SQL of the tables, or creates them");
+  verb->footer("Examples:\n  drom " + parent.get_name() + " init --url shop.db --apply");
+  const auto given = std::make_shared<operate::Options>();
+  verb->add_option("--url", given->where.url,
+                   "The database: an SQLite file, postgresql://... or mysql://...");
+  const CLI::Option* const name = verb->add_option("--dialect", "Which SQL to print without --url")
+                                      ->check(CLI::IsMember({"sqlite", "postgres", "mysql"}))
+                                      ->default_str("sqlite");
+  const CLI::Option* const apply = verb->add_flag("--apply")
+                                       ->description("Create them in the database of --url")
+                                       ->needs("--url");
+  verb->callback([=, &exit_code] {
+    const std::string& url = given->where.url;
+    const sql::Dialect dialect =
+        sql::dialect_of_place(url.empty() ? name->as<std::string>() + "://" : url);
+    if (*apply)
+      exit_code = with_tables(tables, *given, true, nullptr);
+    else
+      std::fputs(tables.ddl(sql::Syntax::of(dialect)).c_str(), stdout);
+  });
+}
+
+operate::Ask ask_tables(const OwnTables& tables, TableView view) {
+  return [tables, view](const operate::Options& given, const operate::Command& command) {
+    if (!given.where.is_database()) return operate::ask_one(given, command);
+    const int code = with_tables(tables, given, false, view);
+    return view || code != kOk ? code : operate::ask_one(given, command);
+  };
+}
+
+}  // namespace drom::cli
